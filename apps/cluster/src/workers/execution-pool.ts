@@ -117,6 +117,8 @@ interface Member {
   /** What was started in it, for attempts. */
   readonly known: Map<string, { readonly operation: string; readonly requestId: string }>;
   ready: boolean;
+  occupiedSince: number;
+  occupiedMs: number;
   startDeadline: FairDeadline | undefined;
 }
 
@@ -170,6 +172,7 @@ class Pool implements ExecutionPool {
       awaited: new AwaitedTime(),
     };
     remember(member.known, execution, { operation, requestId: context.requestId });
+    if (member.running.size === 0) member.occupiedSince = performance.now();
     member.running.set(execution, running);
     this.#memberOf.set(execution, member);
     if (member.ready) this.#arm(member, running);
@@ -231,6 +234,8 @@ class Pool implements ExecutionPool {
       running: new Map(),
       known: new Map(),
       ready: false,
+      occupiedSince: 0,
+      occupiedMs: 0,
       startDeadline: undefined,
     };
     member.startDeadline = new FairDeadline(
@@ -334,6 +339,7 @@ class Pool implements ExecutionPool {
     member.running.get(execution)?.deadline?.clear();
     this.#cpuWatch.end(member, execution);
     member.running.delete(execution);
+    if (member.running.size === 0) member.occupiedMs += performance.now() - member.occupiedSince;
     this.#memberOf.delete(execution);
     if (member.role === "disposable") this.#discard(member);
   }

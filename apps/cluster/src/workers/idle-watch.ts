@@ -3,6 +3,8 @@
  * otherwise live on the machine's time (drill A19). Within a request, time is bounded by its deadline. Looks at what the
  * kernel counted, so nothing in the worker's memory can hide it; what stays below a twentieth of a core is not noticed.
  */
+import { availableParallelism } from "node:os";
+import { inStep } from "../runtime/in-step.ts";
 
 const LOOK_MS = 1_000;
 /** Share of one core, in so many intervals one after the other: on a busy machine one that never rests gets no more. */
@@ -13,11 +15,14 @@ interface Watched {
   /** CPU time of its process with all threads so far. */
   readonly worker: { cpuMs(): number | undefined };
   readonly running: ReadonlyMap<string, unknown>;
+  /** For how long it has had a request inside, all in all, until the last one left. */
+  readonly occupiedMs: number;
   readonly ready: boolean;
 }
 
 interface Look {
   readonly atMs: number;
+  /** Without the most that requests can have used. */
   readonly usedMs: number;
   readonly busyIntervals: number;
 }
@@ -25,27 +30,29 @@ interface Look {
 export class IdleWatch<Member extends Watched> {
   readonly #members: () => readonly Member[];
   readonly #onBusy: (member: Member, detail: string) => void;
-  readonly #timer: NodeJS.Timeout;
+  readonly #rest: () => void;
+  readonly #cores = availableParallelism();
   #looks = new Map<Member, Look>();
 
   constructor(members: () => readonly Member[], onBusy: (member: Member, detail: string) => void) {
     this.#members = members;
     this.#onBusy = onBusy;
-    this.#timer = setInterval(() => this.#look(performance.now()), LOOK_MS);
-    this.#timer.unref();
+    this.#rest = inStep(() => this.#look(performance.now()), LOOK_MS);
   }
 
   close(): void {
-    clearInterval(this.#timer);
+    this.#rest();
   }
 
   #look(atMs: number): void {
     const looks = new Map<Member, Look>();
     const busy: Member[] = [];
     for (const member of this.#members()) {
-      const usedMs = member.ready ? member.worker.cpuMs() : undefined;
+      const cpuMs = member.ready ? member.worker.cpuMs() : undefined;
       // Whatever a request does is its deadline's business: counting begins anew after it.
-      if (usedMs === undefined || member.running.size > 0) continue;
+      if (cpuMs === undefined || member.running.size > 0) continue;
+      // Short requests come and go between two looks.
+      const usedMs = cpuMs - this.#cores * member.occupiedMs;
       const last = this.#looks.get(member);
       const isBusy = last !== undefined && usedMs - last.usedMs > SHARE_MAX * (atMs - last.atMs);
       const busyIntervals = isBusy ? last.busyIntervals + 1 : 0;

@@ -1,0 +1,29 @@
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { IdleWatch } from "./idle-watch.ts";
+
+beforeEach(() => void vi.useFakeTimers({ now: 0 }));
+afterEach(() => void vi.useRealTimers());
+
+/** A worker that has nothing inside whenever it is looked at. */
+function isEnded(perSecond: { cpuMs: number; occupiedMs: number }): boolean {
+  let cpuMs = 0;
+  const member = { worker: { cpuMs: () => cpuMs }, running: new Map(), ready: true, occupiedMs: 0 };
+  const onBusy = vi.fn();
+  const watch = new IdleWatch(() => [member], onBusy);
+  for (let second = 0; second < 10; second++) {
+    cpuMs += perSecond.cpuMs;
+    member.occupiedMs += perSecond.occupiedMs;
+    vi.advanceTimersByTime(1_000);
+  }
+  watch.close();
+  return onBusy.mock.calls.length > 0;
+}
+
+test("short requests that come and go between two looks are no computation without a request", () => {
+  expect(isEnded({ cpuMs: 200, occupiedMs: 200 })).toBe(false);
+});
+
+test("what goes on computing is ended, also with a request now and then", () => {
+  expect(isEnded({ cpuMs: 200, occupiedMs: 0 })).toBe(true);
+  expect(isEnded({ cpuMs: 900, occupiedMs: 1 })).toBe(true);
+});
