@@ -11,8 +11,8 @@ import { startRedoubt } from "./systems.mjs";
 
 const CUSTOMERS = 1_000;
 const CALLERS = 50;
-/** What the last requests leave to do is done by then: rows for the databases, garbage, closed connections. */
-const SETTLING_MS = 15_000;
+/** What the last requests leave to do is done by then: rows for the databases, garbage (after 30 s), closed connections. */
+const SETTLING_MS = 40_000;
 const BANK = fileURLToPath(new URL("../examples/bank", import.meta.url));
 
 const sum = (/** @type {Record<string, number>} */ parts) =>

@@ -10,6 +10,8 @@ const config: NextConfig = {
   turbopack: { root: repositoryRoot },
   poweredByHeader: false,
   reactStrictMode: true,
+  // A page is loaded when somebody opens it: most of the time nobody looks at a console.
+  experimental: { preloadEntriesOnStart: false },
   // `npm run check` checks them. The build then needs no types of the cluster, and is not repeated whenever that changes.
   typescript: { ignoreBuildErrors: true },
   // Socket.IO's path has no trailing slash; a redirect would break the handshake.

@@ -3,6 +3,7 @@
  * ends. It holds no cluster certificate and no links; the console reaches the cluster through the administration API
  * alone. When this process ends, the child ends with it.
  */
+
 import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -14,6 +15,8 @@ import { CONSOLE_ADMIN_FILE } from "./launch/prepare.ts";
 import { dataLayout } from "./runtime/data-layout.ts";
 import { externalDatabases } from "./runtime/databases.ts";
 import { recordProcess } from "./runtime/record-process.ts";
+import { engineFlags } from "./start/engine.ts";
+import { collectGarbage } from "./start/tidy.ts";
 
 const RESTART_PAUSE_MS = 500;
 const environment = readServerEnvironment();
@@ -48,7 +51,7 @@ function firstAdministrator(): Record<string, string> {
 
 function runConsole(): void {
   const entry = join(import.meta.dirname, "..", "..", "console", ".next", "standalone", "apps", "console", "server.js");
-  child = spawn(process.execPath, [entry], {
+  child = spawn(process.execPath, [...engineFlags("console"), entry], {
     stdio: ["ignore", "inherit", "inherit"],
     env: {
       ...inheritedEnvironment(),
@@ -83,3 +86,4 @@ process.once("SIGINT", () => void end());
 await database.start();
 await migrateDeploy(database.url(), migrationsDirectory("auth"));
 runConsole();
+await collectGarbage();

@@ -4,6 +4,7 @@
  */
 import { COMPONENTS } from "@redoubt/shared";
 import { z } from "zod";
+import { ALLOCATOR_ENVIRONMENT } from "./start/engine.ts";
 
 const port = z.coerce.number().int().min(1).max(65_535);
 
@@ -99,7 +100,7 @@ export const readDatabaseEnvironment = (): Record<string, string> =>
 
 /** PATH and the like for child processes; never our own variables or secrets. */
 export function inheritedEnvironment(): Record<string, string> {
-  const kept: Record<string, string> = {};
+  const kept: Record<string, string> = { ...ALLOCATOR_ENVIRONMENT };
   for (const name of ["PATH", "HOME", "LANG", "TZ", "NODE_EXTRA_CA_CERTS"]) {
     const value = process.env[name];
     if (value !== undefined) kept[name] = value;

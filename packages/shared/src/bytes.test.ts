@@ -104,3 +104,18 @@ describe("ByteWriter", () => {
     expect(() => new ByteWriter().integer(0.5)).toThrow(RangeError);
   });
 });
+
+it("a text that begins with byte order marks is read as it was written", () => {
+  for (const text of ["\uFEFF", "\uFEFF\uFEFF{}", `\uFEFF${"x".repeat(200)}`])
+    expect(new ByteReader(new ByteWriter().text(text).finish()).text()).toBe(text);
+});
+
+it("writers that grow in turn keep their bytes apart", () => {
+  const writers = [1, 7, 64].map((capacity) => new ByteWriter(capacity));
+  const numbers = Array.from({ length: 20_000 }, (_, number) => number * 200_003);
+  for (const number of numbers) for (const [index, writer] of writers.entries()) writer.u32(number + index);
+  for (const [index, writer] of writers.entries()) {
+    const reader = new ByteReader(writer.finish());
+    expect(numbers.map(() => reader.u32() - index)).toEqual(numbers);
+  }
+});

@@ -2,17 +2,11 @@
  * Canonical byte encoding: every field length-prefixed (the ‖ of PROTOCOL.md), numbers as 8-byte big-endian integers,
  * digests as 32 raw bytes. Used for everything that is hashed and for the hand-laid frames of the request path.
  */
-const textEncoder = new TextEncoder();
-const textDecoder = new TextDecoder("utf-8", { fatal: true });
+import { DIGEST_BYTES, digestAt, putDigest } from "./hexadecimal.ts";
 
-const DIGEST_BYTES = 32;
-const CODE_OF = Array.from("0123456789abcdef", (digit) => digit.charCodeAt(0));
-const NO_DIGIT = 0xff;
-/** By code of the character. */
-const DIGIT_OF = new Uint8Array(0x1_0000).fill(NO_DIGIT);
-for (const [digit, code] of CODE_OF.entries()) DIGIT_OF[code] = digit;
-/** Used again for every digest that is read. */
-const DIGEST_CODES: number[] = new Array(2 * DIGEST_BYTES).fill(0);
+const textEncoder = new TextEncoder();
+/** A byte order mark is a character like any other: were it dropped, a text would become another each time it is written and read. */
+const textDecoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /**
  * Small writers take their room from a common block, because an array of its own costs more than what is written into it. Bytes that
@@ -25,6 +19,7 @@ const SHORT_TEXT = 80;
 
 interface Block {
   readonly bytes: Uint8Array;
+  readonly buffer: ArrayBuffer;
   readonly view: DataView;
   /** Everything from here on is free. */
   used: number;
@@ -32,10 +27,17 @@ interface Block {
 
 function newBlock(size: number): Block {
   const bytes = new Uint8Array(size);
-  return { bytes, view: new DataView(bytes.buffer), used: 0 };
+  return { bytes, buffer: bytes.buffer, view: new DataView(bytes.buffer), used: 0 };
 }
 
 let common = newBlock(BLOCK_BYTES);
+
+/** One with so much room. */
+function blockFor(capacity: number): Block {
+  if (capacity > SMALL_BYTES_MAX) return newBlock(capacity);
+  if (common.used + capacity > BLOCK_BYTES) common = newBlock(BLOCK_BYTES);
+  return common;
+}
 
 export class ByteWriter {
   #block: Block;
@@ -47,11 +49,7 @@ export class ByteWriter {
   #end: number;
 
   constructor(capacity = 1024) {
-    if (capacity > SMALL_BYTES_MAX) this.#block = newBlock(capacity);
-    else {
-      if (common.used + capacity > BLOCK_BYTES) common = newBlock(BLOCK_BYTES);
-      this.#block = common;
-    }
+    this.#block = blockFor(capacity);
     this.#bytes = this.#block.bytes;
     this.#view = this.#block.view;
     this.#start = this.#block.used;
@@ -68,18 +66,21 @@ export class ByteWriter {
     return at;
   }
 
-  /** Moves to a block of its own. */
+  /** Into the room behind it where that is free; else it moves. */
   #grow(bytes: number): void {
     const length = this.#at - this.#start;
-    const grown = newBlock(Math.max((this.#end - this.#start) * 2, length + bytes));
-    grown.bytes.set(this.#bytes.subarray(this.#start, this.#at));
-    grown.used = grown.bytes.length;
-    this.#block = grown;
-    this.#bytes = grown.bytes;
-    this.#view = grown.view;
-    this.#start = 0;
-    this.#at = length;
-    this.#end = grown.used;
+    const capacity = Math.max((this.#end - this.#start) * 2, length + bytes);
+    if (this.#block.used !== this.#end || this.#start + capacity > this.#bytes.length) {
+      const block = blockFor(capacity);
+      block.bytes.set(this.#bytes.subarray(this.#start, this.#at), block.used);
+      this.#block = block;
+      this.#bytes = block.bytes;
+      this.#view = block.view;
+      this.#start = block.used;
+      this.#at = this.#start + length;
+    }
+    this.#end = this.#start + capacity;
+    this.#block.used = this.#end;
   }
 
   u8(value: number): this {
@@ -115,10 +116,11 @@ export class ByteWriter {
   #writeShort(value: string, at: number): number | undefined {
     const { length } = value;
     if (length > SHORT_TEXT) return undefined;
+    const bytes = this.#bytes;
     for (let index = 0; index < length; index++) {
       const code = value.charCodeAt(index);
       if (code > 0x7f) return undefined;
-      this.#bytes[at + index] = code;
+      bytes[at + index] = code;
     }
     return length;
   }
@@ -128,7 +130,11 @@ export class ByteWriter {
   }
 
   bytes(value: Uint8Array): this {
-    this.u32(value.length);
+    return this.u32(value.length).raw(value);
+  }
+
+  /** Without a length: what another writer has written. */
+  raw(value: Uint8Array): this {
     const at = this.#room(value.length);
     this.#bytes.set(value, at);
     return this;
@@ -137,14 +143,7 @@ export class ByteWriter {
   /** 64 hexadecimal digits as 32 raw bytes, without a length. */
   digest(value: string): this {
     const at = this.#room(DIGEST_BYTES);
-    let digits = value.length === 2 * DIGEST_BYTES ? 0 : NO_DIGIT;
-    for (let index = 0; index < DIGEST_BYTES; index++) {
-      const high = DIGIT_OF[value.charCodeAt(index * 2)] as number;
-      const low = DIGIT_OF[value.charCodeAt(index * 2 + 1)] as number;
-      digits |= high | low;
-      this.#bytes[at + index] = (high << 4) | low;
-    }
-    if (digits >= 16) throw new RangeError("not a lower-case hexadecimal digest");
+    if (!putDigest(this.#bytes, at, value)) throw new RangeError("not a lower-case hexadecimal digest");
     return this;
   }
 
@@ -159,24 +158,13 @@ export class ByteWriter {
     // The rest of the room goes back, if nobody has taken any behind it.
     if (this.#block.used === this.#end) this.#block.used = this.#at;
     this.#end = this.#at;
-    return this.#bytes.subarray(this.#start, this.#at);
+    return new Uint8Array(this.#block.buffer, this.#start, this.#at - this.#start);
   }
 
   /** After {@link finish}: nobody needs those bytes any more, and the next writer may have their room. */
   giveBack(): void {
     if (this.#block.used === this.#at) this.#block.used = this.#start;
   }
-}
-
-/** The 32 bytes from `at` on as 64 hexadecimal digits. */
-export function digestAt(bytes: Uint8Array, at: number): string {
-  for (let index = 0; index < DIGEST_BYTES; index++) {
-    const byte = bytes[at + index] as number;
-    DIGEST_CODES[index * 2] = CODE_OF[byte >>> 4] as number;
-    DIGEST_CODES[index * 2 + 1] = CODE_OF[byte & 15] as number;
-  }
-  // In one piece: a text put together bit by bit stays a tree of its pieces until somebody reads it.
-  return String.fromCharCode.apply(undefined, DIGEST_CODES);
 }
 
 /**
@@ -194,7 +182,8 @@ function isTextAt(text: string, bytes: Uint8Array, at: number): boolean {
 /** Throws a TypeError on bytes that are no UTF-8. */
 function textAt(bytes: Uint8Array, at: number, length: number): string {
   if (length > SHORT_TEXT) return textDecoder.decode(bytes.subarray(at, at + length));
-  let [hash, all] = [length, 0];
+  let hash = length;
+  let all = 0;
   for (let index = at; index < at + length; index++) {
     const byte = bytes[index] as number;
     hash = Math.imul(hash ^ byte, 0x0100_0193);
@@ -212,12 +201,10 @@ function textAt(bytes: Uint8Array, at: number, length: number): string {
 /** Reads what {@link ByteWriter} wrote. Throws {@link RangeError} on anything else; callers at the edge catch it. */
 export class ByteReader {
   readonly #buffer: Uint8Array;
-  readonly #view: DataView;
   #at = 0;
 
   constructor(buffer: Uint8Array) {
     this.#buffer = buffer;
-    this.#view = new DataView(buffer.buffer, buffer.byteOffset, buffer.byteLength);
   }
 
   #take(bytes: number): number {
@@ -232,12 +219,18 @@ export class ByteReader {
   }
 
   u32(): number {
-    return this.#view.getUint32(this.#take(4));
+    const bytes = this.#buffer;
+    const at = this.#take(4);
+    const high = ((bytes[at] as number) << 24) | ((bytes[at + 1] as number) << 16);
+    return (high | ((bytes[at + 2] as number) << 8) | (bytes[at + 3] as number)) >>> 0;
   }
 
   integer(): number {
-    const at = this.#take(8);
-    const value = this.#view.getUint32(at) * 0x1_0000_0000 + this.#view.getUint32(at + 4);
+    const high = this.u32();
+    const low = this.u32();
+    // Apart, so that a small number is not kept as a floating-point one, in memory of its own.
+    if (high === 0) return low;
+    const value = high * 0x1_0000_0000 + low;
     if (!Number.isSafeInteger(value)) throw new RangeError("integer out of range");
     return value;
   }
@@ -265,8 +258,10 @@ export class ByteReader {
   list<Item>(read: () => Item, countMax: number): Item[] {
     const count = this.u32();
     if (count > countMax) throw new RangeError(`list of ${count}, at most ${countMax} expected`);
-    const items: Item[] = [];
-    for (let index = 0; index < count; index++) items.push(read());
+    if (count > this.#buffer.length - this.#at) throw new RangeError("truncated");
+    // One that grows has room for seventeen, and most have two items.
+    const items = new Array<Item>(count);
+    for (let index = 0; index < count; index++) items[index] = read();
     return items;
   }
 

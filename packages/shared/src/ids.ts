@@ -2,6 +2,8 @@
  * Names that travel between components. Digests and ids are lower-case hexadecimal text of 64 digits: text makes cheap
  * map keys in the cores; the wire codec packs it to 32 bytes.
  */
+import { isDigestText } from "./hexadecimal.ts";
+
 declare const brand: unique symbol;
 export type Brand<Base, Name extends string> = Base & {
   readonly [brand]: Name;
@@ -25,7 +27,5 @@ export const OBJECT_CLUSTERS = 1024;
 /** The digest of "nothing": C1 of an object that does not exist, head of an empty chain. */
 export const ZERO_DIGEST = "0".repeat(64) as Digest;
 
-const HEX_64 = /^[0-9a-f]{64}$/;
-
-export const isDigest = (text: unknown): text is Digest => typeof text === "string" && HEX_64.test(text);
-export const isRequestId = (text: unknown): text is RequestId => typeof text === "string" && HEX_64.test(text);
+export const isDigest = (text: unknown): text is Digest => typeof text === "string" && isDigestText(text);
+export const isRequestId = (text: unknown): text is RequestId => typeof text === "string" && isDigestText(text);

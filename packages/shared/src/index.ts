@@ -10,6 +10,7 @@ export * from "./control.ts";
 export * from "./decisions.ts";
 export * from "./detectors.ts";
 export * from "./feed.ts";
+export * from "./hexadecimal.ts";
 export * from "./ids.ts";
 export * from "./inert.ts";
 export * from "./json-nesting.ts";

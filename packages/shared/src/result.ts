@@ -22,3 +22,6 @@ export function assert(condition: unknown, message: string): asserts condition {
 export function unreachable(value: never): never {
   throw new Error(`unreachable case: ${JSON.stringify(value)}`);
 }
+
+/** A value whose optional fields are still being set: on the way of every request, where spreading them costs ten times as much. */
+export type Draft<Value> = { -readonly [Field in keyof Value]: Value[Field] };

@@ -6,9 +6,11 @@
  * checked in the handshake and again for every event; a socket ends with its token, or within a second of its session's revocation.
  * It does not rely on Socket.IO's own recovery, which lives in memory and fails when nothing had been received before the cut.
  */
+
 import type { Server as HttpServer } from "node:http";
 import { type FeedEvent, type FeedServerToClient, feedHandshakeSchema } from "@redoubt/shared";
 import { Server, type Socket } from "socket.io";
+import { inStep } from "../runtime/in-step.ts";
 import type { Authenticate, Session } from "./authentication.ts";
 import type { EventFeed, SessionDirectory } from "./feed.ts";
 import { maySeeEvent } from "./permissions.ts";
@@ -63,10 +65,10 @@ export function attachLive(http: HttpServer, options: LiveOptions): { close(): P
     admitted(socket);
     serve(socket, options);
   });
-  const revocations = options.sessions === null ? null : watchRevocations(io, options.sessions, options.onFault);
+  const endWatch = options.sessions === null ? null : watchRevocations(io, options.sessions, options.onFault);
   return {
     async close() {
-      if (revocations !== null) clearInterval(revocations);
+      endWatch?.();
       await io.close();
     },
   };
@@ -170,11 +172,7 @@ function countUnsent(socket: LiveSocket): () => number {
   return () => unsent;
 }
 
-function watchRevocations(
-  io: LiveServer,
-  sessions: SessionDirectory,
-  onFault: (error: unknown) => void,
-): NodeJS.Timeout {
+function watchRevocations(io: LiveServer, sessions: SessionDirectory, onFault: (error: unknown) => void): () => void {
   let asking = false;
   const check = async () => {
     if (asking) return;
@@ -194,7 +192,5 @@ function watchRevocations(
       asking = false;
     }
   };
-  const timer = setInterval(() => void check(), revocationIntervalMs);
-  timer.unref();
-  return timer;
+  return inStep(() => void check(), revocationIntervalMs);
 }

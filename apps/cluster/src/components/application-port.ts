@@ -15,13 +15,13 @@ export function createApplicationPort(
   );
   const clusters = new Map<string, number>();
   const clusterOf = (object: string): number | undefined => {
+    const known = clusters.get(object);
+    if (known !== undefined) return known;
     const correlation = correlationOf(contract, object);
     if (correlation === undefined) return undefined;
-    const known = clusters.get(correlation);
-    if (known !== undefined) return known;
     const cluster = objectClusterOf(hasher, correlation);
     if (clusters.size >= CLUSTERS_REMEMBERED_MAX) clusters.clear();
-    clusters.set(correlation, cluster);
+    clusters.set(object, cluster);
     return cluster;
   };
   return {
@@ -37,8 +37,8 @@ export function createApplicationPort(
     clusterOf,
     isReadOnly: (operation) => own(contract, operation)?.readOnly ?? false,
     homeOf(operation, inputText) {
-      const input = parse(inputText);
-      if (operation === GENESIS_OPERATION || input === undefined) return undefined;
+      const input = own(contract, operation)?.home ? parse(inputText) : undefined;
+      if (input === undefined) return undefined;
       const home = evaluateHome(contract, operation, input);
       return home.ok && home.value !== undefined ? clusterOf(home.value) : undefined;
     },
@@ -57,7 +57,7 @@ export function applicationPorts(
   return { application, otherVersions };
 }
 
-const CLUSTERS_REMEMBERED_MAX = 200_000;
+const CLUSTERS_REMEMBERED_MAX = 50_000;
 
 const own = (contract: ContractJson, operation: string) =>
   Object.hasOwn(contract.operations, operation) ? contract.operations[operation] : undefined;

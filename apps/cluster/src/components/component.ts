@@ -1,5 +1,5 @@
 /** What the wiring files of the components share: settings every server gets, opening journal and application. */
-import { randomBytes } from "node:crypto";
+import { randomInt } from "node:crypto";
 import { join } from "node:path";
 import type { ServerName } from "@redoubt/shared";
 import { z } from "zod";
@@ -122,4 +122,4 @@ export function journalCounters(journal: Journal): Record<string, number> {
 }
 
 /** Uniform numbers in [0, 1) that no peer can guess. */
-export const secureRandom = (): number => randomBytes(6).readUIntBE(0, 6) / 2 ** 48;
+export const secureRandom = (): number => randomInt(2 ** 47) / 2 ** 47;

@@ -42,6 +42,7 @@ export class ConfidentialTexts {
   stored(record: ChangeRecord): void {
     const updates: Update[] = [];
     for (const { object, bytes } of record.writes) {
+      if (!this.#index.isWatched(object)) continue;
       const value = parse(bytes);
       const texts = value === undefined ? undefined : this.#index.textsOf(object, value);
       const change = value === null ? null : texts;

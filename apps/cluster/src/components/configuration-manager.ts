@@ -141,14 +141,13 @@ async function keepIdentity(server: ServerProcess, authority: CertificateAuthori
   const folder = layout.tls(environment.node, environment.server);
   const certify = (): Promise<void> => certifyHere(authority, environment, folder);
   await certify();
-  const renewal = setInterval(() => {
+  server.regularly(() => {
     if (isIdentityOld(folder))
       certify().then(
         () => server.identityChanged(),
         (error: unknown) => log.error({ error: String(error) }, "the manager's own certificate is not renewed"),
       );
   }, IDENTITY_LOOK_MS);
-  server.onStop(async () => clearInterval(renewal));
 }
 
 /** The interface for people, at the address where the manager before this one had it. */
@@ -166,7 +165,11 @@ async function servePeople(manager: Manager): Promise<void> {
   const opened = manager.openRecords();
   const people = new People({ client: () => sessions.client, consoleUrl: () => manager.consoleAddress.url });
   const port = openAdministrationPort(manager, people);
-  const logInAudit = new LogInAudit({ events: () => sessions.events, audit: port.audit });
+  const logInAudit = new LogInAudit({
+    events: () => sessions.events,
+    listen: (listener) => sessions.listen(listener),
+    audit: port.audit,
+  });
   manager.advice.start(port.audit);
   // Whoever answers an alert may do what they may do in the console, and it is audited as there.
   manager.alerts.answers.use({

@@ -23,18 +23,23 @@ export function readValue(
 
 /** What a worker is told of an execution. */
 export const startOf = (contract: ContractJson, effect: ExecuteEffect) => {
-  const values = effect.provided.map(({ object, bytes }) => ({ object, ...readValue(contract, object, bytes) }));
-  const others = values.flatMap(({ object, schema }) => (schema === undefined ? [] : [[object, schema] as const]));
-  return {
+  const provided: Record<string, unknown> = Object.create(null);
+  const others: [object: string, schema: number][] = [];
+  for (const { object, bytes } of effect.provided) {
+    const { value, schema } = readValue(contract, object, bytes);
+    provided[object] = value;
+    if (schema !== undefined) others.push([object, schema]);
+  }
+  const start = {
     execution: effect.execution,
     operation: effect.operation,
     input: meantInput(contract, effect.operation, JSON.parse(effect.input)),
     context: { principal: effect.principal, now: effect.now, seed: effect.seed, requestId: effect.requestId },
-    provided: Object.fromEntries(values.map(({ object, value }) => [object, value])),
-    ...(others.length > 0 ? { schemas: Object.fromEntries(others) } : {}),
+    provided,
     deadlineMs: effect.deadlineMs,
     disposable: effect.disposable,
   };
+  return others.length > 0 ? { schemas: Object.fromEntries(others), ...start } : start;
 };
 
 /** What the core is told: new versions are stored in the schema of the version that wrote them. */
@@ -42,4 +47,7 @@ export const finishedInput = (
   contract: ContractJson,
   { execution, operation }: Pick<ExecuteEffect, "execution" | "operation">,
   output: ExecutionOutput,
-): FinishedInput => ({ kind: "finished", execution, ...storedOutput(contract, operation, output) });
+): FinishedInput => {
+  const { reply, reads, writes } = storedOutput(contract, operation, output);
+  return { kind: "finished", execution, reply, reads, writes };
+};

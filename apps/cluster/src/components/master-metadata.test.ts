@@ -38,6 +38,10 @@ class FakeStore {
     return this.slots.filter((each) => each.slot > slot).slice(0, limit);
   }
 
+  async payloadBytesAfter(slot: bigint, limit: number): Promise<number[]> {
+    return (await this.slotsAfter(slot, limit)).map(({ payload }) => payload.length);
+  }
+
   async retention(): Promise<RetentionRow> {
     return { reducedThrough: 0n, reducedAt: new Date(0), chainDigest: new Uint8Array(32) };
   }

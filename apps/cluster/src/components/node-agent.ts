@@ -3,6 +3,7 @@
  * at once when a process ends, starts it again, and reports host and processes to the manager. It decides nothing
  * about the cluster.
  */
+
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { freemem, loadavg, totalmem } from "node:os";
 import { join } from "node:path";
@@ -36,9 +37,10 @@ import { isSignedMembership, readMembership, writeMembership } from "../node/mem
 import { ServerRunner } from "../node/server-runner.ts";
 import { SERVER_ENTRY, TLS_FILES } from "../runtime/data-layout.ts";
 import { IDENTITY_LOOK_MS, identityAge } from "../runtime/identity-renewal.ts";
+import { reportPeriod } from "../runtime/report-period.ts";
 import { handleSignals, ServerProcess } from "../runtime/server-process.ts";
+import { engineFlags } from "../start/engine.ts";
 
-const REPORT_INTERVAL_MS = 1_000;
 const CERTIFY_RETRY_MS = 250;
 const LOGS_LOOK_MS = 30_000;
 /** Companions are orders to the runner like servers, under a component of their own. */
@@ -75,7 +77,7 @@ class NodeAgent {
     this.#authorityPem = readFileSync(join(tls, TLS_FILES.authority), "utf8");
     this.#membershipKey = readFileSync(join(tls, "membership-key.pem"), "utf8");
     this.#detectors = new DetectorFeeds(server.layout.nodeFolder(node), () => this.#reportAtOnce());
-    this.#figures = new FiguresReader(server.environment.data, this.#processors, REPORT_INTERVAL_MS);
+    this.#figures = new FiguresReader(server.environment.data, this.#processors);
     this.#supervisor = new ProcessSupervisor({
       runDirectory: server.layout.run,
       logDirectory: server.layout.logs,
@@ -100,10 +102,10 @@ class NodeAgent {
     if (membership) this.#take(membership, this.#previousReports());
     // At once: until the manager hears of this agent its node counts as away.
     this.#report();
-    this.#server.regularly(() => {
-      this.#figures.beat(performance.now());
+    this.#server.regularly((lateMs) => {
+      this.#figures.beat(lateMs);
       this.#report();
-    }, REPORT_INTERVAL_MS);
+    }, reportPeriod());
     this.#server.regularly(() => this.#renewIdentities(), IDENTITY_LOOK_MS);
     this.#server.regularly(() => this.#limitLogs(), LOGS_LOOK_MS);
     const keeper = this.#keepAgents();
@@ -315,9 +317,10 @@ class NodeAgent {
 
   #commandOf(order: ServerOrder): readonly string[] {
     const dist = join(import.meta.dirname, "..");
-    if (order.server === "console") return [process.execPath, join(dist, CONSOLE_ENTRY)];
+    if (order.server === "console") return [process.execPath, ...engineFlags("console"), join(dist, CONSOLE_ENTRY)];
     const { entry } = order.settings;
-    if (entry === undefined) return [process.execPath, join(dist, SERVER_ENTRY), order.component];
+    if (entry === undefined)
+      return [process.execPath, ...engineFlags(order.component), join(dist, SERVER_ENTRY), order.component];
     // A drill starts an entry file of its own, perhaps with words behind it, in place of the honest server.
     const [file = "", ...words] = entry.split(" ");
     return [process.execPath, "--enable-source-maps", join(dist, file), ...words];

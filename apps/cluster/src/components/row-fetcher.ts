@@ -89,15 +89,16 @@ export async function decisionsAfter(store: MasterStore | undefined, after: numb
 async function readRows(store: MasterStore, after: number): Promise<RowsMessage> {
   // The applied slot first: rows that come in meanwhile are more than was promised, never less.
   const applied = Number(await store.appliedSlot());
-  const found = await store.slotsAfter(BigInt(after), ROWS_MAX);
-  const rows: { slot: number; at: number; payload: Uint8Array }[] = [];
-  let bytes = 0;
-  for (const { slot, at, payload } of found) {
-    bytes += payload.length;
-    if (rows.length > 0 && bytes > BYTES_MAX) break;
-    rows.push({ slot: Number(slot), at: at.getTime(), payload });
+  const sizes = await store.payloadBytesAfter(BigInt(after), ROWS_MAX);
+  let [count, bytes] = [0, 0];
+  for (const size of sizes) {
+    bytes += size;
+    if (count > 0 && bytes > BYTES_MAX) break;
+    count++;
   }
-  const isAll = rows.length === found.length && found.length < ROWS_MAX;
+  const found = await store.slotsAfter(BigInt(after), count);
+  const rows = found.map(({ slot, at, payload }) => ({ slot: Number(slot), at: at.getTime(), payload }));
+  const isAll = count === sizes.length && count < ROWS_MAX;
   const last = rows.at(-1)?.slot ?? after;
   // After the rows: one that was reduced meanwhile came whole, which does no harm; the other way round it would.
   const { reducedThrough, reducedAt, chainDigest } = await store.retention();

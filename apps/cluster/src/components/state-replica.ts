@@ -36,8 +36,8 @@ const CHECKPOINT_OWNER = "state-replica 3";
  */
 const CHECKPOINT_RECORDS_MIN = 2_000;
 const CHECKPOINT_GROWTH_SHARE = 8;
-const WATCH_MS = 1_000;
-const STABLE_TIMES = 5;
+const WATCH_MS = 2_000;
+const STABLE_TIMES = 2;
 const SCRUB_PERIOD_MS = 7 * 24 * 60 * 60 * 1_000;
 
 const retentionSettings = z.object({
@@ -164,6 +164,7 @@ export async function runStateReplica(
     },
     onPressure: (isHigh) => server.holdBack(isHigh),
     perform: (effect) => (effect.kind === "sweep" ? scrubReader.order(effect) : testing.test(effect)),
+    isInward: (effect) => effect.kind === "test",
     checkpoints: {
       owner: `${CHECKPOINT_OWNER} ${confidentialDigest(applications)}`,
       fewestRecords: CHECKPOINT_RECORDS_MIN,

@@ -2,10 +2,11 @@
  * The traffic regulator's process: the only entry of requests and exit of replies. Alone it leads at once; where there are several it
  * stands by until it is its turn (ADR 0026). Around the core are the clients' door, the journal of L1, L2 and L3, and the links.
  */
-import { randomBytes } from "node:crypto";
+
 import { createTrafficRegulator, type TrafficRegulator } from "@redoubt/protocol";
 import { openEvidenceVerifier } from "../adapters/certificates/index.ts";
 import type { ServerEnvironment } from "../env.ts";
+import { randomKeys } from "../runtime/random-keys.ts";
 import type { ServerProcessHandlers } from "../runtime/server-process.ts";
 import { type ComponentBasis, openComponent, secureRandom } from "./component.ts";
 import { RegulatorBackup, type Turn } from "./regulator/backup.ts";
@@ -13,7 +14,6 @@ import { ClientDoor } from "./regulator/client-door.ts";
 import { hasOthers, PrimaryRegulator } from "./regulator/primary.ts";
 import { ServedVersions } from "./regulator/served-versions.ts";
 
-const KEY_BYTES = 32;
 const VERIFIERS_MAX = 64;
 
 export async function runTrafficRegulator(environment: ServerEnvironment): Promise<void> {
@@ -67,7 +67,7 @@ const dependenciesOf = (hasher: ComponentBasis["hasher"]): Parameters<typeof cre
   hasher,
   random: secureRandom,
   verifySignature: createSignatureCheck(),
-  makeKey: () => randomBytes(KEY_BYTES).toString("hex"),
+  makeKey: randomKeys(),
 });
 
 /** Keys are parsed once; an execution server's key changes with every process. */

@@ -1,4 +1,5 @@
 /** Starting and stopping a cluster on this machine: leftovers ended, agents started, readiness awaited. */
+
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import {
@@ -13,6 +14,7 @@ import {
 import { inheritedEnvironment, type ServerEnvironment, writeServerEnvironment } from "../env.ts";
 import { dataLayout, SERVER_ENTRY } from "../runtime/data-layout.ts";
 import { portsOf } from "../runtime/ports.ts";
+import { engineFlags } from "../start/engine.ts";
 import { recordBuild } from "./build.ts";
 import type { ClusterFile } from "./cluster-file.ts";
 import { RefusedError } from "./options.ts";
@@ -51,7 +53,7 @@ export function agentStart(
   return {
     name: node.name,
     command: process.execPath,
-    arguments: [join(import.meta.dirname, "..", SERVER_ENTRY), "node-agent"],
+    arguments: [...engineFlags("node-agent"), join(import.meta.dirname, "..", SERVER_ENTRY), "node-agent"],
     environment: {
       ...inheritedEnvironment(),
       ...writeServerEnvironment({

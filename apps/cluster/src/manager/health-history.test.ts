@@ -20,7 +20,7 @@ function recorded(fails = false) {
   };
   const store = { healthFigures } as unknown as ManagerStore;
   const history = new HealthHistory({
-    ...{ self: "configuration-manager-1", beatMs: 1_000 },
+    self: "configuration-manager-1",
     database: { store, answering: (work) => work(store) },
     registry: { servers: [{ server: "state-replica-1" }], nodes: [{ name: "node-1" }] } as never,
     log: { warn: (...words: unknown[]) => void warnings.push(words) } as never,

@@ -19,7 +19,6 @@ import {
 } from "@redoubt/shared";
 import type { Logger } from "pino";
 import type { HealthHistoryView } from "../administration/index.ts";
-import { Lateness } from "../runtime/lateness.ts";
 import type { ManagerDatabase } from "./database.ts";
 import { healthMarks } from "./health-marks.ts";
 import type { Registry } from "./registry.ts";
@@ -28,9 +27,8 @@ const MINUTE_MS = 60_000;
 const CONDENSED_EVERY_MINUTES = 10;
 
 export interface HealthHistoryParts {
-  /** This manager, and how often it beats. */
+  /** This manager. */
   readonly self: ServerName;
-  readonly beatMs: number;
   readonly database: Pick<ManagerDatabase, "store" | "answering">;
   readonly registry: Pick<Registry, "servers" | "nodes">;
   readonly log: Pick<Logger, "warn">;
@@ -39,12 +37,10 @@ export interface HealthHistoryParts {
 export class HealthHistory {
   readonly #parts: HealthHistoryParts;
   readonly #figures = new MinuteFigures();
-  readonly #lateness: Lateness;
   #minute: number | undefined;
 
   constructor(parts: HealthHistoryParts) {
     this.#parts = parts;
-    this.#lateness = new Lateness(parts.beatMs);
   }
 
   takeReport(node: string, { host, figures, servers }: HealthReportMessage): void {
@@ -85,11 +81,10 @@ export class HealthHistory {
   /**
    * To be called at each beat of this manager.
    * @param now milliseconds since 1970
-   * @param clockMs on the process's clock
+   * @param lateMs how late the beat is
    */
-  beat(now: number, clockMs: number): void {
-    this.#lateness.beat(clockMs);
-    this.takeHealth({ server: this.#parts.self, counters: { lagMs: this.#lateness.take() } });
+  beat(now: number, lateMs: number): void {
+    this.takeHealth({ server: this.#parts.self, counters: { lagMs: lateMs } });
     const minute = Math.floor(now / MINUTE_MS);
     const ended = this.#minute;
     this.#minute = minute;

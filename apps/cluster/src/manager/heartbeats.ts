@@ -3,6 +3,7 @@ import { trimOldest } from "@redoubt/shared";
 
 const INTERVAL_MS = 10_000;
 const INTERVALS_MAX = 60;
+const EARLY_MS = 10;
 
 export interface HeartbeatInterval {
   readonly at: string;
@@ -16,14 +17,19 @@ export class Heartbeats {
   readonly #startedAt: number;
   /** Interval number → beats. */
   readonly #received = new Map<number, number>();
+  #lastPeriod: number | undefined;
 
   constructor(periodMs: number, startedAt: number) {
     this.#periodMs = periodMs;
     this.#startedAt = startedAt;
   }
 
+  /** One counts in each period; they are sent when it begins, or a moment before. */
   beat(at: number): void {
-    const interval = Math.floor(at / INTERVAL_MS);
+    const period = Math.floor((at + EARLY_MS) / this.#periodMs);
+    if (period === this.#lastPeriod) return;
+    this.#lastPeriod = period;
+    const interval = Math.floor((period * this.#periodMs) / INTERVAL_MS);
     this.#received.set(interval, (this.#received.get(interval) ?? 0) + 1);
     trimOldest(this.#received, INTERVALS_MAX);
   }

@@ -3,23 +3,24 @@
  * an epoch was opened, and now and then. Nothing is decided by it.
  */
 import type { ServerName } from "@redoubt/shared";
+import { inStep } from "../runtime/in-step.ts";
 import type { StateLink } from "./state-link.ts";
 
 const LOOK_MS = 10_000;
 
 export class LeaseHolders {
   readonly #state: StateLink;
-  readonly #timer: NodeJS.Timeout;
+  readonly #rest: () => void;
   #holders: ReadonlySet<ServerName> = new Set();
   #isAsking = false;
 
   constructor(state: StateLink) {
     this.#state = state;
-    this.#timer = setInterval(() => void this.look(), LOOK_MS);
+    this.#rest = inStep(() => void this.look(), LOOK_MS);
   }
 
   close(): void {
-    clearInterval(this.#timer);
+    this.#rest();
   }
 
   has(server: ServerName): boolean {

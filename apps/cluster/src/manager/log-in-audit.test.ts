@@ -1,5 +1,5 @@
 import type { LogInEvent } from "@redoubt/database/auth";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import type { AuditEntry, AuditRecord } from "../administration/index.ts";
 import { LogInAudit } from "./log-in-audit.ts";
 
@@ -31,6 +31,7 @@ function world(...events: LogInEvent[]) {
         );
       },
     }),
+    listen: async () => undefined,
     audit: {
       append: async (record: AuditRecord) => void records.push(record),
       list: async ({ text = "", action }: { text?: string | undefined; action?: string | undefined }) => {
@@ -69,4 +70,30 @@ test("an event that was recorded and could not be removed is recorded once, by t
     expect(records.map(({ action }) => action)).toEqual(["login.accept", "login.refuse"]);
     expect(events).toEqual([]);
   }
+});
+
+test("the database is asked once a minute while it tells of nothing, and at once when it does or its connection has ended", async () => {
+  vi.useFakeTimers({ now: 0 });
+  onTestFinished(() => void vi.useRealTimers());
+  const due = vi.fn(async () => []);
+  const listen = vi.fn(async (_listener) => async () => undefined);
+  const audit = new LogInAudit({
+    events: () => ({ due, remove: vi.fn() }),
+    listen,
+    audit: { append: vi.fn(), list: vi.fn() },
+  });
+  const askedWithin = async (ms: number) => {
+    due.mockClear();
+    await vi.advanceTimersByTimeAsync(ms);
+    return due.mock.calls.length;
+  };
+  audit.start();
+  for (const word of ["onEvent", "onEnd"]) {
+    await askedWithin(70_000);
+    expect(await askedWithin(120_000)).toBe(2);
+    listen.mock.lastCall?.[0][word]();
+    expect(await askedWithin(62_000)).toBe(31);
+  }
+  expect(listen).toHaveBeenCalledTimes(2);
+  audit.close();
 });

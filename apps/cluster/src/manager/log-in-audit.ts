@@ -3,23 +3,32 @@
  * this manager is away people can log in, and it is recorded afterwards with the time at which it happened. An entry names the event it
  * was made of, so one that a manager recorded and could not remove any more is not recorded twice.
  */
-import type { LogInEvent, LogInEvents } from "@redoubt/database/auth";
+import type { LogInEvent, LogInEvents, LogInListener } from "@redoubt/database/auth";
 import { roles } from "@redoubt/shared";
 import type { AuditRecord } from "../administration/index.ts";
+import { untilStep } from "../runtime/in-step.ts";
 import type { AuditLog } from "./administration-port/audit.ts";
 
 const PERIOD_MS = 2_000;
+/** So long after the database has told of an event it is asked: refusals are due when their minute is over. */
+const WATCHFUL_MS = 65_000;
+/** And at other times, for a word that was lost. */
+const RESTING_MS = 60_000;
 const AT_ONCE_MAX = 100;
 
 export interface LogInAuditParts {
   /** Undefined while the log-in database has not been made yet. */
   readonly events: () => Pick<LogInEvents, "due" | "remove"> | undefined;
+  readonly listen: (listener: LogInListener) => Promise<(() => Promise<void>) | undefined>;
   readonly audit: Pick<AuditLog, "append" | "list">;
 }
 
 export class LogInAudit {
   readonly #parts: LogInAuditParts;
   #timer: NodeJS.Timeout | undefined;
+  #endListening: (() => Promise<void>) | undefined;
+  #stirredAt = 0;
+  #askedAt = 0;
   /** What a manager before this one, or a try before this, may have recorded already. */
   #isDoubtful = true;
 
@@ -30,8 +39,8 @@ export class LogInAudit {
   /** From now on by itself. While either database is away, everything waits in the other. */
   start(): void {
     const next = async () => {
-      await this.take(new Date()).catch(() => undefined);
-      if (this.#timer !== undefined) this.#timer = setTimeout(next, PERIOD_MS);
+      await this.#look().catch(() => this.#stir());
+      if (this.#timer !== undefined) this.#timer = setTimeout(next, untilStep(PERIOD_MS));
     };
     this.#timer = setTimeout(next, PERIOD_MS);
   }
@@ -39,6 +48,28 @@ export class LogInAudit {
   close(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
+    void this.#endListening?.().catch(() => undefined);
+  }
+
+  #stir(): void {
+    this.#stirredAt = performance.now();
+  }
+
+  async #look(): Promise<void> {
+    if (!this.#endListening) await this.#listen();
+    const now = performance.now();
+    if (now > this.#stirredAt + WATCHFUL_MS && now < this.#askedAt + RESTING_MS) return;
+    this.#askedAt = now;
+    await this.take(new Date());
+  }
+
+  /** A database that tells nothing is asked all the time. */
+  async #listen(): Promise<void> {
+    this.#stir();
+    const onEnd = (): void => {
+      this.#endListening = undefined;
+    };
+    this.#endListening = await this.#parts.listen({ onEvent: () => this.#stir(), onEnd }).catch(() => undefined);
   }
 
   async take(now: Date): Promise<void> {
@@ -50,6 +81,7 @@ export class LogInAudit {
       if (!isRecorded) await this.#parts.audit.append(recordOf(event));
       await events.remove(event.id);
       this.#isDoubtful = false;
+      this.#stir();
     }
   }
 

@@ -137,7 +137,7 @@ export class Manager {
       onPlaced: (placement) => this.registry.expect(placement),
     });
     const { membership, registry, feed, incidents } = this;
-    this.history = new HealthHistory({ self: environment.server, beatMs: OWN_BEAT_MS, database, registry, log });
+    this.history = new HealthHistory({ self: environment.server, database, registry, log });
     this.regulator = new RegulatorLink({ cluster, server, memory, membership, registry });
     const { regulator } = this;
     const certificates = this.#certificates;
@@ -215,8 +215,8 @@ export class Manager {
     await openLinks();
     if (this.#memory.existed) this.membership.resume();
     else if (isFirst) this.degrees.placeFromFile();
-    this.#beat();
-    const endBeat = inStep(() => this.#beat(), OWN_BEAT_MS);
+    this.#beat(0);
+    const endBeat = inStep((lateMs) => this.#beat(lateMs), OWN_BEAT_MS);
     const housekeeping = setInterval(() => void this.incidents.closeUndecided(), HOUSEKEEPING_MS);
     this.server.onStop(async () => {
       endBeat();
@@ -302,12 +302,12 @@ export class Manager {
   }
 
   /** This manager is a server of the cluster like the others, and says so of itself. */
-  #beat(): void {
+  #beat(lateMs: number): void {
     const { server, incarnation } = this.server.environment;
     const processes = this.database.processes;
     const own = { kind: "serverHealth", server, incarnation, pid: process.pid, ready: true, role: "primary" } as const;
     this.registry.takeHealth({ ...own, counters: {}, processes, violations: this.server.takeViolations() });
-    this.history.beat(Date.now(), performance.now());
+    this.history.beat(Date.now(), lateMs);
     this.#endedCertificates.look();
     this.seating.keepMasters();
   }

@@ -22,12 +22,10 @@ import type {
 } from "@redoubt/shared";
 import type { ClusterFile } from "../launch/cluster-file.ts";
 import { inStep } from "../runtime/in-step.ts";
+import { REPORT_PERIOD_MS, RESTING_REPORT_PERIOD_MS } from "../runtime/report-period.ts";
 import { Heartbeats } from "./heartbeats.ts";
 import type { MemoryFile } from "./memory.ts";
 
-/** Of a node agent's reports, and of a server's. */
-export const AGENT_PERIOD_MS = 1_000;
-export const SERVER_PERIOD_MS = 1_000;
 const TICK_MS = 500;
 
 export interface NodeView {
@@ -102,7 +100,7 @@ export class Registry {
         lastReportAt: null,
         host: undefined,
         processes: [],
-        heartbeats: new Heartbeats(AGENT_PERIOD_MS, Date.now()),
+        heartbeats: new Heartbeats(RESTING_REPORT_PERIOD_MS, Date.now()),
         heardAtMs,
       });
     }
@@ -209,7 +207,7 @@ export class Registry {
     const now = this.#clock.beat(performance.now());
     for (const node of this.#nodes.values()) {
       const silentMs = now - node.heardAtMs;
-      const liveness = livenessAfter(silentMs, AGENT_PERIOD_MS);
+      const liveness = livenessAfter(silentMs, REPORT_PERIOD_MS);
       if (liveness !== "up")
         this.#enterNode(node, liveness, `its agent has been silent for ${(silentMs / 1000).toFixed(1)} s`);
     }
@@ -229,14 +227,14 @@ export class Registry {
       report,
       discarded: report !== undefined && this.#memory.value.discarded.includes(`${view.server} ${report.incarnation}`),
       health: isOfProcess
-        ? { ready: health.ready, silentMs: now - view.healthAtMs, periodMs: SERVER_PERIOD_MS }
+        ? { ready: health.ready, silentMs: now - view.healthAtMs, periodMs: REPORT_PERIOD_MS }
         : undefined,
       runningMs: now - view.runningSinceMs,
     });
     // Right after this manager started, what it remembers holds until there is evidence.
     const waiting = verdict.state === "unknown" || (verdict.state === "starting" && health === undefined);
     const remembered = waiting && view.state === "up" && this.#isRemembered(view);
-    if (remembered && now - view.runningSinceMs < 6 * SERVER_PERIOD_MS) return;
+    if (remembered && now - view.runningSinceMs < 6 * REPORT_PERIOD_MS) return;
     this.#enterServer(view, verdict.state, verdict.cause);
   }
 

@@ -2,7 +2,14 @@
  * Console sessions as the manager may see them: the public keys their tokens are signed with, and which sessions have
  * ended. Read from the log-in database, whose loss stops only log-in: until it is back, tokens end by themselves.
  */
-import { type AuthClient, AuthReader, createAuthClient, LogInEvents } from "@redoubt/database/auth";
+import {
+  type AuthClient,
+  AuthReader,
+  createAuthClient,
+  LogInEvents,
+  type LogInListener,
+  listenForLogIns,
+} from "@redoubt/database/auth";
 import type { JSONWebKeySet } from "jose";
 import { type Actor, type JwksProvider, roles, type SessionDirectory } from "../administration/index.ts";
 
@@ -59,6 +66,12 @@ export class ConsoleSessions implements JwksProvider, SessionDirectory {
   get events(): LogInEvents | undefined {
     const { client } = this;
     return client && new LogInEvents(client);
+  }
+
+  /** Resolves with what ends it; with undefined while the database has not been made yet. */
+  async listen(listener: LogInListener): Promise<(() => Promise<void>) | undefined> {
+    const url = this.#url();
+    return url === undefined ? undefined : listenForLogIns(url, listener);
   }
 
   #reader(): AuthReader | undefined {

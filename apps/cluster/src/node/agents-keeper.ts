@@ -7,6 +7,7 @@
  */
 import { existsSync } from "node:fs";
 import { isAlive, type ProcessRecord, readProcessRecord } from "../adapters/supervisor/index.ts";
+import { untilStep } from "../runtime/in-step.ts";
 import { LifeLine } from "./life-line.ts";
 
 const LOOK_MS = 50;
@@ -81,7 +82,7 @@ export class AgentsKeeper {
     if (this.#isClosed) return;
     this.#timer = setTimeout(() => {
       void this.look();
-      this.#lookIn(this.#lifeLine.isHeld ? HELD_LOOK_MS : LOOK_MS);
+      this.#lookIn(this.#lifeLine.isHeld ? untilStep(HELD_LOOK_MS) : LOOK_MS);
     }, pauseMs);
   }
 

@@ -5,8 +5,8 @@ import { ProcessorReader } from "../adapters/supervisor/index.ts";
 import { FiguresReader } from "./figures.ts";
 
 test("a reading now and then says what host and servers use", () => {
-  const reader = new FiguresReader(tmpdir(), new ProcessorReader(), 500);
-  for (const at of [0, 500, 1_030]) reader.beat(at);
+  const reader = new FiguresReader(tmpdir(), new ProcessorReader());
+  for (const lateMs of [0, 30, 2]) reader.beat(lateMs);
   const running = { server: "state-replica-1", pid: process.pid } as ServerReport;
   const ended = { server: "state-replica-2", pid: null } as ServerReport;
   const figures = reader.readIfDue(1_030, [running, ended]);

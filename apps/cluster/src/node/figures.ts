@@ -3,39 +3,43 @@ import { statfsSync } from "node:fs";
 import { cpus } from "node:os";
 import type { NodeFigures, ServerReport } from "@redoubt/shared";
 import type { ProcessorReader } from "../adapters/supervisor/index.ts";
-import { Lateness } from "../runtime/lateness.ts";
 
 const READ_EVERY_MS = 20_000;
 
 export class FiguresReader {
   readonly #folder: string;
   readonly #processors: Pick<ProcessorReader, "useOf">;
-  readonly #lateness: Lateness;
+  /** Of the latest beat since the last reading. */
+  #lagMs = 0;
   #readAt = Number.NEGATIVE_INFINITY;
 
   /** @param folder lies on the file system that is looked at */
-  constructor(folder: string, processors: Pick<ProcessorReader, "useOf">, beatMs: number) {
+  constructor(folder: string, processors: Pick<ProcessorReader, "useOf">) {
     this.#folder = folder;
     this.#processors = processors;
-    this.#lateness = new Lateness(beatMs);
   }
 
   /** To be called at each beat. */
-  beat(now: number): void {
-    this.#lateness.beat(now);
+  beat(lateMs: number): void {
+    this.#lagMs = Math.max(this.#lagMs, lateMs);
   }
 
   /** Undefined while the last reading is new enough. */
   readIfDue(now: number, servers: readonly ServerReport[]): NodeFigures | undefined {
     if (now - this.#readAt < READ_EVERY_MS) return undefined;
     this.#readAt = now;
+    const lagMs = this.#lagMs;
+    this.#lagMs = 0;
     let [busyMs, idleMs] = [0, 0];
     for (const { times } of cpus()) {
       busyMs += times.user + times.nice + times.sys + times.irq;
       idleMs += times.idle;
     }
     return {
-      ...{ busyMs, idleMs, diskUsedBytes: this.#diskUsedBytes(), lagMs: this.#lateness.take() },
+      busyMs,
+      idleMs,
+      diskUsedBytes: this.#diskUsedBytes(),
+      lagMs,
       servers: servers.flatMap(({ server, pid }) => {
         const use = pid === null ? undefined : this.#processors.useOf(pid);
         return use ? [{ server, ...use }] : [];

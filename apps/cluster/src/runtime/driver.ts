@@ -14,6 +14,7 @@ import {
   type DamagedRecord,
   type SendEffect,
 } from "@redoubt/protocol";
+import type { Draft } from "@redoubt/shared";
 import type { Journal } from "../adapters/journal/index.ts";
 import { type CheckpointOptions, Checkpoints } from "./checkpoints.ts";
 import type { RecordCodec } from "./record-codec.ts";
@@ -32,6 +33,8 @@ export interface DriverParts<Input extends AnyInput, Effect extends AnyEffect> {
   readonly codec: RecordCodec;
   readonly send: (effect: SendEffect) => void;
   readonly perform: (effect: OwnEffect<Effect>) => void;
+  /** True for work that nobody outside hears of but by later effects: it is done while the disk writes. */
+  readonly isInward?: (effect: Effect) => boolean;
   /** Called with true when the disk falls behind, so that nothing more is read from the links until it has caught up. */
   readonly onPressure?: (isHigh: boolean) => void;
   /** After every input that the core has taken in. */
@@ -46,8 +49,9 @@ export interface DriverParts<Input extends AnyInput, Effect extends AnyEffect> {
 const PENDING_HIGH_BYTES = 64 * 1024 * 1024;
 const PENDING_LOW_BYTES = 16 * 1024 * 1024;
 
-/** Node's timers fire at once when they are to wait for longer; one that fires early finds nothing due and is armed again. */
 const LATE_MS = 20;
+const EARLY_MS = 100;
+/** Node's timers fire at once when they are to wait for longer; one that fires early finds nothing due and is armed again. */
 const TIMER_MS_MAX = 2 ** 31 - 1;
 
 interface Waiting<Effect> {
@@ -142,13 +146,20 @@ export class Driver<Input extends AnyInput, Effect extends AnyEffect> {
     this.input(input as unknown as WithoutClock<Input>);
   }
 
-  /** Gives the core one input; safe to call from within `perform`. */
+  /** Gives the core one input, which is the core's from here on; safe to call from within `perform`. */
   input(input: WithoutClock<Input>): void {
     if (this.#stopped) return;
-    this.#later.push({ ...input, now: performance.now(), wall: Date.now() } as unknown as Input);
-    if (this.#stepping) return;
+    // Not a copy with two more fields: V8 gives each such copy a shape of its own, and whoever reads it pays for that.
+    const stamped = input as unknown as Draft<AnyInput>;
+    stamped.now = performance.now();
+    stamped.wall = Date.now();
+    if (this.#stepping) {
+      this.#later.push(stamped as Input);
+      return;
+    }
     this.#stepping = true;
     try {
+      this.#step(stamped as Input);
       for (let next = this.#later.shift(); next !== undefined; next = this.#later.shift()) this.#step(next);
     } finally {
       this.#stepping = false;
@@ -172,6 +183,7 @@ export class Driver<Input extends AnyInput, Effect extends AnyEffect> {
       if (effect.kind === "append") this.#append(effect as AppendEffect);
       else if (effect.kind === "readRecord") void this.#read(effect as ReadEffect);
       else if (effect.kind === "repairRecord") void this.#repair(effect as RepairEffect);
+      else if (this.#parts.isInward?.(effect)) this.#parts.perform(effect as unknown as OwnEffect<Effect>);
       else this.#outbox.push({ effect, synced: this.#syncedAppended, written: this.#writtenAppended });
     }
     this.#drain();
@@ -232,9 +244,9 @@ export class Driver<Input extends AnyInput, Effect extends AnyEffect> {
       else this.#parts.perform(waiting.effect as unknown as OwnEffect<Effect>);
     }
     if (this.#outboxHead === outbox.length) {
-      outbox.length = 0;
-      this.#outboxHead = 0;
-    } else if (this.#outboxHead > 4096) {
+      // One by one, by which the array keeps its room.
+      for (; this.#outboxHead > 0; this.#outboxHead--) outbox.pop();
+    } else if (this.#outboxHead > 256 && this.#outboxHead * 2 > outbox.length) {
       outbox.splice(0, this.#outboxHead);
       this.#outboxHead = 0;
     }
@@ -243,8 +255,8 @@ export class Driver<Input extends AnyInput, Effect extends AnyEffect> {
   #armTimer(): void {
     const wakeAt = this.#parts.core.wakeAt ?? Number.POSITIVE_INFINITY;
     if (wakeAt === this.#timerAt) return;
-    // An earlier timer may stay: it ticks early, finds nothing due, and arms the right one.
-    if (wakeAt > this.#timerAt && this.#timer !== undefined) return;
+    // A timer that is a little too early may stay: it ticks early, finds nothing due, and arms the right one.
+    if (wakeAt > this.#timerAt && wakeAt < this.#timerAt + EARLY_MS && this.#timer !== undefined) return;
     clearTimeout(this.#timer);
     this.#timer = undefined;
     this.#timerAt = wakeAt;

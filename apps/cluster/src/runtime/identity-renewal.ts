@@ -13,7 +13,7 @@ import { TLS_FILES } from "./data-layout.ts";
 /** A third of a certificate's life: two more tries before it ends. */
 const RENEW_AFTER_MS = 8 * 3_600_000;
 /** How often keepers look at the certificate, and servers at the file. */
-export const IDENTITY_LOOK_MS = 5_000;
+export const IDENTITY_LOOK_MS = 4_000;
 const LAID_DOWN_LOOK_MS = 10;
 
 /** When the certificate in this folder was laid down (ms since 1970); undefined when there is none. */
@@ -31,10 +31,22 @@ export type IdentityAge = "fresh" | "old" | "ended";
 /** Of the certificate in this folder; undefined when there is none. */
 export function identityAge(folder: string, now = Date.now()): IdentityAge | undefined {
   if (identityTime(folder) === undefined) return undefined;
-  const { validFrom, validTo } = new X509Certificate(readFileSync(join(folder, TLS_FILES.certificate)));
-  const begin = Date.parse(validFrom);
-  if (now < begin || now >= Date.parse(validTo)) return "ended";
+  const { begin, end } = validityOf(folder);
+  if (now < begin || now >= end) return "ended";
   return now - begin > RENEW_AFTER_MS ? "old" : "fresh";
+}
+
+/** By folder: to take a certificate apart costs a resting agent more than all else it does. */
+const validities = new Map<string, { readonly text: string; readonly begin: number; readonly end: number }>();
+
+function validityOf(folder: string): { readonly begin: number; readonly end: number } {
+  const text = readFileSync(join(folder, TLS_FILES.certificate), "utf8");
+  const known = validities.get(folder);
+  if (known?.text === text) return known;
+  const { validFrom, validTo } = new X509Certificate(text);
+  const validity = { text, begin: Date.parse(validFrom), end: Date.parse(validTo) };
+  validities.set(folder, validity);
+  return validity;
 }
 
 export function isIdentityOld(folder: string, now = Date.now()): boolean {

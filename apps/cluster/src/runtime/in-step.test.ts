@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { inStep } from "./in-step.ts";
+import { reportPeriod } from "./report-period.ts";
 
 beforeEach(() => {
   vi.useFakeTimers({ now: 10_300 });
@@ -11,7 +12,7 @@ afterEach(() => {
 test("whenever they began, all work at the ends of the clock's periods, once each", () => {
   const times: number[][] = [[], []];
   const stops = [inStep(() => times[0]?.push(Date.now()), 1_000)];
-  vi.advanceTimersByTime(1_400);
+  vi.advanceTimersByTime(1_500);
   stops.push(inStep(() => times[1]?.push(Date.now()), 1_000));
   vi.advanceTimersByTime(2_500);
   for (const stop of stops) stop();
@@ -33,4 +34,28 @@ test("a timer that comes early does not make work twice", () => {
   vi.advanceTimersByTime(500);
   expect(count).toBe(2);
   stop();
+});
+
+test("a process that rests reports half as often, and is never silent for as long as makes it suspect", () => {
+  let share = 0;
+  const times: number[] = [];
+  const stop = inStep(
+    () => times.push(Date.now()),
+    reportPeriod(() => share),
+  );
+  const pauses = () => times.slice(1).map((time, index) => time - (times[index] ?? 0));
+  vi.advanceTimersByTime(30_000);
+  expect(pauses().slice(0, 5)).toEqual([1_000, 1_000, 1_000, 1_000, 1_000]);
+  expect(pauses().slice(-2)).toEqual([2_000, 2_000]);
+  share = 0.5;
+  vi.advanceTimersByTime(4_000);
+  stop();
+  expect(pauses().slice(-2)).toEqual([1_000, 1_000]);
+  expect(Math.max(...pauses())).toBe(2_000);
+});
+
+test("there is no rest on a machine that wakes a process late", () => {
+  const period = reportPeriod(() => 0);
+  for (let count = 0; count < 20; count++) period(0);
+  expect([period(0), period(200), period(0)]).toEqual([2_000, 1_000, 1_000]);
 });

@@ -13,7 +13,7 @@ import {
   writeRecord,
   ZERO_DIGEST,
 } from "@redoubt/shared";
-import { Packr } from "msgpackr";
+import { Packr, RESERVE_START_SPACE } from "msgpackr";
 
 export interface RecordCodec {
   readonly encode: (record: unknown) => Uint8Array;
@@ -47,6 +47,13 @@ function readParent(reader: ByteReader): RequestId | null {
   return requestId === (ZERO_DIGEST as string) ? null : requestId;
 }
 
+/** A byte and msgpack behind it, without a copy. */
+export function packTagged(tag: number, value: unknown): Uint8Array {
+  const bytes = packr.pack(value, RESERVE_START_SPACE | 1);
+  bytes[0] = tag;
+  return bytes;
+}
+
 export const recordCodec: RecordCodec = {
   encode(record) {
     if (isChange(record)) {
@@ -55,11 +62,7 @@ export const recordCodec: RecordCodec = {
       writer.list(record.parents, (parent) => writer.digest(parent ?? ZERO_DIGEST));
       return writer.finish();
     }
-    const body = packr.pack(record);
-    const bytes = new Uint8Array(body.length + 1);
-    bytes[0] = GENERAL;
-    bytes.set(body, 1);
-    return bytes;
+    return packTagged(GENERAL, record);
   },
   decode(payload) {
     if (payload[0] === GENERAL) return packr.unpack(payload.subarray(1));

@@ -27,10 +27,9 @@ import type { ServerEnvironment } from "../env.ts";
 import { dataLayout, TLS_FILES } from "./data-layout.ts";
 import { IDENTITY_LOOK_MS, identityLaidDown, identityTime } from "./identity-renewal.ts";
 import { inStep } from "./in-step.ts";
-import { Lateness } from "./lateness.ts";
+import { reportPeriod } from "./report-period.ts";
 import { decodeMessage, encodeMessage, type WireMessage } from "./wire.ts";
 
-const HEALTH_INTERVAL_MS = 1_000;
 const VIOLATIONS_MAX = 64;
 const VIOLATIONS_TOLD_AFTER_MS = 100;
 
@@ -70,6 +69,7 @@ export class ServerProcess {
   #links: PeerLinks | undefined;
   #listener: LinkServer | undefined;
   readonly #revocations = new Revocations();
+  #lastSent: { readonly message: WireMessage; readonly frame: Uint8Array } | undefined;
   #directoryVersion = -1;
   /** Who of the configuration managers manages, as far as it was told. */
   #manager: ServerName | undefined;
@@ -148,8 +148,10 @@ export class ServerProcess {
     this.onStop(async () => this.#links?.close());
   }
 
+  /** One message that goes to several peers in a row is encoded once. */
   send(to: ServerName, message: WireMessage): void {
-    this.sendFrame(to, encodeMessage(message));
+    if (this.#lastSent?.message !== message) this.#lastSent = { message, frame: encodeMessage(message) };
+    this.sendFrame(to, this.#lastSent.frame);
   }
 
   /** What a core sends. To it there is one manager: whoever manages now. */
@@ -225,10 +227,9 @@ export class ServerProcess {
     for (const listener of this.#applicationListeners) listener(applications);
   }
 
-  /** Tells the manager every second how this server is, until the function is called that it returns. */
+  /** Tells the manager regularly how this server is, until the function is called that it returns. */
   reportHealth(part: () => HealthPart): () => void {
-    const lateness = new Lateness(HEALTH_INTERVAL_MS);
-    const report = (): void => {
+    const report = (lagMs = 0): void => {
       const { server, incarnation } = this.environment;
       const own = part();
       const message: ServerHealthMessage = {
@@ -238,17 +239,14 @@ export class ServerProcess {
         pid: process.pid,
         violations: this.takeViolations(),
         ...own,
-        counters: { ...own.counters, lagMs: lateness.take() },
+        counters: { lagMs, ...own.counters },
         ...(this.#condition && { condition: this.#condition }),
       };
       for (const peer of this.#peers) if (peer.component === "configuration-manager") this.send(peer.server, message);
     };
     report();
     this.#reportNow = report;
-    const rest = inStep(() => {
-      lateness.beat(performance.now());
-      report();
-    }, HEALTH_INTERVAL_MS);
+    const rest = inStep(report, reportPeriod());
     this.onStop(async () => {
       rest();
       clearTimeout(this.#violationsTimer);
@@ -265,8 +263,8 @@ export class ServerProcess {
   }
 
   /** In step with other processes, until this one stops. */
-  regularly(work: () => void, periodMs: number): void {
-    const end = inStep(work, periodMs);
+  regularly(...[work, period]: Parameters<typeof inStep>): void {
+    const end = inStep(work, period);
     this.onStop(async () => end());
   }
 

@@ -16,19 +16,12 @@ import {
   MAY_SEND,
   MAY_SEND_CONTROL,
 } from "@redoubt/shared";
-import { packGeneral, unpackGeneral } from "./record-codec.ts";
+import { packTagged, unpackGeneral } from "./record-codec.ts";
 
 export type WireMessage = AnyMessage | ControlMessage;
 
-export function encodeMessage(message: WireMessage): Uint8Array {
-  const laidOut = encodeLaidOut(message as AnyMessage);
-  if (laidOut) return laidOut;
-  const body = packGeneral(message);
-  const frame = new Uint8Array(body.length + 1);
-  frame[0] = GENERAL_TAG;
-  frame.set(body, 1);
-  return frame;
-}
+export const encodeMessage = (message: WireMessage): Uint8Array =>
+  encodeLaidOut(message as AnyMessage) ?? packTagged(GENERAL_TAG, message);
 
 export type Decoded =
   | { readonly ok: true; readonly message: WireMessage }

@@ -3,10 +3,9 @@
  * the environment. The build runs it with `--keep-code` to have the program's code kept.
  */
 import { dirname, join } from "node:path";
-import { setFlagsFromString } from "node:v8";
 import type { ServerEnvironment } from "../env.ts";
 import { keepCode, loadBundle, mapStacks, nameEnvironment } from "./load-bundle.ts";
-import { tidyAfterStart } from "./tidy.ts";
+import { tidyWhenResting } from "./tidy.ts";
 
 /** What each program exports. */
 interface Program {
@@ -17,12 +16,10 @@ interface Program {
 const [, self = "", component = "", flag] = process.argv;
 const file = join(dirname(self), `${component}.cjs`);
 nameEnvironment();
-// A cluster has more processes than its machine has cores: threads that help to collect young garbage only wait for each other.
-setFlagsFromString("--no-parallel-scavenge");
 if (flag === "--keep-code") keepCode(file);
 else {
   mapStacks(file);
   const { readServerEnvironment, run } = loadBundle(file).exports as Program;
   void run(readServerEnvironment());
-  tidyAfterStart();
+  tidyWhenResting();
 }

@@ -1,5 +1,5 @@
 import { afterEach, expect, test, vi } from "vitest";
-import { collectGarbage, tidyAfterStart } from "./tidy.ts";
+import { collectGarbage, tidyWhenResting } from "./tidy.ts";
 
 afterEach(() => void vi.useRealTimers());
 
@@ -7,18 +7,27 @@ test("garbage is collected in a process that was started without a flag for it",
   const garbage = new WeakRef(Array.from({ length: 100_000 }, (_, index) => ({ index })));
   // A reference lives on until the turn that made it is over.
   await new Promise((resolve) => setImmediate(resolve));
-  collectGarbage();
+  await collectGarbage();
   expect(garbage.deref()).toBeUndefined();
 });
 
-test("a busy process is not held up; it is tidied once, when it rests", () => {
-  vi.useFakeTimers();
-  const shares = [0.9, 0.2, 0.05, 0.01];
-  const collect = vi.fn();
-  tidyAfterStart(() => shares.shift() ?? 0, collect);
-  vi.advanceTimersByTime(20_000);
-  expect(collect).not.toHaveBeenCalled();
-  vi.advanceTimersByTime(60_000);
-  expect(collect).toHaveBeenCalledTimes(1);
-  expect(shares).toEqual([0.01]);
+test("a process is tidied soon after its start, and later only after half a minute of rest and when it has grown", async () => {
+  vi.useFakeTimers({ now: 0 });
+  const now = { share: 0.9, bytes: 100e6 };
+  const collect = vi.fn(async () => {
+    now.bytes = 50e6;
+  });
+  const end = tidyWhenResting({ busyShare: () => now.share, residentBytes: () => now.bytes, collect });
+  const after = async (ms: number, change = {}) => {
+    Object.assign(now, change);
+    await vi.advanceTimersByTimeAsync(ms);
+    return collect.mock.calls.length;
+  };
+  expect(await after(10_000)).toBe(0);
+  expect(await after(2_000, { share: 0 })).toBe(1);
+  expect(await after(120_000)).toBe(1);
+  expect(await after(120_000, { share: 0.5, bytes: 200e6 })).toBe(1);
+  expect(await after(28_000, { share: 0 })).toBe(1);
+  expect(await after(2_000)).toBe(2);
+  end();
 });

@@ -1,38 +1,57 @@
 /**
- * Gives back what a server's start leaves in memory: V8 collects garbage when more of it is made, and a server that nobody asks
- * anything makes none. Once, as soon as nothing has to wait for it.
+ * Gives back what a start or a time of work leaves in memory: V8 collects garbage when more of it is made, and a server that nobody asks
+ * anything makes none. The next requests pay for it, so after work it waits until the pause has become a rest.
  */
-import { performance } from "node:perf_hooks";
-import { setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
+import { busyShareSinceLast } from "../runtime/busy-share.ts";
+import { inStep } from "../runtime/in-step.ts";
 
-const LOOK_MS = 10_000;
+const LOOK_MS = 2_000;
 /** Part of the time in which this process had something to do. */
-const BUSY_SHARE = 0.1;
+const BUSY_SHARE = 0.03;
+const RESTING_LOOKS = 15;
+/** Less is not worth it. */
+const GROWN_BYTES = 4 * 1024 * 1024;
 
-export function tidyAfterStart(busyShare = busyShareSinceLast(), collect = collectGarbage): void {
-  const timer = setInterval(() => {
-    if (busyShare() > BUSY_SHARE) return;
-    clearInterval(timer);
-    collect();
+export interface TidyParts {
+  /** Since it was asked last. */
+  readonly busyShare: () => number;
+  readonly residentBytes: () => number;
+  readonly collect: () => Promise<void>;
+}
+
+const ofThisProcess = (): TidyParts => ({
+  busyShare: busyShareSinceLast(),
+  residentBytes: process.memoryUsage.rss,
+  collect: collectGarbage,
+});
+
+/** Until the function is called that it returns. */
+export function tidyWhenResting({ busyShare, residentBytes, collect }: TidyParts = ofThisProcess()): () => void {
+  let tidyBytes = 0;
+  let quietLooks = 0;
+  let looks = 0;
+  return inStep(() => {
+    quietLooks = busyShare() > BUSY_SHARE ? 0 : quietLooks + 1;
+    const isStarting = ++looks <= RESTING_LOOKS;
+    if (quietLooks < (isStarting ? 1 : RESTING_LOOKS)) return;
+    quietLooks = 0;
+    if (residentBytes() < tidyBytes + GROWN_BYTES) return;
+    void collect().then(() => {
+      tidyBytes = residentBytes();
+    });
   }, LOOK_MS);
-  timer.unref();
 }
 
-function busyShareSinceLast(): () => number {
-  let before = performance.eventLoopUtilization();
-  return () => {
-    const now = performance.eventLoopUtilization();
-    const { utilization } = performance.eventLoopUtilization(now, before);
-    before = now;
-    return utilization;
-  };
-}
-
-/** The only way to ask for it in a process that was started without `--expose-gc`: a context made meanwhile has the function. */
-export function collectGarbage(): void {
-  setFlagsFromString("--expose-gc");
-  const collect = runInNewContext("gc") as () => void;
-  setFlagsFromString("--no-expose-gc");
-  collect();
+/** The only collection that also shrinks the heap is the inspector's. A session within the process opens no port. */
+export async function collectGarbage(): Promise<void> {
+  if (!process.features.inspector) return;
+  const { Session } = process.getBuiltinModule("node:inspector/promises");
+  const session = new Session();
+  session.connect();
+  try {
+    await session.post("HeapProfiler.collectGarbage");
+  } finally {
+    // Not from within the inspector's own call.
+    setImmediate(() => session.disconnect());
+  }
 }

@@ -33,6 +33,8 @@ const TIME_LIMIT_MS = 500;
 /** Loading takes a fraction of a second; on a machine with much other work it has yet to come to an end. */
 const START_LIMIT_MS = 60_000;
 const MEMORY_MEGABYTES = 128;
+/** Nothing of a test outlives it. */
+const YOUNG_MEGABYTES = 3;
 /** Tests handed over at once. */
 const BATCH_MAX = 64;
 /** How often within a time limit the progress is looked at. */
@@ -93,7 +95,10 @@ class AcceptanceThread implements AcceptanceWorker {
       execArgv: [],
       stdout: true,
       stderr: true,
-      resourceLimits: { maxOldGenerationSizeMb: this.#options.memoryMegabytes ?? MEMORY_MEGABYTES },
+      resourceLimits: {
+        maxOldGenerationSizeMb: this.#options.memoryMegabytes ?? MEMORY_MEGABYTES,
+        maxYoungGenerationSizeMb: YOUNG_MEGABYTES,
+      },
     });
     this.#thread = thread;
     this.#ready = false;

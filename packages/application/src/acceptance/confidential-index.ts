@@ -1,6 +1,6 @@
 /**
  * Where the confidential texts of a store are found in a reply: by text its owners, and by the first six letters the lengths of
- * the texts that begin so. A replica keeps one beside its objects. Looking through a text costs one map look-up per letter, and one
+ * the texts that begin so. A replica keeps one beside its objects. Looking through a text costs at most one map look-up per letter, and one
  * per length where a text may begin, whatever the number of objects and however alike their texts are: clients choose many of
  * them, and must not be able to make the check slow. It does not know who may see what (confidentiality.ts decides).
  */
@@ -12,11 +12,22 @@ import { CONFIDENTIAL_LENGTH_MIN, normalise } from "./normalise.ts";
 /** Nearly every text has one owner, which then needs no map of its own. */
 type Owners = { readonly object: string; readonly field: string } | Map<string, string>;
 
+const SIEVE_BITS = 15;
+
+function meshOf(text: string, from: number): number {
+  let hash = 0;
+  for (let at = from; at < from + CONFIDENTIAL_LENGTH_MIN; at++)
+    hash = Math.imul(hash ^ text.charCodeAt(at), 0x9e37_79b1);
+  return hash >>> (32 - SIEVE_BITS);
+}
+
 export class ConfidentialIndex {
   readonly #contract: ContractJson;
   readonly #owners = new Map<string, Owners>();
   /** First letters → length → how many texts of that length begin so. */
   readonly #lengths = new Map<string, Map<number, number>>();
+  /** 1 where the first letters of a text have ever had this hash: most places of a reply are passed without a look-up. */
+  readonly #sieve = new Uint8Array(2 ** SIEVE_BITS);
   readonly #textsOf = new Map<string, readonly string[]>();
 
   constructor(contract: ContractJson) {
@@ -27,6 +38,11 @@ export class ConfidentialIndex {
   textsOf(object: string, value: unknown): readonly string[] | undefined {
     const fields = objectContractOf(this.#contract, object)?.confidential ?? [];
     return fields.length === 0 ? undefined : fields.map(({ field }) => confidentialText(value, field));
+  }
+
+  /** Whether objects of its type have confidential texts. */
+  isWatched(object: string): boolean {
+    return (objectContractOf(this.#contract, object)?.confidential ?? []).length > 0;
   }
 
   /** The texts that are watched for an object. */
@@ -67,6 +83,7 @@ export class ConfidentialIndex {
   /** The first confidential text in a normalised text for which `isLeak` says yes; see {@link FindConfidential}. */
   readonly find: FindConfidential = (normalised, isLeak) => {
     for (let at = 0; at + CONFIDENTIAL_LENGTH_MIN <= normalised.length; at++) {
+      if (this.#sieve[meshOf(normalised, at)] === 0) continue;
       const lengths = this.#lengths.get(normalised.slice(at, at + CONFIDENTIAL_LENGTH_MIN));
       for (const length of lengths?.keys() ?? []) {
         if (at + length > normalised.length) continue;
@@ -108,6 +125,7 @@ export class ConfidentialIndex {
   }
 
   #count(text: string, change: 1 | -1): void {
+    this.#sieve[meshOf(text, 0)] = 1;
     const prefix = text.slice(0, CONFIDENTIAL_LENGTH_MIN);
     const lengths = this.#lengths.get(prefix) ?? new Map<number, number>();
     const count = (lengths.get(text.length) ?? 0) + change;

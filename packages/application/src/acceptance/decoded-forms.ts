@@ -52,13 +52,29 @@ function isReadable(text: string): boolean {
 }
 
 const A = 97;
-const rotated = (text: string): string =>
-  text.replace(/[a-z]/g, (letter) => String.fromCharCode(((letter.charCodeAt(0) - A + 13) % 26) + A));
+/** So many arguments a call takes anywhere. */
+const CODES_AT_ONCE = 8_192;
+
+function textOfCodes(codes: number[]): string {
+  if (codes.length <= CODES_AT_ONCE) return String.fromCharCode.apply(undefined, codes);
+  let text = "";
+  for (let at = 0; at < codes.length; at += CODES_AT_ONCE) text += textOfCodes(codes.slice(at, at + CODES_AT_ONCE));
+  return text;
+}
+
+function rotated(text: string): string {
+  const codes = new Array<number>(text.length);
+  for (let at = 0; at < text.length; at++) {
+    const code = text.charCodeAt(at);
+    codes[at] = code >= A && code < A + 26 ? ((code - A + 13) % 26) + A : code;
+  }
+  return textOfCodes(codes);
+}
 
 function everySecond(text: string, first: 0 | 1): string {
-  let found = "";
-  for (let at = first; at < text.length; at += 2) found += text[at];
-  return found;
+  const codes: number[] = [];
+  for (let at = first; at < text.length; at += 2) codes.push(text.charCodeAt(at));
+  return textOfCodes(codes);
 }
 
 function character(hex: string | undefined, code: string | undefined): string {
@@ -82,7 +98,16 @@ function base32Decoded(run: string): string {
   return textOf(bytes);
 }
 
-const reversed = (text: string): string => Array.from(text).reverse().join("");
+/** The two halves of a character beyond U+FFFF keep their order. */
+function reversed(text: string): string {
+  const codes = new Array<number>(text.length);
+  for (let at = 0, to = text.length - 1; at < text.length; at++) {
+    const first = at;
+    if ((text.codePointAt(at) as number) > 0xffff) codes[to--] = text.charCodeAt(++at);
+    codes[to--] = text.charCodeAt(first);
+  }
+  return textOfCodes(codes);
+}
 
 const percentDecoded = (text: string): string =>
   text.replace(/(?:%[0-9a-fA-F]{2})+/g, (run) => hexDecoded(run.replaceAll("%", "")));
@@ -93,11 +118,11 @@ const hexDecoded = (run: string): string =>
 const codesDecoded = (run: string): string => textOf(run.trim().split("\n").map(Number));
 
 const utf8Decoder = new TextDecoder("utf-8");
-const textOf = (bytes: readonly number[]): string => utf8Decoder.decode(Uint8Array.from(bytes));
+const textOf = (bytes: readonly number[]): string => utf8Decoder.decode(new Uint8Array(bytes));
 
 /** Each run decoded at its four alignments: what stands before the secret shifts it. */
 function* base64Runs(text: string): Generator<string> {
-  for (const run of text.match(BASE64_RUN) ?? [])
+  for (const run of new Set(text.match(BASE64_RUN)))
     for (let skip = 0; skip < 4; skip++) yield base64Decoded(run.slice(skip));
 }
 

@@ -2,7 +2,7 @@
  * The record of a change made from what is stored of it: canonical texts, in which the keys of an object have one order, whatever
  * order the application wrote them in. Members, acceptance test servers and the test kit do it by this.
  */
-import { parseStored } from "@redoubt/shared";
+import { type Draft, parseStored } from "@redoubt/shared";
 import type { ContractJson } from "../contract/contract-json.ts";
 import { objectContractOf } from "../contract/contract-json.ts";
 import type { AcceptanceRecord, RecordedAccess, RecordedRead, RecordedWrite } from "./record.ts";
@@ -47,27 +47,35 @@ export function recordOfStored(contract: ContractJson, stored: StoredRecord): Ac
   const input = parse(stored.input);
   if (!reply.ok || !input.ok || typeof reply.value !== "object" || reply.value === null) return undefined;
   const reads: RecordedRead[] = [];
+  // What is written was mostly read before.
+  const read = new Map<string, { readonly bytes: string | null; readonly value: Parsed }>();
   for (const { object, bytes } of stored.reads) {
     const value = parseObject(contract, object, bytes);
+    read.set(object, { bytes, value });
     if (!value.ok) return undefined;
-    reads.push({ object, value: value.value, ...(value.schema === undefined ? {} : { schema: value.schema }) });
+    reads.push(
+      value.schema === undefined
+        ? { object, value: value.value }
+        : { object, value: value.value, schema: value.schema },
+    );
   }
   const writes: RecordedWrite[] = [];
   for (const { object, before, after } of stored.writes) {
-    const [earlier, later] = [parseObject(contract, object, before), parseObject(contract, object, after)];
+    const known = read.get(object);
+    // An upgrade is the developer's code, and may change the value it is given.
+    const isShared = known?.bytes === before && known.value.ok && known.value.schema === undefined;
+    const earlier = isShared ? known.value : parseObject(contract, object, before);
+    const later = parseObject(contract, object, after);
     if (!earlier.ok || !later.ok) return undefined;
-    writes.push({
-      object,
-      before: earlier.value,
-      after: later.value,
-      ...(earlier.schema === undefined ? {} : { beforeSchema: earlier.schema }),
-      ...(later.schema === undefined ? {} : { afterSchema: later.schema }),
-    });
+    const write: Draft<RecordedWrite> = { object, before: earlier.value, after: later.value };
+    if (earlier.schema !== undefined) write.beforeSchema = earlier.schema;
+    if (later.schema !== undefined) write.afterSchema = later.schema;
+    writes.push(write);
   }
   const { operation, applicationVersion, principal, now, accesses } = stored;
   const { status, body } = reply.value as { status?: unknown; body?: unknown };
   if (typeof status !== "number") return undefined;
-  return {
+  const record: Draft<AcceptanceRecord> = {
     operation,
     applicationVersion,
     input: input.value,
@@ -75,7 +83,8 @@ export function recordOfStored(contract: ContractJson, stored: StoredRecord): Ac
     now,
     reads,
     writes,
-    ...(accesses ? { accesses } : {}),
     reply: { status, body },
   };
+  if (accesses) record.accesses = accesses;
+  return record;
 }

@@ -29,30 +29,32 @@ export function readersOf(contract: ContractJson): ContractReaders {
   return readers;
 }
 
-function makeReaders(contract: ContractJson): ContractReaders {
-  const made = new Map<string, ValueReader | undefined>();
-  const once = (name: string, make: () => ValueReader | undefined): ValueReader | undefined => {
-    if (!made.has(name)) made.set(name, make());
-    return made.get(name);
-  };
-  return {
-    input: (name) =>
-      once(`input ${name}`, () => {
-        const rules = operationOf(contract, name)?.rules;
-        return rules && openRules(rules.input);
-      }),
-    output: (name) =>
-      once(`output ${name}`, () => {
-        const operation = operationOf(contract, name);
-        return operation && readerOf(operation.rules?.output, operation.output);
-      }),
-    object: (type) =>
-      once(`object ${type}`, () => {
-        const object = Object.hasOwn(contract.objects, type) ? contract.objects[type] : undefined;
-        return object && readerOf(object.rules, object.schema);
-      }),
+/** Names that the contract lacks are not kept: anybody can make them up. */
+function keptByName(make: (name: string) => ValueReader | undefined): (name: string) => ValueReader | undefined {
+  const made = new Map<string, ValueReader>();
+  return (name) => {
+    const kept = made.get(name);
+    if (kept) return kept;
+    const reader = make(name);
+    if (reader) made.set(name, reader);
+    return reader;
   };
 }
+
+const makeReaders = (contract: ContractJson): ContractReaders => ({
+  input: keptByName((name) => {
+    const rules = operationOf(contract, name)?.rules;
+    return rules && openRules(rules.input);
+  }),
+  output: keptByName((name) => {
+    const operation = operationOf(contract, name);
+    return operation && readerOf(operation.rules?.output, operation.output);
+  }),
+  object: keptByName((type) => {
+    const object = Object.hasOwn(contract.objects, type) ? contract.objects[type] : undefined;
+    return object && readerOf(object.rules, object.schema);
+  }),
+});
 
 /** Bundles of before rules were written down have the JSON Schema alone. */
 function readerOf(rules: ValueRules | undefined, schema: JsonSchema): ValueReader {

@@ -25,7 +25,9 @@ export function openRules({ nodes, alters }: ValueRules): ValueReader {
   return {
     alters,
     read(value) {
-      const result = core.safeParse(schema, value, { error: expectedOf });
+      // Our words for what is wrong make zod several times slower also where nothing is.
+      const plain = core.safeParse(schema, value);
+      const result = plain.success ? plain : core.safeParse(schema, value, { error: expectedOf });
       if (result.success) return { ok: true, value: alters ? result.data : value };
       return { ok: false, problems: problemsOf(result.error.issues, value) };
     },

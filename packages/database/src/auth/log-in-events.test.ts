@@ -1,8 +1,9 @@
-import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
+import { afterAll, beforeAll, beforeEach, expect, test, vi } from "vitest";
 import { startTestPostgres, startTimeoutMs, type TestPostgres } from "../testing/test-postgres.ts";
-import { type AuthClient, createAuthClient, LogInEvents } from "./index.ts";
+import { type AuthClient, createAuthClient, LogInEvents, listenForLogIns } from "./index.ts";
 
 let postgres: TestPostgres;
+let url: string;
 let client: AuthClient;
 let events: LogInEvents;
 
@@ -11,7 +12,8 @@ const browser = "a browser\0\uD800";
 
 beforeAll(async () => {
   postgres = await startTestPostgres();
-  client = createAuthClient(await postgres.database("auth"));
+  url = await postgres.database("auth");
+  client = createAuthClient(url);
   events = new LogInEvents(client);
 }, startTimeoutMs);
 
@@ -63,4 +65,15 @@ test("a flood from many addresses, about many people, stays small", async () => 
   const last = (await events.due(at("11:01:00"), 100)).at(-1)?.sentences ?? {};
   expect(Object.keys(last)).toHaveLength(21);
   expect(last).toMatchObject({ others: 10 });
+});
+
+test("whoever listens is told of log-ins and of refusals", async () => {
+  const listener = { onEvent: vi.fn(), onEnd: vi.fn() };
+  const end = await listenForLogIns(url, listener);
+  const from = { at: at("10:00:00"), address: "10.0.0.1", browser, sentence: "by password" };
+  await events.add({ ...from, person: "ada@example.org", role: "admin", action: "login.accept" });
+  await events.refuse(from);
+  await expect.poll(() => listener.onEvent.mock.calls.length, { timeout: 10_000 }).toBe(2);
+  await end();
+  await expect.poll(() => listener.onEnd.mock.calls.length).toBe(1);
 });

@@ -3,6 +3,7 @@
  * configuration manager takes it. Whoever guesses passwords fills neither: refusals of one minute and address are one event.
  */
 import { randomUUID } from "node:crypto";
+import { connectClient } from "../connection.ts";
 import { storableText } from "../manager/storable.ts";
 import type { AuthClient } from "./client.ts";
 
@@ -35,6 +36,26 @@ const SENTENCES_MAX = 20;
 const OTHERS = "others";
 const LENGTH_MAX = 300;
 const LOCK = 7_411;
+const CHANNEL = "log_in_events";
+
+export interface LogInListener {
+  readonly onEvent: () => void;
+  /** The connection has ended: nothing is told any more. */
+  readonly onEnd: () => void;
+}
+
+/** Tells of every event that is written from now on, until the function is called that it resolves with. */
+export async function listenForLogIns(url: string, { onEvent, onEnd }: LogInListener): Promise<() => Promise<void>> {
+  const client = await connectClient(url);
+  client.on("notification", onEvent).once("end", onEnd);
+  try {
+    await client.query(`LISTEN ${CHANNEL}`);
+  } catch (error) {
+    await client.end();
+    throw error;
+  }
+  return () => client.end();
+}
 
 export class LogInEvents {
   readonly #client: AuthClient;
@@ -51,6 +72,7 @@ export class LogInEvents {
     const { address, browser } = event;
     const shown = { address: brief(address), browser: brief(browser), sentences: { [brief(sentence)]: 1 } };
     await this.#client.logInEvent.create({ data: { ...event, ...shown, id: randomUUID(), readyAt: event.at } });
+    await this.#tell();
   }
 
   /** Counts somebody who was not let in. */
@@ -72,6 +94,11 @@ export class LogInEvents {
       const readyAt = new Date(minute.getTime() + MINUTE_MS);
       await transaction.logInEvent.upsert({ where: { id }, create: { ...event, readyAt }, update: { sentences } });
     });
+    await this.#tell();
+  }
+
+  async #tell(): Promise<void> {
+    await this.#client.$executeRaw`SELECT pg_notify(${CHANNEL}, '')`;
   }
 
   /** The oldest first, when nothing is counted into them any more. */

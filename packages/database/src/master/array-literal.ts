@@ -22,10 +22,6 @@ export function bytesArrayLiteral(values: readonly (Uint8Array | null)[]): strin
   return `{${values.map((value) => (value === null ? "NULL" : `"\\\\x${hexOf(value)}"`)).join(",")}}`;
 }
 
-/** For `decode(…, 'base64')`: payloads are large, and this is the shortest text that needs no escapes. */
-export const base64ArrayLiteral = (values: readonly Uint8Array[]): string =>
-  `{${values.map((value) => `"${bufferOf(value).toString("base64")}"`).join(",")}}`;
-
 const quoted = (value: string): string => `"${needsEscape.test(value) ? value.replace(/["\\]/g, "\\$&") : value}"`;
 
 const needsEscape = /["\\]/;

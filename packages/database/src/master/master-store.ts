@@ -100,6 +100,13 @@ export class MasterStore {
     });
   }
 
+  /** The sizes of what {@link slotsAfter} would give, without reading it. */
+  async payloadBytesAfter(slot: bigint, limit: number): Promise<number[]> {
+    const rows = await this.#client.$queryRaw<{ bytes: number }[]>`
+      SELECT octet_length("payload") AS bytes FROM "DecidedSlot" WHERE "slot" > ${slot} ORDER BY "slot" LIMIT ${limit}`;
+    return rows.map(({ bytes }) => bytes);
+  }
+
   async head(object: string): Promise<ObjectHeadRow | null> {
     const row = await this.#client.objectHead.findUnique({ where: { object } });
     return row === null ? null : { ...row, status: row.status as ObjectStatus };

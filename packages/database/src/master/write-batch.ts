@@ -3,13 +3,7 @@
  * unfolded by `unnest`, which is many times faster than row-by-row inserts.
  */
 import type { PrismaClient } from "../generated/master/client.ts";
-import {
-  base64ArrayLiteral,
-  bytesArrayLiteral,
-  integerArrayLiteral,
-  nullableTextArrayLiteral,
-  textArrayLiteral,
-} from "./array-literal.ts";
+import { bytesArrayLiteral, integerArrayLiteral, nullableTextArrayLiteral, textArrayLiteral } from "./array-literal.ts";
 import type { DecidedSlotRow, ObjectClusterRow, ObjectHeadRow, PrimaryLeaseRow, RetentionRow } from "./rows.ts";
 
 export type Transaction = Parameters<Parameters<PrismaClient["$transaction"]>[0]>[0];
@@ -20,20 +14,29 @@ export async function insertDecidedSlots(
   previousSlots: readonly (readonly bigint[])[],
 ): Promise<void> {
   if (slots.length === 0) return;
+  // All payloads as one value, cut apart again there: Postgres reads the elements of an array character by character, twice.
+  const payloads = Buffer.concat(slots.map((row) => row.payload)).toString("base64");
+  let end = 0;
+  const ends = slots.map((row) => {
+    end += row.payload.length;
+    return end;
+  });
   await transaction.$executeRaw`
     INSERT INTO "DecidedSlot" ("slot", "at", "kinds", "payload", "requestPrefixes", "executionServers", "objects",
       "previousSlots")
-    SELECT r.slot, to_timestamp(r.at / 1000.0), r.kinds::text[], decode(r.payload, 'base64'), r.prefixes::bigint[], r.servers::text[],
-           r.objects::text[], r.previous::bigint[]
+    SELECT r.slot, to_timestamp(r.at / 1000.0), r.kinds::text[],
+           substring((SELECT decode(${payloads}::text, 'base64')) FROM r.ending - r.length + 1 FOR r.length),
+           r.prefixes::bigint[], r.servers::text[], r.objects::text[], r.previous::bigint[]
       FROM unnest(${integerArrayLiteral(slots.map((row) => row.slot))}::bigint[],
                   ${integerArrayLiteral(slots.map((row) => row.at.getTime()))}::bigint[],
                   ${textArrayLiteral(slots.map((row) => textArrayLiteral(row.kinds)))}::text[],
-                  ${base64ArrayLiteral(slots.map((row) => row.payload))}::text[],
+                  ${integerArrayLiteral(ends)}::int[],
+                  ${integerArrayLiteral(slots.map((row) => row.payload.length))}::int[],
                   ${textArrayLiteral(slots.map((row) => integerArrayLiteral(row.requestPrefixes)))}::text[],
                   ${textArrayLiteral(slots.map((row) => textArrayLiteral(row.executionServers)))}::text[],
                   ${textArrayLiteral(slots.map((row) => textArrayLiteral(row.objects)))}::text[],
                   ${textArrayLiteral(previousSlots.map(integerArrayLiteral))}::text[])
-           AS r(slot, at, kinds, payload, prefixes, servers, objects, previous)`;
+           AS r(slot, at, kinds, ending, length, prefixes, servers, objects, previous)`;
 }
 
 /** Slots per row of ServerBlock, as a power of two. */

@@ -80,7 +80,10 @@ function take(engine: Engine, turn: Turn, order: Order): void {
     : ok([]);
   const declared = access.ok ? access.value : [];
   const execution: Execution = {
-    ...order,
+    ticket: order.ticket,
+    input: order.input,
+    disposable: order.disposable,
+    shadow: order.shadow,
     declared,
     objects: declared.map((entry) => entry.object),
     running: undefined,

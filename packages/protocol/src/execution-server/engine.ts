@@ -1,4 +1,5 @@
 /** The parts of one execution server and of one execution, as its rules see them. No rules here. */
+
 import type {
   ChangeRecord,
   Epoch,
@@ -10,6 +11,7 @@ import type {
 } from "@redoubt/shared";
 import type { DeclaredAccess } from "../application-port.ts";
 import type { Applications } from "../applications.ts";
+import { attemptKey } from "../attempt-key.ts";
 import type { Turn as TurnOf } from "../core.ts";
 import type { ClusterCache } from "./cache.ts";
 import type { Outgoing } from "./outgoing.ts";
@@ -69,7 +71,7 @@ export interface Engine {
 }
 
 export const handledKey = ({ ticket, shadow }: Pick<Execution, "ticket" | "shadow">): string =>
-  shadow ? `run:${shadow.run}` : `${ticket.body.requestId}:${ticket.body.attempt}`;
+  shadow ? `run:${shadow.run}` : attemptKey(ticket.body);
 
 /**
  * Lines of executions for objects. Transactions run optimistically; one that lost a conflict queues up for all objects it

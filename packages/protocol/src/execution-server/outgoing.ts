@@ -3,6 +3,7 @@
  * epoch is over, or they are too old or too many. Also the signed evidence over their digests.
  */
 import type { ChangeRecord, Digest, Epoch, ObjectClusterNumber, ServerName } from "@redoubt/shared";
+import { attemptKey } from "../attempt-key.ts";
 import { put, send } from "../core.ts";
 import { digestEvidence } from "../digests.ts";
 import { Pace, paceWeight } from "../pace.ts";
@@ -31,11 +32,12 @@ export interface SentChange {
   readonly refusals: Map<ServerName, string>;
 }
 
-const ticketKey = (requestId: string, attempt: number): string => `${requestId}:${attempt}`;
-
-const membersOf = (record: ChangeRecord): ServerName[] => [
-  ...new Set(record.ticket.body.clusters.flatMap((entry) => entry.members)),
-];
+function membersOf(record: ChangeRecord): ServerName[] {
+  const all: ServerName[] = [];
+  for (const { members } of record.ticket.body.clusters)
+    for (const member of members) if (!all.includes(member)) all.push(member);
+  return all;
+}
 
 export class Outgoing {
   /** In the order they were sent. */
@@ -62,10 +64,11 @@ export class Outgoing {
     this.#byDigest.set(digest, sent);
     this.#weight += paceWeight(record);
     const { requestId, attempt } = record.ticket.body;
-    this.#byTicket.set(ticketKey(requestId, attempt), sent);
+    this.#byTicket.set(attemptKey({ requestId, attempt }), sent);
     for (const { cluster } of record.links) this.#busy.set(cluster, (this.#busy.get(cluster) ?? 0) + 1);
+    const message = { kind: "change", record } as const;
     for (const member of members) {
-      put(turn, send("state-replica", member, { kind: "change", record }));
+      put(turn, send("state-replica", member, message));
       const changes = this.#byMember.get(member) ?? new Map();
       this.#byMember.set(member, changes.set(digest, sent));
       this.#unsignedFor.add(member);
@@ -74,17 +77,16 @@ export class Outgoing {
     this.#signAt ??= turn.now + EVIDENCE_MS;
     this.#retryAt ??= turn.now + this.#retryMs;
     if (this.#unsigned.length >= EVIDENCE_MAX) this.#sign(engine, turn);
-    for (const oldest of this.#byDigest.values()) {
-      if (this.#byDigest.size <= KEPT_MAX) break;
-      this.#forget(oldest);
-    }
+    if (this.#byDigest.size <= KEPT_MAX) return;
+    const [oldest] = this.#byDigest.values();
+    if (oldest) this.#forget(oldest);
   }
 
   #sign(engine: Engine, turn: Turn): void {
     const digests = this.#unsigned;
     const signature = engine.dependencies.sign(digestEvidence(engine.dependencies.hasher, digests));
-    for (const member of this.#unsignedFor)
-      put(turn, send("state-replica", member, { kind: "evidence", digests, signature }));
+    const message = { kind: "evidence", digests, signature } as const;
+    for (const member of this.#unsignedFor) put(turn, send("state-replica", member, message));
     this.#unsigned = [];
     this.#unsignedFor.clear();
     this.#signAt = undefined;
@@ -94,7 +96,7 @@ export class Outgoing {
     if (!this.#byDigest.delete(sent.digest)) return;
     this.#weight -= paceWeight(sent.record);
     const { requestId, attempt } = sent.record.ticket.body;
-    this.#byTicket.delete(ticketKey(requestId, attempt));
+    this.#byTicket.delete(attemptKey({ requestId, attempt }));
     for (const member of sent.members) this.#byMember.get(member)?.delete(sent.digest);
     for (const { cluster } of sent.record.links) {
       const count = (this.#busy.get(cluster) ?? 0) - 1;
@@ -121,7 +123,7 @@ export class Outgoing {
 
   /** The change, when this refusal is the one that makes it hopeless: `quorum` (t+1) members refused it. */
   refuse(from: ServerName, requestId: string, attempt: number, reason: string): SentChange | undefined {
-    const sent = this.#byTicket.get(ticketKey(requestId, attempt));
+    const sent = this.#byTicket.get(attemptKey({ requestId, attempt }));
     if (!sent?.members.includes(from) || sent.refusals.has(from)) return undefined;
     sent.refusals.set(from, reason);
     this.#settle(sent, from);
@@ -130,7 +132,7 @@ export class Outgoing {
 
   /** A dispatch came again: send what is missing at once, unless it may still be on its way. */
   sendAgain(turn: Turn, requestId: string, attempt: number): void {
-    const sent = this.#byTicket.get(ticketKey(requestId, attempt));
+    const sent = this.#byTicket.get(attemptKey({ requestId, attempt }));
     if (!sent || turn.now - sent.sentAt < this.#retryMs) return;
     for (const member of sent.waiting)
       put(turn, send("state-replica", member, { kind: "change", record: sent.record }));

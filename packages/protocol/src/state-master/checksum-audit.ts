@@ -7,8 +7,9 @@
  * last versions are remembered besides the newest. A version that is neither says nothing and the pass does not count.
  * Bounded: one pass per sender, and {@link RECENT_MAX} versions.
  */
-import { type ChecksumsMessage, type Digest, type ServerName, type Slot, trimOldest } from "@redoubt/shared";
+import type { ChecksumsMessage, Digest, ServerName, Slot } from "@redoubt/shared";
 import type { MasterContext } from "./context.ts";
+import { RecentChecksums } from "./recent-checksums.ts";
 import type { VersionRow } from "./types.ts";
 
 /** Versions remembered after newer ones were verified. */
@@ -35,7 +36,7 @@ export interface WholePass {
 export class ChecksumAudit {
   readonly #context: MasterContext;
   readonly #passes = new Map<ServerName, Pass>();
-  readonly #recent = new Map<string, Digest>();
+  #recent = new RecentChecksums(RECENT_MAX);
   /** Number of objects after each slot that made new ones, ascending. */
   #counts: { readonly slot: Slot; readonly objects: number }[] = [];
   /** Of slots before this one nothing is known here: the state began with a checkpoint or a peer's snapshot. */
@@ -47,8 +48,10 @@ export class ChecksumAudit {
 
   /** After a slot was applied, on every master. */
   applied(slot: Slot, versions: readonly VersionRow[]): void {
-    for (const { object, number, c2 } of versions) this.#recent.set(`${number} ${object}`, c2);
-    trimOldest(this.#recent, RECENT_MAX);
+    for (const { object, number, c2 } of versions) {
+      const row = this.#context.state.heads.rowOf(object);
+      if (row !== undefined) this.#recent.add(row, number, c2);
+    }
     if (!versions.some(({ number }) => number === 1)) return;
     this.#counts.push({ slot, objects: this.#context.state.heads.size });
     if (this.#counts.length > COUNTS_MAX) this.#counts.shift();
@@ -57,7 +60,7 @@ export class ChecksumAudit {
   /** The state was replaced as a whole by that after this slot. */
   restored(slot: Slot): void {
     this.#passes.clear();
-    this.#recent.clear();
+    this.#recent = new RecentChecksums(RECENT_MAX);
     this.#counts = [{ slot, objects: this.#context.state.heads.size }];
     this.#knownFrom = slot;
   }
@@ -111,8 +114,10 @@ export class ChecksumAudit {
 
   /** Undefined: too long ago, or not verified here. */
   #expected(object: string, number: number): Digest | undefined {
-    const head = this.#context.state.heads.get(object);
-    return head?.number === number ? head.c2 : this.#recent.get(`${number} ${object}`);
+    const { heads } = this.#context.state;
+    const [head, row] = [heads.get(object), heads.rowOf(object)];
+    if (head?.number === number) return head.c2;
+    return row === undefined ? undefined : this.#recent.get(row, number);
   }
 
   /** How many objects there were after this slot; undefined when that is forgotten. */

@@ -3,7 +3,7 @@
  * they want done. Parts never touch each other's state; `primary.ts` connects them.
  */
 import type { MessagesTo, ServerName, Slot } from "@redoubt/shared";
-import { type SendEffect, send } from "../core.ts";
+import { type Instant, type SendEffect, send } from "../core.ts";
 import type { MasterCommand } from "./commands.ts";
 import type { MetadataState } from "./metadata-state.ts";
 
@@ -23,6 +23,10 @@ export class MasterContext {
   constructor(state: MetadataState, confirm: () => number) {
     this.state = state;
     this.#confirm = confirm;
+  }
+
+  get instant(): Instant {
+    return { now: this.now, wall: this.wall };
   }
 
   /** Asks the other masters whether this one still leads; the number comes back confirmed, or never. */
@@ -66,7 +70,7 @@ export const MASTER_TIMES = {
   commandResendMs: 500,
   followerHeartbeatMs: 200,
   /** The same, and duties, once nothing has been decided for a while. */
-  restingHeartbeatMs: 500,
+  restingHeartbeatMs: 1_000,
   /** A member's undecided record of a request that is to be closed: after this long a new epoch decides it. */
   closingStuckMs: 1000,
   /** The regulator asks again every 300 ms; a closing nobody asks for is dropped. */

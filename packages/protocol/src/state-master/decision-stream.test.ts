@@ -16,7 +16,7 @@ describe("the decision stream", () => {
     for (const slot of [2, 3, 5, 8]) stream.add(slot, slot, [decision]);
     stream.add(9, 9, []);
     const restored = new DecisionStream();
-    restored.load(stream.pack(2));
+    restored.load(stream.pack(600));
     expect(restored.keptAfter).toBe(3);
     expect(restored.chunk(2)).toBeUndefined();
     expect(restored.chunk(3)).toEqual({ through: 9, slots: stream.chunk(3)?.slots });
@@ -27,7 +27,7 @@ describe("the decision stream", () => {
     const stream = new DecisionStream();
     for (const slot of [2, 3, 5]) stream.add(slot, slot, [decision]);
     const restored = new DecisionStream();
-    restored.load(stream.pack(3));
+    restored.load(stream.pack(900));
     expect(restored.pack()).toEqual(stream.pack());
     expect(restored.chunk(0)?.slots.map(({ slot }) => slot)).toEqual([2, 3, 5]);
   });

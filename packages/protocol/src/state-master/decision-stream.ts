@@ -11,9 +11,9 @@ export const STREAM_SLOTS_MAX = 256;
 export const STREAM_BYTES_MAX = 512 * 1024;
 /** Slots with decisions, and their bytes, kept in memory. */
 const KEPT_SLOTS_MAX = 4096;
-const KEPT_BYTES_MAX = 8 * 1024 * 1024;
+const KEPT_BYTES_MAX = 2 * 1024 * 1024;
 /** Newest of them in a checkpoint where a database has the others: they are most of its bytes and of the time to read it. */
-export const PACKED_SLOTS_MAX = 512;
+export const PACKED_BYTES_MAX = 256 * 1024;
 
 export interface PackedStream {
   readonly keptAfter: Slot;
@@ -53,9 +53,10 @@ export class DecisionStream {
     }
   }
 
-  /** The newest `slotsMax` slots. */
-  pack(slotsMax: number = Number.POSITIVE_INFINITY): PackedStream {
-    const left = Math.max(0, this.#slots.length - slotsMax);
+  /** The newest slots, as many as have no more than so many bytes. */
+  pack(bytesMax: number = Number.POSITIVE_INFINITY): PackedStream {
+    let left = 0;
+    for (let bytes = this.#bytes; bytes > bytesMax; left++) bytes -= slotBytes(this.#slots[left] as SlotDecisions);
     const keptAfter = this.#slots[left - 1]?.slot ?? this.keptAfter;
     return { keptAfter, through: this.through, slots: this.#slots.slice(left) };
   }
@@ -197,25 +198,33 @@ export class Followers {
     if (!found) return;
     const { prunedThrough, through, slots } = found;
     if (after < prunedThrough) {
-      this.#tell(follower, { through: after, slots: [] }, primary, { prunedThrough });
-    } else if (through > after) this.#tell(follower, { through, slots }, primary);
+      this.#tell(follower, { prunedThrough, ...this.#messageOf(after, { through: after, slots: [] }, primary) });
+    } else if (through > after) this.#tell(follower, this.#messageOf(after, { through, slots }, primary));
+  }
+
+  /** Somebody has yet to be sent what was decided. */
+  get isAnyBehind(): boolean {
+    for (const { position } of this.#followers.values()) if (position < this.#stream.through) return true;
+    return false;
   }
 
   /** On the primary, after slots were applied: to everybody who is up to date. */
   push(primary: ServerName, before: Slot): void {
     const shared = this.#stream.chunk(before);
+    const message = shared && this.#messageOf(before, shared, primary);
     for (const follower of this.#followers.values()) {
-      if (follower.position === before) this.#send(follower, primary, shared);
+      if (follower.position !== before) continue;
+      if (message) this.#tell(follower, message);
+      else this.#send(follower, primary);
     }
   }
 
   /** On the primary, with its duties: the next part to those behind, a sign of life to the others. */
   run(primary: ServerName): void {
     const { now } = this.#context;
-    const pauseMs = this.#isResting() ? MASTER_TIMES.restingHeartbeatMs : MASTER_TIMES.followerHeartbeatMs;
     for (const follower of this.#followers.values()) {
       const isBehind = follower.position < this.#stream.through;
-      if (isBehind || now >= follower.sentAt + pauseMs) this.#send(follower, primary);
+      if (isBehind || now >= follower.sentAt + MASTER_TIMES.followerHeartbeatMs) this.#send(follower, primary);
     }
   }
 
@@ -230,9 +239,10 @@ export class Followers {
     }
   }
 
-  #send(follower: Follower, primary: ServerName, part = this.#stream.chunk(follower.position)): void {
+  #send(follower: Follower, primary: ServerName): void {
+    const part = this.#stream.chunk(follower.position);
     if (part) {
-      this.#tell(follower, part, primary);
+      this.#tell(follower, this.#messageOf(follower.position, part, primary));
       return;
     }
     const { now } = this.#context;
@@ -242,11 +252,15 @@ export class Followers {
     this.#lookUp({ component: follower.component, server: follower.server }, follower.position);
   }
 
-  #tell(follower: Follower, part: StreamPart, primary: ServerName, more: { readonly prunedThrough?: Slot } = {}): void {
-    const resting = this.#isResting() ? { isResting: true } : {};
-    const message: StreamMessage = { kind: "stream", after: follower.position, ...part, primary, ...more, ...resting };
+  #messageOf(after: Slot, { through, slots }: StreamPart, primary: ServerName): StreamMessage {
+    return this.#isResting()
+      ? { kind: "stream", after, through, slots, primary, isResting: true }
+      : { kind: "stream", after, through, slots, primary };
+  }
+
+  #tell(follower: Follower, message: StreamMessage): void {
     this.#context.send(follower.component, follower.server, message);
-    follower.position = part.through;
+    follower.position = message.through;
     follower.sentAt = this.#context.now;
   }
 }

@@ -2,7 +2,8 @@
  * The newest verified version of every object, packed: one of a million objects takes about 200 bytes instead of 700.
  * Numbers are exact doubles. It keeps what the next version is judged by; the rest is in Postgres.
  */
-import { DIGEST_BYTES, grown, readDigest, writeDigest } from "./packed-digests.ts";
+import { DIGEST_BYTES, putDigest } from "@redoubt/shared";
+import { grown, readDigest } from "./packed-digests.ts";
 import type { ObjectHead } from "./types.ts";
 
 const NUMBERS = 3;
@@ -29,6 +30,11 @@ export class HeadTable {
     return row === undefined ? undefined : this.#read(row);
   }
 
+  /** A number that is this object's alone, for ever. */
+  rowOf(object: string): number | undefined {
+    return this.#rows.get(object);
+  }
+
   #read(row: number): ObjectHead {
     const at = row * NUMBERS;
     return {
@@ -51,8 +57,8 @@ export class HeadTable {
     this.#numbers[at] = head.number;
     this.#numbers[at + 1] = head.epoch;
     this.#numbers[at + 2] = head.slot;
-    writeDigest(this.#digests, row * BYTES, head.c1);
-    writeDigest(this.#digests, row * BYTES + DIGEST_BYTES, head.c2);
+    putDigest(this.#digests, row * BYTES, head.c1);
+    putDigest(this.#digests, row * BYTES + DIGEST_BYTES, head.c2);
   }
 
   #grow(): void {

@@ -3,8 +3,8 @@
  * each. Ids come in generations; the oldest generation goes as a whole, when all of it is older than the window or there
  * are too many. Which ids are there follows from the applied commands alone, so that all masters forget the same.
  */
-import { LIMITS, type RequestId, type RequestOutcome } from "@redoubt/shared";
-import { DIGEST_BYTES, grown, isDigestAt, readDigest, writeDigest } from "./packed-digests.ts";
+import { DIGEST_BYTES, LIMITS, putDigest, type RequestId, type RequestOutcome } from "@redoubt/shared";
+import { grown, isDigestAt, readDigest } from "./packed-digests.ts";
 
 export type DecidedOutcome = Exclude<RequestOutcome, { readonly kind: "unknown" }>;
 
@@ -40,6 +40,7 @@ class Generation {
   newestAt: number;
   count = 0;
   #rows: Uint8Array = new Uint8Array(ROW_BYTES * FIRST_ROWS);
+  #view = new DataView(this.#rows.buffer);
   #index = new Int32Array(FIRST_ROWS * 2).fill(-1);
 
   constructor(startedAt: number) {
@@ -63,11 +64,11 @@ class Generation {
     this.#rows.set(key, at);
     let attempt = CLOSED;
     if (outcome.kind === "verified") {
-      writeDigest(this.#rows, at + DIGEST_BYTES, outcome.change.digest);
-      writeDigest(this.#rows, at + 2 * DIGEST_BYTES, outcome.replyDigest);
+      putDigest(this.#rows, at + DIGEST_BYTES, outcome.change.digest);
+      putDigest(this.#rows, at + 2 * DIGEST_BYTES, outcome.replyDigest);
       attempt = outcome.change.attempt;
     }
-    const view = new DataView(this.#rows.buffer);
+    const view = this.#view;
     view.setFloat64(at + ADMITTED_AT, outcome.admittedAt ?? 0);
     view.setUint32(at + ATTEMPT_AT, attempt);
     this.#place(row);
@@ -82,13 +83,14 @@ class Generation {
 
   #grow(): void {
     this.#rows = grown(this.#rows);
+    this.#view = new DataView(this.#rows.buffer);
     this.#index = new Int32Array(this.#index.length * 2).fill(-1);
     for (let row = 0; row < this.count; row++) this.#place(row);
   }
 
   read(row: number): DecidedOutcome {
     const at = row * ROW_BYTES;
-    const view = new DataView(this.#rows.buffer);
+    const view = this.#view;
     const admittedAt = view.getFloat64(at + ADMITTED_AT);
     const attempt = view.getUint32(at + ATTEMPT_AT);
     if (attempt === CLOSED) return { kind: "closed", admittedAt };
@@ -102,9 +104,10 @@ class Generation {
     return readDigest(this.#rows, row * ROW_BYTES) as string as RequestId;
   }
 
+  /** No copy: a row never changes. */
   pack(): PackedGeneration {
     const { startedAt, newestAt } = this;
-    return { startedAt, newestAt, rows: this.#rows.slice(0, this.count * ROW_BYTES) };
+    return { startedAt, newestAt, rows: this.#rows.subarray(0, this.count * ROW_BYTES) };
   }
 
   load({ newestAt, rows }: PackedGeneration): void {
@@ -151,8 +154,7 @@ export class OutcomeTable {
   }
 
   #find(requestId: RequestId): { readonly generation: Generation; readonly row: number } | undefined {
-    if (this.#generations.length === 0 || requestId.length !== DIGEST_BYTES * 2) return undefined;
-    writeDigest(this.#key, 0, requestId);
+    if (!putDigest(this.#key, 0, requestId)) return undefined;
     for (let index = this.#generations.length - 1; index >= 0; index--) {
       const generation = this.#generations[index] as Generation;
       const row = generation.find(this.#key);
@@ -174,7 +176,7 @@ export class OutcomeTable {
       if (this.#generations.length > generationsMax) this.#generations.shift();
     }
     newest.newestAt = Math.max(newest.newestAt, admittedAt);
-    writeDigest(this.#key, 0, requestId);
+    putDigest(this.#key, 0, requestId);
     newest.add(this.#key, outcome);
   }
 

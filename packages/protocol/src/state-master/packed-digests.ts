@@ -1,17 +1,5 @@
 /** Digests as bytes: 32 in place of a text of 64 characters, for tables that hold millions. */
-import { type Digest, digestAt } from "@redoubt/shared";
-
-export const DIGEST_BYTES = 32;
-
-const nibble = (code: number): number => (code >= 97 ? code - 87 : code - 48);
-
-/** `digest` is 64 lower-case hexadecimal digits. */
-export function writeDigest(bytes: Uint8Array, at: number, digest: string): void {
-  for (let index = 0; index < DIGEST_BYTES; index++) {
-    const high = nibble(digest.charCodeAt(index * 2));
-    bytes[at + index] = (high << 4) | nibble(digest.charCodeAt(index * 2 + 1));
-  }
-}
+import { DIGEST_BYTES, type Digest, digestAt } from "@redoubt/shared";
 
 export const readDigest = (bytes: Uint8Array, at: number): Digest => digestAt(bytes, at) as Digest;
 

@@ -17,12 +17,13 @@ import {
   type ServerName,
   type Slot,
 } from "@redoubt/shared";
+import { nextBeat } from "../beat.ts";
 import { type Checkpoint, type Instant, type Sender, send } from "../core.ts";
 import { PART_BYTES_MAX, packBlocks, packPlainJson, unpackBlocks, unpackJson } from "./checkpoint-blocks.ts";
 import { ChecksumAudit } from "./checksum-audit.ts";
 import { commandBytes, type MasterCommand } from "./commands.ts";
 import { MASTER_TIMES, MasterContext } from "./context.ts";
-import { DecisionStream, Followers, PACKED_SLOTS_MAX, type PackedStream } from "./decision-stream.ts";
+import { DecisionStream, Followers, PACKED_BYTES_MAX, type PackedStream } from "./decision-stream.ts";
 import { EpochRequests } from "./epoch-requests.ts";
 import { MembershipKeeper } from "./membership-keeper.ts";
 import { applyCommand, describePlacement, digestMetadata } from "./metadata.ts";
@@ -79,7 +80,7 @@ class StateMasterCore implements StateMaster {
   #isStarted = false;
   #isPrimary = false;
   #term = 0;
-  #dutyAt = 0;
+  #lastDuty: Instant = { now: 0, wall: 0 };
   #effects: StateMasterEffect[] = [];
 
   constructor({ hasher, random }: StateMasterDependencies, configuration: StateMasterConfiguration) {
@@ -227,7 +228,7 @@ class StateMasterCore implements StateMaster {
     const rows = paxos ? this.#rows.pack() : { after: last, last, rows: [] };
     const core: PackedCore = {
       applied: this.#context.applied,
-      stream: this.#stream.pack(this.#hasDatabase ? PACKED_SLOTS_MAX : undefined),
+      stream: this.#stream.pack(this.#hasDatabase ? PACKED_BYTES_MAX : undefined),
       rows,
       ...(paxos ? { paxos } : {}),
     };
@@ -279,8 +280,7 @@ class StateMasterCore implements StateMaster {
   }
 
   #confirm(): number {
-    const { now, wall } = this.#context;
-    const { number, effects } = this.#paxos.confirm({ now, wall });
+    const { number, effects } = this.#paxos.confirm(this.#context.instant);
     this.#consensus(effects);
     return number;
   }
@@ -373,7 +373,7 @@ class StateMasterCore implements StateMaster {
     this.#term = term;
     this.#primary.reset();
     if (!isLeader) return;
-    this.#dutyAt = this.#context.now;
+    this.#lastDuty = this.#context.instant;
     this.#followers.takeOver(this.primary);
     this.#primary.applied([]);
   }
@@ -384,7 +384,7 @@ class StateMasterCore implements StateMaster {
       this.#primary.applied(commands);
     }
     if (this.#context.now >= this.#nextDutyAt()) {
-      this.#dutyAt = this.#context.now;
+      this.#lastDuty = this.#context.instant;
       this.#followers.run(this.primary);
       this.#primary.run();
     }
@@ -393,7 +393,8 @@ class StateMasterCore implements StateMaster {
   }
 
   #nextDutyAt(): number {
-    const isResting = this.#paxos.isResting && !this.#primary.isWaiting;
-    return this.#dutyAt + (isResting ? MASTER_TIMES.restingHeartbeatMs : this.#primary.dutyMs);
+    const last = this.#lastDuty;
+    const isResting = this.#paxos.isResting && !this.#primary.isWaiting && !this.#followers.isAnyBehind;
+    return isResting ? nextBeat(last, MASTER_TIMES.restingHeartbeatMs) : last.now + this.#primary.dutyMs;
   }
 }

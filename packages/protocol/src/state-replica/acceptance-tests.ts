@@ -47,7 +47,11 @@ export function composeTest(
     else reads.push({ object: read.object, bytes });
   }
   for (const { object, parent, bytes } of record.writes) {
-    const before = bytesOfVersion(store, { object, ...parent }, needs)?.bytes;
+    const before = bytesOfVersion(
+      store,
+      { object, number: parent.number, epoch: parent.epoch, c1: parent.c1 },
+      needs,
+    )?.bytes;
     if (before === undefined) isComplete = false;
     else writes.push({ object, before, after: bytes });
   }
@@ -55,8 +59,22 @@ export function composeTest(
   const { executionServer, requestId, attempt, applicationVersion, operation, principal, now } = body;
   const { input, reply } = record;
   const accesses = logs.allOf(record);
-  const named = { executionServer, requestId, attempt, applicationVersion, operation, input, principal, now };
-  return { kind: "test", test, ...named, reads, writes, accesses, reply };
+  return {
+    kind: "test",
+    test,
+    executionServer,
+    requestId,
+    attempt,
+    applicationVersion,
+    operation,
+    input,
+    principal,
+    now,
+    reads,
+    writes,
+    accesses,
+    reply,
+  };
 }
 
 /** Puts the test out once the versions it needs are in memory, or gives the verdict where no application code is needed. */

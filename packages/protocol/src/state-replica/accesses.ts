@@ -8,6 +8,7 @@
  * and a missing log fails no test (docs/PROTOCOL.md §3).
  */
 import { ByteWriter, type ChangeRecord, type Digest, type LoggedAccess, type TicketBody } from "@redoubt/shared";
+import { attemptKey } from "../attempt-key.ts";
 import type { Hasher } from "../core.ts";
 
 /** Accesses listed for one ticket; further ones are only counted. */
@@ -31,7 +32,6 @@ interface OpenLog {
   omitted: number;
 }
 
-const keyOf = ({ requestId, attempt }: Pick<TicketBody, "requestId" | "attempt">): string => `${requestId}/${attempt}`;
 const nameOf = ({ object, mode, granted }: LoggedAccess): string => `${mode}${granted ? "+" : "-"}${object}`;
 
 export class AccessLogs {
@@ -40,7 +40,7 @@ export class AccessLogs {
 
   /** One message's accesses under a genuine ticket. What is in the log already is not logged again. */
   add(hasher: Hasher, body: TicketBody, ticketDigest: Digest, accesses: readonly LoggedAccess[]): void {
-    const key = keyOf(body);
+    const key = attemptKey(body);
     const log = this.#byTicket.get(key) ?? { head: ticketDigest, accesses: [], names: new Set(), omitted: 0 };
     const news = accesses.filter((access) => !log.names.has(nameOf(access)));
     if (news.length === 0) return;
@@ -68,13 +68,13 @@ export class AccessLogs {
 
   /** The log of this ticket; undefined when nothing was fetched under it, or the log is lost. */
   of(body: Pick<TicketBody, "requestId" | "attempt">): AccessLog | undefined {
-    const log = this.#byTicket.get(keyOf(body));
+    const log = this.#byTicket.get(attemptKey(body));
     return log && { head: log.head, accesses: [...log.accesses], omitted: log.omitted };
   }
 
   /** Everything known to have been accessed for a change: what was fetched, and what the change declares. */
   allOf(record: ChangeRecord): readonly LoggedAccess[] {
-    const fetched = this.#byTicket.get(keyOf(record.ticket.body))?.accesses ?? [];
+    const fetched = this.#byTicket.get(attemptKey(record.ticket.body))?.accesses ?? [];
     const read = record.reads.map(({ object }) => ({ object, mode: "read", granted: true }) as const);
     const written = record.writes.map(({ object }) => ({ object, mode: "write", granted: true }) as const);
     return [...fetched, ...read, ...written];

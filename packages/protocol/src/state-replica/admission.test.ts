@@ -37,7 +37,7 @@ describe("a member accepts", () => {
     expect(member.answers()).toMatchObject([{ changeDigest: digestOf(record), durable: true, known: false }]);
     expect(member.answers()[0]).not.toHaveProperty("reply");
     expect(member.answers()[0]?.follows).toEqual([digestOf(member.accepted()[0] as ChangeRecord)]);
-    member.wait(20);
+    member.wait(80);
     expect(
       member
         .sent("state-master", "report")
@@ -48,10 +48,10 @@ describe("a member accepts", () => {
     member.wait(50);
     expect(acknowledged()).toEqual([]);
     member.receive(MASTERS[0], { kind: "reported", digests: [digestOf(record)] });
-    member.wait(20);
+    member.wait(80);
     expect(acknowledged()).toEqual([digestOf(record)]);
     member.change(record);
-    member.wait(20);
+    member.wait(80);
     expect(acknowledged()).toEqual([digestOf(record), digestOf(record)]);
   });
 
@@ -61,7 +61,7 @@ describe("a member accepts", () => {
     const record = holder.change(deposit(1), { "account/1": 101 });
     member.change(record);
     member.decide(slot(4, verified(member.accepted()[0] as ChangeRecord)), slot(5, verified(record)));
-    member.wait(20);
+    member.wait(80);
     expect(member.sent("execution-server", "acknowledged").at(-1)?.digests).toContain(digestOf(record));
   });
 

@@ -11,6 +11,7 @@ import {
   type Epoch,
   type MisbehaviourAct,
   type ObjectClusterNumber,
+  type ParentReference,
   type RequestId,
   type ServerName,
   type VersionReference,
@@ -73,7 +74,7 @@ const inTurn = (reason: RefusalReason, detail: string, act?: MisbehaviourAct): A
   inTurn: true,
 });
 
-const isSameVersion = (one: VersionReference, other: VersionReference): boolean =>
+const isSameVersion = (one: ParentReference, other: ParentReference): boolean =>
   one.number === other.number && one.epoch === other.epoch && one.c1 === other.c1;
 
 export function admit(view: AdmissionView, change: ExaminedChange): Admission {
@@ -149,7 +150,7 @@ function checkVersions(view: AdmissionView, { record, summary }: ExaminedChange)
       return inTurn("malformed", `version ${number} of ${object} does not follow ${parent.number}`, "version-jump");
     if (!view.keepsObject(object)) continue;
     const newest = view.newestReference(object);
-    if (isSameVersion({ object, ...parent }, newest)) continue;
+    if (isSameVersion(parent, newest)) continue;
     const act =
       parent.number > newest.number
         ? "version-jump"

@@ -10,18 +10,22 @@ import type { SlotConsequences } from "./labels.ts";
 
 export function afterSlot(replica: Replica, turn: Turn, consequences: SlotConsequences): void {
   for (const entry of consequences.survivors) takeUpSurvivor(replica, turn, entry);
-  const keys: string[] = [];
-  for (const epoch of consequences.installedEpochs) keys.push(holdKeyOf({ kind: "epoch", epoch }));
-  for (const cluster of consequences.clusters) keys.push(...keysOfCluster(replica, cluster));
-  if (replica.held.size > 0) wake(replica, turn, keys);
+  if (replica.held.size > 0) wake(replica, turn, keysOf(replica, consequences));
   if (consequences.installedEpochs.size === 0) return;
   replica.transfer.installed(replica.store.clusters, turn.now);
   replica.scrub.hasten(replica, turn.now);
   retryFetches(replica, turn);
 }
 
+const keysOf = (replica: Replica, { installedEpochs, clusters }: SlotConsequences): string[] => [
+  ...[...installedEpochs].map((epoch) => holdKeyOf({ kind: "epoch", epoch })),
+  ...[...clusters].flatMap((cluster) => keysOfCluster(replica, cluster)),
+];
+
 /** Testers of the old epoch may be gone: every home member tests a survivor (docs/PROTOCOL.md §4). */
 function takeUpSurvivor(replica: Replica, turn: Turn, entry: ChangeEntry): void {
+  // Its client may wait for the masters' word.
+  replica.reports.hurry(turn.now);
   replica.reports.watch(entry, turn.now);
   if (isHomeMember(replica, entry) && startTest(replica, turn, entry)) return;
   replica.reports.report(entry, turn.now);

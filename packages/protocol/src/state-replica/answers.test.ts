@@ -50,7 +50,7 @@ describe("a tester", () => {
     member.tested(digestOf(record));
     member.tested(digestOf(record));
     expect(member.answers()).toMatchObject([{ verdict: { kind: "pass" }, reply: record.reply }]);
-    member.wait(21);
+    member.wait(81);
     expect(member.sent("state-master", "report").at(-1)?.changes.at(-1)).toMatchObject({ verdict: { kind: "pass" } });
   });
 

@@ -5,6 +5,8 @@
 import {
   type AnswerAgainMessage,
   type AnswerMessage,
+  type Digest,
+  type Draft,
   type RedesignateMessage,
   type RequestId,
   type ServerName,
@@ -33,20 +35,22 @@ export interface AnswerOptions {
 export function sendAnswer(replica: Replica, turn: Turn, entry: ChangeEntry, options: AnswerOptions): void {
   const { record, verdict } = entry;
   const { body } = record.ticket;
-  const answer: AnswerMessage = {
+  const follows = new Set<Digest>();
+  for (const link of record.links) if (link.follows !== ZERO_DIGEST) follows.add(link.follows);
+  const answer: Draft<AnswerMessage> = {
     kind: "answer",
     requestId: body.requestId,
     attempt: body.attempt,
     changeDigest: entry.digest,
     replyDigest: entry.replyDigest,
-    follows: [...new Set(record.links.map((link) => link.follows))].filter((digest) => digest !== ZERO_DIGEST),
+    follows: [...follows],
     durable: !body.readOnly,
     known: options.known,
-    ...(options.isEarlier ? { isEarlier: true as const } : {}),
-    ...(verdict ? { verdict } : {}),
-    ...(options.withReply ? { reply: record.reply } : {}),
-    ...(verdict?.kind === "fail" ? { reads: record.reads } : {}),
   };
+  if (options.isEarlier) answer.isEarlier = true;
+  if (verdict) answer.verdict = verdict;
+  if (options.withReply) answer.reply = record.reply;
+  if (verdict?.kind === "fail") answer.reads = record.reads;
   put(turn, send("traffic-regulator", replica.regulator.server, answer));
 }
 

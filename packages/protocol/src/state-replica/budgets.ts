@@ -15,6 +15,7 @@ import {
   trimOldest,
   ZERO_DIGEST,
 } from "@redoubt/shared";
+import { attemptKey } from "../attempt-key.ts";
 import { TokenBucket } from "../token-bucket.ts";
 import type { Replica, Turn } from "./context.ts";
 import { reportRefusal } from "./refusals.ts";
@@ -44,6 +45,8 @@ interface Sender {
   /** Filled by genuine tickets, for messages under them. */
   readonly underTickets: TokenBucket;
   readonly givenBack: TokenBucket;
+  /** Its newest genuine ones, by attempt. */
+  readonly tickets: Map<string, TokenBucket>;
   since: number;
   dropped: number;
   told: boolean;
@@ -53,12 +56,11 @@ export type BudgetDecision = "pass" | "drop" | "tell";
 
 export class Budgets {
   readonly #senders = new Map<ServerName, Sender>();
-  readonly #tickets = new Map<string, TokenBucket>();
 
   /** Before a message is looked at. `tell`: it is dropped, and the regulator should know. */
   take(from: ServerName, body: Pick<TicketBody, "requestId" | "attempt"> | undefined, { now }: Turn): BudgetDecision {
     const sender = this.#senderOf(from, now);
-    const ticket = body && this.#tickets.get(nameOf(from, body));
+    const ticket = body && sender.tickets.get(attemptKey(body));
     const isWithin = ticket
       ? ticket.take(now) && (sender.underTickets.take(now) || sender.bucket.take(now))
       : sender.bucket.take(now);
@@ -72,12 +74,12 @@ export class Budgets {
 
   /** The ticket of a message that passed is genuine: from now on it has a budget of its own. */
   grant(from: ServerName, body: Pick<TicketBody, "requestId" | "attempt" | "clusters">, { now }: Turn): void {
-    const name = nameOf(from, body);
-    if (this.#tickets.has(name)) return;
+    const { tickets, bucket, underTickets } = this.#senderOf(from, now);
+    const name = attemptKey(body);
+    if (tickets.has(name)) return;
     const capacity = PER_TICKET.capacity + PER_TICKET_AND_CLUSTER * body.clusters.length;
-    this.#tickets.set(name, new TokenBucket({ ...PER_TICKET, capacity }, now));
-    trimOldest(this.#tickets, TICKETS_MAX);
-    const { bucket, underTickets } = this.#senderOf(from, now);
+    tickets.set(name, new TokenBucket({ capacity, perSecond: PER_TICKET.perSecond }, now));
+    trimOldest(tickets, TICKETS_MAX);
     bucket.grant(BACK_PER_TICKET, SENDER_LEVEL_MAX);
     underTickets.grant(capacity, TICKETS_LEVEL_MAX);
   }
@@ -91,21 +93,21 @@ export class Budgets {
   #senderOf(from: ServerName, now: number): Sender {
     let sender = this.#senders.get(from);
     if (!sender) {
-      const buckets = {
+      sender = {
         bucket: new TokenBucket(PER_SENDER, now),
         underTickets: new TokenBucket(NOTHING, now),
         givenBack: new TokenBucket(GIVEN_BACK, now),
+        tickets: new Map(),
+        since: now,
+        dropped: 0,
+        told: false,
       };
-      sender = { ...buckets, since: now, dropped: 0, told: false };
       this.#senders.set(from, sender);
       trimOldest(this.#senders, SENDERS_MAX);
     }
     return sender;
   }
 }
-
-const nameOf = (from: ServerName, { requestId, attempt }: Pick<TicketBody, "requestId" | "attempt">): string =>
-  `${from} ${requestId} ${attempt}`;
 
 /** True for a message of an execution server that is to be dropped unread. */
 export function isOverBudget(replica: Replica, turn: Turn, from: ServerName, message: ToStateReplica): boolean {

@@ -15,29 +15,30 @@ const SIGNATURE_LENGTH_MAX = 256;
 
 type Batch = Pick<EvidenceMessage, "digests" | "signature">;
 
+interface Kept {
+  readonly batch: Batch;
+  /** Made when somebody asks, which without a dispute nobody does. */
+  digests: ReadonlySet<Digest> | undefined;
+}
+
 export class Evidence {
-  readonly #bySender = new Map<ServerName, Batch[]>();
-  readonly #byDigest = new Map<string, Batch>();
+  readonly #bySender = new Map<ServerName, Kept[]>();
 
   keep(from: ServerName, message: EvidenceMessage): void {
     const { digests, signature } = message;
     if (digests.length > DIGESTS_PER_BATCH_MAX || signature.length > SIGNATURE_LENGTH_MAX) return;
     const batches = this.#bySender.get(from) ?? [];
     this.#bySender.set(from, batches);
-    const batch = { digests, signature };
-    batches.push(batch);
-    for (const digest of digests) this.#byDigest.set(`${from} ${digest}`, batch);
-    if (batches.length <= BATCHES_PER_SENDER_MAX) return;
-    const oldest = batches.shift();
-    for (const digest of oldest?.digests ?? []) {
-      const key = `${from} ${digest}`;
-      if (this.#byDigest.get(key) === oldest) this.#byDigest.delete(key);
-    }
+    batches.push({ batch: { digests, signature }, digests: undefined });
+    if (batches.length > BATCHES_PER_SENDER_MAX) batches.shift();
   }
 
   /** What this server signed about that change. */
   find(from: ServerName, digest: Digest): Batch | undefined {
-    return this.#byDigest.get(`${from} ${digest}`);
+    return this.#bySender.get(from)?.findLast((kept) => {
+      kept.digests ??= new Set(kept.batch.digests);
+      return kept.digests.has(digest);
+    })?.batch;
   }
 }
 

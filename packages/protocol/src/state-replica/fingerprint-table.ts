@@ -7,7 +7,7 @@
  * It is split into 256 partitions that grow on their own, so that growing never stops the process for long, and that are
  * copied on the first write after {@link FingerprintTable.parts} gave them away, so that a checkpoint costs no pause.
  */
-import { assert } from "@redoubt/shared";
+import { assert, numberInDigest } from "@redoubt/shared";
 
 /** 64 well-mixed bits of a key, as two unsigned words. */
 export interface Hash {
@@ -27,8 +27,8 @@ const NUMBER_MAX = 256 * WORD - 1;
 
 /** The hash of a digest (64 hexadecimal digits) is its beginning. */
 export const hashOfDigest = (digest: string): Hash => ({
-  high: Number.parseInt(digest.slice(0, 8), 16),
-  low: Number.parseInt(digest.slice(8, 16), 16),
+  high: numberInDigest(digest, 0, 8),
+  low: numberInDigest(digest, 8, 8),
 });
 
 /** Not 0, which with the number's high byte 0 would look like a free slot. */

@@ -88,7 +88,7 @@ function judge(
   switch (admission.kind) {
     case "accept":
       accept(replica, turn, change);
-      return takeAll(replica, passBy(replica, change.record));
+      return passBy(replica, change.record);
     case "repeated":
       repeat(replica, turn, change);
       return [];
@@ -103,7 +103,7 @@ function judge(
       if (reason === "obsolete-request") hintAtKnown(replica, turn, requestId, { attempt, admittedAt });
       if (!admission.inTurn) return [];
       replica.refused.add(change.digest);
-      return takeAll(replica, passBy(replica, change.record));
+      return passBy(replica, change.record);
     }
   }
 }
@@ -138,15 +138,15 @@ function refuseExamined(
 }
 
 /** The change was judged in its turn: its serial is used up in every cluster kept here. Returns what that wakes. */
-function passBy(replica: Replica, record: ChangeRecord): string[] {
+function passBy(replica: Replica, record: ChangeRecord): Waiting[] {
   const keys: string[] = [];
   for (const { cluster, epoch } of record.links) {
     const state = replica.store.clusters.get(cluster);
     if (!replica.store.clusters.isMine(cluster) || state.installed.epoch !== epoch) continue;
     state.lastSerial = record.serial;
-    keys.push(...keysOfCluster(replica, cluster));
+    if (replica.held.size > 0) keys.push(...keysOfCluster(replica, cluster));
   }
-  return keys;
+  return keys.length === 0 ? [] : takeAll(replica, keys);
 }
 
 /** What may be judged again when the cluster's serial or tip has moved. */

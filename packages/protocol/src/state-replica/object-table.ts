@@ -5,7 +5,15 @@
  * known by the first 128 bits of the digest of its name: nobody can make two names share them. Pages are copied on the
  * first write after {@link ObjectTable.parts} gave them away.
  */
-import { assert, type Digest, digestAt, type RequestId } from "@redoubt/shared";
+import {
+  assert,
+  DIGEST_BYTES,
+  type Digest,
+  digestAt,
+  numberInDigest,
+  putDigest,
+  type RequestId,
+} from "@redoubt/shared";
 import type { RecordNumber } from "../core.ts";
 import { FingerprintTable, hashOfDigest } from "./fingerprint-table.ts";
 
@@ -27,7 +35,6 @@ export interface NewestVersion {
 
 const ROWS_PER_PAGE = 1_024;
 const ID_BYTES = 16;
-const DIGEST_BYTES = 32;
 const WORD_BYTES = 4;
 const BYTES_PER_PAGE = ROWS_PER_PAGE * (ID_BYTES + 3 * DIGEST_BYTES + 3 * WORD_BYTES + 1);
 const WORD = 0x1_0000_0000;
@@ -140,9 +147,9 @@ export class ObjectTable {
     page.highs[at] = Math.floor(record / WORD);
     page.versions[at] = version;
     page.epochs[at] = epoch;
-    writeDigest(page.c1s, at, c1);
-    writeDigest(page.c2s, at, c2);
-    writeDigest(page.writers, at, writer);
+    putDigest(page.c1s, at * DIGEST_BYTES, c1);
+    putDigest(page.c2s, at * DIGEST_BYTES, c2);
+    putDigest(page.writers, at * DIGEST_BYTES, writer);
   }
 
   recordOf(row: Row): RecordNumber {
@@ -184,14 +191,7 @@ const ownBytes = (part: Uint8Array): Uint8Array<ArrayBuffer> =>
     ? new Uint8Array(part.buffer)
     : new Uint8Array(part);
 
-const hexDigit = (code: number): number => (code >= 97 ? code - 87 : code - 48);
-
 /** Byte `index` of a digest in hexadecimal. */
-const byteOf = (digest: string, index: number): number =>
-  (hexDigit(digest.charCodeAt(index * 2)) << 4) | hexDigit(digest.charCodeAt(index * 2 + 1));
-
-function writeDigest(column: Uint8Array, at: number, digest: string): void {
-  for (let index = 0; index < DIGEST_BYTES; index++) column[at * DIGEST_BYTES + index] = byteOf(digest, index);
-}
+const byteOf = (digest: string, index: number): number => numberInDigest(digest, index * 2, 2);
 
 const readDigest = (column: Uint8Array, at: number): Digest => digestAt(column, at * DIGEST_BYTES) as Digest;

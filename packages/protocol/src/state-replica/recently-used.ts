@@ -1,11 +1,22 @@
 /**
  * A cache with a budget: what was used longest ago goes first. It forgets only when told to, at the end of a step, so that
- * what was found in memory once is there for the whole step.
+ * what was found in memory once is there for the whole step. The order of use is a list beside the map: to move an entry within a
+ * map is to build the map anew every so often.
  */
+interface Slot<Key, Value> {
+  readonly key: Key;
+  value: Value;
+  weight: number;
+  older: Slot<Key, Value> | undefined;
+  newer: Slot<Key, Value> | undefined;
+}
+
 export class RecentlyUsed<Key, Value> {
-  readonly #values = new Map<Key, { readonly value: Value; readonly weight: number }>();
+  readonly #slots = new Map<Key, Slot<Key, Value>>();
   readonly #weightMax: number;
   readonly #forgotten: (value: Value) => void;
+  #oldest: Slot<Key, Value> | undefined;
+  #newest: Slot<Key, Value> | undefined;
   #weight = 0;
 
   constructor(weightMax: number, forgotten: (value: Value) => void = () => undefined) {
@@ -14,38 +25,55 @@ export class RecentlyUsed<Key, Value> {
   }
 
   get(key: Key): Value | undefined {
-    const slot = this.#values.get(key);
+    const slot = this.#slots.get(key);
     if (!slot) return undefined;
-    this.#values.delete(key);
-    this.#values.set(key, slot);
+    this.#unlink(slot);
+    this.#link(slot);
     return slot.value;
   }
 
   set(key: Key, value: Value, weight: number): void {
-    this.delete(key);
-    this.#values.set(key, { value, weight });
-    this.#weight += weight;
+    let slot = this.#slots.get(key);
+    if (slot) {
+      this.#unlink(slot);
+      this.#forgotten(slot.value);
+      slot.value = value;
+      slot.weight = weight;
+    } else {
+      slot = { key, value, weight, older: undefined, newer: undefined };
+      this.#slots.set(key, slot);
+    }
+    this.#link(slot);
   }
 
-  /** A sixteenth goes at once: to find the oldest is slow where many were used again and moved to the end. */
   trim(): void {
-    if (this.#weight <= this.#weightMax) return;
-    for (const oldest of this.#values.keys()) {
-      this.delete(oldest);
-      if (this.#weight <= (this.#weightMax * 15) / 16) return;
+    while (this.#oldest && this.#weight > this.#weightMax) {
+      const slot = this.#oldest;
+      this.#slots.delete(slot.key);
+      this.#unlink(slot);
+      this.#forgotten(slot.value);
     }
   }
 
-  delete(key: Key): void {
-    const slot = this.#values.get(key);
-    if (!slot) return;
-    this.#values.delete(key);
-    this.#weight -= slot.weight;
-    this.#forgotten(slot.value);
+  #link(slot: Slot<Key, Value>): void {
+    slot.older = this.#newest;
+    slot.newer = undefined;
+    if (this.#newest) this.#newest.newer = slot;
+    else this.#oldest = slot;
+    this.#newest = slot;
+    this.#weight += slot.weight;
+  }
+
+  #unlink({ older, newer, weight }: Slot<Key, Value>): void {
+    if (older) older.newer = newer;
+    else this.#oldest = newer;
+    if (newer) newer.older = older;
+    else this.#newest = older;
+    this.#weight -= weight;
   }
 
   get size(): number {
-    return this.#values.size;
+    return this.#slots.size;
   }
 
   get weight(): number {

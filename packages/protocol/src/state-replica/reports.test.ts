@@ -20,7 +20,7 @@ it("a change without a decision is reported again after 500 ms, to all masters, 
   const member = readyMember();
   const record = genesis(new ToyHolder());
   member.change(record, EXECUTION_SERVER);
-  member.wait(21);
+  member.wait(81);
   expect(member.sent("state-master", "report")).toHaveLength(1);
   member.wait(500);
   expect(member.sent("state-master", "report")).toHaveLength(4);
@@ -30,11 +30,12 @@ it("a change without a decision is reported again after 500 ms, to all masters, 
   expect(member.sent("state-master", "report")).toEqual([]);
 });
 
-it("changes are reported 20 ms after the first, or 2 ms while the regulator says that a client waits for the masters", () => {
+it("changes are reported when the time of day is a multiple of 80 ms, or after 2 ms while the regulator says that a client waits for the masters", () => {
   const member = readyMember();
   const holder = new ToyHolder();
   const reported = () => member.sent("state-master", "report").flatMap(({ changes }) => changes).length;
   const first = genesis(holder);
+  member.wait(80 - (member.now % 80) + 60);
   member.change(first, EXECUTION_SERVER);
   member.wait(19);
   expect(reported()).toBe(0);
@@ -60,7 +61,7 @@ it("a primary that has a report hears it again ever more seldom, one that has sa
     member.change(record, EXECUTION_SERVER);
     member.decide(slot(4));
     if (heardFrom) member.receive(heardFrom, { kind: "reported", digests: [digestOf(record)] });
-    member.wait(21);
+    member.wait(81);
     member.clear();
     member.wait(4_000);
     // Repetitions go to all masters; one report more, to the primary, brings the verdict.
@@ -78,7 +79,7 @@ it("much is reported again in parts, each when the masters have answered the one
     return holder.change(genesisOrder(accounts), Object.fromEntries(accounts.map((name) => [name, 1])));
   });
   for (const record of records) member.change(record, EXECUTION_SERVER);
-  member.wait(21);
+  member.wait(81);
   const repeated = (): (string | undefined)[] => [
     ...new Set(member.sent("state-master", "report").flatMap(({ changes }) => changes.map(({ digest }) => digest))),
   ];
@@ -108,7 +109,7 @@ it("a verdict lost with a tester's process is brought again by a new test, by th
     member.wait(milliseconds);
     expect(member.tests()).toMatchObject([{ test: digestOf(record[1]) }]);
     member.tested(digestOf(record[1]));
-    member.wait(21);
+    member.wait(81);
     const reports = member.sent("state-master", "report").flatMap((message) => message.changes);
     expect(reports.at(-1)).toMatchObject({ digest: digestOf(record[1]), verdict: { kind: "pass" } });
   }

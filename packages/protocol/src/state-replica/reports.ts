@@ -1,6 +1,6 @@
 /**
- * What leaves in batches: reports to the masters and acknowledgements to execution servers, at most 20 ms after the first
- * item, or 2 ms while the regulator says that clients wait for the masters' word. A journalled change is acknowledged when the
+ * What leaves in batches: reports to the masters and acknowledgements to execution servers, at most 80 ms after the first
+ * item, or 2 ms while clients wait for the masters' word. A journalled change is acknowledged when the
  * masters have answered its report, a read-only one at once; while all members are there, no reply to a client waits for either.
  *
  * A journalled change without the masters' decision is reported again every 500 ms, to all masters, since the primary may have
@@ -15,10 +15,14 @@ import { sendMemberAnswers } from "./answers.ts";
 import type { ChangeEntry } from "./change-entry.ts";
 import type { Replica, Turn } from "./context.ts";
 
-/** Every batch wakes all masters and all members: with few requests at a time that costs more than the requests. */
-const BATCH_MS = 20;
+/**
+ * Every batch wakes all masters and all members: with few requests at a time that costs more than the requests. Batches end when the
+ * time of day is a multiple of this, so that the reports of all members make one slot. An acknowledgement takes two batches, and
+ * has to come before its execution server repeats the change.
+ */
+const BATCH_MS = 80;
 const HURRIED_BATCH_MS = 2;
-/** So long after the regulator's last word of it. */
+/** So long after the regulator's last word of it, or a settlement with survivors. */
 const HURRY_MS = 1_000;
 const CHANGES_PER_REPORT_MAX = 256;
 const ITEMS_PER_REPORT_MAX = 4_096;
@@ -61,6 +65,8 @@ export class Reports {
   /** What the masters know of, and which of them said so last. */
   readonly #known = new Map<Digest, ServerName>();
   #flushAt: number | undefined;
+  /** The time of day less the monotonic one, as of the last step. */
+  #wallAhead = 0;
   #hurriedUntil = Number.NEGATIVE_INFINITY;
   /** Undecided changes by the time they are looked at again. */
   readonly #again = new Queue<{ readonly digest: Digest; readonly at: number; readonly times: number }>();
@@ -80,7 +86,8 @@ export class Reports {
   }
 
   #flushWithin(now: number): void {
-    this.#flushAt ??= now + (now < this.#hurriedUntil ? HURRIED_BATCH_MS : BATCH_MS);
+    if (now < this.#hurriedUntil) this.#flushAt ??= now + HURRIED_BATCH_MS;
+    else this.#flushAt ??= now + BATCH_MS - (Math.abs(now + this.#wallAhead) % BATCH_MS);
   }
 
   /** The execution server is told as soon as the masters know of the change. */
@@ -96,19 +103,24 @@ export class Reports {
   /** A master has answered a report: these are in its hands, or decided. */
   known(digests: readonly Digest[], now: number, master: ServerName): void {
     for (const digest of digests) {
-      this.#repeated.delete(digest);
       this.#known.set(digest, master);
-      const server = this.#owed.get(digest);
-      if (server === undefined) continue;
-      this.#owed.delete(digest);
-      this.acknowledge(server, digest, now);
+      this.#answered(digest, now);
     }
     trimOldest(this.#known, OWED_MAX);
   }
 
+  #answered(digest: Digest, now: number): void {
+    this.#repeated.delete(digest);
+    const server = this.#owed.get(digest);
+    if (server === undefined) return;
+    this.#owed.delete(digest);
+    this.acknowledge(server, digest, now);
+  }
+
   /** What the masters decided they know. Leaves with the next batch, at the latest with this step. */
   decided(digest: Digest): void {
-    this.known([digest], -BATCH_MS, "");
+    this.#known.delete(digest);
+    this.#answered(digest, -BATCH_MS);
   }
 
   acknowledge(server: ServerName, digest: Digest, now: number): void {
@@ -124,6 +136,7 @@ export class Reports {
   }
 
   flush(replica: Replica, turn: Turn): void {
+    this.#wallAhead = turn.wall - turn.now;
     if (this.#flushAt !== undefined && turn.now >= this.#flushAt) {
       this.#flushAt = undefined;
       const { masters } = replica;
@@ -138,6 +151,9 @@ export class Reports {
   }
 
   #reportAgain(replica: Replica, turn: Turn): void {
+    // Nobody is to be woken for what has been decided meanwhile.
+    for (let next = this.#again.peek(); next && !replica.store.undecidedOf(next.digest); next = this.#again.peek())
+      this.#again.shift();
     if (turn.now < this.#nextRoundAt) return;
     const due: ChangeEntry[] = [];
     let weight = 0;
@@ -201,8 +217,8 @@ export function sendReports(
     if (entry.status !== "undecided") continue;
     const { digest, verdict } = entry;
     const durable = !entry.record.ticket.body.readOnly;
-    const item = { digest, summary: replica.store.summaryOf(entry), durable };
-    items.push(verdict ? { ...item, verdict } : item);
+    const summary = replica.store.summaryOf(entry);
+    items.push(verdict ? { digest, summary, durable, verdict } : { digest, summary, durable });
   }
   for (const changes of inMessages(items)) {
     for (const master of masters) put(turn, send("state-master", master, { kind: "report", changes }));

@@ -38,7 +38,7 @@ const FENCES_MAX = 16_384;
 
 export const DEFAULT_MEMORY: ReplicaMemory = {
   headBytesMax: 48 * 1024 * 1024,
-  recordBytesMax: 32 * 1024 * 1024,
+  recordBytesMax: 8 * 1024 * 1024,
 };
 
 /** Size of what the masters keep of a change, in the general codec, bytes. */

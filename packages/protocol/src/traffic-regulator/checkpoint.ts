@@ -66,11 +66,14 @@ export function takeCheckpoint(regulator: Regulator): Checkpoint {
     unqualified: logs.exportUnqualified(),
     held: logs.held.all(),
   };
-  const writer = new ByteWriter(64 * 1024).text(FORMAT).integer(regulator.records).text(JSON.stringify(small));
+  const writer = new ByteWriter(64 * 1024 + Math.ceil(logs.verifiedBytes * 1.125))
+    .text(FORMAT)
+    .integer(regulator.records)
+    .text(JSON.stringify(small));
   // The first attempt is not journalled by itself: it may have been dispatched.
   const pending = [...logs.allPending()].map(({ record, attempt }) => ({ record, attempt: Math.max(1, attempt) }));
   writeEntries<Pending>(writer, pending);
-  writeEntries(writer, logs.allVerified());
+  logs.saveVerified(writer);
   writeEntries(writer, logs.allMalformed());
   const careful: CarefulState = {
     orders: [...orders],
@@ -109,7 +112,7 @@ export function restoreCheckpoint(regulator: Regulator, parts: readonly Uint8Arr
     request.attempt = attempt;
     logs.admit(request);
   }
-  for (const entry of readEntries<Parameters<typeof logs.restoreVerified>[0]>(reader)) logs.restoreVerified(entry);
+  logs.restoreVerified(reader);
   for (const entry of readEntries<Parameters<typeof logs.restoreMalformed>[0]>(reader)) logs.restoreMalformed(entry);
   reader.end();
   const carefulReader = new ByteReader(memory);

@@ -67,5 +67,11 @@ export function publish(regulator: Common, fact: PublishedFact): void {
 
 export function respond(regulator: Common, exchange: string, answer: Omit<RespondEffect, "kind" | "exchange">): void {
   regulator.traffic.countEdge("traffic-regulator", "client");
-  put(regulator.turn, { kind: "respond", exchange, ...answer });
+  put(regulator.turn, {
+    kind: "respond",
+    exchange,
+    status: answer.status,
+    headers: answer.headers,
+    bodyText: answer.bodyText,
+  });
 }

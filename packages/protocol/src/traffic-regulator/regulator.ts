@@ -46,6 +46,7 @@ import {
   onStream,
   onTesterAsked,
   sendOutcomeQuestions,
+  stir,
   takeDue,
 } from "./way/index.ts";
 
@@ -66,6 +67,7 @@ export function createTrafficRegulator(
       takeJournal(regulator, configuration, input);
       if (!regulator.started) return regulator.turn.effects;
     } else route(regulator, refusals, input);
+    if (isNews(input)) stir(regulator);
     takeDue(regulator);
     continueAudits(regulator);
     keepHouse(regulator);
@@ -115,6 +117,11 @@ export function createTrafficRegulator(
         regulator.blame.quarantine.isAddressBlocked(normaliseAddress(address), regulator.turn.wall)),
     placement: () => regulator.leases.placement.export(),
   };
+}
+
+function isNews(input: TrafficRegulatorInput): boolean {
+  if (input.kind !== "message") return input.kind !== "tick";
+  return input.message.kind !== "stream" || input.message.slots.length > 0;
 }
 
 /** Whatever came in before is taken in; nothing leaves before the start. */
@@ -253,7 +260,7 @@ function flush(regulator: Regulator): void {
         requests: requests.slice(from, from + ASKS_PER_MESSAGE),
       });
   }
-  regulator.leases.asks.clear();
+  if (regulator.leases.asks.size > 0) regulator.leases.asks.clear();
   const facts = regulator.logs.facts.due(regulator.turn.now);
   if (facts.length > 0)
     for (const manager of regulator.settings.managers)

@@ -47,7 +47,7 @@ export function openRegulator(
     demoted: false,
     traffic: new TrafficCounters(),
     records: 0,
-    logs: new RequestLogs(configuration.verifiedInMemoryMax ?? VERIFIED_IN_MEMORY_MAX),
+    logs: new RequestLogs(dependencies.hasher, configuration.verifiedInMemoryMax ?? VERIFIED_IN_MEMORY_MAX),
     leases: openLeases(dependencies, masters, configuration.overload),
     blame: openBlame({
       advance: (request, event) => advance(regulator, request, event),

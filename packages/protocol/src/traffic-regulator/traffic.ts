@@ -4,6 +4,7 @@ const IDLE_ENDS: ReadonlySet<string> = new Set(["state-master", "configuration-m
 
 export class TrafficCounters {
   readonly #totals = new Map<string, number>();
+  readonly #edges: { readonly from: string; readonly to: string; readonly name: string }[] = [];
   #latencies: number[] = [];
   #changed = false;
 
@@ -14,9 +15,18 @@ export class TrafficCounters {
 
   /** One message along an edge of the topology. Talk with masters and managers goes on in idle hours: it is no change. */
   countEdge(from: string, to: string): void {
-    const name = `edge.${from}.${to}`;
+    const name = this.#nameOfEdge(from, to);
     this.#totals.set(name, (this.#totals.get(name) ?? 0) + 1);
     if (!IDLE_ENDS.has(from) && !IDLE_ENDS.has(to)) this.#changed = true;
+  }
+
+  /** Made once: every message is counted. */
+  #nameOfEdge(from: string, to: string): string {
+    const known = this.#edges.find((edge) => edge.from === from && edge.to === to);
+    if (known) return known.name;
+    const name = `edge.${from}.${to}`;
+    this.#edges.push({ from, to, name });
+    return name;
   }
 
   /** Time from arrival to reply. */

@@ -11,6 +11,7 @@ import type { ReportMessage } from "../messages/state-master.ts";
 import type { ChangeMessage, EvidenceMessage, FetchMessage, ShadowResultMessage } from "../messages/state-replica.ts";
 import type { AnyMessage } from "../messages/table.ts";
 import type { AnswerMessage, ExecutionFailedMessage } from "../messages/traffic-regulator.ts";
+import type { Draft } from "../result.ts";
 import {
   readDigest,
   readRecord,
@@ -153,27 +154,23 @@ const answer: Layout<AnswerMessage> = {
     writeOptional(writer, message.reads, (reads) => writer.list(reads, (read) => writeReference(writer, read)));
   },
   read: (reader) => {
-    const head = {
-      kind: "answer" as const,
+    const message: Draft<AnswerMessage> = {
+      kind: "answer",
       requestId: readRequestId(reader),
       attempt: reader.integer(),
       changeDigest: readDigest(reader),
       replyDigest: readDigest(reader),
       follows: reader.list(() => readDigest(reader), LIMITS.objectsPerRequestMax),
       durable: reader.u8() === 1,
+      known: false,
     };
     const about = reader.u8();
-    const verdict = readOptional(reader, () => readVerdict(reader));
-    const reply = readOptional(reader, () => readText(reader, LIMITS.replyBytesMax));
-    const reads = readOptional(reader, () => reader.list(() => readReference(reader), LIMITS.objectsPerRequestMax));
-    return {
-      ...head,
-      known: about === 1,
-      ...(about === EARLIER ? { isEarlier: true as const } : {}),
-      ...(verdict === undefined ? {} : { verdict }),
-      ...(reply === undefined ? {} : { reply }),
-      ...(reads === undefined ? {} : { reads }),
-    };
+    message.known = about === 1;
+    if (about === EARLIER) message.isEarlier = true;
+    if (reader.u8() === 1) message.verdict = readVerdict(reader);
+    if (reader.u8() === 1) message.reply = readText(reader, LIMITS.replyBytesMax);
+    if (reader.u8() === 1) message.reads = reader.list(() => readReference(reader), LIMITS.objectsPerRequestMax);
+    return message;
   },
 };
 
@@ -192,7 +189,7 @@ const report: Layout<ReportMessage> = {
       const durable = reader.u8() === 1;
       const summary = readSummary(reader);
       const verdict = readOptional(reader, () => readVerdict(reader));
-      return { digest, summary, durable, ...(verdict === undefined ? {} : { verdict }) };
+      return verdict ? { digest, summary, durable, verdict } : { digest, summary, durable };
     }, LIMITS.unlabelledChangesMax),
   }),
 };

@@ -87,7 +87,8 @@ export function readTicketBody(reader: ByteReader): TicketBody {
 
 export function writeTicket(writer: ByteWriter, ticket: Ticket): void {
   writeTicketBody(writer, ticket.body);
-  writer.list(Object.entries(ticket.entries), ([member, entry]) => writer.text(member).digest(entry));
+  const { entries } = ticket;
+  writer.list(Object.keys(entries), (member) => writer.text(member).digest(entries[member] as Digest));
   writer.digest(ticket.mastersEntry);
 }
 
@@ -167,13 +168,18 @@ export function writeSummary(writer: ByteWriter, summary: ChangeSummary): void {
   writer.integer(summary.serial).list(summary.links, (link) => writeLink(writer, link));
 }
 
+function readWritten(reader: ByteReader): ChangeSummary["writes"][number] {
+  const { object, number, epoch, c1 } = readReference(reader);
+  return { object, number, epoch, c1, parent: readParent(reader) };
+}
+
 export function readSummary(reader: ByteReader): ChangeSummary {
   return {
     ticket: readTicketBody(reader),
     mastersEntry: readDigest(reader),
     replyDigest: readDigest(reader),
     reads: reader.list(() => readReference(reader), LIMITS.objectsPerRequestMax),
-    writes: reader.list(() => ({ ...readReference(reader), parent: readParent(reader) }), LIMITS.objectsPerRequestMax),
+    writes: reader.list(() => readWritten(reader), LIMITS.objectsPerRequestMax),
     serial: reader.integer(),
     links: reader.list(() => readLink(reader), LIMITS.objectsPerRequestMax),
   };

@@ -2,14 +2,21 @@
  * The few file operations the journal needs, as an interface, so that a test or a drill can put a failing disk underneath
  * (adapters/testing/faulty-disk.ts). The real disk is Node's callback API: its FileHandle costs about 10 µs more a call.
  */
-import { close, fdatasync, fsync, type OpenMode, open, read, rename, write } from "node:fs";
+import { close, fdatasync, fsync, type OpenMode, open, read, rename, write, writeSync } from "node:fs";
 import { rm } from "node:fs/promises";
 
 /** File operations of the journal; every promise rejects with the system's error (ENOSPC, EIO, …). */
 export interface JournalDisk {
   open(path: string, flags: OpenMode): Promise<number>;
-  /** Returns how many bytes were written, which may be fewer than asked. */
-  write(descriptor: number, bytes: Uint8Array, offset: number, length: number, position: number): Promise<number>;
+  /** Returns how many bytes were written, which may be fewer than asked. `isUrgent`: a reply waits for it. */
+  write(
+    descriptor: number,
+    bytes: Uint8Array,
+    offset: number,
+    length: number,
+    position: number,
+    isUrgent?: boolean,
+  ): Promise<number>;
   /** Returns how many bytes were read, which may be fewer than asked. */
   read(descriptor: number, bytes: Uint8Array, offset: number, length: number, position: number): Promise<number>;
   /** Makes the data written so far durable, and the file's size. */
@@ -33,11 +40,17 @@ function settleVoid(resolve: () => void, reject: (error: Error) => void): (error
   return (error) => (error == null ? resolve() : reject(error));
 }
 
+/** So little is in the system's cache sooner than another thread is awake to put it there. */
+const DIRECT_BYTES_MAX = 65_536;
+
 /** The file system of this machine. */
 export const realDisk: JournalDisk = {
   open: (path, flags) => new Promise((resolve, reject) => open(path, flags, 0o600, settle(resolve, reject))),
-  write: (descriptor, bytes, offset, length, position) =>
-    new Promise((resolve, reject) => write(descriptor, bytes, offset, length, position, settle(resolve, reject))),
+  write: (descriptor, bytes, offset, length, position, isUrgent = false) =>
+    new Promise((resolve, reject) => {
+      if (isUrgent && length <= DIRECT_BYTES_MAX) resolve(writeSync(descriptor, bytes, offset, length, position));
+      else write(descriptor, bytes, offset, length, position, settle(resolve, reject));
+    }),
   read: (descriptor, bytes, offset, length, position) =>
     new Promise((resolve, reject) => read(descriptor, bytes, offset, length, position, settle(resolve, reject))),
   dataSync: (descriptor) => new Promise((resolve, reject) => fdatasync(descriptor, settleVoid(resolve, reject))),
@@ -61,10 +74,11 @@ export async function writeFully(
   bytes: Uint8Array,
   length: number,
   position: number,
+  isUrgent = false,
 ): Promise<void> {
   let done = 0;
   while (done < length) {
-    const written = await disk.write(descriptor, bytes, done, length - done, position + done);
+    const written = await disk.write(descriptor, bytes, done, length - done, position + done, isUrgent);
     if (written <= 0) throw Object.assign(new Error("the disk accepted no byte of a write"), { code: "EIO" });
     done += written;
   }

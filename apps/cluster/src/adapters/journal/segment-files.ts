@@ -69,7 +69,7 @@ export class SegmentFiles {
   async write(block: Block): Promise<void> {
     const { newSegment } = block;
     if (newSegment !== undefined && newSegment.segmentNumber !== this.segmentNumber) await this.#changeOver(newSegment);
-    await writeFully(this.#disk, this.#descriptor, block.bytes, block.used, block.offset);
+    await writeFully(this.#disk, this.#descriptor, block.bytes, block.used, block.offset, true);
     this.#writtenOffset = block.offset + block.used;
     if (
       this.#prepared === undefined &&

@@ -126,7 +126,7 @@ export function sendHeartbeat<Command>(machine: Machine<Command>, proposer: Prop
     ...question,
     ...resting,
   });
-  proposer.sentHeartbeat(peer, machine.now);
+  proposer.sentHeartbeat(peer, machine);
 }
 
 /** On ticks: stands down without a majority in contact, else repeats what is overdue and shows that it is there. */

@@ -3,6 +3,7 @@
  * `election.ts` (becoming leader), `leading.ts` (filling slots), `following.ts` (accepting and learning), `snapshots.ts`
  * (state for those too far behind), `membership.ts` (who votes).
  */
+
 import {
   assert,
   type Ballot,
@@ -13,6 +14,7 @@ import {
   type ServerName,
   type Slot,
 } from "@redoubt/shared";
+import { nextBeat } from "../../beat.ts";
 import type { Instant } from "../../core.ts";
 import { AcceptorLog } from "./acceptor-log.ts";
 import { compareBallots } from "./ballot.ts";
@@ -210,7 +212,7 @@ export class Machine<Command> {
     // That new members are decided is written down at once: without the old ones nobody could decide it again.
     const areMastersNew = this.log.mastersSlot > this.log.durableThrough;
     if (this.now < this.checkpointAt && !areMastersNew) return;
-    this.checkpointAt = this.now + PAXOS_LIMITS.checkpointMs;
+    this.checkpointAt = nextBeat(this, PAXOS_LIMITS.checkpointMs);
     this.writeDecided();
     this.#truncate();
   }

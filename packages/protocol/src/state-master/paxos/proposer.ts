@@ -11,6 +11,8 @@ import {
   type ServerName,
   type Slot,
 } from "@redoubt/shared";
+import { nextBeat } from "../../beat.ts";
+import type { Instant } from "../../core.ts";
 import { compareBallots } from "./ballot.ts";
 import type { MessageOf } from "./machine.ts";
 import { quorumOf, seatOf } from "./membership.ts";
@@ -19,6 +21,8 @@ import { PAXOS_LIMITS } from "./timing.ts";
 interface PeerContact {
   heardAt: number;
   heartbeatAt: number;
+  /** When the next one is due at rest. */
+  restsUntil: number;
   resentAt: number;
   durableThrough: Slot;
   appliedThrough: Slot;
@@ -69,6 +73,7 @@ export class Proposer<Command> {
     this.peers.set(server, {
       heardAt: now,
       heartbeatAt: now,
+      restsUntil: now,
       resentAt: now,
       durableThrough: 0,
       appliedThrough: 0,
@@ -151,9 +156,13 @@ export class Proposer<Command> {
     return this.#votes.size === 0 && this.queued === 0 && now >= this.#busyAt + PAXOS_LIMITS.restAfterMs;
   }
 
-  sentHeartbeat(server: ServerName, now: number): void {
+  sentHeartbeat(server: ServerName, instant: Instant): void {
+    const { now } = instant;
     const peer = this.peers.get(server);
-    if (peer) peer.heartbeatAt = now;
+    if (peer) {
+      peer.heartbeatAt = now;
+      peer.restsUntil = nextBeat(instant, PAXOS_LIMITS.restingHeartbeatMs);
+    }
     // Several have said it before the first pause, so that one that is lost costs no election.
     const isSaid = this.isResting(now - PAXOS_LIMITS.restingHeartbeatMs);
     this.heartbeatMs = isSaid ? PAXOS_LIMITS.restingHeartbeatMs : PAXOS_LIMITS.heartbeatMs;
@@ -161,7 +170,11 @@ export class Proposer<Command> {
 
   isHeartbeatDue(server: ServerName, now: number): boolean {
     const peer = this.peers.get(server);
-    return peer !== undefined && now >= peer.heartbeatAt + this.heartbeatMs;
+    return peer !== undefined && now >= this.#heartbeatDueAt(peer);
+  }
+
+  #heartbeatDueAt({ heartbeatAt, restsUntil }: PeerContact): number {
+    return this.heartbeatMs === PAXOS_LIMITS.restingHeartbeatMs ? restsUntil : heartbeatAt + this.heartbeatMs;
   }
 
   heard(server: ServerName, now: number, answer: MessageOf<"accepted">): void {
@@ -233,7 +246,7 @@ export class Proposer<Command> {
 
   get wakeAt(): number {
     let at = Number.POSITIVE_INFINITY;
-    for (const peer of this.peers.values()) at = Math.min(at, peer.heartbeatAt + this.heartbeatMs);
+    for (const peer of this.peers.values()) at = Math.min(at, this.#heartbeatDueAt(peer));
     return at;
   }
 }

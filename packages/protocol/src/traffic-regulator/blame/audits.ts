@@ -208,10 +208,13 @@ export function continueAudits(regulator: Regulator): void {
 export const testersOf = (
   { blame: { audits } }: Regulator,
   { profile, acceptanceTestServers, acceptanceFaultsTolerated = 0 }: RegulatorConfigurationMessage,
-  question: Pick<TesterQuestion, "domain" | "requestId" | "attempt" | "everybody">,
+  { domain, requestId, attempt, everybody }: Pick<TesterQuestion, "domain" | "requestId" | "attempt" | "everybody">,
 ): ServerName[] =>
   chooseTesters({
-    ...question,
+    domain,
+    requestId,
+    attempt,
+    everybody,
     profile,
     acceptanceTestServers,
     acceptanceFaultsTolerated,

@@ -19,6 +19,7 @@ export type {
   RequestState,
   Vote,
 } from "./request.ts";
-export { type HeldEntry, type MalformedEntry, RequestLogs, type VerifiedEntry } from "./request-logs.ts";
+export { type HeldEntry, type MalformedEntry, RequestLogs } from "./request-logs.ts";
 export { addFact, note, noteById, type Regulator } from "./room.ts";
 export { RequestTrace } from "./traces.ts";
+export type { VerifiedEntry } from "./verified-log.ts";

@@ -3,29 +3,19 @@
  * one at any time. Everything is journalled by the caller; this is the part held in memory, bounded in entries and
  * bytes: what leaves it is remembered as "seen", so its outcome is asked of the masters again.
  */
-import { assert, type RequestId } from "@redoubt/shared";
+import { assert, type ByteReader, type ByteWriter, type RequestId } from "@redoubt/shared";
+import type { Hasher } from "../../core.ts";
 import type { Hold, LogName, QuarantinedRecord, UnqualifiedRecord, VerifiedRecord } from "../types.ts";
 import { FactLedger } from "./facts.ts";
 import type { PendingRequest } from "./request.ts";
 import { SeenFilter } from "./seen-filter.ts";
 import { Traces } from "./traces.ts";
+import { nameOfKey, type VerifiedEntry, VerifiedLog } from "./verified-log.ts";
 
 const MALFORMED_MAX = 10_000;
 const MALFORMED_BYTES_MAX = 64 * 1024 * 1024;
 const UNQUALIFIED_MAX = 1_000;
 const VERIFIED_BYTES_MAX = 128 * 1024 * 1024;
-
-export interface VerifiedEntry {
-  readonly requestId: RequestId;
-  readonly clientId: string;
-  readonly key: string;
-  readonly operation: string;
-  readonly status: number;
-  readonly bodyText: string;
-  /** Milliseconds since 1970. */
-  readonly admittedAt: number;
-  readonly at: number;
-}
 
 export interface MalformedEntry extends QuarantinedRecord {
   readonly review: "new" | "released" | "confirmed";
@@ -108,8 +98,6 @@ export class HeldRequests {
   }
 }
 
-const nameOfKey = (clientId: string, key: string): string => `${clientId.length}:${clientId}${key}`;
-
 export class RequestLogs {
   readonly seen = new SeenFilter();
   /** Exchanges that wait for the answer to a request in L3. */
@@ -121,23 +109,23 @@ export class RequestLogs {
   readonly held = new HeldRequests();
   readonly #verifiedMax: number;
   readonly #pending = new Map<RequestId, PendingRequest>();
-  readonly #verified = new Map<RequestId, VerifiedEntry>();
+  readonly #verified: VerifiedLog;
   readonly #malformed = new Map<RequestId, MalformedEntry>();
   readonly #unqualified: UnqualifiedRecord[] = [];
-  /** Client and idempotency key → request id: the same key with another body is told apart from a repeat. */
+  /** Client and idempotency key → request id, of L1 and L3: the same key with another body is told apart from a repeat. */
   readonly #keys = new Map<string, RequestId>();
   readonly #pendingOfClient = new Map<string, number>();
   #malformedBytes = 0;
-  #verifiedBytes = 0;
   #unqualifiedCount = 0;
 
-  constructor(verifiedMax: number) {
+  constructor(hasher: Hasher, verifiedMax: number) {
+    this.#verified = new VerifiedLog(hasher);
     this.#verifiedMax = verifiedMax;
   }
 
   which(requestId: RequestId): LogName | undefined {
     if (this.#pending.has(requestId)) return "L3";
-    if (this.#verified.has(requestId)) return "L2";
+    if (this.#verified.get(requestId)) return "L2";
     return this.#malformed.has(requestId) || this.held.get(requestId) ? "L1" : undefined;
   }
 
@@ -160,7 +148,7 @@ export class RequestLogs {
 
   /** The request id this client used the key for, while it is remembered. */
   idOfKey(clientId: string, key: string): RequestId | undefined {
-    return this.#keys.get(nameOfKey(clientId, key));
+    return this.#keys.get(nameOfKey(clientId, key)) ?? this.#verified.idOfKey(clientId, key);
   }
 
   pendingOf(clientId: string): number {
@@ -181,8 +169,8 @@ export class RequestLogs {
     const pending = this.#leave(record.requestId);
     const { clientId, key, operation, admittedAt } = pending.record;
     const { requestId, status, bodyText, at } = record;
-    this.#verified.set(requestId, { requestId, clientId, key, operation, status, bodyText, admittedAt, at });
-    this.#verifiedBytes += bodyText.length;
+    this.#verified.add({ requestId, clientId, key, operation, status, bodyText, admittedAt, at });
+    this.#freeKey(clientId, key, requestId);
     this.#trimVerified();
   }
 
@@ -194,11 +182,8 @@ export class RequestLogs {
 
   /** Replies of requests admitted before this time go from memory, a few at a time; their ids are remembered as seen. */
   forgetBefore(admittedAt: number, countMax: number): void {
-    let count = 0;
-    for (const oldest of this.#verified.values()) {
-      if (oldest.admittedAt >= admittedAt || count++ >= countMax) return;
-      this.#evictVerified(oldest);
-    }
+    for (let count = 0; count < countMax && (this.#verified.oldest?.admittedAt ?? admittedAt) < admittedAt; count++)
+      this.#evictVerified();
   }
 
   /** L3 → L1, or straight into L1. */
@@ -255,20 +240,13 @@ export class RequestLogs {
     return pending;
   }
 
-  /** An eighth goes at once (see `trimOldest`). */
   #trimVerified(): void {
-    if (this.#verified.size <= this.#verifiedMax && this.#verifiedBytes <= VERIFIED_BYTES_MAX) return;
-    const [countMax, bytesMax] = [Math.ceil((this.#verifiedMax * 7) / 8), (VERIFIED_BYTES_MAX * 7) / 8];
-    for (const oldest of this.#verified.values()) {
-      if (this.#verified.size <= countMax && this.#verifiedBytes <= bytesMax) return;
-      this.#evictVerified(oldest);
-    }
+    while (this.#verified.size > this.#verifiedMax || this.#verified.bytes > VERIFIED_BYTES_MAX) this.#evictVerified();
   }
 
-  #evictVerified(oldest: VerifiedEntry): void {
-    this.#verified.delete(oldest.requestId);
-    this.#verifiedBytes -= oldest.bodyText.length;
-    this.#forgetKey(oldest.clientId, oldest.key, oldest.requestId);
+  #evictVerified(): void {
+    const oldest = this.#verified.forgetOldest();
+    if (oldest) this.seen.add(oldest.requestId);
   }
 
   #evictMalformed(): void {
@@ -281,15 +259,25 @@ export class RequestLogs {
 
   #forgetKey(clientId: string, key: string, requestId: RequestId): void {
     this.seen.add(requestId);
+    this.#freeKey(clientId, key, requestId);
+  }
+
+  #freeKey(clientId: string, key: string, requestId: RequestId): void {
     const name = nameOfKey(clientId, key);
     if (this.#keys.get(name) === requestId) this.#keys.delete(name);
   }
 
-  /** Of a checkpoint, oldest first. */
-  restoreVerified(entry: VerifiedEntry): void {
-    this.#verified.set(entry.requestId, entry);
-    this.#keys.set(nameOfKey(entry.clientId, entry.key), entry.requestId);
-    this.#verifiedBytes += entry.bodyText.length;
+  /** What {@link saveVerified} writes. */
+  get verifiedBytes(): number {
+    return this.#verified.bytes;
+  }
+
+  saveVerified(writer: ByteWriter): void {
+    this.#verified.save(writer);
+  }
+
+  restoreVerified(reader: ByteReader): void {
+    this.#verified.restore(reader);
     this.#trimVerified();
   }
 
@@ -315,11 +303,6 @@ export class RequestLogs {
     this.#unqualified.push(...entries);
   }
 
-  /** Oldest first. */
-  allVerified(): Iterable<VerifiedEntry> {
-    return this.#verified.values();
-  }
-
   /** Without those that are held; oldest first. */
   allMalformed(): Iterable<MalformedEntry> {
     return this.#malformed.values();
@@ -337,7 +320,7 @@ export class RequestLogs {
 
   /** Newest first. */
   newestVerified(limit: number): VerifiedEntry[] {
-    return [...this.#verified.values()].slice(-limit).reverse();
+    return this.#verified.newest(limit);
   }
 
   newestMalformed(limit: number): MalformedEntry[] {

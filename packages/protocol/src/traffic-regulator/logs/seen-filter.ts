@@ -4,7 +4,7 @@
  * and a missing one cannot happen while the id is to be remembered. Two generations, so that it does not fill up for ever: an
  * id is remembered for one period at least and two at most; after that the members, who keep every id, are what refuses it.
  */
-import type { ByteReader, ByteWriter, RequestId } from "@redoubt/shared";
+import { type ByteReader, type ByteWriter, numberInDigest, type RequestId } from "@redoubt/shared";
 
 const HASHES = 4;
 const WORD_BITS = 32;
@@ -68,7 +68,7 @@ export class SeenFilter {
 
   /** Request ids are digests already: any eight digits of one are a hash. */
   #bit(requestId: RequestId, hash: number): number {
-    return Number.parseInt(requestId.slice(hash * 8, hash * 8 + 8), 16) & (this.#words * WORD_BITS - 1);
+    return numberInDigest(requestId, hash * 8, 8) & (this.#words * WORD_BITS - 1);
   }
 }
 

@@ -32,7 +32,9 @@ export class RequestTrace {
   readonly since: number;
   readonly #host: string;
   readonly #startedAt: number;
-  readonly #hops: RequestHop[] = [];
+  /** Hops are made of these two when somebody looks. */
+  readonly #events: RequestEventSeen[] = [];
+  readonly #times: number[] = [];
   #omitted = 0;
   isRemarkable = false;
 
@@ -45,24 +47,26 @@ export class RequestTrace {
 
   add(now: number, event: RequestEventSeen): void {
     if (REMARKABLE.has(event.kind)) this.isRemarkable = true;
-    if (this.#hops.length >= HOPS_MAX) {
-      this.#hops.splice(HOPS_MAX - LAST_HOPS_KEPT, 1);
+    if (this.#events.length >= HOPS_MAX) {
+      for (const list of [this.#events, this.#times]) list.splice(HOPS_MAX - LAST_HOPS_KEPT, 1);
       this.#omitted++;
     }
-    this.#hops.push({ ...bounded(event), ms: Math.round((now - this.#startedAt) * 1_000) / 1_000 });
+    this.#events.push(bounded(event));
+    this.#times.push(Math.round((now - this.#startedAt) * 1_000) / 1_000);
   }
 
   /** A member's word after the reply has left. Nobody judges it any more, so each member of the attempt has one. */
   addLate(now: number, late: Extract<RequestEventSeen, { kind: "acknowledged" }>): void {
-    const isOfAttempt = (hop: RequestHop): boolean => "attempt" in hop && hop.attempt === late.attempt;
-    const hops = this.#hops.filter(isOfAttempt);
+    const isOfAttempt = (hop: RequestEventSeen): boolean => "attempt" in hop && hop.attempt === late.attempt;
+    const hops = this.#events.filter(isOfAttempt);
     const isMember = hops.some((hop) => hop.kind === "dispatched" && hop.members.includes(late.server));
     const hasSaid = hops.some((hop) => hop.kind === "acknowledged" && hop.server === late.server);
     if (isMember && !hasSaid) this.add(now, late);
   }
 
   get seen(): RequestTraceSeen {
-    return { since: this.since, host: this.#host, hops: this.#hops.slice(), omitted: this.#omitted };
+    const hops = this.#events.map((event, index): RequestHop => ({ ...event, ms: this.#times[index] as number }));
+    return { since: this.since, host: this.#host, hops, omitted: this.#omitted };
   }
 }
 
@@ -76,7 +80,9 @@ function bounded(event: RequestEventSeen): RequestEventSeen {
     case "convicted":
       return { ...event, evidence: cut(event.evidence) };
     case "acknowledged":
-      return event.verdict ? { ...event, verdict: boundedVerdict(event.verdict) } : event;
+      return event.verdict && event.verdict.kind !== "pass"
+        ? { ...event, verdict: boundedVerdict(event.verdict) }
+        : event;
     case "tested":
     case "shadowTested":
       return { ...event, verdict: boundedVerdict(event.verdict) };

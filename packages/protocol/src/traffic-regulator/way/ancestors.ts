@@ -3,10 +3,10 @@
  * released or verified (docs/PROTOCOL.md §3.4). An ancestor this memory does not know only delays: the masters' decision
  * on the change itself covers its ancestors too.
  */
-import type { Digest, ObjectClusterNumber } from "@redoubt/shared";
+import { type Digest, LIMITS, type ObjectClusterNumber } from "@redoubt/shared";
 
-/** Pending chains are short; this many digests reach back minutes at full load. */
-const RECENT_MAX = 50_000;
+/** Pending chains are short; more changes than these no member keeps undecided. */
+const RECENT_MAX = LIMITS.unlabelledChangesMax;
 
 export class Ancestors<Waiter> {
   /** Two generations: when the newer is full the older is forgotten. */

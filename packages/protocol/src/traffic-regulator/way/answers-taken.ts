@@ -6,6 +6,7 @@ import type {
   AcceptanceMessage,
   AnswerMessage,
   Digest,
+  Draft,
   ObjectClusterNumber,
   RequestEventSeen,
   RequestOutcome,
@@ -52,7 +53,9 @@ export function onAnswer(regulator: Regulator, from: Sender, message: AnswerMess
   const request = regulator.logs.pending(message.requestId);
   if (!request) {
     if (!message.known)
-      regulator.logs.traces.of(message.requestId)?.addLate(regulator.turn.now, acknowledged(from.server, message));
+      regulator.logs.traces
+        .of(message.requestId)
+        ?.addLate(regulator.turn.now, acknowledged(from.server, message.attempt, message));
     return;
   }
   const attempt = request.current;
@@ -78,15 +81,12 @@ export function onAnswer(regulator: Regulator, from: Sender, message: AnswerMess
 function voteOf(message: AnswerMessage, before: Vote | undefined): Vote {
   const { changeDigest, replyDigest, follows, durable, reads } = message;
   const verdict = message.verdict ?? (before?.changeDigest === changeDigest ? before.verdict : undefined);
-  return {
-    changeDigest,
-    replyDigest,
-    follows,
-    durable,
-    ...(message.isEarlier ? { isEarlier: true } : {}),
-    ...(verdict ? { verdict } : {}),
-    ...(reads && reads.length <= READS_MAX ? { reads } : before?.reads ? { reads: before.reads } : {}),
-  };
+  const vote: Draft<Vote> = { changeDigest, replyDigest, follows, durable };
+  if (message.isEarlier) vote.isEarlier = true;
+  if (verdict) vote.verdict = verdict;
+  const kept = reads && reads.length <= READS_MAX ? reads : before?.reads;
+  if (kept) vote.reads = kept;
+  return vote;
 }
 
 /** Members repeat themselves: only what says something new is remembered. */
@@ -100,21 +100,19 @@ function noteVote(
   const { changeDigest, durable, verdict } = vote;
   const isNews =
     before?.changeDigest !== changeDigest || before.durable !== durable || (before.verdict === undefined && verdict);
-  if (isNews && request.current)
-    note(regulator, request, acknowledged(server, { ...vote, attempt: request.current.number }));
+  if (isNews && request.current) note(regulator, request, acknowledged(server, request.current.number, vote));
 }
 
-const acknowledged = (
+function acknowledged(
   server: ServerName,
-  { attempt, changeDigest, durable, verdict }: Pick<AnswerMessage, "attempt" | "changeDigest" | "durable" | "verdict">,
-): Extract<RequestEventSeen, { kind: "acknowledged" }> => ({
-  kind: "acknowledged",
-  attempt,
-  server,
-  change: changeDigest.slice(0, CHANGE_DIGITS),
-  durable,
-  ...(verdict ? { verdict } : {}),
-});
+  attempt: number,
+  { changeDigest, durable, verdict }: Pick<AnswerMessage, "changeDigest" | "durable" | "verdict">,
+): Extract<RequestEventSeen, { kind: "acknowledged" }> {
+  const change = changeDigest.slice(0, CHANGE_DIGITS);
+  return verdict
+    ? { kind: "acknowledged", attempt, server, change, durable, verdict }
+    : { kind: "acknowledged", attempt, server, change, durable };
+}
 
 /** Keeps one checked text per member. */
 function keepReply(
@@ -217,7 +215,7 @@ export function judge(regulator: Regulator, request: PendingRequest): ReleaseJud
       attempt.testers.length > 0
         ? verdictsNeeded(attempt.testers)
         : vouching(regulator.wanted?.acceptanceFaultsTolerated ?? 0),
-    ...(verified ? { verified: { digest: verified.change.digest, replyDigest: verified.replyDigest } } : {}),
+    verified: verified && { digest: verified.change.digest, replyDigest: verified.replyDigest },
     isSettled: (digest) =>
       regulator.way.ancestors.has(digest) || regulator.way.ancestors.isHead(digest, request.clusters),
   });

@@ -19,6 +19,6 @@ export { advance, enter } from "./lifecycle.ts";
 export { chooseHolder } from "./loads.ts";
 export { onOutcomes, sendOutcomeQuestions } from "./outcomes.ts";
 export { answerBelowQuorum, refuseBelowQuorum } from "./quorum.ts";
-export { keepHouse, takeDue } from "./retries.ts";
+export { keepHouse, stir, takeDue } from "./retries.ts";
 export { openWay, type Regulator, schedule } from "./room.ts";
 export { isPastWindow, makePending, readmit, takeIn } from "./taking-in.ts";

@@ -21,7 +21,7 @@ export interface ReleaseQuestion {
   /** Basic: equal verdicts of designated acceptance test servers that decide, a+1. Default 1. */
   readonly verdictsNeeded?: number;
   /** The masters' decision on this request id, when there is one. */
-  readonly verified?: { readonly digest: Digest; readonly replyDigest: Digest };
+  readonly verified?: { readonly digest: Digest; readonly replyDigest: Digest } | undefined;
   /** Released or verified already. */
   isSettled(digest: Digest): boolean;
 }
@@ -97,10 +97,12 @@ function sameAnswer(group: VoteGroup, vote: Vote): boolean {
   return (
     group.changeDigest === vote.changeDigest &&
     group.replyDigest === vote.replyDigest &&
-    group.follows.length === vote.follows.length &&
-    group.follows.every((digest, index) => digest === vote.follows[index])
+    areSame(group.follows, vote.follows)
   );
 }
+
+const areSame = (some: readonly Digest[], others: readonly Digest[]): boolean =>
+  some.length === others.length && some.every((digest, index) => digest === others[index]);
 
 function isAccepted(question: ReleaseQuestion, group: VoteGroup, needed: number): boolean {
   if (group.votes.length < needed) return false;
@@ -184,13 +186,11 @@ export function vouchedFollows(
   changeDigest: Digest,
   faultsTolerated: number,
 ): readonly Digest[] {
-  const counts = new Map<string, number>();
-  for (const vote of votes.values()) {
-    if (vote.changeDigest !== changeDigest) continue;
-    const name = vote.follows.join();
-    const count = (counts.get(name) ?? 0) + 1;
-    if (count >= vouching(faultsTolerated)) return vote.follows;
-    counts.set(name, count);
+  const said: (readonly Digest[])[] = [];
+  for (const { changeDigest: digest, follows } of votes.values()) {
+    if (digest !== changeDigest) continue;
+    said.push(follows);
+    if (said.filter((other) => areSame(other, follows)).length >= vouching(faultsTolerated)) return follows;
   }
   return [];
 }

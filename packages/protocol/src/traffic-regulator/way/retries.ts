@@ -2,7 +2,9 @@
  * Whoever needs an answer asks again: the timers of single requests, and the housekeeping that is due whatever the
  * requests do. All steps are idempotent at the receivers.
  */
+
 import type { ServerName } from "@redoubt/shared";
+import { nextBeat } from "../../beat.ts";
 import { put } from "../../core.ts";
 import {
   expireRuns,
@@ -73,6 +75,8 @@ const FORGOTTEN_PER_ROUND_MAX = 4_096;
 const SEEN_WINDOWS = 7;
 export const HOUSEKEEPING_MS = 100;
 export const IDLE_MS = 300;
+const REST_AFTER_MS = 10_000;
+const RESTING_MS = 1_000;
 
 export function takeDue(regulator: Regulator): void {
   for (const request of regulator.way.deadlines.take(regulator.turn.now)) {
@@ -355,7 +359,20 @@ export function keepHouse(regulator: Regulator): void {
         message: { kind: "traffic", counters },
       });
   }
-  regulator.way.housekeepingAt = now + (isIdle(regulator) ? IDLE_MS : HOUSEKEEPING_MS);
+  regulator.way.housekeepingAt = nextHousekeeping(regulator);
+}
+
+function nextHousekeeping(regulator: Regulator): number {
+  const { turn, way, logs } = regulator;
+  if (!isIdle(regulator)) return turn.now + HOUSEKEEPING_MS;
+  const isResting = turn.now >= way.stirredAt + REST_AFTER_MS && logs.held.size === 0 && !way.quorum.isMissing;
+  return isResting ? nextBeat(turn, RESTING_MS) : turn.now + IDLE_MS;
+}
+
+/** Something has come in: a rest is over. */
+export function stir({ way, turn: { now } }: Regulator): void {
+  way.stirredAt = now;
+  way.housekeepingAt = Math.min(way.housekeepingAt, now + IDLE_MS);
 }
 
 const isIdle = (regulator: Regulator): boolean =>

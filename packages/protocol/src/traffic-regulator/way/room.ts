@@ -30,6 +30,8 @@ export interface Way {
   /** When members were last told that a client waits for the masters. */
   hurriedAt: number;
   housekeepingAt: number;
+  /** When something last came in that was no mere sign of life. */
+  stirredAt: number;
   trafficAt: number;
 }
 
@@ -50,6 +52,7 @@ export const openWay = (quota: KeyQuota): Way => ({
   outcomeQuestions: new Set(),
   hurriedAt: Number.NEGATIVE_INFINITY,
   housekeepingAt: 0,
+  stirredAt: 0,
   trafficAt: 0,
 });
 

@@ -1,0 +1,8 @@
+import { expect, test } from "vitest";
+import { randomKeys } from "./random-keys.ts";
+
+test("no key comes twice, however often the stock is filled", () => {
+  const keys = Array.from({ length: 1_000 }, randomKeys());
+  expect(new Set(keys).size).toBe(1_000);
+  expect(keys.filter((key) => !/^[0-9a-f]{64}$/.test(key))).toEqual([]);
+});

@@ -1,0 +1,19 @@
+/** Keys and seeds of 32 bytes that nobody can guess. Every request needs one, and the system gives a hundred for the price of one. */
+import { randomFillSync } from "node:crypto";
+
+const KEY_BYTES = 32;
+const KEYS_AT_ONCE = 128;
+
+/** Each call of what it returns gives a new one, in hexadecimal. */
+export function randomKeys(): () => string {
+  const stock = Buffer.alloc(KEY_BYTES * KEYS_AT_ONCE);
+  let at = stock.length;
+  return () => {
+    if (at === stock.length) {
+      randomFillSync(stock);
+      at = 0;
+    }
+    at += KEY_BYTES;
+    return stock.toString("hex", at - KEY_BYTES, at);
+  };
+}

@@ -1,0 +1,61 @@
+import { ByteReader, ByteWriter, type RequestId } from "@redoubt/shared";
+import { expect, test } from "vitest";
+import { nodeHasher } from "../../testing/hasher.test-support.ts";
+import { type VerifiedEntry, VerifiedLog } from "./verified-log.ts";
+
+/** Ten ids at a time begin alike. */
+const entries = Array.from(
+  { length: 400 },
+  (_, number): VerifiedEntry => ({
+    requestId: `${String(number % 40).padStart(13, "0")}${String(number).padStart(51, "0")}` as RequestId,
+    clientId: `client-${number % 2}`,
+    key: `key-${number >> 1}`,
+    operation: "transfer",
+    status: 200,
+    bodyText: `"${"ä😀\uD800".repeat(number % 50 === 0 ? 3_000 : 1)}"`,
+    admittedAt: number,
+    at: number + 1,
+  }),
+);
+
+function logOf(added: readonly VerifiedEntry[], forgotten = 0): VerifiedLog {
+  const log = new VerifiedLog(nodeHasher);
+  for (const [index, entry] of added.entries()) {
+    log.add(entry);
+    if (index < forgotten) expect(log.forgetOldest()).toEqual(entry);
+  }
+  return log;
+}
+
+function saved(log: VerifiedLog): Uint8Array {
+  const writer = new ByteWriter();
+  log.save(writer);
+  return writer.finish();
+}
+
+test.each([0, 1, 63, 64, 65, 399, 400])(
+  "with %i forgotten the others are found by id and by key, after a checkpoint too",
+  (forgotten) => {
+    const log = logOf(entries, forgotten);
+    const restored = logOf([]);
+    restored.restore(new ByteReader(saved(log)));
+    const expected = entries.map((entry, index) => (index < forgotten ? undefined : entry));
+    for (const each of [log, restored]) {
+      expect(entries.map(({ requestId }) => each.get(requestId))).toEqual(expected);
+      expect(entries.map(({ clientId, key }) => each.idOfKey(clientId, key))).toEqual(
+        expected.map((entry) => entry?.requestId),
+      );
+      expect(each.newest(3)).toEqual(entries.slice(forgotten).slice(-3).reverse());
+      expect(each.oldest).toEqual(entries[forgotten]);
+      expect(each.bytes).toBe(saved(log).length - 4);
+    }
+  },
+);
+
+test("a checkpoint with many entries in each text is read whole", () => {
+  const writer = new ByteWriter();
+  writer.list([entries.slice(0, 399), entries.slice(399)], (some) => writer.text(JSON.stringify(some)));
+  const log = logOf([]);
+  log.restore(new ByteReader(writer.finish()));
+  expect(log.newest(1_000).reverse()).toEqual(entries);
+});

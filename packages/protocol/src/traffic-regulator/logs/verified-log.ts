@@ -1,0 +1,158 @@
+/**
+ * L2 as far as it is in memory: the newest answered requests with their replies, oldest first. Few are ever asked for again, and
+ * all are in every checkpoint: so each is kept as the bytes that a checkpoint has of it, and becomes an object when somebody asks.
+ */
+import { ByteReader, ByteWriter, numberInDigest, type RequestId } from "@redoubt/shared";
+import type { Hasher } from "../../core.ts";
+import { digestText } from "../../digests.ts";
+import { RecentIndex } from "../../recent-index.ts";
+
+export interface VerifiedEntry {
+  readonly requestId: RequestId;
+  readonly clientId: string;
+  readonly key: string;
+  readonly operation: string;
+  readonly status: number;
+  readonly bodyText: string;
+  /** Milliseconds since 1970. */
+  readonly admittedAt: number;
+  readonly at: number;
+}
+
+const ENTRIES_PER_PAGE = 64;
+/** As many as a number holds. */
+const FINGERPRINT_DIGITS = 13;
+const ENTRIES_MAX = 10_000_000;
+
+/** Entries one behind the other, each a text: the JSON of a list of that one. */
+interface Page {
+  bytes: Uint8Array;
+  /** Where each begins, and where the last one ends. */
+  readonly offsets: number[];
+}
+
+export const nameOfKey = (clientId: string, key: string): string => `${clientId.length}:${clientId}${key}`;
+
+const fingerprintOf = (digest: string): number => numberInDigest(digest, 0, FINGERPRINT_DIGITS);
+
+export class VerifiedLog {
+  readonly #hasher: Hasher;
+  /** An entry has the same position in both. */
+  readonly #byId = new RecentIndex();
+  readonly #byKey = new RecentIndex();
+  readonly #pages = new Map<number, Page>();
+  #bytes = 0;
+  #oldest: VerifiedEntry | undefined;
+
+  constructor(hasher: Hasher) {
+    this.#hasher = hasher;
+  }
+
+  get size(): number {
+    return this.#byId.size;
+  }
+
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  get oldest(): VerifiedEntry | undefined {
+    if (this.size > 0) this.#oldest ??= this.#read(this.#byId.first);
+    return this.#oldest;
+  }
+
+  /** Newest first. */
+  newest(limit: number): VerifiedEntry[] {
+    const last = this.#byId.first + this.size - 1;
+    return Array.from({ length: Math.min(limit, this.size) }, (_, back) => this.#read(last - back));
+  }
+
+  get(requestId: RequestId): VerifiedEntry | undefined {
+    return this.#byId.find(fingerprintOf(requestId), (position) => {
+      const entry = this.#read(position);
+      return entry.requestId === requestId ? entry : undefined;
+    });
+  }
+
+  idOfKey(clientId: string, key: string): RequestId | undefined {
+    return this.#byKey.find(this.#fingerprintOfKey(clientId, key), (position) => {
+      const entry = this.#read(position);
+      return entry.clientId === clientId && entry.key === key ? entry.requestId : undefined;
+    });
+  }
+
+  /** A digest, since clients choose their keys. */
+  #fingerprintOfKey(clientId: string, key: string): number {
+    return fingerprintOf(digestText(this.#hasher, "key", nameOfKey(clientId, key)));
+  }
+
+  add(entry: VerifiedEntry, text: string = JSON.stringify([entry])): void {
+    this.#byKey.add(this.#fingerprintOfKey(entry.clientId, entry.key));
+    const position = this.#byId.add(fingerprintOf(entry.requestId));
+    if (position % ENTRIES_PER_PAGE === 0)
+      this.#pages.set(position / ENTRIES_PER_PAGE, { bytes: new Uint8Array(), offsets: [0] });
+    const writer = new ByteWriter().text(text);
+    const bytes = writer.finish();
+    append(this.#pageOf(position), bytes);
+    this.#bytes += bytes.length;
+    writer.giveBack();
+  }
+
+  /** Returns it. */
+  forgetOldest(): VerifiedEntry | undefined {
+    const { oldest } = this;
+    if (!oldest) return undefined;
+    const position = this.#byId.first;
+    this.#bytes -= this.#bytesOf(position).length;
+    this.#oldest = undefined;
+    this.#byId.forgetOldest();
+    this.#byKey.forgetOldest();
+    if ((position + 1) % ENTRIES_PER_PAGE === 0) this.#pages.delete(Math.floor(position / ENTRIES_PER_PAGE));
+    return oldest;
+  }
+
+  save(writer: ByteWriter): void {
+    writer.u32(this.size);
+    let forgotten = this.#byId.first % ENTRIES_PER_PAGE;
+    for (const { bytes, offsets } of this.#pages.values()) {
+      writer.raw(bytes.subarray(offsets[forgotten], offsets.at(-1)));
+      forgotten = 0;
+    }
+  }
+
+  /** Checkpoints of earlier versions have many entries in each text. */
+  restore(reader: ByteReader): void {
+    reader.list(() => {
+      const text = reader.text();
+      const entries = JSON.parse(text) as VerifiedEntry[];
+      for (const entry of entries) this.add(entry, entries.length === 1 ? text : undefined);
+    }, ENTRIES_MAX);
+  }
+
+  #pageOf(position: number): Page {
+    return this.#pages.get(Math.floor(position / ENTRIES_PER_PAGE)) as Page;
+  }
+
+  #bytesOf(position: number): Uint8Array {
+    const { bytes, offsets } = this.#pageOf(position);
+    const index = position % ENTRIES_PER_PAGE;
+    return bytes.subarray(offsets[index], offsets[index + 1]);
+  }
+
+  #read(position: number): VerifiedEntry {
+    return (JSON.parse(new ByteReader(this.#bytesOf(position)).text()) as [VerifiedEntry])[0];
+  }
+}
+
+/** A page grows fourfold, and gives back what is left when it is full. */
+function append(page: Page, bytes: Uint8Array): void {
+  const at = page.offsets.at(-1) as number;
+  const end = at + bytes.length;
+  const isFull = page.offsets.push(end) > ENTRIES_PER_PAGE;
+  if (isFull || end > page.bytes.length) {
+    const moved = new Uint8Array(isFull ? end : 4 * end);
+    moved.set(page.bytes.subarray(0, at));
+    page.bytes = moved;
+  }
+  page.bytes.set(bytes, at);
+}
