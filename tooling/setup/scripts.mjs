@@ -114,7 +114,7 @@ export const scripts = {
     takesScratch: true,
     about: {
       does: "Runs attack and failure drills in a cluster of its own and judges what each reports.",
-      flags: { write: "make docs/DRILLS.md of it" },
+      flags: { write: "make docs/DRILLS.md of it", requests: "<n>  so many transfers first" },
       words: "names of drills, such as A1 B2; all without",
     },
   },

@@ -323,7 +323,7 @@ class NodeAgent {
       return [process.execPath, ...engineFlags(order.component), join(dist, SERVER_ENTRY), order.component];
     // A drill starts an entry file of its own, perhaps with words behind it, in place of the honest server.
     const [file = "", ...words] = entry.split(" ");
-    return [process.execPath, "--enable-source-maps", join(dist, file), ...words];
+    return [process.execPath, ...engineFlags(order.component), join(dist, file), ...words];
   }
 
   #reportAtOnce(): void {

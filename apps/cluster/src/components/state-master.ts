@@ -99,6 +99,7 @@ async function run(basis: ComponentBasis): Promise<void> {
     codec: recordCodec,
     send: (effect) => server.deliver(effect),
     onPressure: (isHigh) => server.holdBack(isHigh),
+    onStepped: roleTeller(core, basis),
     perform: (effect) => {
       if (effect.kind === "apply") metadata.apply(effect);
       else if (effect.kind === "cutJournal") cutter.allow(effect.before);
@@ -169,6 +170,16 @@ function keepRetention({ server }: ComponentBasis, store: () => MasterStore | un
   server.onStop(async () => retention.close());
   retention.start();
   return retention;
+}
+
+/** Who leads is said at once. */
+function roleTeller(core: StateMaster, { server }: ComponentBasis): () => void {
+  let wasPrimary = false;
+  return () => {
+    if (core.isPrimary === wasPrimary) return;
+    wasPrimary = !wasPrimary;
+    server.healthChanged();
+  };
 }
 
 /** A learner does not count: its journal is new, or its database lacks what only the others have. */
