@@ -151,6 +151,12 @@ describe("the log of a ticket", () => {
     expect(logOf(many.slice(0, -1))?.head).not.toBe(log?.head);
   });
 
+  it("is not that of the next regulator's attempt of the same number", () => {
+    const logs = new AccessLogs();
+    logs.add(nodeHasher, body, start, [{ ...access("a"), granted: false }]);
+    expect(logs.of({ ...body, regulatorEpoch: body.regulatorEpoch + 1 })).toBeUndefined();
+  });
+
   it("of the oldest tickets goes when there are too many", () => {
     const logs = new AccessLogs();
     for (let attempt = 1; attempt <= 9_000; attempt++) logs.add(nodeHasher, { ...body, attempt }, start, [access("a")]);

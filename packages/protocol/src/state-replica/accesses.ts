@@ -8,7 +8,6 @@
  * and a missing log fails no test (docs/PROTOCOL.md §3).
  */
 import { ByteWriter, type ChangeRecord, type Digest, type LoggedAccess, type TicketBody } from "@redoubt/shared";
-import { attemptKey } from "../attempt-key.ts";
 import type { Hasher } from "../core.ts";
 
 /** Accesses listed for one ticket; further ones are only counted. */
@@ -32,6 +31,11 @@ interface OpenLog {
   omitted: number;
 }
 
+/** A regulator that takes over may use the number of an attempt again, for another server. */
+type TicketName = Pick<TicketBody, "requestId" | "attempt" | "regulatorEpoch">;
+
+const keyOf = ({ requestId, attempt, regulatorEpoch }: TicketName): string =>
+  `${requestId}/${attempt}/${regulatorEpoch}`;
 const nameOf = ({ object, mode, granted }: LoggedAccess): string => `${mode}${granted ? "+" : "-"}${object}`;
 
 export class AccessLogs {
@@ -40,7 +44,7 @@ export class AccessLogs {
 
   /** One message's accesses under a genuine ticket. What is in the log already is not logged again. */
   add(hasher: Hasher, body: TicketBody, ticketDigest: Digest, accesses: readonly LoggedAccess[]): void {
-    const key = attemptKey(body);
+    const key = keyOf(body);
     const log = this.#byTicket.get(key) ?? { head: ticketDigest, accesses: [], names: new Set(), omitted: 0 };
     const news = accesses.filter((access) => !log.names.has(nameOf(access)));
     if (news.length === 0) return;
@@ -67,14 +71,14 @@ export class AccessLogs {
   }
 
   /** The log of this ticket; undefined when nothing was fetched under it, or the log is lost. */
-  of(body: Pick<TicketBody, "requestId" | "attempt">): AccessLog | undefined {
-    const log = this.#byTicket.get(attemptKey(body));
+  of(body: TicketName): AccessLog | undefined {
+    const log = this.#byTicket.get(keyOf(body));
     return log && { head: log.head, accesses: [...log.accesses], omitted: log.omitted };
   }
 
   /** Everything known to have been accessed for a change: what was fetched, and what the change declares. */
   allOf(record: ChangeRecord): readonly LoggedAccess[] {
-    const fetched = this.#byTicket.get(attemptKey(record.ticket.body))?.accesses ?? [];
+    const fetched = this.#byTicket.get(keyOf(record.ticket.body))?.accesses ?? [];
     const read = record.reads.map(({ object }) => ({ object, mode: "read", granted: true }) as const);
     const written = record.writes.map(({ object }) => ({ object, mode: "write", granted: true }) as const);
     return [...fetched, ...read, ...written];
