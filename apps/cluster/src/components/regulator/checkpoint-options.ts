@@ -7,12 +7,15 @@ import type { JournalCutter } from "../journal-cutter.ts";
 const CHECKPOINT_OWNER = "traffic-regulator 1";
 /** Records between checkpoints, at most: few enough that a restart replays them within half a second. */
 const CHECKPOINT_RECORDS = 16_000;
+/** A backup's journal is young however many replies it began with. */
+const CHECKPOINT_RECORDS_MIN = 4_000;
 /** All replies of the window are in a checkpoint, and requests wait while it is made: seldom, and more seldom the more there are. */
 const CHECKPOINT_GROWTH_SHARE = 8;
 
 export const checkpointOptions = ({ log }: Pick<ServerProcess, "log">, cutter?: JournalCutter): CheckpointOptions => ({
   owner: CHECKPOINT_OWNER,
   everyRecords: CHECKPOINT_RECORDS,
+  fewestRecords: CHECKPOINT_RECORDS_MIN,
   growthShare: CHECKPOINT_GROWTH_SHARE,
   onSaved: (saved) => {
     log.info(saved, "checkpoint");

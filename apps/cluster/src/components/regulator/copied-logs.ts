@@ -25,6 +25,7 @@ export class CopiedLogs {
   readonly core: TrafficRegulator;
   readonly journal: Journal;
   readonly #checkpoints: Checkpoints;
+  #isEnding = false;
 
   private constructor(core: TrafficRegulator, journal: Journal, server: ServerProcess) {
     this.core = core;
@@ -33,6 +34,10 @@ export class CopiedLogs {
     cutter.allow(Number.MAX_SAFE_INTEGER);
     this.#checkpoints = new Checkpoints(core, journal, checkpointOptions(server, cutter));
     this.#checkpoints.begin();
+    // The journal is closed before the links, which were opened first.
+    server.onStop(async () => {
+      this.#isEnding = true;
+    });
   }
 
   /** In place of what this server knew itself. */
@@ -53,6 +58,7 @@ export class CopiedLogs {
   }
 
   take(records: readonly Uint8Array[]): void {
+    if (this.#isEnding) return;
     const first = this.journal.records;
     for (const record of records) this.journal.append(record, "written");
     step(this.core, { kind: "replay", first, records: records.map(recordCodec.decode) as never });
