@@ -24,8 +24,14 @@ export async function measureGrowth(session, { seconds, rounds, requests, profil
   const answer = async (/** @type {string} */ name, /** @type {number} */ count) => {
     for (let done = 0; done < count; done += TOLD_EVERY) {
       const next = Math.min(TOLD_EVERY, count - done);
-      await session.load(name, { ...load, options: { customers: CUSTOMERS, requests: next }, seconds: 0 });
-      session.tell(`growth: ${name} has answered ${done + next} requests`);
+      const { statuses, cpuMicrosecondsPerRequest } = await session.point(name, {
+        ...load,
+        options: { customers: CUSTOMERS, requests: next },
+        seconds: 0,
+      });
+      session.tell(
+        `growth: ${name} has answered ${done + next} requests, the last for ${cpuMicrosecondsPerRequest.total?.toFixed(0)} µs each: ${JSON.stringify(statuses)}`,
+      );
     }
   };
   const start = (/** @type {string} */ name, /** @type {"portBase" | "peerPortBase"} */ ports) =>

@@ -48,7 +48,13 @@ export async function becomeHolder({ channel }: Stage, server: string): Promise<
   const from = channel.events.length;
   const others = serversOf(status, "execution-server").flatMap(({ name }) => (name === server ? [] : [name]));
   await channel.order({ kind: "drain", servers: others });
-  const isHolder = await until(HOLDER_LIMIT_MS, () => opened(channel.events.slice(from), (name) => name === server));
+  // It may have got them a moment ago, which the status had not heard of yet.
+  const isHolder = await until(
+    HOLDER_LIMIT_MS,
+    async () =>
+      opened(channel.events.slice(from), (name) => name === server) ??
+      (findServer(await channel.status(), server)?.role === LEASE_HOLDER || undefined),
+  );
   await channel.order({ kind: "endDrain", servers: others });
   if (!isHolder) throw new Error(`${server} did not come to hold leases`);
 }

@@ -13,6 +13,8 @@ export class LeaseHolders {
   readonly #rest: () => void;
   #holders: ReadonlySet<ServerName> = new Set();
   #isAsking = false;
+  /** An epoch may have been opened after the masters have answered the question under way. */
+  #isOutdated = false;
 
   constructor(state: StateLink) {
     this.#state = state;
@@ -28,10 +30,12 @@ export class LeaseHolders {
   }
 
   async look(): Promise<void> {
+    this.#isOutdated = this.#isAsking;
     if (this.#isAsking) return;
     this.#isAsking = true;
     const placement = await this.#state.placement();
     this.#isAsking = false;
     if (placement) this.#holders = new Set(placement.map(({ holder }) => holder));
+    if (this.#isOutdated) await this.look();
   }
 }

@@ -78,6 +78,14 @@ describe("a server's next process", () => {
     expect(await pauseMs()).toBe(50);
   });
 
+  it("comes at once, however often others were ordered to take the place", async () => {
+    for (let times = 2; times < 9; times++) {
+      void runner.follow({ ...ORDER, incarnation: String(times) });
+      end();
+      expect(await pauseMs()).toBeLessThanOrEqual(10);
+    }
+  });
+
   it("is told apart from one that fails: that one ended without an order", async () => {
     end();
     expect(runner.report.lastExit).not.toHaveProperty("isOrdered");

@@ -54,10 +54,8 @@ export class ServerRunner {
   #nextStart: NodeJS.Timeout | undefined;
   #startedAt = 0;
   #pauseMs = 0;
-  /** This process was ended by order. */
+  /** This process was ended by order, or for another to take its place: its end is no failure. */
   #isShutDown = false;
-  /** Another one is to take its place: its end is no failure either. */
-  #isReplaced = false;
   /** Incarnation of the process whose next certificate is being asked for. */
   #renewing: string | undefined;
   /** Incarnation of the order whose entry has been started. */
@@ -143,6 +141,7 @@ export class ServerRunner {
       arguments: rest,
       environment: this.#surroundings.environment(order, incarnation),
     });
+    this.#isShutDown = false;
     this.#startedAt = performance.now();
     this.#entryUsedBy = order.incarnation;
     this.#update({ pid: this.#record.pid });
@@ -161,7 +160,7 @@ export class ServerRunner {
   }
 
   async #replace(record: ProcessRecord): Promise<void> {
-    this.#isReplaced = true;
+    this.#isShutDown = true;
     await stop(record, { graceMs: 3_000 });
   }
 
@@ -170,10 +169,9 @@ export class ServerRunner {
     if (record.pid !== this.#record?.pid) return;
     this.#record = undefined;
     const cause = end.adopted ? "ended" : end.signal ? `signal ${end.signal}` : `exit code ${end.exitCode}`;
-    const isOrdered = this.#isShutDown || this.#isReplaced || this.order.desired !== "running";
+    const isOrdered = this.#isShutDown || this.order.desired !== "running";
     const { incarnation } = this.#report;
     const lastExit = { incarnation, at: Date.now(), cause, ...(isOrdered && { isOrdered }) };
-    this.#isReplaced = false;
     this.#update({ state: this.order.desired === "running" ? "exited" : "stopped", pid: null, serial: "", lastExit });
     if (this.order.desired === "running") this.#scheduleStart();
   }

@@ -114,6 +114,9 @@ describe("finding again", () => {
     expect(await store.leases()).toEqual(applied.leases);
     expect((await store.slotsAfter(5n, 2)).map(({ slot }) => slot)).toEqual([6n, 8n]);
     expect((await store.slotsAfter(5n, 1))[0]?.at).toEqual(slotRow(6n).at);
+    const payloads = [6n, 8n].map((slot) => [...slotRow(slot).payload]);
+    expect((await store.slotsAfter(5n, 2)).map(({ payload }) => [...payload])).toEqual(payloads);
+    expect(await store.payloadBytesAfter(5n, 2)).toEqual(payloads.map(({ length }) => length));
   });
 });
 

@@ -3,6 +3,7 @@
  * time in an epoch, from the members. Everything declared is provided, all as of one instant, so the transaction sees a
  * consistent snapshot.
  */
+
 import {
   type FetchedMessage,
   LIMITS,
@@ -13,6 +14,7 @@ import {
   type VersionReference,
 } from "@redoubt/shared";
 import { GENESIS_OPERATION } from "../application-port.ts";
+import { attemptKey } from "../attempt-key.ts";
 import { put, send } from "../core.ts";
 import { finishGenesis } from "./commit.ts";
 import { failExecution } from "./dispatching.ts";
@@ -264,7 +266,7 @@ export function refused(engine: Engine, turn: Turn, from: ServerName, message: R
     detail: `members refuse the change: ${reason.slice(0, 64)}`,
     alsoInside: [],
   } as const;
-  engine.handled.set(`${requestId}:${attempt}`, failure);
+  engine.handled.set(attemptKey(failure), failure);
   put(turn, send("traffic-regulator", engine.regulator, failure));
   const { body } = sent.record.ticket;
   engine.cache.doubt(body);

@@ -26,6 +26,8 @@ import { withRecords } from "./record-reads.ts";
 import { deadSurvivors } from "./superseded.ts";
 
 const FETCH_RETRY_MS = 100;
+/** For as many as one question names: they come from the disk, and a second member that is asked meanwhile does the same work again. */
+const FULL_FETCH_RETRY_MS = 500;
 const FETCH_DIGESTS_MAX = 128;
 /** Records read from the disk for one answer; the rest is asked for again. */
 const COLD_PER_ANSWER_MAX = 32;
@@ -86,7 +88,7 @@ export function askForMissing(replica: Replica, turn: Turn): void {
     if (wanted.size >= FETCH_DIGESTS_MAX) break;
   }
   stream.wanted = wanted;
-  stream.fetchAt = turn.now + FETCH_RETRY_MS;
+  stream.fetchAt = turn.now + (wanted.size >= FETCH_DIGESTS_MAX ? FULL_FETCH_RETRY_MS : FETCH_RETRY_MS);
   const peers = [...stream.peers];
   const peer = peers[stream.peerTurn++ % Math.max(1, peers.length)];
   const digests = [...wanted.keys()].slice(0, FETCH_DIGESTS_MAX);

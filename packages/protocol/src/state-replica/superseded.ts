@@ -15,7 +15,8 @@ export function deadSurvivors(slot: SlotDecisions, later: Iterable<SlotDecisions
       : [],
   );
   for (const { slot: number, decisions } of later) {
-    if (open.length === 0 || number <= slot.slot) continue;
+    if (open.every(({ undecided }) => undecided.size === 0)) break;
+    if (number <= slot.slot) continue;
     for (const decision of decisions) {
       if (decision.kind === "verified") for (const { undecided } of open) undecided.delete(decision.change.digest);
       if (decision.kind !== "settled") continue;

@@ -25,7 +25,7 @@ test.each([1, 2, 3])(
   TIMEOUT_MS,
 );
 
-test.each([1, 3, 5])(
+test.each([1, 3, 4])(
   "a replica is wiped as soon as the one before counts again, and nothing is lost, seed %i",
   (seed) => {
     const { violations, faults } = runSeed(seed, nodeHasher, { alter: admissions });

@@ -239,3 +239,24 @@ function dyingDisk(allowed: number): { readonly disk: JournalDisk } {
   };
   return { disk };
 }
+
+it.each([64, 0])(
+  "records that are asked for at once are not each paid for with a segment (%i kept uncompressed)",
+  async (keepSegments) => {
+    const filled = await open({ keepSegments });
+    await fill(filled, 800);
+    await waitUntil(() => files("segment").length <= keepSegments + 1, "the archive");
+    await filled.close();
+    let bytesRead = 0;
+    const read: JournalDisk["read"] = (...call) => {
+      bytesRead += call[3];
+      return realDisk.read(...call);
+    };
+    const journal = await open({ disk: { ...realDisk, read } });
+    bytesRead = 0;
+    const numbers = Array.from({ length: 64 }, (_, index) => index);
+    const found = await Promise.all(numbers.map((index) => journal.read(index)));
+    expect(found.map((bytes) => Buffer.from(bytes))).toEqual(numbers.map(payload));
+    expect(bytesRead).toBeLessThan((keepSegments === 0 ? 1 : 16) * SEGMENT_BYTES);
+  },
+);

@@ -55,6 +55,8 @@ export class RecordReader {
   readonly #files: LeastRecentlyUsed<string, Promise<OpenFile>>;
   readonly #offsets = new LeastRecentlyUsed<number, SparseOffsets>(OFFSET_TABLES_MAX);
   readonly #archives = new LeastRecentlyUsed<number, Promise<ArchiveTable | undefined>>(ARCHIVE_TABLES_MAX);
+  readonly #readings = new Map<string, Promise<Buffer | undefined>>();
+  #lastSlow: Promise<unknown> = Promise.resolve();
 
   constructor(disk: JournalDisk, directory: string, catalogue: SegmentCatalogue) {
     this.#disk = disk;
@@ -80,9 +82,32 @@ export class RecordReader {
     const entry = this.#catalogue.find(record);
     if (entry === undefined) throw new RangeError(`the journal has no record ${record} (any more)`);
     const index = record - entry.header.firstRecord;
-    const quick =
-      entry.kind === "archive" ? await this.#fromArchive(entry, index) : await this.#fromSegment(entry, index);
-    return quick ?? this.#fromWholeSegment(entry, index);
+    const quick = await this.#quickly(entry, index);
+    if (quick) return quick;
+    // One at a time: the first leaves offsets by which its neighbours, which are mostly asked for with it, need not go through it again.
+    const slow = this.#lastSlow.then(async () => {
+      const now = this.#catalogue.find(record) ?? entry;
+      return (await this.#quickly(now, index)) ?? this.#fromWholeSegment(now, index);
+    });
+    this.#lastSlow = slow.catch(() => undefined);
+    return slow;
+  }
+
+  #quickly(entry: SegmentEntry, index: number): Promise<ReadRecord | undefined> {
+    return entry.kind === "archive" ? this.#fromArchive(entry, index) : this.#fromSegment(entry, index);
+  }
+
+  /** Records that are asked for together and lie together are read once. Not of the open segment, whose bytes still come. */
+  #together(
+    entry: SegmentEntry,
+    position: number,
+    read: () => Promise<Buffer | undefined>,
+  ): Promise<Buffer | undefined> {
+    if (this.#catalogue.closingOf(entry) === undefined) return read();
+    const name = `${entry.header.segmentNumber} ${entry.kind} ${position}`;
+    const reading = this.#readings.get(name) ?? read().finally(() => this.#readings.delete(name));
+    this.#readings.set(name, reading);
+    return reading;
   }
 
   async #fromSegment(entry: SegmentEntry, index: number): Promise<ReadRecord | undefined> {
@@ -90,7 +115,8 @@ export class RecordReader {
     const span = this.#offsets.get(header.segmentNumber)?.span(index);
     if (span === undefined) return undefined;
     const through = Math.min(span.through ?? span.offset + READ_AHEAD_BYTES, header.segmentBytes);
-    let bytes = await this.#readAt(entry, span.offset, through - span.offset);
+    let bytes = await this.#together(entry, span.offset, () => this.#readAt(entry, span.offset, through - span.offset));
+    if (bytes === undefined) return undefined;
     let at = goOver(bytes, index - span.index);
     if (at === undefined) return undefined;
     const offset = span.offset + at;
@@ -109,7 +135,9 @@ export class RecordReader {
     const table = await this.#archiveTable(entry);
     const block = table && blockOf(table, index);
     if (block === undefined) return undefined;
-    const bytes = expandBlock(await this.#readAt(entry, block.filePosition, block.fileBytes), block);
+    const bytes = await this.#together(entry, block.filePosition, async () =>
+      expandBlock(await this.#readAt(entry, block.filePosition, block.fileBytes), block),
+    );
     if (bytes === undefined) return undefined;
     const at = goOver(bytes, index - block.firstIndex);
     if (at === undefined) return undefined;

@@ -1,0 +1,14 @@
+import { expect, test, vi } from "vitest";
+import { LeaseHolders } from "./lease-holders.ts";
+import type { StateLink } from "./state-link.ts";
+
+test("an epoch that is opened while the masters are being asked is asked about, too", async () => {
+  const placement = vi
+    .fn()
+    .mockResolvedValueOnce([{ holder: "before" }])
+    .mockResolvedValue([{ holder: "after" }]);
+  const holders = new LeaseHolders({ placement } as unknown as StateLink);
+  await Promise.all([holders.look(), holders.look(), holders.look()]);
+  holders.close();
+  expect([holders.has("before"), holders.has("after"), placement.mock.calls.length]).toEqual([false, true, 2]);
+});
