@@ -90,8 +90,8 @@ export const scripts = {
   },
   "bench:state": { prepares: "no-console", program: ["bench/state.mjs"] },
   "bench:explorer": { prepares: "no-console", program: ["bench/explorer.mjs"] },
-  "bench:execution": { prepares: "no-console", program: ["bench/execution.mjs"], takesScratch: true },
-  bench: { prepares: "no-console", program: ["bench/run.mjs"], takesScratch: true },
+  "bench:execution": { prepares: "all", program: ["bench/execution.mjs"], takesScratch: true },
+  bench: { prepares: "all", program: ["bench/run.mjs"], takesScratch: true },
   screenshots: {
     prepares: "all",
     program: ["e2e/screenshots.mjs"],

@@ -56,6 +56,8 @@ describe("a change", () => {
     expect(server.failures()).toEqual([]);
     server.receive(MEMBERS[1], refusal);
     expect(server.failures()).toMatchObject([{ reason: "refused" }]);
+    server.dispatch(deposit(1, "a"));
+    expect(server.failures()).toMatchObject([{ reason: "refused" }, { reason: "refused" }]);
     server.dispatch(deposit(1, "b"));
     server.answerFetches();
     server.finish(server.last(), { "account/1": 101 });
