@@ -4,7 +4,7 @@
  */
 import { writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
-import { LoadGenerator } from "../../bench/measure.mjs";
+import { LoadGenerator } from "@redoubt/bench/measure";
 import { drillsPage, summarize } from "../docs/drills-page.mjs";
 import { redoubt, startCluster } from "../setup/redoubt.mjs";
 import { lastJson } from "./count.mjs";
