@@ -12,8 +12,9 @@ const LOOP =
  * @returns {{ end: () => void }}
  */
 export function startBusyLoops(count) {
+  // Without this program's environment, by which they would be taken for processes of its cluster.
   const loops = Array.from({ length: count }, () =>
-    spawn(process.execPath, ["-e", LOOP], { stdio: "ignore", detached: true }),
+    spawn(process.execPath, ["-e", LOOP], { stdio: "ignore", detached: true, env: {} }),
   );
   const end = () => {
     process.off("exit", end);

@@ -13,7 +13,7 @@ const requests = flag < 0 ? 2_000 : Number(process.argv[flag + 1]);
 
 const loops = startBusyLoops(LOOPS);
 try {
-  await runSession(["--app", `${projectRoot}e2e/frail`], async ({ checks, place, caller }) => {
+  await runSession(["--app", `${projectRoot}e2e/frail`, "--production"], async ({ checks, place, caller }) => {
     await checkHonestLoad(checks, place, caller, requests);
     await checkStoppedServer(checks, place, caller);
     await checkTrueLoop(checks, place, caller);
