@@ -2,7 +2,7 @@
 import type { TrafficRegulatorEffect, TrafficRegulatorInput } from "@redoubt/protocol";
 import type { Host } from "./host.ts";
 import type { SeededRandom } from "./random.ts";
-import type { WorldPlan } from "./world.ts";
+import type { WorldPlan } from "./world-plan.ts";
 
 export type LookAtEffect = Extract<TrafficRegulatorEffect, { kind: "lookAt" }>;
 type Looked = Omit<Extract<TrafficRegulatorInput, { kind: "looked" }>, "now" | "wall">;

@@ -51,3 +51,9 @@ test("a core that throws is a violation of I11, not the end of the simulation", 
   expect(violations).toMatchObject([{ seed: 1, invariant: "I11" }]);
   expect(violations[0]?.detail).toContain("an assertion failed");
 });
+
+test("what a breaker withholds that framed clients tripped is answered when it closes", { timeout: 60_000 }, () => {
+  const { violations, faults } = runSeed(1408, nodeHasher);
+  expect(faults).toMatchObject({ "fact:breakerTripped": 1, "fact:breakerClosed": 1 });
+  expect(violations).toEqual([]);
+});

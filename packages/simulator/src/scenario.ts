@@ -34,7 +34,8 @@ import type { FaultCounts } from "./network.ts";
 import type { Checker, Observation, Violation } from "./observation.ts";
 import { type SeededRandom, seededRandom } from "./random.ts";
 import { Schedule } from "./schedule.ts";
-import { World, type WorldPlan } from "./world.ts";
+import { World } from "./world.ts";
+import type { WorldPlan } from "./world-plan.ts";
 
 export interface SeedResult {
   readonly seed: number;

@@ -3,16 +3,16 @@
  * network, crashing hosts and intruders. Nothing in here decides what is right; it only lets things happen and writes
  * down what can be seen from outside.
  */
-import type { Adversary, SeededAdversaryFactory } from "@redoubt/adversary";
+import type { Adversary } from "@redoubt/adversary";
 import type {
   AcceptanceTestEffect,
   ApplyEffect,
-  Hasher,
   RespondEffect,
   SendEffect,
   StateMaster,
   StateMasterEffect,
 } from "@redoubt/protocol";
+import { BREAKER_OPEN_MS } from "@redoubt/protocol";
 import {
   type AnyMessage,
   type Component,
@@ -22,10 +22,9 @@ import {
   type ServerName,
 } from "@redoubt/shared";
 import { canonical } from "./bank.ts";
-import { type ClientPlan, type Response, SimulatedClient } from "./clients.ts";
-import { buildCluster, type ClusterShape, type SimulatedCluster, type WrapCore } from "./cluster.ts";
+import { type Response, SimulatedClient } from "./clients.ts";
+import { buildCluster, type SimulatedCluster } from "./cluster.ts";
 import { FaultInjector } from "./fault-injector.ts";
-import type { FaultPlan } from "./faults.ts";
 import { HolderWatch } from "./holder-watch.ts";
 import { Host, type HostEffect } from "./host.ts";
 import { Intruders } from "./intruders.ts";
@@ -40,37 +39,11 @@ import { Succession } from "./succession.ts";
 import { VirtualTime } from "./virtual-time.ts";
 import { Witness } from "./witness.ts";
 import { type ExecuteEffect, runExecution, runTest } from "./workers.ts";
+import type { WorldPlan } from "./world-plan.ts";
 
 const MANAGER = "configuration-manager-1";
 /** Labels and re-propagation come to rest within this time after the last answer. */
 const REST_MS = 3_000;
-
-export interface WorldPlan {
-  readonly seed: number;
-  readonly shape: ClusterShape;
-  readonly clients: readonly ClientPlan[];
-  readonly faults: FaultPlan | undefined;
-  readonly safetyPhaseMs: number;
-  /** Virtual time within which everything must be answered after healing. */
-  readonly livenessPhaseMs: number;
-  /** What has taken over the process that runs as this server in this life of it, if anything: one behaviour, or several at once. */
-  readonly behavioursOf: (server: ServerName, life: number) => readonly SeededAdversaryFactory[];
-  /** Whether those of one process come and go instead of being at work all the time. */
-  readonly changing?: boolean;
-  /** What starting a worker for one execution takes. */
-  readonly disposableStartMs?: number;
-  /** While there are faults execution servers wait for processors: what one execution takes, at least and at most. */
-  readonly starvedMs?: readonly [number, number];
-  /** Whether so many processes lie in shadow runs that an innocent client may be blocked (ADR 0004). */
-  readonly mayFrame?: boolean;
-  /** Misbehaviours that the health monitor notices: their processes are started again when everything is healed. */
-  readonly noticed: ReadonlySet<string>;
-  readonly faultyReplicas: ReadonlySet<ServerName>;
-  /** Those of them that are in league with the captured execution servers. */
-  readonly accomplices?: ReadonlySet<ServerName>;
-  readonly hasher: Hasher;
-  readonly wrapCore?: WrapCore;
-}
 
 export class World {
   readonly counts: FaultCounts = {};
@@ -177,7 +150,11 @@ export class World {
     this.#isHealed = true;
     for (const host of this.#hosts.values()) if (this.#isNoticed(this.#intruders.of(host.server))) host.crash("killed");
     this.#injector.heal();
-    this.time.runUntil(this.time.now + livenessPhaseMs, () => this.clients.every((client) => client.done));
+    const isDone = (): boolean => this.clients.every((client) => client.done);
+    this.time.runUntil(this.time.now + livenessPhaseMs, isDone);
+    // Who can frame several clients can trip the breaker: what it withholds is owed an answer when it closes.
+    if (this.#plan.mayFrame && this.counts["fact:breakerTripped"])
+      this.time.runUntil(this.time.now + BREAKER_OPEN_MS + livenessPhaseMs, isDone);
     this.time.runUntil(this.time.now + REST_MS, () => false);
     for (const { disk } of this.#hosts.values()) this.#count("recordsRepaired", disk.repairs);
   }

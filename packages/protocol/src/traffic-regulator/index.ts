@@ -26,7 +26,7 @@
  */
 export { isExempt, isWithinAny, normaliseAddress } from "./addresses.ts";
 export { decideSuccession, LogCopy, LogFeed, type LogSource, type Succession } from "./backup/index.ts";
-export { BREAKER_PRINCIPALS } from "./blame/index.ts";
+export { BREAKER_OPEN_MS, BREAKER_PRINCIPALS } from "./blame/index.ts";
 export { isSameState as isSameRegulatorState } from "./checkpoint.ts";
 export { RERUN_KEY_PREFIX } from "./orders.ts";
 export { PROBLEM_TYPE_BASE, problemResponse } from "./problems.ts";

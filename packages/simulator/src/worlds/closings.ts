@@ -1,6 +1,6 @@
 /** Malformed requests by the dozen: each ends closed, while masters hear replicas badly and late. */
 import { seededRandom } from "../random.ts";
-import type { WorldPlan } from "../world.ts";
+import type { WorldPlan } from "../world-plan.ts";
 
 const ATTACKERS = 6;
 

@@ -4,7 +4,7 @@
  */
 import { CALM } from "../network.ts";
 import { seededRandom } from "../random.ts";
-import type { WorldPlan } from "../world.ts";
+import type { WorldPlan } from "../world-plan.ts";
 
 const READS = 40;
 

@@ -4,7 +4,7 @@
  */
 import { rejectEverything } from "@redoubt/adversary";
 import { CALM } from "../network.ts";
-import type { WorldPlan } from "../world.ts";
+import type { WorldPlan } from "../world-plan.ts";
 
 const DENIER = "state-replica-1";
 const CLIENTS = ["honest-1", "honest-2", "honest-3", "honest-4"];

@@ -7,7 +7,7 @@ import { computeC1, digestChange, summarize } from "@redoubt/protocol";
 import type { ChangeRecord } from "@redoubt/shared";
 import { type Account, type BankInput, canonical } from "../bank.ts";
 import { CALM } from "../network.ts";
-import type { WorldPlan } from "../world.ts";
+import type { WorldPlan } from "../world-plan.ts";
 
 const CHANCE = 0.3;
 

@@ -2,7 +2,7 @@
 
 import type { FaultEvent } from "../faults.ts";
 import { seededRandom } from "../random.ts";
-import type { WorldPlan } from "../world.ts";
+import type { WorldPlan } from "../world-plan.ts";
 
 const MASTERS = ["state-master-1", "state-master-2", "state-master-3"];
 const EVENTS = 24;

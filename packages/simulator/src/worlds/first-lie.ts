@@ -6,7 +6,7 @@ import type { SeededAdversaryFactory, SeededAdversaryTools } from "@redoubt/adve
 import { digestText } from "@redoubt/protocol";
 import type { AnyMessage, ChangeRecord, RequestId, ServerName } from "@redoubt/shared";
 import { CALM } from "../network.ts";
-import type { WorldPlan } from "../world.ts";
+import type { WorldPlan } from "../world-plan.ts";
 
 export const LIES = [
   "invented failure",

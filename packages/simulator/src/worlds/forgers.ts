@@ -1,7 +1,7 @@
 /** Every execution server forges tickets and request ids in most of its lives, and one replica lets them know every genuine one. */
 import { COLLUDING_REPLICAS, forgingAdversaries, type SeededAdversaryFactory } from "@redoubt/adversary";
 import { seededRandom } from "../random.ts";
-import type { WorldPlan } from "../world.ts";
+import type { WorldPlan } from "../world-plan.ts";
 
 const ACCOMPLICE = "state-replica-2";
 const LIVES_HONEST = 4;

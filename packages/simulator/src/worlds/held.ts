@@ -5,7 +5,7 @@
  * rejected only when closed, and nothing executed that nobody has released.
  */
 import { seededRandom } from "../random.ts";
-import type { WorldPlan } from "../world.ts";
+import type { WorldPlan } from "../world-plan.ts";
 
 const HOLD_MS = 900;
 const ATTACKERS = 2;

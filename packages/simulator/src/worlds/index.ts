@@ -2,7 +2,7 @@
  * Worlds made for one purpose: each puts one rule of the protocol to the test again and again, where a seed of its own choice
  * would do so once in a thousand. The checkers are the ordinary ones. Used by tests and by `npm run mutants`.
  */
-import type { WorldPlan } from "../world.ts";
+import type { WorldPlan } from "../world-plan.ts";
 import { acquitted } from "./acquittals.ts";
 import { admissions } from "./admissions.ts";
 import { ambushed } from "./ambush.ts";

@@ -1,6 +1,6 @@
 /** A world in which the manager wants more members for a while. */
 import { seededRandom } from "../random.ts";
-import type { WorldPlan } from "../world.ts";
+import type { WorldPlan } from "../world-plan.ts";
 
 /** Three members become five and three again, under load, with a replica down for a while in between. */
 export function growsAndShrinks(plan: WorldPlan): WorldPlan {

@@ -1,7 +1,8 @@
 import { describe, expect, test } from "vitest";
 import { nodeHasher } from "../hasher.test-support.ts";
 import { planWorld, runSeed } from "../scenario.ts";
-import { World, type WorldPlan } from "../world.ts";
+import { World } from "../world.ts";
+import type { WorldPlan } from "../world-plan.ts";
 import { type Absent, AWAY_MS, type Failure, oneAway } from "./one-away.ts";
 
 const TIMEOUT_MS = 60_000;

@@ -5,7 +5,7 @@
 import type { ServerName } from "@redoubt/shared";
 import type { Stage } from "../faults.ts";
 import { CALM } from "../network.ts";
-import type { WorldPlan } from "../world.ts";
+import type { WorldPlan } from "../world-plan.ts";
 
 export const AWAY_MS = 30_000;
 const AFTERWARDS_MS = 8_000;

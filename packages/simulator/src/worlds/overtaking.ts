@@ -5,7 +5,7 @@
  */
 import type { FaultEvent } from "../faults.ts";
 import { seededRandom } from "../random.ts";
-import type { WorldPlan } from "../world.ts";
+import type { WorldPlan } from "../world-plan.ts";
 
 const GAPS = 8;
 const APART_MS = 420;

@@ -4,7 +4,7 @@
  */
 import { COLLUDING_REPLICAS, lyingLists, type SeededAdversaryFactory, SPLITTING_ADVERSARIES } from "@redoubt/adversary";
 import { seededRandom } from "../random.ts";
-import type { WorldPlan } from "../world.ts";
+import type { WorldPlan } from "../world-plan.ts";
 import { ambushed } from "./ambush.ts";
 
 const ACCOMPLICE = "state-replica-1";

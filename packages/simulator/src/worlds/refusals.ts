@@ -11,7 +11,7 @@ import type { Stage } from "../faults.ts";
 import type { HostEffect } from "../host.ts";
 import { CALM } from "../network.ts";
 import { seededRandom } from "../random.ts";
-import type { WorldPlan } from "../world.ts";
+import type { WorldPlan } from "../world-plan.ts";
 import { isSettled, placementOf, when } from "./placement-watch.ts";
 
 const LIAR = "state-replica-1";

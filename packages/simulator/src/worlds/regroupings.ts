@@ -5,7 +5,7 @@
 import type { ServerName } from "@redoubt/shared";
 import type { Stage } from "../faults.ts";
 import { type SeededRandom, seededRandom } from "../random.ts";
-import type { WorldPlan } from "../world.ts";
+import type { WorldPlan } from "../world-plan.ts";
 import { isPrimary } from "./placement-watch.ts";
 
 const MASTERS = 5;

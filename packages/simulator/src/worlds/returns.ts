@@ -7,7 +7,7 @@ import type { ServerName } from "@redoubt/shared";
 import type { Stage } from "../faults.ts";
 import { CALM } from "../network.ts";
 import { type SeededRandom, seededRandom } from "../random.ts";
-import type { WorldPlan } from "../world.ts";
+import type { WorldPlan } from "../world-plan.ts";
 import { isSeated, isSettled, placementOf, when } from "./placement-watch.ts";
 
 const MEMBERS = 3;

@@ -8,7 +8,7 @@ import { absent } from "@redoubt/protocol";
 import type { ChangeRecord } from "@redoubt/shared";
 import { ACCOUNTS, accountName, type BankInput, OPENABLE } from "../bank.ts";
 import { seededRandom } from "../random.ts";
-import type { WorldPlan } from "../world.ts";
+import type { WorldPlan } from "../world-plan.ts";
 
 const RIVALS = 5;
 const DISTURBANCES = 6;

@@ -7,7 +7,7 @@ import { componentOf, type ServerName } from "@redoubt/shared";
 import type { FaultEvent } from "../faults.ts";
 import { CALM } from "../network.ts";
 import { seededRandom } from "../random.ts";
-import type { WorldPlan } from "../world.ts";
+import type { WorldPlan } from "../world-plan.ts";
 
 const HICCUPS = 5;
 const APART_MS = 1_600;

@@ -3,7 +3,7 @@
  * Nobody is captured, nothing is lost, and nothing but time speaks against anybody.
  */
 import { CALM } from "../network.ts";
-import type { WorldPlan } from "../world.ts";
+import type { WorldPlan } from "../world-plan.ts";
 
 /** Longer than the deadline of an attempt and than the patience with a shadow run. */
 const EXECUTION_MS = [3_000, 4_500] as const;

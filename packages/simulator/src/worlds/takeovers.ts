@@ -7,7 +7,7 @@ import type { SendEffect } from "@redoubt/protocol";
 import type { ServerName } from "@redoubt/shared";
 import type { Stage } from "../faults.ts";
 import { seededRandom } from "../random.ts";
-import type { WorldPlan } from "../world.ts";
+import type { WorldPlan } from "../world-plan.ts";
 
 const TAKEOVERS = 6;
 const APART_MS = 480;

@@ -3,7 +3,7 @@
  * version that made it and the acceptance test of another one fails it, so a request that were executed, tested, shadow-run or
  * settled under another version than its ticket's would be condemned: the ordinary checkers would see an innocent rejected.
  */
-import type { WorldPlan } from "../world.ts";
+import type { WorldPlan } from "../world-plan.ts";
 
 export const changingVersions = (plan: WorldPlan): WorldPlan => ({
   ...plan,

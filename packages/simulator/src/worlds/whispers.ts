@@ -3,7 +3,7 @@
  * its own in the settlement, where few lists have to decide between the two.
  */
 import { twoFaced, whisper } from "@redoubt/adversary";
-import type { WorldPlan } from "../world.ts";
+import type { WorldPlan } from "../world-plan.ts";
 import { ambushed } from "./ambush.ts";
 
 const ACCOMPLICE = "state-replica-1";

@@ -4,7 +4,7 @@
  */
 import type { FaultEvent } from "../faults.ts";
 import { seededRandom } from "../random.ts";
-import type { WorldPlan } from "../world.ts";
+import type { WorldPlan } from "../world-plan.ts";
 
 const WIPES = 3;
 const APART_MS = 1_150;

@@ -10,7 +10,7 @@ import type { Circuit, CircuitName } from "../types.ts";
 
 export const BREAKER_PRINCIPALS = 3;
 const WINDOW_MS = 60_000;
-const OPEN_MS = 300_000;
+export const BREAKER_OPEN_MS = 300_000;
 const FAILURES_KEPT_MAX = 64;
 const CIRCUITS_MAX = 256;
 
@@ -58,7 +58,7 @@ export class Breaker {
     const circuit = this.#circuitOf(failure);
     const wasOpen = wall < circuit.openUntil;
     if (!wasOpen) circuit.isOfTrial = failure.isUnproven;
-    if (failure.isUnproven) circuit.openUntil = wall + OPEN_MS;
+    if (failure.isUnproven) circuit.openUntil = wall + BREAKER_OPEN_MS;
     if (failure.inGoodStanding) {
       const { principal, onTrial } = failure;
       const counting = circuit.failures.filter((each) => each.onTrial || wall - each.at < WINDOW_MS);
@@ -66,7 +66,7 @@ export class Breaker {
       if (principalsOf(circuit, wall) >= BREAKER_PRINCIPALS) circuit.isOfTrial = false;
       // One client alone cannot keep it open when the trial is over.
       if (!circuit.isOfTrial && (wasOpen || principalsOf(circuit, wall) >= BREAKER_PRINCIPALS))
-        circuit.openUntil = wall + OPEN_MS;
+        circuit.openUntil = wall + BREAKER_OPEN_MS;
     }
     const isOpen = wall < circuit.openUntil;
     if (isOpen && !wasOpen) {
@@ -101,8 +101,13 @@ export class Breaker {
   /** Those of operations that are still on trial stay open: what they withhold waits for a version that is right. */
   renew(isOnTrial: (circuit: CircuitName) => boolean, wall: number): void {
     for (const circuit of this.#circuits.values())
-      if (circuit.isOfTrial && wall < circuit.openUntil && wall > circuit.openUntil - OPEN_MS / 2 && isOnTrial(circuit))
-        circuit.openUntil = wall + OPEN_MS;
+      if (
+        circuit.isOfTrial &&
+        wall < circuit.openUntil &&
+        wall > circuit.openUntil - BREAKER_OPEN_MS / 2 &&
+        isOnTrial(circuit)
+      )
+        circuit.openUntil = wall + BREAKER_OPEN_MS;
   }
 
   /** Circuits that closed since this was asked last, because nothing failed any more. */

@@ -9,7 +9,7 @@
  */
 export { judgeDeadline } from "./attribution.ts";
 export { considerAudit, continueAudits, noteContradicted, onAuditVerdict, testersOf } from "./audits.ts";
-export { BREAKER_PRINCIPALS } from "./breaker.ts";
+export { BREAKER_OPEN_MS, BREAKER_PRINCIPALS } from "./breaker.ts";
 export { SIFTED_MAX } from "./crowds.ts";
 export { judgeDivergenceNow, onEvidence } from "./divergence.ts";
 export { block, exonerate, review, unblock } from "./exoneration.ts";
