@@ -173,6 +173,12 @@ export const furtherParts = [
     run: clusterProgram("e2e/cluster/rejuvenation.mjs", "rejuvenation"),
   },
   { name: "isolation", limitMs: 5 * minuteMs, run: clusterProgram("e2e/cluster/isolation.mjs", "isolation") },
+  {
+    name: "degrees",
+    limitMs: 4 * minuteMs,
+    run: clusterProgram("e2e/cluster/degrees.mjs", "degrees", ["--faults", "1"]),
+  },
+  { name: "torture", limitMs: 3 * minuteMs, run: tortureCycles(6) },
   { name: "degrees-more", limitMs: 8 * minuteMs, run: clusterProgram("e2e/cluster/degrees.mjs", "degrees") },
   { name: "incidents", limitMs: 6 * minuteMs, run: clusterProgram("e2e/cluster/incidents.mjs", "incidents") },
   {
