@@ -12,6 +12,7 @@ const CUSTOMERS = 1_000;
 const CALLERS = 100;
 /** What the young cluster has answered: enough that its processes run at their full speed. */
 const YOUNG_REQUESTS = 10_000;
+const IN_TURN = 2_500;
 const TOLD_EVERY = 100_000;
 const BANK = fileURLToPath(new URL("../examples/bank", import.meta.url));
 
@@ -49,7 +50,10 @@ export async function measureGrowth(session, { seconds, rounds, requests, profil
   await start("old", "portBase");
   await answer("old", requests);
   await start("young", "peerPortBase");
-  await answer("young", YOUNG_REQUESTS);
+  // In turn: a cluster that rests gives its memory back, and its next requests pay for that.
+  for (let done = 0; done < YOUNG_REQUESTS; done += IN_TURN)
+    for (const name of session.names)
+      await session.load(name, { ...load, options: { customers: CUSTOMERS, requests: IN_TURN }, seconds: 0 });
   const runs = await session.measure("growth", { [CALLERS]: { ...load, seconds } }, rounds);
   const { old, young } = mediansOf(runs);
   const costs = [old, young].map((points) => points?.[CALLERS]?.cpuMicrosecondsPerRequest ?? {});
@@ -61,5 +65,12 @@ export async function measureGrowth(session, { seconds, rounds, requests, profil
     youngRequests: YOUNG_REQUESTS,
     cpuMicrosecondsPerRequest: { young: before, old: after },
     growthOfCost: Number(((after.total ?? 0) / (before.total ?? 1)).toFixed(3)),
+    growthOfMeanCost: Number((meanCost(runs.old?.[CALLERS]) / meanCost(runs.young?.[CALLERS])).toFixed(3)),
   };
+}
+
+/** Over all rounds: a median hides what is done seldom, such as checkpoints. @param {import("./measure.mjs").Point[]} points */
+function meanCost(points = []) {
+  const cpu = points.reduce((sum, point) => sum + point.requests * (point.cpuMicrosecondsPerRequest.total ?? 0), 0);
+  return cpu / points.reduce((sum, { requests }) => sum + requests, 0);
 }

@@ -4,14 +4,15 @@ import { resolve } from "node:path";
 import { readFlags } from "./flags.mjs";
 import { readCosts } from "./kept-costs.mjs";
 
-const USAGE = `npm run bench -- [--quick] [--only redoubt,plain,postgres] [--peers [--restate]] [--callers 1,10,100] [--work 1,10] [--seconds 5] [--rounds 3] [--json]
+const USAGE = `npm run bench -- [--quick] [--only redoubt,plain,postgres,bare] [--peers [--restate]] [--callers 1,10,100] [--work 1,10] [--seconds 5] [--rounds 3] [--json]
                  [--keep FILE | --compare FILE]
        npm run bench -- --paper [--out FOLDER] [--seconds 1] [--rounds 3] [--json]
        npm run bench -- --idle [--requests 0] [--seconds 60] [--profile optimized] [--json]
        npm run bench -- --growth [--requests 1000000] [--seconds 5] [--rounds 3] [--profile optimized] [--json]
   --quick      the shortest run that still says something: redoubt and plain, one second for each point
   --only       redoubt: a cluster of its own; plain: the same handlers in one unprotected Node process;
-               postgres: the same transfer with an idempotency key on Postgres with one synchronous standby
+               postgres: the same transfer with an idempotency key on Postgres with one synchronous standby;
+               bare: a request's way through five processes and three disks, with nothing checked on it
   --peers      three nodes of etcd as well, with the same transfer: downloaded from Debian into a folder of their own, which is said,
                and used again. What cannot be had is left out and named
   --restate    with --peers: Restate too, from npm. Its server calls api.github.com when it starts
@@ -33,7 +34,7 @@ const USAGE = `npm run bench -- [--quick] [--only redoubt,plain,postgres] [--pee
 `;
 const WHOLE = /^\d{1,6}$/;
 const DECIMAL = /^\d{1,6}(\.\d{1,6})?$/;
-const SYSTEMS = ["redoubt", "plain", "postgres"];
+const SYSTEMS = ["redoubt", "plain", "postgres", "bare"];
 
 export function readOptions() {
   const { flags, refuse } = readFlags("bench", USAGE, {

@@ -22,7 +22,7 @@ const cpuWithLoad = (/** @type {import("./measure.mjs").Point | undefined} */ po
  * @param {Points} transfer
  * @param {Points | undefined} work
  */
-export function ratiosOf({ redoubt, plain, postgres, restate, etcd }, work) {
+export function ratiosOf({ redoubt, plain, postgres, restate, etcd, bare }, work) {
   const both = (
     /** @type {string} */ name,
     /** @type {number} */ at,
@@ -43,6 +43,10 @@ export function ratiosOf({ redoubt, plain, postgres, restate, etcd }, work) {
     ...both("throughputOfEtcdAt10", 10, redoubt, etcd),
     ...both("throughputOfPlainWith1MsOfWork", 1, work?.redoubt, work?.plain),
     ...both("throughputOfPlainWith10MsOfWork", 10, work?.redoubt, work?.plain),
+    ...both("bareOfPlainAt100", 100, bare, plain),
+    ...both("bareOfPlainAt10", 10, bare, plain),
+    ...both("bareOfPlainWith1MsOfWork", 1, work?.bare, work?.plain),
+    ...both("bareOfPlainWith10MsOfWork", 10, work?.bare, work?.plain),
     p50MsAt1: redoubt?.[1]?.latencyMs.p50,
     p50OfPlainMsAt1: plain?.[1]?.latencyMs.p50,
   };
@@ -59,6 +63,10 @@ const RATIO_TEXTS = {
   throughputOfRestateAt10: "of Restate, 10 callers",
   throughputOfEtcdAt100: "of three nodes of etcd, 100 callers",
   throughputOfEtcdAt10: "of three nodes of etcd, 10 callers",
+  bareOfPlainAt100: "bare way: of the unprotected server, 100 callers",
+  bareOfPlainAt10: "bare way: of the unprotected server, 10 callers",
+  bareOfPlainWith1MsOfWork: "bare way: of the unprotected server, 1 ms of computation",
+  bareOfPlainWith10MsOfWork: "bare way: of the unprotected server, 10 ms of computation",
 };
 /** @param {string[][]} rows the first is the heading; columns after the first are right-aligned @returns {string} */
 function table(rows) {

@@ -16,7 +16,7 @@ import { currentCommit, grownComponents, keepCosts } from "./kept-costs.mjs";
 import { readOptions } from "./options.mjs";
 import { growthText, idleText, printReport, ratiosOf } from "./report.mjs";
 import { mediansOf, Session } from "./session.mjs";
-import { startEtcd, startPlain, startPostgres, startRedoubt, startRestate } from "./systems.mjs";
+import { startBare, startEtcd, startPlain, startPostgres, startRedoubt, startRestate } from "./systems.mjs";
 
 const CUSTOMERS = 1_000;
 const MONEY = CUSTOMERS * 200_000;
@@ -39,6 +39,7 @@ function startsOf(names) {
   const starts = {
     redoubt: (application, place) => startRedoubt(application, place, ["--profile", profile]),
     plain: startPlain,
+    bare: startBare,
     postgres: startPostgres,
   };
   return Object.fromEntries(Object.entries(starts).filter(([name]) => names.includes(name)));
@@ -155,7 +156,7 @@ async function reportGrowth() {
   const report = { ...(await measureGrowth(session, options)), commit: currentCommit(), machine };
   const { young, old } = report.cpuMicrosecondsPerRequest;
   process.stdout.write(
-    `\nCPU of a request after ${report.youngRequests} requests: ${young.total?.toFixed(0)} µs, after ${report.requests}: ${old.total?.toFixed(0)} µs (${report.growthOfCost} of it)\n`,
+    `\nCPU of a request after ${report.youngRequests} requests: ${young.total?.toFixed(0)} µs, after ${report.requests}: ${old.total?.toFixed(0)} µs (${report.growthOfCost} of it; by the means of all rounds ${report.growthOfMeanCost})\n`,
   );
   if (options.json) process.stdout.write(`${JSON.stringify(report)}\n`);
 }

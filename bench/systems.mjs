@@ -91,6 +91,13 @@ export const startPlain = ({ folder, computes }, place) =>
     String(computes ? availableParallelism() : 0),
   ]);
 
+/** A request's way between five processes, with nothing checked on it. @param {Application} application @param {Place} place */
+export const startBare = ({ folder, computes }, place) =>
+  startPeer("bare-way", [
+    ...[bundle(folder, join(place.folder, "bundles")), place.folder, String(computes ? availableParallelism() : 0)],
+    ...Array.from({ length: 6 }, (_, index) => String(place.peerPortBase + 30 + index)),
+  ]);
+
 /** Four replicas that execute every request, in one order. @param {Application} application @param {Place} place */
 export const startOrdered = ({ folder }, place) =>
   startPeer("ordered-group", [

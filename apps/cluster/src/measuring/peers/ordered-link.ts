@@ -1,5 +1,5 @@
 /**
- * Connections between the processes of an ordered group: every process listens, and sends over connections it made. What one turn
+ * Connections between the processes of a measured group: every process listens, and sends over connections it made. What one turn
  * of the event loop has for somebody leaves as one frame: length, HMAC under the key of the two, JSON.
  */
 import { createHmac, timingSafeEqual } from "node:crypto";
@@ -28,14 +28,14 @@ export interface GroupPlace {
   readonly secret: string;
 }
 
-export class OrderedLinks {
+export class OrderedLinks<Message = OrderedMessage> {
   readonly #place: GroupPlace;
   readonly #sockets: (Socket | undefined)[] = [];
   readonly #waiting: string[][];
   readonly #server: Server;
   #isFlushing = false;
 
-  constructor(place: GroupPlace, onMessage: (from: number, message: OrderedMessage) => void) {
+  constructor(place: GroupPlace, onMessage: (from: number, message: Message) => void) {
     this.#place = place;
     this.#waiting = place.ports.map(() => []);
     this.#server = createServer({ noDelay: true }, (socket) => this.#receive(socket, onMessage));
@@ -51,12 +51,12 @@ export class OrderedLinks {
     );
   }
 
-  send(to: number, message: OrderedMessage): void {
+  send(to: number, message: Message): void {
     this.#sendText(to, JSON.stringify(message));
   }
 
   /** To several: encoded once. */
-  sendAll(peers: readonly number[], message: OrderedMessage): void {
+  sendAll(peers: readonly number[], message: Message): void {
     const text = JSON.stringify(message);
     for (const peer of peers) this.#sendText(peer, text);
   }
@@ -85,8 +85,9 @@ export class OrderedLinks {
     }
   }
 
-  #receive(socket: Socket, onMessage: (from: number, message: OrderedMessage) => void): void {
+  #receive(socket: Socket, onMessage: (from: number, message: Message) => void): void {
     let received = Buffer.alloc(0);
+    let from = -1;
     socket.on("error", () => socket.destroy());
     socket.on("data", (chunk) => {
       received = received.length === 0 ? chunk : Buffer.concat([received, chunk]);
@@ -94,10 +95,9 @@ export class OrderedLinks {
         const end = HEAD_BYTES + received.readUInt32LE(0);
         const body = received.subarray(HEAD_BYTES, end);
         const mac = received.subarray(4, HEAD_BYTES);
-        const from = this.#place.ports.findIndex((_, peer) =>
-          timingSafeEqual(mac, this.#mac(peer, this.#place.self, body)),
-        );
-        if (from >= 0) for (const message of JSON.parse(body.toString()) as OrderedMessage[]) onMessage(from, message);
+        const isFrom = (peer: number): boolean => timingSafeEqual(mac, this.#mac(peer, this.#place.self, body));
+        if (!isFrom(from)) from = this.#place.ports.findIndex((_, peer) => isFrom(peer));
+        if (from >= 0) for (const message of JSON.parse(body.toString()) as Message[]) onMessage(from, message);
         received = received.subarray(end);
       }
     });
