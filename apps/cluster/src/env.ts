@@ -99,11 +99,20 @@ export const readDatabaseEnvironment = (): Record<string, string> =>
   );
 
 /** PATH and the like for child processes; never our own variables or secrets. */
-export function inheritedEnvironment(): Record<string, string> {
+export function inheritedEnvironment(component = ""): Record<string, string> {
   const kept: Record<string, string> = { ...ALLOCATOR_ENVIRONMENT };
-  for (const name of ["PATH", "HOME", "LANG", "TZ", "NODE_EXTRA_CA_CERTS"]) {
+  for (const name of [
+    "PATH",
+    "HOME",
+    "LANG",
+    "TZ",
+    ...(INSIDE_ALONE.includes(component) ? [] : ["NODE_EXTRA_CA_CERTS"]),
+  ]) {
     const value = process.env[name];
     if (value !== undefined) kept[name] = value;
   }
   return kept;
 }
+
+/** They believe the cluster's own authority and no other. Where more are named, Node.js 20 reads all it knows at every start. */
+const INSIDE_ALONE = ["execution-server", "acceptance-test-server", "state-replica"];

@@ -299,7 +299,7 @@ class NodeAgent {
   #environmentOf(order: ServerOrder, incarnation: string): Record<string, string> {
     const { cluster, node, address, data, logLevel } = this.#server.environment;
     return {
-      ...inheritedEnvironment(),
+      ...inheritedEnvironment(order.component),
       ...writeServerEnvironment({
         component: order.component,
         server: order.server,

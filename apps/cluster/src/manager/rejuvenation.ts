@@ -24,6 +24,8 @@ import type { StandIns } from "./stand-ins.ts";
 import { type TimelineParts, ToleranceTimeline } from "./tolerance-timeline.ts";
 
 const LOOK_MS = 1_000;
+/** While a process is replaced, and the next ones wait for it. */
+const FOLLOW_MS = 200;
 const DRAIN_MS = 300;
 /** After this somebody is told; it is waited for all the same. */
 const BACK_LIMIT_MS = 120_000;
@@ -85,7 +87,10 @@ export class Rejuvenation {
       memory: parts.memory,
       toleratedBy: (component) => this.#toleratedBy(component),
     });
-    this.#rest = inStep(() => void this.#look(), LOOK_MS);
+    this.#rest = inStep(
+      () => void this.#look(),
+      () => (this.#renewal ? FOLLOW_MS : LOOK_MS),
+    );
   }
 
   close(): void {
