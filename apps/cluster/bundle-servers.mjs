@@ -85,12 +85,17 @@ rmSync(outdir, { recursive: true, force: true });
 mkdirSync(outdir, { recursive: true });
 await bundle("main.cjs", { entryPoints: [join(dist, "start", "main.js")] });
 await bundle("scrub-thread.cjs", { entryPoints: [join(dist, "scrub", "scrub-thread.js")] });
-for (const [component, run] of Object.entries(components)) {
-  await bundle(`${component}.cjs`, {
+const programs = [
+  ...Object.entries(components).map(([name, run]) => ({ name, run, from: "components", component: name })),
+  // A run of all drills starts it some sixty times.
+  { name: "compromised-server", run: "runCompromisedServer", from: "drills", component: "execution-server" },
+];
+for (const { name, run, from, component } of programs) {
+  await bundle(`${name}.cjs`, {
     stdin: {
       contents: `
         export { readServerEnvironment } from "./env.js";
-        export { ${run} as run } from "./components/${component}.js";`,
+        export { ${run} as run } from "./${from}/${name}.js";`,
       resolveDir: dist,
     },
     sourcemap: "external",
@@ -99,8 +104,8 @@ for (const [component, run] of Object.entries(components)) {
     banner: { js: "(function (exports, require, module, __filename, __dirname, importModule) {" },
     footer: { js: "})" },
   });
-  await importThroughLoader(`${component}.cjs`);
-  execFileSync(process.execPath, [...engineFlags(component), join(outdir, "main.cjs"), component, "--keep-code"], {
+  await importThroughLoader(`${name}.cjs`);
+  execFileSync(process.execPath, [...engineFlags(component), join(outdir, "main.cjs"), name, "--keep-code"], {
     stdio: "inherit",
   });
 }

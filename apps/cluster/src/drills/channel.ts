@@ -4,7 +4,9 @@ import { z } from "zod";
 import { writeWord } from "../manager/drill-ledger.ts";
 import type { DrillAssignment, DrillOrder, FromDrill, ToDrill } from "../manager/drill-orders.ts";
 
-const POLL_MS = 50;
+const POLL_MS = 10;
+/** All who wait for something share one status, which the manager is asked for no more often than this. */
+const STATUS_MS = 80;
 
 export const pause = (durationMs: number): Promise<void> => new Promise((resume) => setTimeout(resume, durationMs));
 
@@ -62,6 +64,8 @@ export class ManagerChannel {
   readonly #events: FeedEvent[] = [];
   readonly #assignment: DrillAssignment;
   #orders = 0;
+  #nextStatus: Promise<DrillStatus> | undefined;
+  #statusAt = 0;
   #goesOnAlone = false;
 
   /** Without a manager there is nobody to drill for: then the process ends, unless it was the drill that ended the manager. */
@@ -96,8 +100,14 @@ export class ManagerChannel {
     });
   }
 
-  async status(): Promise<DrillStatus> {
-    return statusSchema.parse(await this.order({ kind: "status" }));
+  /** Never older than this call. */
+  status(): Promise<DrillStatus> {
+    this.#nextStatus ??= pause(Math.max(0, this.#statusAt + STATUS_MS - performance.now())).then(async () => {
+      this.#nextStatus = undefined;
+      this.#statusAt = performance.now();
+      return statusSchema.parse(await this.order({ kind: "status" }));
+    });
+    return this.#nextStatus;
   }
 
   /** Resolves when it has been said, or written down for the next manager. */

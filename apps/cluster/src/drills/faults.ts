@@ -1,6 +1,6 @@
 /**
- * The faults of drills F6–F14: how each begins on a living cluster and how it ends. Processes are chosen
- * by their part in the cluster at that moment; only those that the data folder's records name are touched.
+ * The faults of drills F6–F14: how each begins on a living cluster and how it ends. Only processes
+ * that the data folder's records name are touched.
  */
 import { execFile } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
@@ -9,9 +9,23 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { freeze, isAlive, kill, type ProcessRecord, readProcessRecord, thaw } from "../adapters/supervisor/index.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
-import { type DrillServer, serversOf, until } from "./channel.ts";
+import { serversOf, until } from "./channel.ts";
+import {
+  awaitOther,
+  type Choice,
+  choose,
+  HOLDER,
+  isRunning,
+  PRIMARY,
+  REGULATOR,
+  REPLICA,
+  STARTED_LIMIT_MS,
+  TESTER,
+} from "./choices.ts";
 import { endProcesses } from "./end-processes.ts";
-import { findServer, LEASE_HOLDER, type Stage } from "./stage.ts";
+import type { OrderedFault } from "./ordered-fault.ts";
+import type { Stage } from "./stage.ts";
+import { surround } from "./surroundings.ts";
 import { upheaval } from "./upheaval.ts";
 
 const run = promisify(execFile);
@@ -20,6 +34,8 @@ const run = promisify(execFile);
 export interface Fault {
   /** Milliseconds since 1970. */
   readonly at: number;
+  /** What becomes of its servers later is no sign of it. */
+  endedAt?: number;
   readonly servers: readonly string[];
   readonly end: () => Promise<void>;
 }
@@ -31,23 +47,12 @@ export interface FaultScene {
   readonly lastsMs: number;
   /** Nobody can be served before it has ended. */
   readonly interrupts?: true;
+  /** The next scene begins as soon as clients are served during this one. */
+  readonly overlaps?: true;
+  /** It leaves processes of faulty.ts behind, for the next scenes. */
+  readonly isSurrounded?: true;
 }
 
-interface Choice {
-  readonly component: string;
-  /** Where no server of that component runs. */
-  readonly otherwise?: string;
-  readonly role?: string;
-}
-
-type RunningServer = DrillServer & { readonly pid: number };
-
-const HOLDER: Choice = { component: "execution-server", role: LEASE_HOLDER };
-const PRIMARY: Choice = { component: "state-master", role: "primary" };
-const REPLICA: Choice = { component: "state-replica" };
-/** In the optimized profile acceptance tests run beside the replicas, and end with them. */
-const TESTER: Choice = { component: "acceptance-test-server", otherwise: "state-replica" };
-const REGULATOR: Choice = { component: "traffic-regulator" };
 const ON_REQUESTS_PATH = [
   "traffic-regulator",
   "execution-server",
@@ -58,20 +63,6 @@ const ON_REQUESTS_PATH = [
 
 const FAULTY_MS = 5_000;
 const PAUSED_MS = 30_000;
-const STARTED_LIMIT_MS = 40_000;
-
-const isRunning = (server: DrillServer): server is RunningServer => server.pid !== null && server.state === "up";
-
-async function choose(stage: Stage, { component, otherwise, role }: Choice): Promise<RunningServer> {
-  const status = await stage.channel.status();
-  const named = serversOf(status, component);
-  const running = (named.length > 0 || otherwise === undefined ? named : serversOf(status, otherwise)).filter(
-    isRunning,
-  );
-  const found = running.find((server) => role === undefined || server.role === role);
-  if (!found) throw new Error(`no ${component} ${role === undefined ? "runs" : `has the role "${role}"`}`);
-  return found;
-}
 
 function recordOf(stage: Stage, name: string): ProcessRecord {
   const record = readProcessRecord(dataLayout(stage.data).run, name);
@@ -79,32 +70,11 @@ function recordOf(stage: Stage, name: string): ProcessRecord {
   return record;
 }
 
-async function awaitOther(stage: Stage, { name, pid }: RunningServer): Promise<void> {
-  const other = await until(STARTED_LIMIT_MS, async () => {
-    const now = findServer(await stage.channel.status(), name);
-    return now !== undefined && isRunning(now) && now.pid !== pid ? true : undefined;
-  });
-  if (!other) throw new Error(`${name} was not replaced`);
-}
-
-/** The server's next process runs in such surroundings, until the fault ends. */
-const surrounded = (choice: Choice, words: string): FaultScene => ({
-  name: `${choice.component}${choice.role ? ` (${choice.role})` : ""}: ${words}`,
+const surrounded = (choice: Choice, fault: OrderedFault): FaultScene => ({
+  name: `${choice.component}${choice.role ? ` (${choice.role})` : ""}: ${fault}`,
   lastsMs: FAULTY_MS,
-  async begin(stage) {
-    const server = await choose(stage, choice);
-    await stage.channel.order({ kind: "replaceServer", server: server.name, entry: `drills/faulty.js ${words}` });
-    await awaitOther(stage, server);
-    return {
-      at: Date.now(),
-      servers: [server.name],
-      async end() {
-        const now = findServer(await stage.channel.status(), server.name);
-        await stage.channel.order({ kind: "restoreServer", server: server.name });
-        if (now && isRunning(now)) await awaitOther(stage, now);
-      },
-    };
-  },
+  isSurrounded: true,
+  begin: (stage) => surround(stage, choice, fault),
 });
 
 const paused = (choice: Choice): FaultScene => ({
@@ -222,6 +192,8 @@ const everything: FaultScene = {
   },
 };
 
+const withNext = (scene: FaultScene): FaultScene => ({ ...scene, overlaps: true });
+
 /** By the drill's name. */
 export const FAULTS: Readonly<Record<string, readonly FaultScene[]>> = {
   F6: [killed(TESTER)],
@@ -232,18 +204,19 @@ export const FAULTS: Readonly<Record<string, readonly FaultScene[]>> = {
     surrounded(HOLDER, "links cut"),
   ],
   F8: [REPLICA, PRIMARY, HOLDER, REGULATOR].map((choice) => surrounded(choice, "links lossy")),
-  F9: [paused(HOLDER), paused(PRIMARY)],
+  F9: [withNext(paused(HOLDER)), paused(PRIMARY)],
   F10: [
-    surrounded(REPLICA, "clock ahead"),
-    surrounded(PRIMARY, "clock behind"),
+    withNext(surrounded(REPLICA, "clock ahead")),
+    withNext(surrounded(PRIMARY, "clock behind")),
     surrounded(HOLDER, "clock fast"),
     surrounded(REGULATOR, "clock behind"),
     surrounded(REGULATOR, "clock ahead"),
   ],
   F11: [
-    ...["slow", "short", "full", "error", "flip"].map((how) => surrounded(REPLICA, `disk ${how}`)),
-    surrounded(PRIMARY, "disk slow"),
-    surrounded(PRIMARY, "disk full"),
+    withNext(surrounded(PRIMARY, "disk slow")),
+    surrounded(REPLICA, "disk slow"),
+    withNext(surrounded(PRIMARY, "disk full")),
+    ...(["short", "full", "error", "flip"] as const).map((how) => surrounded(REPLICA, `disk ${how}`)),
   ],
   F12: [databaseKilled, databaseFromOldCopy],
   F13: [everything],

@@ -1,13 +1,14 @@
 /**
- * A server of any component in bad surroundings (drills F7–F11), started by an audited order of the manager in place of an
- * honest one: its clock is wrong, its links lose and delay, or its disk fails. The program itself is the honest one. The words
- * behind the file's name say which: `clock <ahead|behind|fast>`, `links <lossy|mute|cut>`, `disk
- * <slow|short|full|error|flip>`.
+ * A server of any component whose surroundings can turn bad (drills F7–F11), started by an audited order of the manager in place
+ * of an honest one: its clock goes wrong, its links lose and delay, or its disk fails. The program itself is the honest one. A fault
+ * begins and ends at SIGUSR2 (ordered-fault.ts), in a process that keeps its role; the first time that it strikes is noted as an act.
  */
 import { realDisk } from "../adapters/journal/disk.ts";
 import { readServerEnvironment, type ServerEnvironment } from "../env.ts";
 import { ServerProcess, type ServerProcessHandlers } from "../runtime/server-process.ts";
+import { openActs } from "./acts.ts";
 import { pause } from "./channel.ts";
+import { type OrderedFault, readOrderedFault } from "./ordered-fault.ts";
 
 const HOUR_MS = 3_600_000;
 const DRIFT = 0.1;
@@ -16,49 +17,57 @@ const DUPLICATION = 0.05;
 const DELAY_MAX_MS = 40;
 const SLOW_SYNC_MS = 60;
 const SHORT_WRITE_BYTES = 100;
-/** The server has started by then. */
-const DISK_FAILS_AFTER_MS = 1_500;
-const DISK_FULL_MS = 3_000;
 const FLIPPED_READS = 0.02;
 
-const clocks: Readonly<Record<string, (real: number, startedAt: number) => number>> = {
-  ahead: (real) => real + HOUR_MS,
-  behind: (real) => real - HOUR_MS,
-  fast: (real, startedAt) => real + Math.round(DRIFT * (real - startedAt)),
-};
+const environment = readServerEnvironment();
+const acted = openActs(environment.data, environment.server);
+let ordered = { fault: "none" as OrderedFault, since: 0, hasStruck: false };
+process.on("SIGUSR2", () => {
+  ordered = {
+    fault: readOrderedFault(environment.data, environment.server),
+    since: performance.now(),
+    hasStruck: false,
+  };
+});
 
-function setClock(how: string): void {
+function strikes(fault: OrderedFault): boolean {
+  if (ordered.fault !== fault) return false;
+  if (!ordered.hasStruck) {
+    ordered.hasStruck = true;
+    acted(fault);
+  }
+  return true;
+}
+
+function wrapClock(): void {
   const real = Date.now.bind(Date);
-  const startedAt = real();
-  const clock = wanted(clocks, how);
-  Date.now = () => clock(real(), startedAt);
+  Date.now = () => {
+    if (strikes("clock ahead")) return real() + HOUR_MS;
+    if (strikes("clock behind")) return real() - HOUR_MS;
+    return real() + (strikes("clock fast") ? Math.round(DRIFT * (performance.now() - ordered.since)) : 0);
+  };
+}
+
+function passLossily(pass: () => void): void {
+  if (Math.random() < LOSS) return;
+  const copies = Math.random() < DUPLICATION ? 2 : 1;
+  // Each waits by itself: what was sent first may come last.
+  for (let copy = 0; copy < copies; copy++) setTimeout(pass, Math.random() * DELAY_MAX_MS);
 }
 
 /** What a process says to the manager and to its node's agent stays whole: they are what watches the drill. */
-function breakLinks(how: string): void {
-  const { send, sendFrame, open } = ServerProcess.prototype;
+function wrapLinks(): void {
+  const { sendFrame, open } = ServerProcess.prototype;
   const isWatched = (peer: string): boolean => peer.startsWith("configuration-manager") || peer.startsWith("node-");
-  const passOn = (peer: string, pass: () => void): void => {
-    if (isWatched(peer)) {
-      pass();
-      return;
-    }
-    if (how !== "lossy" || Math.random() < LOSS) return;
-    const copies = Math.random() < DUPLICATION ? 2 : 1;
-    // Each waits by itself: what was sent first may come last.
-    for (let copy = 0; copy < copies; copy++) setTimeout(pass, Math.random() * DELAY_MAX_MS);
-  };
-  wanted({ lossy: 1, mute: 1, cut: 1 }, how);
-  ServerProcess.prototype.send = function (this: ServerProcess, to, message) {
-    passOn(to, () => send.call(this, to, message));
-  };
   ServerProcess.prototype.sendFrame = function (this: ServerProcess, to, frame) {
-    passOn(to, () => sendFrame.call(this, to, frame));
+    const pass = (): void => sendFrame.call(this, to, frame);
+    if (isWatched(to)) pass();
+    else if (strikes("links lossy")) passLossily(pass);
+    else if (!strikes("links mute") && !strikes("links cut")) pass();
   };
-  if (how !== "cut") return;
   ServerProcess.prototype.open = function (this: ServerProcess, handlers: ServerProcessHandlers) {
     const hear: ServerProcessHandlers["onMessage"] = (from, message) => {
-      if (isWatched(from.server)) handlers.onMessage(from, message);
+      if (isWatched(from.server) || !strikes("links cut")) handlers.onMessage(from, message);
     };
     return open.call(this, { ...handlers, onMessage: hear });
   };
@@ -68,56 +77,30 @@ function failure(code: string, call: string): Error {
   return Object.assign(new Error(`${code}: ${call} (ordered fault)`), { code });
 }
 
-function breakDisk(how: string): void {
+function wrapDisk(): void {
   const { read, write, dataSync } = realDisk;
-  const startedAt = performance.now();
-  const hasStarted = (): boolean => performance.now() - startedAt > DISK_FAILS_AFTER_MS;
-  const isFull = (): boolean => hasStarted() && performance.now() - startedAt < DISK_FAILS_AFTER_MS + DISK_FULL_MS;
-  const disks: Readonly<Record<string, () => void>> = {
-    slow: () => {
-      realDisk.dataSync = async (descriptor) => {
-        await pause(SLOW_SYNC_MS);
-        await dataSync(descriptor);
-      };
-    },
-    short: () => {
-      realDisk.write = (descriptor, bytes, offset, length, position) =>
-        write(descriptor, bytes, offset, Math.min(length, SHORT_WRITE_BYTES), position);
-    },
-    full: () => {
-      realDisk.write = async (...call) => {
-        if (isFull()) throw failure("ENOSPC", "write");
-        return write(...call);
-      };
-    },
-    error: () => {
-      realDisk.dataSync = async (descriptor) => {
-        if (hasStarted()) throw failure("EIO", "fdatasync");
-        await dataSync(descriptor);
-      };
-    },
-    flip: () => {
-      realDisk.read = async (descriptor, bytes, offset, length, position) => {
-        const count = await read(descriptor, bytes, offset, length, position);
-        const at = offset + Math.floor(Math.random() * count);
-        if (hasStarted() && count > 0 && Math.random() < FLIPPED_READS) bytes[at] = (bytes[at] as number) ^ 1;
-        return count;
-      };
-    },
+  realDisk.dataSync = async (descriptor) => {
+    if (strikes("disk error")) throw failure("EIO", "fdatasync");
+    if (strikes("disk slow")) await pause(SLOW_SYNC_MS);
+    await dataSync(descriptor);
   };
-  wanted(disks, how)();
-}
-
-const surroundings: Readonly<Record<string, (how: string) => void>> = {
-  clock: setClock,
-  links: breakLinks,
-  disk: breakDisk,
-};
-
-function wanted<Value>(choices: Readonly<Record<string, Value>>, name: string): Value {
-  const found = Object.hasOwn(choices, name) ? choices[name] : undefined;
-  if (found === undefined) throw new Error(`"${name}": one of ${Object.keys(choices).join(", ")} expected`);
-  return found;
+  realDisk.write = async (descriptor, bytes, offset, length, ...rest) => {
+    if (strikes("disk full")) throw failure("ENOSPC", "write");
+    return write(
+      descriptor,
+      bytes,
+      offset,
+      strikes("disk short") ? Math.min(length, SHORT_WRITE_BYTES) : length,
+      ...rest,
+    );
+  };
+  realDisk.read = async (descriptor, bytes, offset, length, position) => {
+    const count = await read(descriptor, bytes, offset, length, position);
+    const at = offset + Math.floor(Math.random() * count);
+    const isChosen = !ordered.hasStruck || Math.random() < FLIPPED_READS;
+    if (count > 0 && isChosen && strikes("disk flip")) bytes[at] = (bytes[at] as number) ^ 1;
+    return count;
+  };
 }
 
 const programs: Readonly<Record<string, () => Promise<(environment: ServerEnvironment) => Promise<void>>>> = {
@@ -129,8 +112,9 @@ const programs: Readonly<Record<string, () => Promise<(environment: ServerEnviro
     (await import("../components/acceptance-test-server.ts")).runAcceptanceTestServer,
 };
 
-const environment = readServerEnvironment();
-const [, , what = "", how = ""] = process.argv;
-wanted(surroundings, what)(how);
-const run = await wanted(programs, environment.component)();
+const run = await programs[environment.component]?.();
+if (!run) throw new Error(`"${environment.component}": one of ${Object.keys(programs).join(", ")} expected`);
+wrapClock();
+wrapLinks();
+wrapDisk();
 await run(environment);

@@ -158,3 +158,19 @@ test("every drill of a fault has something that fails", () => {
   expect(named).toEqual(Object.keys(FAULTS));
   for (const name of named) expect(FAULTS[name]?.length).toBeGreaterThan(0);
 });
+
+test("a process that is replaced between two faults is no sign of either", () => {
+  const servers = ["state-replica-1"];
+  const faults = [
+    { at: T, endedAt: T + 100, servers },
+    { at: T + 500, endedAt: T + 600, servers },
+  ];
+  const noticed = (offset) =>
+    reportFaults(drillOf("F11"), { faults, endedAt: T + 600 }, [ended(1, offset, servers[0])], [seen(700, 710)])
+      .detected;
+  expect([50, 300, 550].map(noticed)).toEqual([true, false, true]);
+});
+
+test("no drill ends with a fault that is to overlap the next", () => {
+  expect(Object.keys(FAULTS).filter((name) => FAULTS[name].at(-1).overlaps)).toEqual([]);
+});

@@ -130,15 +130,22 @@ export function reportCrash(
  */
 export function reportFaults(
   drill: Drill,
-  { faults, endedAt }: { readonly faults: readonly Pick<Fault, "at" | "servers">[]; readonly endedAt: number },
+  {
+    faults,
+    endedAt,
+  }: { readonly faults: readonly Pick<Fault, "at" | "endedAt" | "servers">[]; readonly endedAt: number },
   events: readonly FeedEvent[],
   seen: readonly SeenRequest[],
 ): DrillResult {
   const from = Math.min(endedAt, ...faults.map(({ at }) => at));
-  const isAbout = (server: string): boolean => faults.some(({ servers }) => servers.includes(server));
+  const isAbout = (server: string, time: number): boolean =>
+    faults.some(
+      ({ servers, at, endedAt = Number.POSITIVE_INFINITY }) =>
+        servers.includes(server) && time >= at && time <= endedAt,
+    );
   const noticed = events.find(
     (event): event is FeedEventOf<"server.state"> =>
-      event.kind === "server.state" && event.to !== "up" && timeOf(event) >= from && isAbout(event.server),
+      event.kind === "server.state" && event.to !== "up" && isAbout(event.server, timeOf(event)),
   );
   const evidence = noticed && {
     event: noticed.number,

@@ -9,7 +9,7 @@ import { reportByzantine, type SeenRequest } from "./report.ts";
 import { hasEscaped, type Stage } from "./stage.ts";
 import { type DrillTraffic, withClients, withTraffic } from "./traffic.ts";
 
-const RATE_PER_SECOND = 25;
+const RATE_PER_SECOND = 50;
 const WARM_UP_REQUESTS = 8;
 const REQUESTS_AFTERWARDS = 10;
 const ATTEMPTS_MAX = 3;
@@ -39,10 +39,9 @@ export async function runByzantine(stage: Stage, drill: ByzantineDrill, lane: nu
     withTraffic(clients, plan, async (traffic) => {
       if (!(await traffic.answered(WARM_UP_REQUESTS, ANSWERS_LIMIT_MS))) throw new Error("the cluster does not answer");
       const rounds: Round[] = [];
-      await stage.withTraffic(traffic, async () => {
-        if (drill.prelude !== undefined) await runPrelude(stage, drill.prelude, traffic);
-        for (const variant of drill.rounds ?? [""]) rounds.push(await runRound(stage, drill, variant, traffic));
-      });
+      await traffic.rest();
+      if (drill.prelude !== undefined) await runPrelude(stage, drill.prelude, traffic);
+      for (const variant of drill.rounds ?? [""]) rounds.push(await runRound(stage, drill, variant, traffic));
       const seen = await traffic.finish();
       return conclude(drill, rounds, stage.seenBy(drill.name, seen, startedAt));
     }),
@@ -54,7 +53,7 @@ async function runPrelude(stage: Stage, behaviour: string, traffic: DrillTraffic
   const target = await stage.take();
   try {
     const compromised = await compromise(stage, target, `drills/compromised.js ${behaviour}`);
-    await stage.acting.take(async () => {
+    await stage.perform(traffic, async () => {
       await stage.quietly(() => becomeHolder(stage, target.name));
       begin(stage, compromised);
       await traffic.answered(REQUESTS_AFTERWARDS, ANSWERS_LIMIT_MS);
@@ -93,7 +92,7 @@ async function tryRound(stage: Stage, drill: ByzantineDrill, variant: string, tr
       if (isMeasured) stage.noteEscape({ drill: drill.name, from: round.beganAt, to: endedAt });
       return { ...round, endedAt };
     };
-    return await stage.acting.take(() => (drill.mayEscape ? stage.reading.take(perform) : perform()));
+    return await stage.perform(traffic, () => (drill.mayEscape ? stage.reading.take(perform) : perform()));
   } finally {
     stage.giveBack(target.name);
   }

@@ -7,6 +7,7 @@ import type { DrillResult } from "../administration/index.ts";
 import type { DrillAssignment } from "../manager/drill-orders.ts";
 import { customersOf, type Drill, LANES_MAX, type ReplicaDrill } from "./catalogue.ts";
 import { isWhole, type ManagerChannel, serversOf, until } from "./channel.ts";
+import { FAULTS } from "./faults.ts";
 import { reportOpen } from "./report.ts";
 import { runByzantine } from "./run-byzantine.ts";
 import { runCrash } from "./run-crash.ts";
@@ -15,6 +16,7 @@ import { runImplant } from "./run-implant.ts";
 import { runManagerCrash } from "./run-manager-crash.ts";
 import { runReplicaDrills } from "./run-replica.ts";
 import { Stage } from "./stage.ts";
+import { restoreSurrounded } from "./surroundings.ts";
 import { withClients, withTraffic } from "./traffic.ts";
 
 const WHOLE_LIMIT_MS = 15_000;
@@ -40,11 +42,7 @@ export async function runDrills(
       const stage = new Stage({ channel, data, clientUrl, bystanders });
       const ofReplicas = drills.filter((drill) => drill.kind === "replica");
       await Promise.all([runInLanes(stage, drills, lanes, told), runOnReplica(stage, ofReplicas, told)]);
-      for (const drill of drills) {
-        if (drill.kind !== "crash" && drill.kind !== "fault") continue;
-        await awaitWhole(channel);
-        told(await runOne(stage, drill, 0));
-      }
+      await runFaults(stage, drills, told);
       await awaitWhole(channel);
       for (const drill of drills) if (drill.kind === "manager-crash") told(await runOne(stage, drill, 0));
       await bystanders.finish();
@@ -65,6 +63,17 @@ async function runInLanes(
     for (let next = queue.shift(); next !== undefined; next = queue.shift()) told(await runOne(stage, next, lane));
   };
   await Promise.all(Array.from({ length: lanes }, (_, lane) => work(lane)));
+}
+
+async function runFaults(stage: Stage, drills: readonly Drill[], told: (result: DrillResult) => void): Promise<void> {
+  const lastSurrounded = drills.findLast(({ name }) => FAULTS[name]?.some((scene) => scene.isSurrounded));
+  for (const drill of drills) {
+    if (drill.kind !== "crash" && drill.kind !== "fault") continue;
+    await awaitWhole(stage.channel);
+    const result = await runOne(stage, drill, 0);
+    if (drill === lastSurrounded) await restoreSurrounded(stage);
+    told(result);
+  }
 }
 
 async function runOne(stage: Stage, drill: Exclude<Drill, ReplicaDrill>, lane: number): Promise<DrillResult> {

@@ -1,5 +1,5 @@
 /**
- * One drill of faults: one scene after the other begins, lasts and ends, while the drill's clients ask. Survived = they are
+ * One drill of faults: scene after scene begins, lasts and ends, while the drill's clients ask. Survived = they are
  * served during each (but where nobody can be) and after it, no answer is wrong, none is missing, and every balance is right in
  * the end. Whether anybody noticed is told, but not demanded: what is survived without a trace is survived.
  */
@@ -30,8 +30,7 @@ export async function runFault(stage: Stage, drill: FaultDrill, lane: number): P
       const from = stage.channel.events.length;
       const startedAt = Date.now();
       if (!(await traffic.answered(ANSWERS, ANSWERS_LIMIT_MS))) throw new Error("the cluster does not answer");
-      const faults: Fault[] = [];
-      for (const scene of scenes) faults.push(await holdScene(stage, scene, traffic));
+      const faults = await stage.withTraffic(traffic, () => holdScenes(stage, scenes, traffic));
       const endedAt = Date.now();
       const seen = stage.seenBy(drill.name, await traffic.finish(), startedAt);
       return reportFaults(drill, { faults, endedAt }, stage.channel.events.slice(from), seen);
@@ -39,18 +38,29 @@ export async function runFault(stage: Stage, drill: FaultDrill, lane: number): P
   );
 }
 
-async function holdScene(stage: Stage, scene: FaultScene, traffic: DrillTraffic): Promise<Fault> {
-  const fault = await scene.begin(stage);
+async function holdScenes(stage: Stage, scenes: readonly FaultScene[], traffic: DrillTraffic): Promise<Fault[]> {
+  const faults: Fault[] = [];
+  const endings: Promise<void>[] = [];
   try {
-    if (!scene.interrupts) await serve(traffic, `while ${scene.name}`);
-    await pause(Math.max(0, fault.at + scene.lastsMs - Date.now()));
+    for (const scene of scenes) {
+      const fault = await scene.begin(stage);
+      faults.push(fault);
+      const served = scene.interrupts ? Promise.resolve() : serve(traffic, `while ${scene.name}`);
+      const ending = served.then(() => pause(Math.max(0, fault.at + scene.lastsMs - Date.now()))).finally(fault.end);
+      endings.push(ending);
+      await Promise.race([served, ending]);
+      if (scene.overlaps) continue;
+      await Promise.all(endings);
+      for (const each of faults) each.endedAt ??= Date.now();
+      const whole = await until(WHOLE_LIMIT_MS, async () => isWhole(await stage.channel.status()) || undefined);
+      if (!whole) throw new Error(`the cluster was not whole again after ${scene.name}`);
+      await serve(traffic, `after ${scene.name}`);
+    }
+    return faults;
   } finally {
-    await fault.end();
+    // No fault outlasts a drill that fails.
+    await Promise.allSettled(endings);
   }
-  const whole = await until(WHOLE_LIMIT_MS, async () => (isWhole(await stage.channel.status()) ? true : undefined));
-  if (!whole) throw new Error(`the cluster was not whole again after ${scene.name}`);
-  await serve(traffic, `after ${scene.name}`);
-  return fault;
 }
 
 async function serve(traffic: DrillTraffic, when: string): Promise<void> {

@@ -15,7 +15,7 @@ import { reportByzantine } from "./report.ts";
 import { findServer, type Stage } from "./stage.ts";
 import { type DrillTraffic, withClients, withTraffic } from "./traffic.ts";
 
-const RATE_PER_SECOND = 25;
+const RATE_PER_SECOND = 50;
 const ANSWERS = 20;
 const ANSWERS_LIMIT_MS = 40_000;
 /** Another server may have to be spared first. */
@@ -37,15 +37,13 @@ export async function runImplant(stage: Stage, drill: ImplantDrill, lane: number
   return withClients(stage.channel, stage.clientUrl, [`drill-${drill.name.toLowerCase()}`], (clients) =>
     withTraffic(clients, plan, async (traffic) => {
       const scene = { stage, drill, client: clients[0] as Client, traffic };
-      return stage.withTraffic(traffic, async () => {
-        await stage.acting.take(() => wakeAfterRenewal(scene));
-        const { actedAt, found } = await stage.acting.take(() => wakeAtOnce(scene));
-        const seen = stage.seenBy(drill.name, await traffic.finish(), startedAt);
-        const result = reportByzantine(drill, actedAt, found, seen);
-        if (!result.evidence) return { ...result, by: "the implant woke and was not detected" };
-        const measured = "gone with a renewed process, found where it woke";
-        return { ...result, evidence: { ...result.evidence, measured } };
-      });
+      await stage.perform(traffic, () => wakeAfterRenewal(scene));
+      const { actedAt, found } = await stage.perform(traffic, () => wakeAtOnce(scene));
+      const seen = stage.seenBy(drill.name, await traffic.finish(), startedAt);
+      const result = reportByzantine(drill, actedAt, found, seen);
+      if (!result.evidence) return { ...result, by: "the implant woke and was not detected" };
+      const measured = "gone with a renewed process, found where it woke";
+      return { ...result, evidence: { ...result.evidence, measured } };
     }),
   );
 }

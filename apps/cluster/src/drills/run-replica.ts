@@ -13,7 +13,7 @@ import { reportByzantine } from "./report.ts";
 import type { Stage } from "./stage.ts";
 import { type DrillTraffic, withClients, withTraffic } from "./traffic.ts";
 
-const RATE_PER_SECOND = 25;
+const RATE_PER_SECOND = 50;
 /** Before and after; what is measured does not wait for it. */
 const ANSWERS_LIMIT_MS = 40_000;
 const WHOLE_LIMIT_MS = 60_000;
@@ -38,15 +38,13 @@ export async function runReplicaDrills(
       const target = serversOf(await channel.status(), "state-replica").at(-1);
       if (!target) throw new Error("there is no state replica");
       const names = drills.map(({ name }) => name).join("-");
-      const compromised = await stage.acting.take(async () => {
+      const compromised = await stage.perform(traffic, async () => {
         const started = await compromise(stage, target, `drills/compromised-replica.js ${names}`);
         await awaitWhole(stage);
         return started;
       });
-      await stage.withTraffic(traffic, async () => {
-        for (const drill of drills) told(await stage.acting.take(() => runOne(stage, drill, compromised, traffic)));
-      });
-      await stage.acting.take(async () => {
+      for (const drill of drills) told(await stage.perform(traffic, () => runOne(stage, drill, compromised, traffic)));
+      await stage.perform(traffic, async () => {
         await channel.order({ kind: "restoreServer", server: target.name });
         await awaitWhole(stage);
       });

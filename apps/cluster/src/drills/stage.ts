@@ -29,6 +29,8 @@ export class Stage {
   readonly acting = new Turns();
   /** First balances are not read while something misbehaves that may escape: nobody could tell a wrong one. */
   readonly reading = new Turns();
+  /** By server, the process of faulty.ts that was put into its place. */
+  readonly surrounded = new Map<string, number>();
   readonly #taken = new Set<string>();
   readonly #escapes: Escape[] = [];
   readonly #traffic: Set<DrillTraffic>;
@@ -49,6 +51,19 @@ export class Stage {
     } finally {
       this.#traffic.delete(traffic);
     }
+  }
+
+  /** A turn of acting, during which the drill's own clients ask; between its turns they rest. */
+  async perform<Value>(traffic: DrillTraffic, work: () => Promise<Value>): Promise<Value> {
+    await traffic.rest();
+    return this.acting.take(async () => {
+      traffic.resume();
+      try {
+        return await this.withTraffic(traffic, work);
+      } finally {
+        void traffic.rest();
+      }
+    });
   }
 
   /** While the scene is changed nobody asks: what is inside a server that is put aside would be screened as if it had crashed. */

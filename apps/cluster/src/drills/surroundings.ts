@@ -1,0 +1,73 @@
+/**
+ * Bad surroundings for the server that has a role. A new process would have lost the role, so processes of faulty.ts are put into
+ * place first, and the fault is ordered for the one that has it then. They stay for the next faults.
+ */
+import { readProcessRecord, signalProcess } from "../adapters/supervisor/index.ts";
+import { dataLayout } from "../runtime/data-layout.ts";
+import { readActs } from "./acts.ts";
+import { serversOf } from "./channel.ts";
+import { awaitOther, type Choice, choose, HOLDER, isRunning, type RunningServer } from "./choices.ts";
+import { becomeHolder, compromise } from "./compromise.ts";
+import type { Fault } from "./faults.ts";
+import { type OrderedFault, writeOrderedFault } from "./ordered-fault.ts";
+import { LEASE_HOLDER, type Stage } from "./stage.ts";
+
+export async function surround(stage: Stage, choice: Choice, fault: OrderedFault): Promise<Fault> {
+  const server = await prepare(stage, choice);
+  const before = readActs(stage.data, server.name).length;
+  if (!order(stage, server, fault)) throw new Error(`${server.name} ended before "${fault}" began`);
+  return {
+    at: Date.now(),
+    servers: [server.name],
+    async end() {
+      order(stage, server, "none");
+      // A replica that has in memory all it is asked for reads nothing.
+      if (fault !== "disk flip" && readActs(stage.data, server.name).length === before)
+        throw new Error(`"${fault}" never struck ${server.name}`);
+    },
+  };
+}
+
+/** False when that process is gone. */
+function order({ data }: Stage, { name, pid }: RunningServer, fault: OrderedFault): boolean {
+  const record = readProcessRecord(dataLayout(data).run, name);
+  if (record?.pid !== pid) return false;
+  writeOrderedFault(data, name, fault);
+  return signalProcess(record, "SIGUSR2");
+}
+
+/** Leases are handed to a spare; a primary is replaced until the role falls to one that has been. */
+async function prepare(stage: Stage, choice: Choice): Promise<RunningServer> {
+  const isPrepared = ({ name, pid }: RunningServer): boolean => stage.surrounded.get(name) === pid;
+  const replace = async (server: RunningServer): Promise<void> => {
+    stage.surrounded.set(server.name, (await compromise(stage, server, "drills/faulty.js")).pid);
+  };
+  const servers = serversOf(await stage.channel.status(), choice.component).filter(isRunning);
+  for (let tries = 0; tries <= 2 * servers.length; tries++) {
+    const chosen = await choose(stage, choice);
+    if (isPrepared(chosen)) return chosen;
+    const spare = choice === HOLDER ? servers.find(({ role }) => role !== LEASE_HOLDER) : undefined;
+    if (spare) {
+      if (!isPrepared(spare)) await replace(spare);
+      await stage.quietly(() => becomeHolder(stage, spare.name));
+      return { ...spare, pid: stage.surrounded.get(spare.name) ?? spare.pid };
+    }
+    await replace(chosen);
+  }
+  throw new Error(`no ${choice.component} kept its process until the fault could begin`);
+}
+
+/** Usual processes again, of each component one at a time. */
+export async function restoreSurrounded(stage: Stage): Promise<void> {
+  const { channel, surrounded } = stage;
+  const status = await channel.status();
+  await Promise.all(
+    Object.keys(status.degrees).map(async (component) => {
+      for (const server of serversOf(status, component).filter(isRunning)) {
+        if (!surrounded.delete(server.name)) continue;
+        await channel.order({ kind: "restoreServer", server: server.name });
+        await awaitOther(stage, server);
+      }
+    }),
+  );
+}
