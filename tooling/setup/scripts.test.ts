@@ -9,6 +9,6 @@ test("a script that starts a cluster has the console built, without which none g
 });
 
 test("the parts of the suite that npm run e2e names are there", () => {
-  const named = scripts.e2e.program.at(-1).split(",");
+  const named = String(scripts.e2e?.program.at(-1)).split(",");
   expect([...usualParts, ...furtherParts].map(({ name }) => name)).toEqual(expect.arrayContaining(named));
 });

@@ -165,12 +165,12 @@ test("a process that is replaced between two faults is no sign of either", () =>
     { at: T, endedAt: T + 100, servers },
     { at: T + 500, endedAt: T + 600, servers },
   ];
-  const noticed = (offset) =>
-    reportFaults(drillOf("F11"), { faults, endedAt: T + 600 }, [ended(1, offset, servers[0])], [seen(700, 710)])
+  const noticed = (offset: number) =>
+    reportFaults(drillOf("F11"), { faults, endedAt: T + 600 }, [ended(1, offset, "state-replica-1")], [seen(700, 710)])
       .detected;
   expect([50, 300, 550].map(noticed)).toEqual([true, false, true]);
 });
 
 test("no drill ends with a fault that is to overlap the next", () => {
-  expect(Object.keys(FAULTS).filter((name) => FAULTS[name].at(-1).overlaps)).toEqual([]);
+  expect(Object.keys(FAULTS).filter((name) => FAULTS[name]?.at(-1)?.overlaps)).toEqual([]);
 });
