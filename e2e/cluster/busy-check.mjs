@@ -137,7 +137,11 @@ export async function checkTrueLoop(checks, place, caller) {
       const reply = await spin;
       const foundMs = performance.now() - startedAt;
       assert.equal(reply.status, 403, reply.text);
-      const quarantine = await quarantineList(place);
+      // The regulator answers its client without waiting for the manager's database.
+      const quarantine = await until("an entry in the manager's list", FOUND_MS, async () => {
+        const entries = await quarantineList(place);
+        return entries.length > 0 ? entries : undefined;
+      });
       assert.deepEqual(
         quarantine.map((/** @type {any} */ entry) => [entry.operation, entry.client]),
         [["spin", "loops"]],
