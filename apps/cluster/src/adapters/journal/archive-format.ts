@@ -18,8 +18,8 @@ export const ARCHIVE_BLOCK_BYTES = 65_536;
 const MAGIC = "RDBTARC1";
 const ARCHIVE_HEADER_BYTES = 24;
 const TABLE_ROW_BYTES = 20;
-/** Higher ones compress records of this kind little better and take several times as long. */
-const BROTLI_QUALITY = 4;
+/** Every request of an old cluster pays for it: 4 leaves 40 % of a journal of transfers instead of 41 %, in twice as long. */
+const BROTLI_QUALITY = 2;
 const compress = promisify(brotliCompress);
 
 export function archiveFileName(segmentNumber: number): string {
