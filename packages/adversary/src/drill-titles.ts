@@ -58,11 +58,7 @@ const OTHERS: readonly DrillTitle[] = [
   drill("B5", "a replica that leaves out its access log"),
   drill("B6", "a replica that serves stale or corrupt copies"),
   drill("B7", "a replica that forges stored replies"),
-  drill(
-    "B8",
-    "a client that replays, floods, squats ids and poisons signatures",
-    "screening and learning are not built",
-  ),
+  drill("B8", "a client that replays, floods, squats ids and poisons signatures", "its client is not built"),
 ];
 
 const FAULTS: readonly DrillTitle[] = [

@@ -72,9 +72,14 @@ export async function loseLeases({ channel }: Stage, server: string): Promise<vo
 const opened = (events: Stage["channel"]["events"], isRight: (holder: string) => boolean): true | undefined =>
   events.some((event) => event.kind === "epoch.opened" && isRight(event.holder)) || undefined;
 
-/** Tells the compromised process, and no other that took its place, to begin. Throws {@link EndedTooEarly} when it is gone. */
-export function begin({ data }: Stage, { server, pid }: Compromised): void {
+/** Wakes the compromised process, and no other that took its place. False when it is gone. */
+export function signal({ data }: Stage, { server, pid }: Compromised): boolean {
   const record = readProcessRecord(dataLayout(data).run, server);
-  if (record?.pid !== pid || !signalProcess(record, "SIGUSR2"))
-    throw new EndedTooEarly(`${server}: the compromised process was ended before it had begun`);
+  return record?.pid === pid && signalProcess(record, "SIGUSR2");
+}
+
+/** Tells the compromised process to begin. Throws {@link EndedTooEarly} when it is gone. */
+export function begin(stage: Stage, compromised: Compromised): void {
+  if (!signal(stage, compromised))
+    throw new EndedTooEarly(`${compromised.server}: the compromised process was ended before it had begun`);
 }

@@ -12,8 +12,8 @@ import { type OrderedFault, readOrderedFault } from "./ordered-fault.ts";
 
 const HOUR_MS = 3_600_000;
 const DRIFT = 0.1;
-const LOSS = 0.05;
-const DUPLICATION = 0.05;
+const LOSS = 0.1;
+const DUPLICATION = 0.1;
 const DELAY_MAX_MS = 40;
 const SLOW_SYNC_MS = 60;
 const SHORT_WRITE_BYTES = 100;

@@ -16,7 +16,7 @@ import { runImplant } from "./run-implant.ts";
 import { runManagerCrash } from "./run-manager-crash.ts";
 import { runReplicaDrills } from "./run-replica.ts";
 import { Stage } from "./stage.ts";
-import { restoreSurrounded } from "./surroundings.ts";
+import { afterRestoring } from "./surroundings.ts";
 import { withClients, withTraffic } from "./traffic.ts";
 
 const WHOLE_LIMIT_MS = 15_000;
@@ -71,8 +71,7 @@ async function runFaults(stage: Stage, drills: readonly Drill[], told: (result: 
     if (drill.kind !== "crash" && drill.kind !== "fault") continue;
     await awaitWhole(stage.channel);
     const result = await runOne(stage, drill, 0);
-    if (drill === lastSurrounded) await restoreSurrounded(stage);
-    told(result);
+    told(drill === lastSurrounded ? await afterRestoring(stage, result) : result);
   }
 }
 

@@ -2,12 +2,11 @@
  * Bad surroundings for the server that has a role. A new process would have lost the role, so processes of faulty.ts are put into
  * place first, and the fault is ordered for the one that has it then. They stay for the next faults.
  */
-import { readProcessRecord, signalProcess } from "../adapters/supervisor/index.ts";
-import { dataLayout } from "../runtime/data-layout.ts";
+import type { DrillResult } from "../administration/index.ts";
 import { readActs } from "./acts.ts";
 import { serversOf } from "./channel.ts";
 import { awaitOther, type Choice, choose, HOLDER, isRunning, type RunningServer } from "./choices.ts";
-import { becomeHolder, compromise } from "./compromise.ts";
+import { becomeHolder, compromise, signal } from "./compromise.ts";
 import type { Fault } from "./faults.ts";
 import { type OrderedFault, writeOrderedFault } from "./ordered-fault.ts";
 import { LEASE_HOLDER, type Stage } from "./stage.ts";
@@ -29,11 +28,9 @@ export async function surround(stage: Stage, choice: Choice, fault: OrderedFault
 }
 
 /** False when that process is gone. */
-function order({ data }: Stage, { name, pid }: RunningServer, fault: OrderedFault): boolean {
-  const record = readProcessRecord(dataLayout(data).run, name);
-  if (record?.pid !== pid) return false;
-  writeOrderedFault(data, name, fault);
-  return signalProcess(record, "SIGUSR2");
+function order(stage: Stage, { name, pid }: RunningServer, fault: OrderedFault): boolean {
+  writeOrderedFault(stage.data, name, fault);
+  return signal(stage, { server: name, pid });
 }
 
 /** Leases are handed to a spare; a primary is replaced until the role falls to one that has been. */
@@ -57,8 +54,19 @@ async function prepare(stage: Stage, choice: Choice): Promise<RunningServer> {
   throw new Error(`no ${choice.component} kept its process until the fault could begin`);
 }
 
+/** The result of the last drill with bad surroundings, which fails when they cannot be taken away. */
+export async function afterRestoring(stage: Stage, result: DrillResult): Promise<DrillResult> {
+  try {
+    await restoreSurrounded(stage);
+    return result;
+  } catch (error) {
+    const reason = `not restored afterwards: ${error instanceof Error ? error.message : String(error)}`;
+    return { ...result, verdict: "failed", by: result.by === null ? reason : `${result.by}; ${reason}` };
+  }
+}
+
 /** Usual processes again, of each component one at a time. */
-export async function restoreSurrounded(stage: Stage): Promise<void> {
+async function restoreSurrounded(stage: Stage): Promise<void> {
   const { channel, surrounded } = stage;
   const status = await channel.status();
   await Promise.all(
