@@ -5,7 +5,7 @@ import { readFlags } from "./flags.mjs";
 import { readCosts } from "./kept-costs.mjs";
 
 const USAGE = `npm run bench -- [--quick] [--only redoubt,plain,postgres,bare] [--peers [--restate]] [--callers 1,10,100] [--work 1,10] [--seconds 5] [--rounds 3] [--json]
-                 [--keep FILE | --compare FILE]
+                 [--work-callers 10] [--keep FILE | --compare FILE]
        npm run bench -- --paper [--out FOLDER] [--seconds 1] [--rounds 3] [--json]
        npm run bench -- --idle [--requests 0] [--seconds 60] [--profile optimized] [--json]
        npm run bench -- --growth [--requests 1000000] [--seconds 5] [--rounds 3] [--profile optimized] [--json]
@@ -17,7 +17,7 @@ const USAGE = `npm run bench -- [--quick] [--only redoubt,plain,postgres,bare] [
                and used again. What cannot be had is left out and named
   --restate    with --peers: Restate too, from npm. Its server calls api.github.com when it starts
   --callers    that send transfers, each one at a time over a connection of its own
-  --work       CPU milliseconds of computation in the handler, measured with 10 callers; none: leave it out
+  --work       CPU milliseconds of computation in the handler, asked for by --work-callers; none: leave it out
   --seconds    for each point in each round
   --rounds     in each of which every system has its turn; medians are shown
   --profile    of the cluster: optimized, basic
@@ -46,6 +46,7 @@ export function readOptions() {
     restate: { type: "boolean", default: false },
     callers: { type: "string", default: "1,10,100" },
     work: { type: "string", default: "1,10" },
+    "work-callers": { type: "string", default: "10" },
     seconds: { type: "string", default: "" },
     rounds: { type: "string", default: "3" },
     profile: { type: "string", default: "optimized" },
@@ -106,6 +107,7 @@ export function readOptions() {
     peers: flags.peers ? ["etcd", ...(flags.restate ? ["restate"] : [])] : [],
     callers,
     works: flags.work === "none" ? [] : numbers("work", flags.work, DECIMAL, 1_000),
+    workCallers: number("work-callers", flags["work-callers"], WHOLE, 1_000),
     seconds: number(
       "seconds",
       flags.seconds || (flags.idle ? "60" : flags.quick || flags.paper ? "1" : "5"),

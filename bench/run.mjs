@@ -20,7 +20,6 @@ import { startBare, startEtcd, startPlain, startPostgres, startRedoubt, startRes
 
 const CUSTOMERS = 1_000;
 const MONEY = CUSTOMERS * 200_000;
-const WORK_CALLERS = 10;
 const CALIBRATION_UNITS = 20_000_000;
 
 const options = readOptions();
@@ -102,7 +101,7 @@ async function measureWork() {
   await session.start("work", application, startsOf([...names, "plain"]));
   const units = await unitsPerMs();
   const load = (/** @type {number} */ ms) => ({
-    callers: WORK_CALLERS,
+    callers: options.workCallers,
     seconds,
     workload: "work",
     options: { units: Math.round(units * ms) },
@@ -195,6 +194,7 @@ async function main() {
     ...topOf(transfer.redoubt?.[mostCallers]),
     transfer,
     work,
+    workCallers: work && options.workCallers,
     ratios: ratiosOf(transfer, work),
     peers: options.peers.length > 0 ? reportOfPeers(peers) : undefined,
     grown,
