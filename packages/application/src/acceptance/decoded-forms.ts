@@ -3,6 +3,7 @@
  * hexadecimal, base64 (any alignment), base32, character references and lists of character codes, and what is decoded once more;
  * the plain text besides with letters moved by thirteen, and every second letter of it. Linear in the length of the text.
  */
+import { trimOldest } from "@redoubt/shared";
 import { CONFIDENTIAL_LENGTH_MIN, normalise } from "./normalise.ts";
 
 const BASE64_RUN = /[A-Za-z0-9+/_-]{8,}/g;
@@ -30,9 +31,13 @@ function collectForms(raw: string, depth: number, forms: string[]): void {
   forms.push(plain, reversed(plain));
   if (depth === 0) forms.push(rotated(plain), everySecond(plain, 0), everySecond(plain, 1));
   if (depth === DEPTH_MAX) return;
-  for (const decoded of decodings(raw))
-    if (isReadable(decoded)) collectForms(decoded, depth + 1, forms);
-    else forms.push(normalise(decoded));
+  for (const decoded of decodings(raw)) collectDecoded(decoded, depth, forms);
+  for (const run of new Set(raw.match(BASE64_RUN))) for (const form of base64Forms(run, depth)) forms.push(form);
+}
+
+function collectDecoded(decoded: string, depth: number, forms: string[]): void {
+  if (isReadable(decoded)) collectForms(decoded, depth + 1, forms);
+  else forms.push(normalise(decoded));
 }
 
 function* decodings(raw: string): Generator<string> {
@@ -42,7 +47,6 @@ function* decodings(raw: string): Generator<string> {
   for (const run of raw.match(HEX_RUN) ?? []) yield hexDecoded(run);
   for (const run of raw.match(BASE32_RUN) ?? []) yield base32Decoded(run);
   for (const run of raw.match(CODES_RUN) ?? []) yield codesDecoded(run);
-  yield* base64Runs(raw);
 }
 
 /** Most of what is decoded at random is no text: not worth a second look. */
@@ -120,10 +124,23 @@ const codesDecoded = (run: string): string => textOf(run.trim().split("\n").map(
 const utf8Decoder = new TextDecoder("utf-8");
 const textOf = (bytes: readonly number[]): string => utf8Decoder.decode(new Uint8Array(bytes));
 
-/** Each run decoded at its four alignments: what stands before the secret shifts it. */
-function* base64Runs(text: string): Generator<string> {
-  for (const run of new Set(text.match(BASE64_RUN)))
-    for (let skip = 0; skip < 4; skip++) yield base64Decoded(run.slice(skip));
+/** Every word of eight letters may be base64, and names of fields come again in every change. */
+const formsOfWords = new Map<string, readonly string[]>();
+const WORD = /^[A-Za-z_-]{8,32}$/;
+const WORDS_MAX = 512;
+
+/** Of a run decoded at its four alignments: what stands before the secret shifts it. */
+function base64Forms(run: string, depth: number): readonly string[] {
+  const known = depth === 0 ? formsOfWords.get(run) : undefined;
+  if (known) return known;
+  const forms: string[] = [];
+  for (let skip = 0; skip < 4; skip++) collectDecoded(base64Decoded(run.slice(skip)), depth, forms);
+  if (depth === 0 && WORD.test(run)) {
+    // A copy: a part of a text keeps all of that text in memory.
+    formsOfWords.set([...run].join(""), forms);
+    trimOldest(formsOfWords, WORDS_MAX);
+  }
+  return forms;
 }
 
 const BASE64_VALUES = new Map(

@@ -74,3 +74,13 @@ test("a long text that encodes nothing is decoded in time that grows with its le
   const [short, long] = [Math.max(of(20_000), 1), of(200_000)];
   expect(long / short).toBeLessThan(100);
 });
+
+test("the forms of a word do not depend on what was looked through before", () => {
+  const word = base64("ushijc");
+  expect(word).toMatch(/^[A-Za-z]{8}$/);
+  const nested = decodedForms([hex(word)], []);
+  const first = decodedForms([word], []);
+  expect(first).toEqual(expect.arrayContaining(["ushijc", "cjihsu"]));
+  expect(decodedForms([word], [])).toEqual(first);
+  expect(decodedForms([hex(word)], [])).toEqual(nested);
+});
