@@ -12,7 +12,9 @@ const NEWEST_TRIED = 24;
 /** Threads that help to collect garbage only wait for each other where there are more processes than cores. */
 const OF_ALL = ["--single-threaded-gc", "--v8-pool-size=1"];
 /** A pause of some seconds is no reason to throw compiled code and room away: `tidy.ts` gives memory back, later. */
-const ON_THE_WAY = ["--no-memory-reducer", "--no-flush-bytecode", "--heap-growing-percent=150"];
+const KEEPING = ["--no-memory-reducer", "--no-flush-bytecode", "--heap-growing-percent=150"];
+/** What a request leaves outlives one collection and seldom many: made in the old space, it would keep its parts alive beyond its end. */
+const ON_THE_WAY = [...KEEPING, "--no-allocation-site-pretenuring"];
 const BESIDE_THE_WAY = ["--max-semi-space-size=1", "--heap-growing-percent=30"];
 /** Prisma's compiler runs once for each kind of query: to optimize it takes more than it saves. */
 const WITH_DATABASE = ["--no-wasm-tier-up", "--no-wasm-dynamic-tiering"];
