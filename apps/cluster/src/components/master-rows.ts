@@ -66,10 +66,10 @@ export function batchOf(
   clusters: readonly ObjectClusterRow[],
   clusterOf: (object: string) => number,
 ): AppliedBatch {
-  const heads = new Map<string, ObjectHeadRow>();
+  const heads = new Map<string, { readonly version: VersionRow; readonly slot: number }>();
   const leases = new Map<string, PrimaryLeaseRow>();
   for (const { slot, decisions, rows } of slots) {
-    for (const version of rows.versions) heads.set(version.object, headOf(version, slot, clusterOf));
+    for (const version of rows.versions) heads.set(version.object, { version, slot });
     for (const decision of decisions) {
       if (decision.kind !== "primary") continue;
       const { component, server, epoch } = decision;
@@ -79,7 +79,7 @@ export function batchOf(
   return {
     throughSlot: BigInt(slots.at(-1)?.slot ?? 0),
     slots: slots.map(rowOf),
-    heads: [...heads.values()],
+    heads: [...heads.values()].map(({ version, slot }) => headOf(version, slot, clusterOf)),
     clusters,
     leases: [...leases.values()],
   };

@@ -11,6 +11,7 @@ const CHANGES = [
   "the log-in database gets a table of what happened at log-ins (20260501000000_log_ins)",
   "the manager's database counts failures of servers and nodes (20260501000000_failures)",
   "the manager's database gets a table of how servers and nodes were over time (20260501000000_health_figures)",
+  "state masters compress the rows that they write from now on",
 ];
 
 export const DATA_FORMAT = CHANGES.length + 1;

@@ -10,6 +10,7 @@
 import { createHash } from "node:crypto";
 import { Prisma, type PrismaClient } from "../generated/master/client.ts";
 import type { MasterDigest } from "./rows.ts";
+import { PLAIN_DIGEST } from "./stored-payload.ts";
 import { SERVER_BLOCK_BITS } from "./write-batch.ts";
 
 const digestTimeoutMs = 600_000;
@@ -20,7 +21,7 @@ const digestTimeoutMs = 600_000;
  */
 const tables = {
   AppliedState: `"appliedSlot", encode("chainDigest", 'hex')`,
-  DecidedSlot: `"slot", (extract(epoch FROM "at") * 1000)::bigint, "kinds", encode(sha256("payload"), 'hex'), "requestPrefixes",
+  DecidedSlot: `"slot", (extract(epoch FROM "at") * 1000)::bigint, "kinds", encode(${PLAIN_DIGEST}, 'hex'), "requestPrefixes",
     "executionServers", "objects", "previousSlots"`,
   ObjectHead: `"object", "cluster", "number", "epoch", encode("c1", 'hex'), encode("c2", 'hex'), "status",
     encode("changeDigest", 'hex'), encode("requestId", 'hex'), "slot"`,

@@ -7,7 +7,7 @@
  * does not judge what it is given; a false invariant of the caller (slots out of order, an object without head) throws.
  */
 import { assert } from "@redoubt/shared";
-import type { PrismaClient } from "../generated/master/client.ts";
+import { Prisma, type PrismaClient } from "../generated/master/client.ts";
 import { textArrayLiteral } from "./array-literal.ts";
 import { emptyChainDigest, slotChainDigest } from "./chain-digest.ts";
 import { digestTables } from "./digest.ts";
@@ -31,6 +31,7 @@ import type {
   SweepPlace,
   TimedHead,
 } from "./rows.ts";
+import { PLAIN_LENGTH, withPlainPayload } from "./stored-payload.ts";
 import {
   adoptRetention,
   insertDecidedSlots,
@@ -80,30 +81,35 @@ export class MasterStore {
          WHERE walk.step < ${limit} AND ${object} = ANY(decided."objects")
       )
       SELECT "slot", "at", "kinds", "payload", "previousSlot" FROM walk ORDER BY step`;
-    return steps.map((step) => ({ ...step, previousSlot: step.previousSlot === 0n ? null : step.previousSlot }));
+    return steps.map((step) => ({
+      ...withPlainPayload(step),
+      previousSlot: step.previousSlot === 0n ? null : step.previousSlot,
+    }));
   }
 
   /** Slots that hold a request id of this prefix, oldest first; the caller compares whole ids (`requestPrefix`). */
   async requestOutcome(prefix: bigint): Promise<StoredSlot[]> {
-    return this.#client.$queryRaw<StoredSlot[]>`
+    const rows = await this.#client.$queryRaw<StoredSlot[]>`
       SELECT "slot", "at", "kinds", "payload" FROM "DecidedSlot"
        WHERE "requestPrefixes" @> ARRAY[${prefix}]::bigint[] ORDER BY "slot"`;
+    return rows.map(withPlainPayload);
   }
 
   /** Slots after `slot` in order, for a reader that follows the stream of decisions. */
   async slotsAfter(slot: bigint, limit: number): Promise<StoredSlot[]> {
-    return this.#client.decidedSlot.findMany({
+    const rows = await this.#client.decidedSlot.findMany({
       where: { slot: { gt: slot } },
       orderBy: { slot: "asc" },
       take: limit,
       select: { slot: true, at: true, kinds: true, payload: true },
     });
+    return rows.map(withPlainPayload);
   }
 
   /** The sizes of what {@link slotsAfter} would give, without reading it. */
   async payloadBytesAfter(slot: bigint, limit: number): Promise<number[]> {
     const rows = await this.#client.$queryRaw<{ bytes: number }[]>`
-      SELECT octet_length("payload") AS bytes FROM "DecidedSlot" WHERE "slot" > ${slot} ORDER BY "slot" LIMIT ${limit}`;
+      SELECT ${Prisma.raw(PLAIN_LENGTH)} AS bytes FROM "DecidedSlot" WHERE "slot" > ${slot} ORDER BY "slot" LIMIT ${limit}`;
     return rows.map(({ bytes }) => bytes);
   }
 
@@ -129,7 +135,7 @@ export class MasterStore {
 
   /** Slots that changed objects, by time and execution server, newest first. */
   async searchSlots(search: SlotSearch): Promise<StoredSlot[]> {
-    return searchSlots(this.#client, search);
+    return (await searchSlots(this.#client, search)).map(withPlainPayload);
   }
 
   /** Every object cluster that has ever had an epoch. */
@@ -259,10 +265,8 @@ function assertWellFormed({ throughSlot, slots, heads }: AppliedBatch): void {
     assert((previousSlots ?? objects).length === objects.length, `slot ${slot} has as many previous slots as objects`);
     assert(slot > previous, `slots of a batch ascend: ${slot} follows ${previous}`);
     previous = slot;
-    for (const object of objects) {
-      const headSlot = headSlots.get(object);
-      assert(headSlot !== undefined && headSlot >= slot, `slot ${slot} names ${object}, which has no head that new`);
-    }
+    const headless = objects.find((object) => (headSlots.get(object) ?? 0n) < slot);
+    assert(headless === undefined, `slot ${slot} names ${headless}, which has no head that new`);
   }
   assert(previous <= throughSlot, `slot ${previous} lies beyond the batch, which ends at ${throughSlot}`);
 }

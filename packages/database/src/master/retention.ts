@@ -6,9 +6,10 @@
  *
  * Transactions are short, touch only old rows and do not wait for the disk: one lost in a crash is simply made again.
  */
-import type { PrismaClient } from "../generated/master/client.ts";
+import { Prisma, type PrismaClient } from "../generated/master/client.ts";
 import { emptyChainDigest, slotChainDigest } from "./chain-digest.ts";
 import type { Reduce, Reduction, RetentionRow, StoredSlot, SweepPlace } from "./rows.ts";
+import { PLAIN_LENGTH, toStored, withPlainPayload } from "./stored-payload.ts";
 import { SERVER_BLOCK_BITS, type Transaction } from "./write-batch.ts";
 
 /** Payloads read at a time: a slot of a busy cluster may hold hundreds of versions. */
@@ -79,7 +80,7 @@ export async function reduceOldestBlock(
 async function oldestBlock(client: PrismaClient, after: bigint): Promise<BlockRow[]> {
   const bits = Number(SERVER_BLOCK_BITS);
   return client.$queryRaw<BlockRow[]>`
-    SELECT decided."slot", decided."at", octet_length(decided."payload") AS bytes, decided."executionServers",
+    SELECT decided."slot", decided."at", ${Prisma.raw(PLAIN_LENGTH)} AS bytes, decided."executionServers",
            EXISTS (SELECT 1 FROM unnest(decided."objects") named(object)
                     JOIN "ObjectHead" head ON head."object" = named.object
                    WHERE head."slot" = decided."slot") AS "isHead"
@@ -101,8 +102,9 @@ async function* readStored(client: PrismaClient, rows: readonly OldRow[]): Async
       if (slots.length > 0 && bytes > READ_BYTES_MAX) break;
       slots.push(row.slot);
     }
-    yield* await client.$queryRaw<StoredSlot[]>`
+    const stored = await client.$queryRaw<StoredSlot[]>`
       SELECT "slot", "at", "kinds", "payload" FROM "DecidedSlot" WHERE "slot" = ANY(${slots}::bigint[]) ORDER BY "slot"`;
+    yield* stored.map(withPlainPayload);
   }
 }
 
@@ -119,13 +121,13 @@ async function moveOn(transaction: Transaction, from: bigint, to: RetentionRow):
 
 async function rewrite(transaction: Transaction, rows: readonly Rewritten[]): Promise<void> {
   const gone = rows.filter(({ payload }) => payload === undefined).map(({ slot }) => slot);
-  const kept = rows.filter((row): row is Required<Rewritten> => row.payload !== undefined);
+  const kept = rows.filter((row): row is Pick<StoredSlot, "slot" | "payload"> => row.payload !== undefined);
   if (gone.length > 0) await transaction.$executeRaw`DELETE FROM "DecidedSlot" WHERE "slot" = ANY(${gone}::bigint[])`;
   if (kept.length === 0) return;
   await transaction.$executeRaw`
     UPDATE "DecidedSlot" SET "payload" = reduced.payload, "requestPrefixes" = '{}', "executionServers" = '{}',
            "objects" = '{}', "previousSlots" = '{}'
-      FROM unnest(${kept.map(({ slot }) => slot)}::bigint[], ${kept.map(({ payload }) => payload)}::bytea[])
+      FROM unnest(${kept.map(({ slot }) => slot)}::bigint[], ${kept.map(({ payload }) => toStored(payload))}::bytea[])
            AS reduced(slot, payload)
      WHERE "DecidedSlot"."slot" = reduced.slot`;
 }
@@ -149,7 +151,7 @@ export async function reduceSuperseded(
     SELECT page."slot", page."at", page.bytes,
            EXISTS (SELECT 1 FROM unnest(page."objects") named(object)
                     JOIN "ObjectHead" head ON head."object" = named.object WHERE head."slot" = page."slot") AS "isHead"
-      FROM (SELECT "slot", "at", "objects", octet_length("payload") AS bytes FROM "DecidedSlot"
+      FROM (SELECT "slot", "at", "objects", ${Prisma.raw(PLAIN_LENGTH)} AS bytes FROM "DecidedSlot"
              WHERE cardinality("objects") > 0 AND "at" <= ${reducedAt}::timestamptz
                AND ("at", "slot") > (${after.at}::timestamptz, ${after.slot}::bigint)
              ORDER BY "at", "slot" LIMIT ${SWEEP_ROWS}) page

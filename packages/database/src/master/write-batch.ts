@@ -5,6 +5,7 @@
 import type { PrismaClient } from "../generated/master/client.ts";
 import { bytesArrayLiteral, integerArrayLiteral, nullableTextArrayLiteral, textArrayLiteral } from "./array-literal.ts";
 import type { DecidedSlotRow, ObjectClusterRow, ObjectHeadRow, PrimaryLeaseRow, RetentionRow } from "./rows.ts";
+import { toStored } from "./stored-payload.ts";
 
 export type Transaction = Parameters<Parameters<PrismaClient["$transaction"]>[0]>[0];
 
@@ -14,11 +15,12 @@ export async function insertDecidedSlots(
   previousSlots: readonly (readonly bigint[])[],
 ): Promise<void> {
   if (slots.length === 0) return;
+  const stored = slots.map((row) => toStored(row.payload));
   // All payloads as one value, cut apart again there: Postgres reads the elements of an array character by character, twice.
-  const payloads = Buffer.concat(slots.map((row) => row.payload)).toString("base64");
+  const payloads = Buffer.concat(stored).toString("base64");
   let end = 0;
-  const ends = slots.map((row) => {
-    end += row.payload.length;
+  const ends = stored.map(({ length }) => {
+    end += length;
     return end;
   });
   await transaction.$executeRaw`
@@ -31,7 +33,7 @@ export async function insertDecidedSlots(
                   ${integerArrayLiteral(slots.map((row) => row.at.getTime()))}::bigint[],
                   ${textArrayLiteral(slots.map((row) => textArrayLiteral(row.kinds)))}::text[],
                   ${integerArrayLiteral(ends)}::int[],
-                  ${integerArrayLiteral(slots.map((row) => row.payload.length))}::int[],
+                  ${integerArrayLiteral(stored.map(({ length }) => length))}::int[],
                   ${textArrayLiteral(slots.map((row) => integerArrayLiteral(row.requestPrefixes)))}::text[],
                   ${textArrayLiteral(slots.map((row) => textArrayLiteral(row.executionServers)))}::text[],
                   ${textArrayLiteral(slots.map((row) => textArrayLiteral(row.objects)))}::text[],

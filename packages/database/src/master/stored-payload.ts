@@ -1,0 +1,52 @@
+/**
+ * A slot's payload as its column holds it. A large one is compressed here: Postgres would take five times as long for it, after Prisma
+ * and the driver had carried all of it. Outside the store only the plain bytes exist, so chains, digests and copied rows are the same
+ * whichever way a master has stored them.
+ *
+ * Compressed: mark (1 byte), SHA-256 of all that follows (32), SHA-256 of the plain bytes (32), their number (4), Brotli.
+ */
+import { hash } from "node:crypto";
+import { brotliCompressSync, brotliDecompressSync, constants } from "node:zlib";
+import type { StoredSlot } from "./rows.ts";
+
+/** No msgpack begins with it, nor a reduced payload: so no row of an earlier format does. */
+const MARK = 0xc1;
+const CHECKSUM_AT = 1;
+const DIGEST_AT = 33;
+const LENGTH_AT = 65;
+const HEADER_BYTES = 69;
+const COMPRESSED_FROM_BYTES = 1_024;
+const BROTLI = { params: { [constants.BROTLI_PARAM_QUALITY]: 1, [constants.BROTLI_PARAM_LGWIN]: 18 } };
+
+const sha256 = (bytes: Uint8Array): Buffer => hash("sha256", bytes, "buffer");
+
+export function toStored(payload: Uint8Array): Uint8Array {
+  if (payload.length < COMPRESSED_FROM_BYTES && payload[0] !== MARK) return payload;
+  const stored = Buffer.concat([Buffer.alloc(HEADER_BYTES), brotliCompressSync(payload, BROTLI)]);
+  stored[0] = MARK;
+  stored.set(sha256(payload), DIGEST_AT);
+  stored.writeUInt32BE(payload.length, LENGTH_AT);
+  stored.set(sha256(stored.subarray(DIGEST_AT)), CHECKSUM_AT);
+  return stored;
+}
+
+/** Throws when a compressed payload is damaged. */
+export function withPlainPayload<Row extends StoredSlot>(row: Row): Row {
+  const { slot, payload } = row;
+  if (payload[0] !== MARK) return row;
+  if (!sha256(payload.subarray(DIGEST_AT)).equals(payload.subarray(CHECKSUM_AT, DIGEST_AT)))
+    throw new Error(`the payload of slot ${slot} is damaged in this database`);
+  return { ...row, payload: brotliDecompressSync(payload.subarray(HEADER_BYTES)) };
+}
+
+const part = (from: number, to: number): string => `substring("payload" FROM ${from + 1} FOR ${to - from})`;
+const IS_COMPRESSED = `${part(0, CHECKSUM_AT)} = decode('${MARK.toString(16)}', 'hex')`;
+
+/** SQL: the number of plain bytes. */
+export const PLAIN_LENGTH = `CASE WHEN ${IS_COMPRESSED}
+  THEN ('x' || encode(${part(LENGTH_AT, HEADER_BYTES)}, 'hex'))::bit(32)::int ELSE octet_length("payload") END`;
+
+/** SQL: SHA-256 of the plain bytes; something else when any stored byte is damaged. */
+export const PLAIN_DIGEST = `CASE WHEN ${IS_COMPRESSED}
+   AND sha256(substring("payload" FROM ${DIGEST_AT + 1})) = ${part(CHECKSUM_AT, DIGEST_AT)}
+  THEN ${part(DIGEST_AT, LENGTH_AT)} ELSE sha256("payload") END`;
