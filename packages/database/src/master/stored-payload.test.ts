@@ -53,7 +53,7 @@ test("a flipped bit in any part of a compressed payload shows in the digest, and
   for (const byte of [0, 1, 32, 33, 64, 65, 68, 69, 90]) {
     await flip(byte);
     expect((await store.digest()).tables.DecidedSlot, `byte ${byte}`).not.toBe(sound.tables.DecidedSlot);
-    if (byte > 0) await expect(store.slotsAfter(0n, 1)).rejects.toThrow("the payload of slot 1 is damaged");
+    await expect(store.slotsAfter(0n, 1)).rejects.toThrow("the payload of slot 1 is damaged");
     await flip(byte);
   }
   expect(await store.digest()).toEqual(sound);

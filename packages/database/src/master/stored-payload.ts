@@ -20,6 +20,7 @@ const BROTLI = { params: { [constants.BROTLI_PARAM_QUALITY]: 1, [constants.BROTL
 
 const sha256 = (bytes: Uint8Array): Buffer => hash("sha256", bytes, "buffer");
 
+/** A reduced payload gets no smaller by this, but it gets a checksum. */
 export function toStored(payload: Uint8Array): Uint8Array {
   if (payload.length < COMPRESSED_FROM_BYTES && payload[0] !== MARK) return payload;
   const stored = Buffer.concat([Buffer.alloc(HEADER_BYTES), brotliCompressSync(payload, BROTLI)]);
@@ -30,12 +31,13 @@ export function toStored(payload: Uint8Array): Uint8Array {
   return stored;
 }
 
-/** Throws when a compressed payload is damaged. */
+/** Throws when a compressed payload is damaged: it has either its mark or a right checksum, and not both. */
 export function withPlainPayload<Row extends StoredSlot>(row: Row): Row {
   const { slot, payload } = row;
-  if (payload[0] !== MARK) return row;
-  if (!sha256(payload.subarray(DIGEST_AT)).equals(payload.subarray(CHECKSUM_AT, DIGEST_AT)))
-    throw new Error(`the payload of slot ${slot} is damaged in this database`);
+  const isMarked = payload[0] === MARK;
+  if (isMarked !== sha256(payload.subarray(DIGEST_AT)).equals(payload.subarray(CHECKSUM_AT, DIGEST_AT)))
+    throw new Error(`the payload of slot ${slot} is damaged in this database (docs/OPERATIONS.md, "Troubleshooting")`);
+  if (!isMarked) return row;
   return { ...row, payload: brotliDecompressSync(payload.subarray(HEADER_BYTES)) };
 }
 
