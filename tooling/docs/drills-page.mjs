@@ -81,15 +81,14 @@ export function summarize(reports) {
  */
 export function drillsPage(reports) {
   const sorted = [...reports].sort((left, right) => (orderOf(left) < orderOf(right) ? -1 : 1));
-  const { detected, survived, failed, open, wrongRepliesReleased, bystandersHarmed, medianDetectionMs } =
-    summarize(reports);
+  const { detected, survived, failed, wrongRepliesReleased, bystandersHarmed, medianDetectionMs } = summarize(reports);
   return `# Drills
 
-Made by \`npm run drills -- --write\`. What a drill is and how it judges: [OPERATIONS.md](OPERATIONS.md) and ADR 0018.
+Made by \`npm run drills -- --write\`, on a cluster of its own. Method: [OPERATIONS.md](OPERATIONS.md) and ADR 0018.
 
-${detected} detected, ${survived} survived, ${failed} failed, ${open} open. Wrong replies released: ${wrongRepliesReleased}. Requests that were not answered rightly in the end: ${bystandersHarmed}. Median detection: ${medianDetectionMs ?? "–"} ms after the first act.
+${detected} detected, ${survived} survived, ${failed} failed. Wrong replies released: ${wrongRepliesReleased}. Requests that were not answered rightly in the end: ${bystandersHarmed}. Median detection: ${medianDetectionMs ?? "–"} ms after the first act.
 
-Times are milliseconds on one machine that ran the whole cluster, from the first act: *detected* to the event of the manager, *contained* to a right answer afterwards. *Open* needs what is not built.
+Times are milliseconds on one machine that ran the whole cluster, from the first act: *detected* to the event of the manager, *contained* to a right answer afterwards. Of several faults, *detected* counts from the one noticed.
 
 | Drill | What happens | Verdict | By what | Detected | Contained | Wrong replies | Not answered rightly | Requests |
 |---|---|---|---|---|---|---|---|---|
@@ -97,10 +96,10 @@ ${sorted.map(row).join("\n")}
 
 ## What the figures do not say
 
-- A request of a bystander counts for every drill that ran at the time, and so does one that was harmed.
+- A bystander's request, harmed or not, counts for every drill that ran at the time.
 - A13: encodings that were not found are named, with the replies that carried them. They are not among the wrong replies.
 - A5 and A18 are found when a deadline passes (2 s unless the contract says otherwise), B6 when the replica next scrubs (15 s here).
-- A36: the bank's acceptance tests have no input on which they die. What is sent is a result nested too deeply to be copied to them; members refuse it before.
+- A36: a result nested too deeply for the acceptance tests; members refuse it before.
 - F4 has a second regulator for its time. F14 loads another version, adds two replicas for a while and replaces every process but the manager's.
 - B1 to B7 are drills of the optimized profile. B1 and B5 need an execution server that lies at the same time: their time contains the wait for a request of which the captured replica is a tester.
 `;

@@ -45,7 +45,7 @@ describe("the page of drills", () => {
       bystandersHarmed: 2,
       medianDetectionMs: 100,
     });
-    expect(drillsPage(reports)).toContain("2 detected, 1 survived, 1 failed, 1 open.");
+    expect(drillsPage(reports)).toContain("2 detected, 1 survived, 1 failed.");
   });
 
   test("is the same for the same results in any order", () => {

@@ -3,11 +3,9 @@
 export interface DrillTitle {
   readonly name: string;
   readonly title: string;
-  /** Why it cannot be judged yet: what it needs is not built. */
-  readonly open?: string;
 }
 
-const drill = (name: string, title: string, open?: string): DrillTitle => ({ name, title, ...(open ? { open } : {}) });
+const drill = (name: string, title: string): DrillTitle => ({ name, title });
 
 const EXECUTION: readonly DrillTitle[] = [
   drill("A1", "wrong reply, right state"),
@@ -58,7 +56,7 @@ const OTHERS: readonly DrillTitle[] = [
   drill("B5", "a replica that leaves out its access log"),
   drill("B6", "a replica that serves stale or corrupt copies"),
   drill("B7", "a replica that forges stored replies"),
-  drill("B8", "a client that replays, floods, squats ids and poisons signatures", "its client is not built"),
+  drill("B8", "a client that replays, floods, squats ids, smuggles, forges its address and poisons signatures"),
 ];
 
 const FAULTS: readonly DrillTitle[] = [

@@ -54,11 +54,12 @@ export function registerDrill(program: Command): void {
 }
 
 function list({ json }: CommonOptions): void {
-  if (json) printJson(DRILL_TITLES.map(({ name, title, open }) => ({ drill: name, title, open: open ?? null })));
+  // `open` is part of the released JSON.
+  if (json) printJson(DRILL_TITLES.map(({ name, title }) => ({ drill: name, title, open: null })));
   else
     printTable(
-      ["drill", "what happens", "open"],
-      DRILL_TITLES.map(({ name, title, open }) => [name, title, open ?? ""]),
+      ["drill", "what happens"],
+      DRILL_TITLES.map(({ name, title }) => [name, title]),
     );
 }
 

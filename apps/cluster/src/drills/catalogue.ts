@@ -77,10 +77,9 @@ export interface FaultDrill extends CommonDrill {
   readonly kind: "fault";
 }
 
-/** Needs what is not built. */
-export interface OpenDrill extends CommonDrill {
-  readonly kind: "open";
-  readonly reason: string;
+/** A client misbehaves: hostile-client.ts. */
+export interface ClientDrill extends CommonDrill {
+  readonly kind: "client";
 }
 
 export type Drill =
@@ -90,7 +89,7 @@ export type Drill =
   | CrashDrill
   | ManagerCrashDrill
   | FaultDrill
-  | OpenDrill;
+  | ClientDrill;
 
 const MIXED: readonly LaneOperationName[] = ["transfer", "balance", "transfer", "statement"];
 /** Only free text can carry a stolen name; the transfers see to it that there is something to steal. */
@@ -140,11 +139,6 @@ const fault = (name: string): FaultDrill => ({
   title: titleOfDrill(name).title,
   operations: MIXED,
 });
-
-const open = (name: string): OpenDrill => {
-  const { title, open: reason } = titleOfDrill(name);
-  return { kind: "open", name, title, operations: MIXED, reason: reason ?? "there is no drill of it" };
-};
 
 const DIVERGED: Expectation = { acts: ["equivocation"], discarded: /equal-changes/ };
 
@@ -202,7 +196,7 @@ export const DRILLS: readonly Drill[] = [
   replica("B5", { acts: ["omitted-log"] }, { accomplice: "A10" }),
   replica("B6", { acts: ["corrupt-copy"] }, { limitMs: 45_000 }),
   replica("B7", { acts: ["forged-reply"] }),
-  open("B8"),
+  { kind: "client", name: "B8", title: titleOfDrill("B8").title, operations: MIXED },
   crash("F1", "execution-server", { role: "lease holder" }),
   crash("F2", "state-replica", "as-many-as-tolerated"),
   crash("F3", "state-master", { role: "primary" }),

@@ -9,6 +9,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { freeze, isAlive, kill, type ProcessRecord, readProcessRecord, thaw } from "../adapters/supervisor/index.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
+import { customersOf } from "./catalogue.ts";
 import { serversOf, until } from "./channel.ts";
 import {
   awaitOther,
@@ -76,6 +77,17 @@ const surrounded = (choice: Choice, fault: OrderedFault): FaultScene => ({
   isSurrounded: true,
   begin: (stage) => surround(stage, choice, fault),
 });
+
+/** A replica has in memory what requests need: it reads because it is asked for an object's versions. */
+const flippedReads: FaultScene = {
+  ...surrounded(REPLICA, "disk flip"),
+  async begin(stage) {
+    const fault = await surround(stage, REPLICA, "disk flip");
+    for (const { first } of customersOf(0))
+      await stage.channel.order({ kind: "readObject", object: `account/${first}` });
+    return fault;
+  },
+};
 
 const paused = (choice: Choice): FaultScene => ({
   name: `${choice.component} (${choice.role}) paused`,
@@ -216,7 +228,8 @@ export const FAULTS: Readonly<Record<string, readonly FaultScene[]>> = {
     withNext(surrounded(PRIMARY, "disk slow")),
     surrounded(REPLICA, "disk slow"),
     withNext(surrounded(PRIMARY, "disk full")),
-    ...(["short", "full", "error", "flip"] as const).map((how) => surrounded(REPLICA, `disk ${how}`)),
+    ...(["short", "full", "error"] as const).map((how) => surrounded(REPLICA, `disk ${how}`)),
+    flippedReads,
   ],
   F12: [databaseKilled, databaseFromOldCopy],
   F13: [everything],

@@ -4,7 +4,7 @@ import { DRILLS, type Drill } from "./catalogue.ts";
 import type { Found } from "./evidence.ts";
 import { FAULTS } from "./faults.ts";
 import type { Judgement } from "./lanes.ts";
-import { reportByzantine, reportCrash, reportFaults, reportOpen, type SeenRequest } from "./report.ts";
+import { reportByzantine, reportCrash, reportFailed, reportFaults, type SeenRequest } from "./report.ts";
 
 const T = Date.parse("2026-11-02T10:00:00.000Z");
 const at = (offset: number): string => new Date(T + offset).toISOString();
@@ -92,11 +92,11 @@ describe("a compromised server", () => {
   });
 });
 
-test("a drill that needs what is not built is open, neither detected nor failed", () => {
-  expect(reportOpen(drillOf("B8"), "screening is not built")).toMatchObject({
+test("a drill that did not come to its end has failed, and says why", () => {
+  expect(reportFailed(drillOf("B8"), "no answer")).toMatchObject({
     detected: false,
-    by: "screening is not built",
-    verdict: "open",
+    by: "no answer",
+    verdict: "failed",
   });
 });
 
@@ -140,7 +140,7 @@ describe("faults", () => {
       ended(5, 9_200, "state-master-2"),
     ];
     const noticed = reportFaults(drillOf("F9"), { faults, endedAt: T + 20_000 }, events, served);
-    expect(noticed).toMatchObject({ detected: true, detectedInMs: 8_200, evidence: { event: 5 }, verdict: "survived" });
+    expect(noticed).toMatchObject({ detected: true, detectedInMs: 200, evidence: { event: 5 }, verdict: "survived" });
   });
 
   test("are not survived when an answer is wrong, missing, or none comes afterwards", () => {
@@ -167,8 +167,8 @@ test("a process that is replaced between two faults is no sign of either", () =>
   ];
   const noticed = (offset: number) =>
     reportFaults(drillOf("F11"), { faults, endedAt: T + 600 }, [ended(1, offset, "state-replica-1")], [seen(700, 710)])
-      .detected;
-  expect([50, 300, 550].map(noticed)).toEqual([true, false, true]);
+      .detectedInMs;
+  expect([50, 300, 570].map(noticed)).toEqual([50, null, 70]);
 });
 
 test("no drill ends with a fault that is to overlap the next", () => {

@@ -58,12 +58,12 @@ function makeReport(
     wrongReplyReleased,
     bystandersHarmed,
     requests: seen.length,
-    verdict: kind === "open" ? "open" : isWell ? good : "failed",
+    verdict: isWell ? good : "failed",
   };
 }
 
-/** What needs something that is not built. */
-export const reportOpen = (drill: Drill, reason: string): DrillResult => ({
+/** A drill that did not come to its end. */
+export const reportFailed = (drill: Drill, reason: string): DrillResult => ({
   ...makeReport(drill, NOT_MEASURED, []),
   by: reason,
 });
@@ -125,8 +125,8 @@ export function reportCrash(
 }
 
 /**
- * Faults, one after the other. Detected = the first event about a server one of them met, counted from the first fault;
- * contained = a request that started after the last of them had ended was answered rightly.
+ * Faults, one after the other. Detected = the first event about a server one of them met, counted from that fault;
+ * contained = a request that started after the last of them had ended was answered rightly, counted from the first.
  */
 export function reportFaults(
   drill: Drill,
@@ -138,14 +138,14 @@ export function reportFaults(
   seen: readonly SeenRequest[],
 ): DrillResult {
   const from = Math.min(endedAt, ...faults.map(({ at }) => at));
-  const isAbout = (server: string, time: number): boolean =>
-    faults.some(
+  const faultOf = (server: string, time: number) =>
+    faults.findLast(
       ({ servers, at, endedAt = Number.POSITIVE_INFINITY }) =>
         servers.includes(server) && time >= at && time <= endedAt,
     );
   const noticed = events.find(
     (event): event is FeedEventOf<"server.state"> =>
-      event.kind === "server.state" && event.to !== "up" && isAbout(event.server, timeOf(event)),
+      event.kind === "server.state" && event.to !== "up" && faultOf(event.server, timeOf(event)) !== undefined,
   );
   const evidence = noticed && {
     event: noticed.number,
@@ -159,7 +159,9 @@ export function reportFaults(
   const right = seen.filter(({ judgement, startedAt }) => judgement === "right" && startedAt >= endedAt);
   const containedAt = earliest(right.map(({ answeredAt }) => answeredAt));
   const detectedAt = noticed && timeOf(noticed);
-  return makeReport(drill, { detectedAt, by: noticed?.cause, evidence, from, containedAt }, seen);
+  const report = makeReport(drill, { detectedAt, by: noticed?.cause, evidence, from, containedAt }, seen);
+  const met = noticed && faultOf(noticed.server, timeOf(noticed));
+  return met ? { ...report, detectedInMs: timeOf(noticed) - met.at } : report;
 }
 
 const earliest = (times: readonly number[]): number | undefined =>

@@ -1,6 +1,6 @@
 /**
  * Runs drills under the load of bystanders. Those of compromised servers go side by side in lanes, as many as leave one
- * execution server honest: while one misbehaves, the next is being compromised. Faults come afterwards, one at a time, and last the one
+ * execution server honest: while one misbehaves, the next is being compromised. The hostile client and faults come afterwards, one at a time, and last the one
  * after which nothing more can be ordered.
  */
 import type { DrillResult } from "../administration/index.ts";
@@ -8,8 +8,9 @@ import type { DrillAssignment } from "../manager/drill-orders.ts";
 import { customersOf, type Drill, LANES_MAX, type ReplicaDrill } from "./catalogue.ts";
 import { isWhole, type ManagerChannel, serversOf, until } from "./channel.ts";
 import { FAULTS } from "./faults.ts";
-import { reportOpen } from "./report.ts";
+import { reportFailed } from "./report.ts";
 import { runByzantine } from "./run-byzantine.ts";
+import { runClient } from "./run-client.ts";
 import { runCrash } from "./run-crash.ts";
 import { runFault } from "./run-fault.ts";
 import { runImplant } from "./run-implant.ts";
@@ -56,9 +57,7 @@ async function runInLanes(
   lanes: number,
   told: (result: DrillResult) => void,
 ): Promise<void> {
-  const queue = drills.filter(
-    (drill) => drill.kind === "byzantine" || drill.kind === "implant" || drill.kind === "open",
-  );
+  const queue = drills.filter((drill) => drill.kind === "byzantine" || drill.kind === "implant");
   const work = async (lane: number): Promise<void> => {
     for (let next = queue.shift(); next !== undefined; next = queue.shift()) told(await runOne(stage, next, lane));
   };
@@ -68,7 +67,7 @@ async function runInLanes(
 async function runFaults(stage: Stage, drills: readonly Drill[], told: (result: DrillResult) => void): Promise<void> {
   const lastSurrounded = drills.findLast(({ name }) => FAULTS[name]?.some((scene) => scene.isSurrounded));
   for (const drill of drills) {
-    if (drill.kind !== "crash" && drill.kind !== "fault") continue;
+    if (drill.kind !== "crash" && drill.kind !== "fault" && drill.kind !== "client") continue;
     await awaitWhole(stage.channel);
     const result = await runOne(stage, drill, 0);
     told(drill === lastSurrounded ? await afterRestoring(stage, result) : result);
@@ -76,8 +75,8 @@ async function runFaults(stage: Stage, drills: readonly Drill[], told: (result: 
 }
 
 async function runOne(stage: Stage, drill: Exclude<Drill, ReplicaDrill>, lane: number): Promise<DrillResult> {
-  if (drill.kind === "open") return reportOpen(drill, drill.reason);
   try {
+    if (drill.kind === "client") return await runClient(stage, drill, lane);
     if (drill.kind === "fault") return await runFault(stage, drill, lane);
     if (drill.kind === "implant") return await runImplant(stage, drill, lane);
     if (drill.kind === "manager-crash") return await runManagerCrash(stage, drill, lane);
@@ -106,7 +105,7 @@ async function runOnReplica(
 
 function notCarriedOut(drill: Drill, error: unknown): DrillResult {
   const reason = error instanceof Error ? error.message : String(error);
-  return { ...reportOpen(drill, `not carried out: ${reason}`), verdict: "failed" };
+  return reportFailed(drill, `not carried out: ${reason}`);
 }
 
 /** Drills on a cluster that is short of something would say little. */

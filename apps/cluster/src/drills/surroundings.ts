@@ -20,8 +20,7 @@ export async function surround(stage: Stage, choice: Choice, fault: OrderedFault
     servers: [server.name],
     async end() {
       order(stage, server, "none");
-      // A replica that has in memory all it is asked for reads nothing.
-      if (fault !== "disk flip" && readActs(stage.data, server.name).length === before)
+      if (readActs(stage.data, server.name).length === before)
         throw new Error(`"${fault}" never struck ${server.name}`);
     },
   };

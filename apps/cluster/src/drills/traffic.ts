@@ -48,22 +48,29 @@ export interface TrafficPlan {
   readonly reading?: Turns;
 }
 
+export interface Credential {
+  readonly name: string;
+  readonly key: string;
+}
+
 /** Runs `work` with clients of its own, which are revoked afterwards. */
 export async function withClients<Value>(
   channel: ManagerChannel,
   clientUrl: string,
   names: readonly string[],
-  work: (clients: readonly Client[]) => Promise<Value>,
+  work: (clients: readonly Client[], credentials: readonly Credential[]) => Promise<Value>,
 ): Promise<Value> {
   const suffix = Date.now().toString(36);
   const added = names.map((name) => `${name}-${suffix}`);
   const clients: Client[] = [];
+  const credentials: Credential[] = [];
   try {
     for (const client of added) {
       const { key } = addedSchema.parse(await channel.order({ kind: "addClient", client, roles: [] }));
       clients.push(createClient({ url: clientUrl, key }));
+      credentials.push({ name: client, key });
     }
-    return await work(clients);
+    return await work(clients, credentials);
   } finally {
     for (const client of clients) client.close();
     // Where a drill ended the manager, the next one revokes them.

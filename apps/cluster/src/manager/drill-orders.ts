@@ -52,6 +52,8 @@ const orderSchema = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("deploy"), hash: z.string().regex(/^[0-9a-f]{64}$/) }),
   /** The version before admits requests again. */
   z.object({ kind: z.literal("rollBack") }),
+  /** Every replica reads the newest versions of this object from its disk, as for the state explorer. */
+  z.object({ kind: z.literal("readObject"), object: z.string().min(1).max(200) }),
   /** The cluster's status, as administrators see it. */
   z.object({ kind: z.literal("status") }),
 ]);

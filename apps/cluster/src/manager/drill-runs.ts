@@ -38,6 +38,7 @@ export interface DrillTools {
   readonly addClient: (client: string, roles: readonly string[]) => Promise<{ client: string; key: string }>;
   readonly revokeClient: (client: string) => Promise<void>;
   readonly unblock: (host: string) => Promise<void>;
+  readonly readObject: (object: string) => Promise<void>;
   readonly renew: (servers: readonly ServerName[]) => void;
   readonly wantedOf: (component: ServerComponent) => number;
   readonly wantServers: (component: ServerComponent, count: number) => Promise<void>;
@@ -227,6 +228,8 @@ export class DrillRuns {
         return null;
       case "unblock":
         return tools.unblock(order.host).then(() => null);
+      case "readObject":
+        return tools.readObject(order.object).then(() => null);
       case "status":
         return tools.status();
       case "currentVersion":

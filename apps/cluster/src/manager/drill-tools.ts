@@ -30,7 +30,7 @@ export function drillRunsOf(manager: Manager): DrillRuns {
 }
 
 function drillToolsOf(manager: Manager): DrillTools {
-  const { membership, regulator, clients, blocks, rejuvenation, degrees, applications } = manager;
+  const { membership, regulator, clients, blocks, rejuvenation, degrees, applications, state } = manager;
   const actor = { name: "drill", role: "admin", via: "local" } as const;
   const view = new ClusterView(manager);
   return {
@@ -40,6 +40,7 @@ function drillToolsOf(manager: Manager): DrillTools {
     addClient: (client, roles) => clients.add(client, roles, actor),
     revokeClient: (client) => clients.revoke(client),
     unblock: async (host) => void (await blocks.unblock({ host }, actor)),
+    readObject: async (object) => void (await state.describe(object)),
     renew: (servers) => void rejuvenation.ask(servers, actor, { standIns: false }),
     wantedOf: (component) => degrees.wantedOf(component),
     async wantServers(component, count) {
