@@ -67,8 +67,12 @@ async function measureTransfers(peers) {
   await session.start("transfer", BANK, startsOf(options.only));
   await startPeers(peers);
   const load = { workload: "transfer", options: { customers: CUSTOMERS } };
-  for (const name of session.names)
+  for (const name of session.names) {
     await session.load(name, { ...load, callers: mostCallers, seconds: warmUpOf(name) });
+    // What runs once for a batch gets hot only with few callers.
+    const fewest = Math.min(...callers);
+    if (fewest < mostCallers) await session.load(name, { ...load, callers: fewest, seconds: warmUpOf(name) });
+  }
   const loads = Object.fromEntries(callers.map((count) => [count, { ...load, callers: count, seconds }]));
   const runs = await session.measure("transfer", loads, rounds);
   for (const name of session.names) {
