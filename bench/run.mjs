@@ -166,7 +166,7 @@ async function reportGrowth() {
 
 async function reportEvaluation() {
   const { data, out, json } = options;
-  const measured = await measureEvaluation(session, { data, seconds, rounds, warmUpSeconds });
+  const measured = await measureEvaluation(session, { data, seconds, rounds, warmUpSeconds, clusterWarmUpSeconds });
   const evaluation = { ...measured, commit: currentCommit(), machine, seconds, rounds };
   const files = { json: `${JSON.stringify(evaluation, null, 1)}\n`, csv: csvOf(evaluation), svg: pageOf(evaluation) };
   for (const [ending, text] of Object.entries(files)) writeFileSync(join(out, `evaluation.${ending}`), text);

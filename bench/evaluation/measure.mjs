@@ -51,10 +51,10 @@ const optionsOf = (/** @type {object} */ options) => ({
 
 /**
  * @param {import("../session.mjs").Session} session
- * @param {{ data: string, seconds: number, rounds: number, warmUpSeconds: number }} options
+ * @param {{ data: string, seconds: number, rounds: number, warmUpSeconds: number, clusterWarmUpSeconds: number }} options
  * @returns {Promise<{ measured: Measured[], hops: MeasuredHops[] }>}
  */
-export async function measureEvaluation(session, { data, seconds, rounds, warmUpSeconds }) {
+export async function measureEvaluation(session, { data, seconds, rounds, warmUpSeconds, clusterWarmUpSeconds }) {
   const cluster = (/** @type {string} */ profile) => (/** @type {any} */ given, /** @type {any} */ place) =>
     startRedoubt(given, place, ["--profile", profile]);
   await session.start("evaluation", application, {
@@ -73,7 +73,7 @@ export async function measureEvaluation(session, { data, seconds, rounds, warmUp
     for (const records of [1, 200])
       await session.load(name, {
         callers: 10,
-        seconds: warmUpSeconds,
+        seconds: name === "basic" || name === "optimized" ? clusterWarmUpSeconds : warmUpSeconds,
         workload: "count",
         options: optionsOf({ records }),
       });
