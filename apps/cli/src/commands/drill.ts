@@ -8,6 +8,8 @@ import { note, printJson, printTable } from "../output.ts";
 import { type CommonOptions, withCommonOptions } from "./shared-options.ts";
 
 const POLL_MS = 200;
+/** Each answer repeats all results, on a machine that the drills keep busy. */
+const POLL_OF_SEVERAL_MS = 1_000;
 const LIMIT_MS = 10 * 60_000;
 const LIMIT_OF_ALL_MS = 20 * 60_000;
 const BUSY_LIMIT_MS = 10_000;
@@ -97,7 +99,7 @@ async function run(
     if (state === "done") return results;
     if (state === "failed") throw new CommandFailure(`drill ${names}: ${error ?? "ended without a verdict"}`);
     if (performance.now() > limit) throw new CommandFailure(`drill ${names}: no verdict in ${limitMs / 1000} s`);
-    await pause(POLL_MS);
+    await pause(heard > 0 && limitMs === LIMIT_OF_ALL_MS ? POLL_OF_SEVERAL_MS : POLL_MS);
   }
 }
 

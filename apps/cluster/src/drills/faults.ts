@@ -81,6 +81,7 @@ const surrounded = (choice: Choice, fault: OrderedFault): FaultScene => ({
 /** A replica has in memory what requests need: it reads because it is asked for an object's versions. */
 const flippedReads: FaultScene = {
   ...surrounded(REPLICA, "disk flip"),
+  lastsMs: 0,
   async begin(stage) {
     const fault = await surround(stage, REPLICA, "disk flip");
     for (const { first } of customersOf(0))
@@ -210,12 +211,17 @@ const withNext = (scene: FaultScene): FaultScene => ({ ...scene, overlaps: true 
 export const FAULTS: Readonly<Record<string, readonly FaultScene[]>> = {
   F6: [killed(TESTER)],
   F7: [
-    surrounded(REPLICA, "links mute"),
-    surrounded(REPLICA, "links cut"),
+    withNext(surrounded(REPLICA, "links mute")),
     surrounded(PRIMARY, "links mute"),
-    surrounded(HOLDER, "links cut"),
+    withNext(surrounded(HOLDER, "links cut")),
+    surrounded(REPLICA, "links cut"),
   ],
-  F8: [REPLICA, PRIMARY, HOLDER, REGULATOR].map((choice) => surrounded(choice, "links lossy")),
+  F8: [
+    surrounded(REPLICA, "links lossy"),
+    withNext(surrounded(HOLDER, "links lossy")),
+    surrounded(PRIMARY, "links lossy"),
+    surrounded(REGULATOR, "links lossy"),
+  ],
   F9: [withNext(paused(HOLDER)), paused(PRIMARY)],
   F10: [
     withNext(surrounded(REPLICA, "clock ahead")),
