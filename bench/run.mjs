@@ -7,6 +7,7 @@ import { writeFileSync } from "node:fs";
 import { cpus } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { assertEqualWork } from "./equal-work.mjs";
 import { measureEvaluation } from "./evaluation/measure.mjs";
 import { csvOf, pageOf } from "./evaluation/page.mjs";
 import { fetchPeers } from "./fetch-peers.mjs";
@@ -112,6 +113,7 @@ async function measureWork() {
   });
   for (const name of session.names) await session.load(name, { ...load(1), seconds: warmUpOf(name) });
   const runs = await session.measure("work", Object.fromEntries(works.map((ms) => [ms, load(ms)])), rounds);
+  for (const [ms, point] of Object.entries(mediansOf(runs).plain ?? {})) assertEqualWork(Number(ms), point);
   await session.stopSystems();
   return runs;
 }
@@ -167,6 +169,7 @@ async function reportGrowth() {
 async function reportEvaluation() {
   const { data, out, json } = options;
   const measured = await measureEvaluation(session, { data, seconds, rounds, warmUpSeconds, clusterWarmUpSeconds });
+  for (const { system, workMs, point } of measured.measured) if (system === "threads") assertEqualWork(workMs, point);
   const evaluation = { ...measured, commit: currentCommit(), machine, seconds, rounds };
   const files = { json: `${JSON.stringify(evaluation, null, 1)}\n`, csv: csvOf(evaluation), svg: pageOf(evaluation) };
   for (const [ending, text] of Object.entries(files)) writeFileSync(join(out, `evaluation.${ending}`), text);
