@@ -49,10 +49,17 @@ function* decodings(raw: string): Generator<string> {
   for (const run of raw.match(CODES_RUN) ?? []) yield codesDecoded(run);
 }
 
+const REPLACEMENT_CHARACTER = 0xfffd;
+
 /** Most of what is decoded at random is no text: not worth a second look. */
 function isReadable(text: string): boolean {
-  const strange = text.match(/[\p{Cc}\ufffd]/gu)?.length ?? 0;
-  return strange <= text.length * (1 - READABLE_SHARE);
+  const strangeMax = text.length * (1 - READABLE_SHARE);
+  for (let at = 0, strange = 0; at < text.length; at++) {
+    const code = text.charCodeAt(at);
+    const isControl = code < 0x20 || (code >= 0x7f && code <= 0x9f);
+    if ((isControl || code === REPLACEMENT_CHARACTER) && ++strange > strangeMax) return false;
+  }
+  return true;
 }
 
 const A = 97;
@@ -84,22 +91,6 @@ function everySecond(text: string, first: 0 | 1): string {
 function character(hex: string | undefined, code: string | undefined): string {
   const point = hex === undefined ? Number(code) : Number.parseInt(hex, 16);
   return point <= 0x10ffff ? String.fromCodePoint(point) : "";
-}
-
-const BASE32_DIGITS = "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
-
-function base32Decoded(run: string): string {
-  const bytes: number[] = [];
-  let bits = 0;
-  let count = 0;
-  for (const digit of run.replace(/=+$/, "").toUpperCase()) {
-    bits = ((bits << 5) | BASE32_DIGITS.indexOf(digit)) & 0x1fff;
-    count += 5;
-    if (count < 8) continue;
-    count -= 8;
-    bytes.push((bits >> count) & 0xff);
-  }
-  return textOf(bytes);
 }
 
 /** The two halves of a character beyond U+FFFF keep their order. */
@@ -143,24 +134,30 @@ function base64Forms(run: string, depth: number): readonly string[] {
   return forms;
 }
 
-const BASE64_VALUES = new Map(
-  [..."ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"].map(
-    (digit, value) => [digit, value] as const,
-  ),
-)
-  .set("-", 62)
-  .set("_", 63);
+/** By character code: a digit's place in its alphabet. */
+function valuesOf(...alphabets: readonly string[]): Uint8Array {
+  const values = new Uint8Array(128);
+  for (const digits of alphabets)
+    for (let value = 0; value < digits.length; value++) values[digits.charCodeAt(value)] = value;
+  return values;
+}
 
-function base64Decoded(run: string): string {
-  const bytes: number[] = [];
-  let bits = 0;
-  let count = 0;
-  for (const digit of run) {
-    bits = ((bits << 6) | (BASE64_VALUES.get(digit) ?? 0)) & 0x3fff;
-    count += 6;
+const UPPER = "ABCDEFGHIJKLMNOPQRSTUVWXYZ";
+const LOWER = UPPER.toLowerCase();
+const BASE32_VALUES = valuesOf(`${UPPER}234567`, `${LOWER}234567`);
+const BASE64_VALUES = valuesOf(`${UPPER}${LOWER}0123456789+/`, `${UPPER}${LOWER}0123456789-_`);
+
+const base32Decoded = (run: string): string => digitsDecoded(run.replace(/=+$/, ""), BASE32_VALUES, 5);
+const base64Decoded = (run: string): string => digitsDecoded(run, BASE64_VALUES, 6);
+
+function digitsDecoded(run: string, values: Uint8Array, bitsPerDigit: number): string {
+  const bytes = new Uint8Array((run.length * bitsPerDigit) >> 3);
+  for (let at = 0, to = 0, bits = 0, count = 0; at < run.length; at++) {
+    bits = ((bits << bitsPerDigit) | (values[run.charCodeAt(at)] as number)) & 0x3fff;
+    count += bitsPerDigit;
     if (count < 8) continue;
     count -= 8;
-    bytes.push((bits >> count) & 0xff);
+    bytes[to++] = bits >> count;
   }
-  return textOf(bytes);
+  return utf8Decoder.decode(bytes);
 }
