@@ -88,7 +88,7 @@ Made by \`npm run drills -- --write\`, on a cluster of its own. Method: [OPERATI
 
 ${detected} detected, ${survived} survived, ${failed} failed. Wrong replies released: ${wrongRepliesReleased}. Requests that were not answered rightly in the end: ${bystandersHarmed}. Median detection: ${medianDetectionMs ?? "–"} ms after the first act.
 
-Times are milliseconds on one machine that ran the whole cluster, from the first act: *detected* to the event of the manager, *contained* to a right answer afterwards. Of several faults, *detected* counts from the one noticed.
+Times are milliseconds on one machine, from the first act: *detected* to the event of the manager, *contained* to a right answer afterwards. Of several faults, *detected* counts from the one noticed.
 
 | Drill | What happens | Verdict | By what | Detected | Contained | Wrong replies | Not answered rightly | Requests |
 |---|---|---|---|---|---|---|---|---|
@@ -101,6 +101,6 @@ ${sorted.map(row).join("\n")}
 - A5 and A18 are found when a deadline passes (2 s unless the contract says otherwise), B6 when the replica next scrubs (15 s here).
 - A36: a result nested too deeply for the acceptance tests; members refuse it before.
 - F4 has a second regulator for its time. F14 loads another version, adds two replicas for a while and replaces every process but the manager's.
-- B1 to B7 are drills of the optimized profile. B1 and B5 need an execution server that lies at the same time: their time contains the wait for a request of which the captured replica is a tester.
+- B1 to B7 are drills of the optimized profile. B1 and B5 wait until the captured replica tests a lying execution server's request.
 `;
 }
