@@ -98,6 +98,14 @@ export const readDatabaseEnvironment = (): Record<string, string> =>
     ),
   );
 
+const PROXY_VARIABLES = ["HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY"].flatMap((name) => [name, name.toLowerCase()]);
+
+/** The proxies for outbound HTTP; "" where none is set. As in curl, a lower-case variable takes precedence. */
+export function readProxyEnvironment(): { http: string; https: string; noProxy: string } {
+  const read = (name: string): string => (process.env[name.toLowerCase()] || process.env[name] || "").trim();
+  return { http: read("HTTP_PROXY"), https: read("HTTPS_PROXY"), noProxy: read("NO_PROXY") };
+}
+
 /** PATH and the like for child processes; never our own variables or secrets. */
 export function inheritedEnvironment(component = ""): Record<string, string> {
   const kept: Record<string, string> = { ...ALLOCATOR_ENVIRONMENT };
@@ -106,7 +114,7 @@ export function inheritedEnvironment(component = ""): Record<string, string> {
     "HOME",
     "LANG",
     "TZ",
-    ...(INSIDE_ALONE.includes(component) ? [] : ["NODE_EXTRA_CA_CERTS"]),
+    ...(INSIDE_ALONE.includes(component) ? [] : ["NODE_EXTRA_CA_CERTS", ...PROXY_VARIABLES]),
   ]) {
     const value = process.env[name];
     if (value !== undefined) kept[name] = value;

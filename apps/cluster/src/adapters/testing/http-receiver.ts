@@ -15,12 +15,16 @@ export interface HttpReceiver {
   close(): Promise<void>;
 }
 
-/** @param statusOf what it answers */
-export async function openHttpReceiver(statusOf: (request: HttpRequest) => number): Promise<HttpReceiver> {
+/** @param answerTo returns a status, or a status and a body */
+export async function openHttpReceiver(
+  answerTo: (request: HttpRequest) => number | readonly [number, string],
+): Promise<HttpReceiver> {
   const server = createServer(async (request, response) => {
     const { url = "/", method = "", headers } = request;
     const body = Buffer.concat(await request.toArray()).toString("utf8");
-    response.writeHead(statusOf({ path: url, method, headers, body })).end();
+    const answer = answerTo({ path: url, method, headers, body });
+    const [status, text] = typeof answer === "number" ? [answer, ""] : answer;
+    response.writeHead(status).end(text);
   });
   server.listen(0, "127.0.0.1");
   await once(server, "listening");

@@ -79,14 +79,11 @@ describe("a webhook", () => {
     expect(Math.abs(asked - afterMs)).toBeLessThan(60_000);
   });
 
-  test.each(["http://user:word@127.0.0.1/hook", "http://127.0.0.1:6000/hook"])(
-    "that can never be sent is not tried again: %s",
-    async (url) => {
-      const outcome = await postWebhook(url, "key", {});
-      expect(outcome).toMatchObject({ kind: "failed", refused: true });
-      expect(outcome.reply).not.toContain("word@");
-    },
-  );
+  test("sends the user name and password of its URL as basic authentication", async () => {
+    const { url, received } = await listen(200);
+    expect(await postWebhook(url.replace("//", "//ada:gr%C3%BC%40e@"), "key", {})).toMatchObject({ kind: "sent" });
+    expect(received[0]?.headers.authorization).toBe(`Basic ${Buffer.from("ada:grü@e").toString("base64")}`);
+  });
 
   test("is not sent elsewhere because its receiver says so", async () => {
     const { url, received } = await listen(307, { location: "http://127.0.0.1:1/elsewhere" });
