@@ -25,6 +25,7 @@ export { definitionName, mapSchemas } from "./contract/schema-walk.ts";
 export * from "./contract/template.ts";
 export * from "./contract/title.ts";
 export { defineUpgrades, type Upgrades, upgradeProblems, valueNow } from "./contract/upgrades.ts";
+export * from "./effects/effect-contract.ts";
 export * from "./execution/define-execution.ts";
 export * from "./execution/refusal.ts";
 export * from "./execution/run-operation.ts";

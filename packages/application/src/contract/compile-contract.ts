@@ -5,6 +5,7 @@
  */
 import type { Result } from "@redoubt/shared";
 import { fail, isNestedWithin, LIMITS, ok } from "@redoubt/shared";
+import { compileAllowances, compileEffects } from "../effects/compile-effects.ts";
 import { readersOf } from "../rules/contract-readers.ts";
 import { problemSentence } from "../rules/expected.ts";
 import { correlationOf } from "./access.ts";
@@ -76,8 +77,9 @@ export function compileContract(definition: ContractDefinition): Result<Contract
 
   const { name, title, version } = definition;
   const contract: ContractJson = { format: 1, name, title, version, objects, operations, genesis: [] };
+  const effects = compileEffects(definition, operations, reportIn);
   const genesis = compileGenesis(definition, contract, reportIn("genesis"));
-  return problems.length > 0 ? fail(problems) : ok({ ...contract, genesis });
+  return problems.length > 0 ? fail(problems) : ok({ ...contract, ...effects, genesis });
 }
 
 function compileObject(type: string, object: ObjectDefinition, report: Report): ObjectContract {
@@ -150,6 +152,7 @@ function compileOperation(
     allow: operation.allow ?? [],
     route: operation.route ?? null,
     home: operation.home ?? null,
+    ...compileAllowances(operation),
     refusals: operation.refusals ?? {},
   };
 }

@@ -4,6 +4,7 @@
  * touch and how its input, output and objects look; it does not say what a correct reply is (acceptance.ts does).
  */
 
+import type { EffectAllowances, EffectContract } from "../effects/effect-contract.ts";
 import type { ValueRules } from "../rules/value-rules.ts";
 
 /** JSON Schema, draft 2020-12, as zod 4 writes it: for people, documents and comparisons. */
@@ -57,6 +58,8 @@ export interface OperationContract {
   readonly route: OperationRoute | null;
   /** Template of the object whose object cluster keeps the request record; null: the lowest cluster accessed (docs/PROTOCOL.md §3). */
   readonly home: string | null;
+  /** Absent: it emits none. */
+  readonly effects?: EffectAllowances;
   /** By name. */
   readonly refusals: Readonly<Record<string, RefusalContract>>;
 }
@@ -105,6 +108,8 @@ export interface ContractJson {
   readonly objects: Readonly<Record<string, ObjectContract>>;
   /** By operation name. */
   readonly operations: Readonly<Record<string, OperationContract>>;
+  /** By effect name; absent in a contract without effects. */
+  readonly effects?: Readonly<Record<string, EffectContract>>;
   readonly genesis: readonly GenesisObject[];
   /** By operation name; added by the bundler, which alone sees contract and acceptance tests together. */
   readonly strength?: Readonly<Record<string, OperationStrength>>;

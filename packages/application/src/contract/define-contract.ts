@@ -3,6 +3,7 @@
  * checked when the application is bundled (compile-contract.ts), where errors can name operation and field.
  */
 import type { z } from "zod";
+import type { EffectAllowances, EffectDefinition } from "../effects/effect-contract.ts";
 import type { AccessMode, ConfidentialField, GenesisObject, OperationRoute, RefusalContract } from "./contract-json.ts";
 
 export interface ObjectDefinition {
@@ -41,6 +42,8 @@ export interface OperationDefinition {
   readonly holdMs?: number;
   readonly allow?: readonly string[];
   readonly route?: OperationRoute;
+  /** The effects it may emit, and how many of each in one request. */
+  readonly effects?: EffectAllowances;
   readonly home?: string;
   readonly refusals?: Readonly<Record<string, RefusalContract>>;
 }
@@ -51,6 +54,8 @@ export interface ContractDefinition {
   readonly version: number;
   readonly objects: Readonly<Record<string, ObjectDefinition>>;
   readonly operations: Readonly<Record<string, OperationDefinition>>;
+  /** Mail, webhooks and scheduled operations, by name. */
+  readonly effects?: Readonly<Record<string, EffectDefinition>>;
   /** The first objects; a function is called once, at bundling. */
   readonly genesis?: readonly GenesisObject[] | (() => readonly GenesisObject[]);
 }

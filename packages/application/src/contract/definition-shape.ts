@@ -22,6 +22,7 @@ export const SHAPES = {
     version: unchecked,
     objects: named,
     operations: named,
+    effects: named.optional(),
     genesis: unchecked,
   }),
   object: z.strictObject({
@@ -51,8 +52,14 @@ export const SHAPES = {
     holdMs: unchecked,
     allow: z.array(text).optional(),
     route: z.strictObject({ method: z.literal("POST"), path: text }).optional(),
+    effects: z.record(text, z.strictObject({ max: unchecked })).optional(),
     home: text.optional(),
     refusals: z.record(text, z.strictObject({ status: unchecked, title: text, detail: text })).optional(),
+  }),
+  effect: z.strictObject({
+    kind: z.enum(["mail", "webhook", "operation"]),
+    payload: schema.optional(),
+    operation: text.optional(),
   }),
   genesis: z.array(z.strictObject({ object: text, value: unchecked })),
 } as const;

@@ -1,0 +1,103 @@
+/** Checks and compiles the `effects` of a contract and of its operations. */
+import { z } from "zod";
+import { compileSchema } from "../contract/compile-schema.ts";
+import type { OperationContract } from "../contract/contract-json.ts";
+import type { ContractDefinition, OperationDefinition } from "../contract/define-contract.ts";
+import { checkShape } from "../contract/definition-shape.ts";
+import { nearestName } from "../contract/nearest.ts";
+import { EFFECT_LIMITS, type EffectAllowances, type EffectContract, type EffectDefinition } from "./effect-contract.ts";
+
+type Report = (field: string, message: string) => void;
+
+const NAME = /^[a-z][a-z0-9-]{0,63}$/;
+
+/** One address without a display name, and a subject of one line: neither can add a header or a recipient. */
+const MAIL_PAYLOAD = z.strictObject({
+  to: z.email().max(254),
+  subject: z
+    .string()
+    .min(1)
+    .max(255)
+    .regex(/^[^\r\n]*$/),
+  text: z.string(),
+  html: z.string().optional(),
+});
+
+/** The member `effects` of the contract's JSON; nothing for a contract without effects. */
+export function compileEffects(
+  definition: ContractDefinition,
+  operations: Readonly<Record<string, OperationContract>>,
+  reportIn: (where: string) => Report,
+): { readonly effects?: Readonly<Record<string, EffectContract>> } {
+  const declared = Object.keys(definition.effects ?? {});
+  for (const { name, effects, readOnly } of Object.values(operations))
+    if (effects) checkAllowances(effects, readOnly, declared, reportIn(`operation ${name}`));
+  if (declared.length === 0) return {};
+  const effects: Record<string, EffectContract> = {};
+  for (const [name, effect] of Object.entries(definition.effects ?? {})) {
+    const report = reportIn(`effect ${name}`);
+    if (!NAME.test(name)) report("", "an effect's name must be lower-case letters, digits and dashes");
+    if (!checkShape("effect", effect, report) || !hasFieldsOfKind(effect, report)) continue;
+    const compiled = compileEffect(name, effect, definition, operations, report);
+    if (compiled) effects[name] = compiled;
+  }
+  return { effects };
+}
+
+/** The member `effects` of an operation's JSON; nothing for one that emits none. */
+export const compileAllowances = ({ effects }: OperationDefinition): { readonly effects?: EffectAllowances } =>
+  effects && Object.keys(effects).length > 0 ? { effects } : {};
+
+function hasFieldsOfKind(effect: EffectDefinition, report: Report): boolean {
+  let isInOrder = true;
+  for (const [field, kind] of [
+    ["payload", "webhook"],
+    ["operation", "operation"],
+  ] as const) {
+    if (field in effect === (effect.kind === kind)) continue;
+    report(field, field in effect ? `is only for effects of kind "${kind}"` : "is missing");
+    isInOrder = false;
+  }
+  return isInOrder;
+}
+
+function compileEffect(
+  name: string,
+  effect: EffectDefinition,
+  definition: ContractDefinition,
+  operations: Readonly<Record<string, OperationContract>>,
+  report: Report,
+): EffectContract | undefined {
+  if (effect.kind !== "operation") {
+    const schema = compileSchema(effect.kind === "mail" ? MAIL_PAYLOAD : effect.payload, "payload", report);
+    return schema && { name, kind: effect.kind, payload: schema.json, rules: schema.rules };
+  }
+  const names = Object.keys(definition.operations);
+  if (!names.includes(effect.operation)) report("operation", unknownName(effect.operation, names, "operation"));
+  const target = Object.hasOwn(operations, effect.operation) ? operations[effect.operation] : undefined;
+  if (!target?.rules) return undefined;
+  if (target.readOnly) report("operation", `"${target.name}" is read-only, so running it later would do nothing`);
+  return { name, kind: "operation", operation: target.name, payload: target.input, rules: target.rules.input };
+}
+
+function checkAllowances(
+  allowances: EffectAllowances,
+  readOnly: boolean,
+  declared: readonly string[],
+  report: Report,
+): void {
+  if (readOnly) report("effects", "a read-only operation cannot emit effects");
+  let total = 0;
+  for (const [name, { max }] of Object.entries(allowances)) {
+    if (!declared.includes(name)) report("effects", unknownName(name, declared, "effect"));
+    if (Number.isInteger(max) && max >= 1) total += max;
+    else report("effects", `${name}.max: must be an integer from 1`);
+  }
+  if (total > EFFECT_LIMITS.perRequestMax)
+    report("effects", `allows ${total} effects; one request can emit at most ${EFFECT_LIMITS.perRequestMax}`);
+}
+
+function unknownName(name: string, known: readonly string[], what: string): string {
+  const nearest = nearestName(name, known);
+  return `"${name}" is not an ${what} of the contract${nearest === undefined ? "" : `: did you mean "${nearest}"?`}`;
+}
