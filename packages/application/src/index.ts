@@ -33,3 +33,5 @@ export { type StoredOutput, storedOutput } from "./execution/stored-output.ts";
 export { type ContractReaders, meantInput, meantValue, readersOf, valueProblem } from "./rules/contract-readers.ts";
 export type { ReadValue, ValueReader } from "./rules/open-rules.ts";
 export type { ValueRules } from "./rules/value-rules.ts";
+export { secret } from "./users/secret.ts";
+export type { AccountContract, UsersContract, UsersDefinition } from "./users/types.ts";

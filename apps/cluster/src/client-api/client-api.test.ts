@@ -145,6 +145,7 @@ describe("an operation", () => {
     expect(admitted[0]).toEqual({
       exchange: "exchange-1",
       address: "127.0.0.1",
+      authorization: "Bearer secret",
       credentialDigest: createHash("sha256").update("secret").digest("hex"),
       operation: "transfer",
       key: "k-1",

@@ -19,6 +19,7 @@ import { findRoute } from "./routes.ts";
 export interface LookUpRequest {
   readonly exchange: string;
   readonly credentialDigest?: string;
+  readonly authorization?: string;
   readonly address: string;
   readonly requestId: string;
 }
@@ -137,6 +138,7 @@ interface Waiting {
 interface Sender {
   readonly address: string;
   readonly credentialDigest?: string;
+  readonly authorization?: string;
 }
 
 class Exchanges {
@@ -257,10 +259,12 @@ class Exchanges {
   #sender({ fields }: HttpRequest, connection: Connection): Sender | undefined {
     const address = clientAddress(connection.address, fields, this.#trustedProxies);
     if (address === AMBIGUOUS) return undefined;
-    const key = BEARER.exec(fields.authorization ?? "")?.[1];
+    const { authorization } = fields;
+    if (authorization === undefined) return { address };
+    const key = BEARER.exec(authorization)?.[1];
     return key === undefined
-      ? { address }
-      : { address, credentialDigest: createHash("sha256").update(key).digest("hex") };
+      ? { address, authorization }
+      : { address, authorization, credentialDigest: createHash("sha256").update(key).digest("hex") };
   }
 
   #begin(connection: Connection, isOperation: boolean): string | undefined {

@@ -8,6 +8,7 @@ import { fail, isNestedWithin, LIMITS, ok } from "@redoubt/shared";
 import { compileAllowances, compileEffects } from "../effects/compile-effects.ts";
 import { readersOf } from "../rules/contract-readers.ts";
 import { problemSentence } from "../rules/expected.ts";
+import { compileUsers } from "../users/compile-users.ts";
 import { correlationOf } from "./access.ts";
 import { compileSchema } from "./compile-schema.ts";
 import type {
@@ -79,7 +80,8 @@ export function compileContract(definition: ContractDefinition): Result<Contract
   const contract: ContractJson = { format: 1, name, title, version, objects, operations, genesis: [] };
   const effects = compileEffects(definition, operations, reportIn);
   const genesis = compileGenesis(definition, contract, reportIn("genesis"));
-  return problems.length > 0 ? fail(problems) : ok({ ...contract, ...effects, genesis });
+  const withUsers = compileUsers(definition, contract, reportIn);
+  return problems.length > 0 ? fail(problems) : ok({ ...withUsers, ...effects, genesis });
 }
 
 function compileObject(type: string, object: ObjectDefinition, report: Report): ObjectContract {

@@ -7,6 +7,7 @@ import type * as core from "zod/v4/core";
 import { openRules } from "../rules/open-rules.ts";
 import type { ValueRules } from "../rules/value-rules.ts";
 import { writeRules } from "../rules/write-rules.ts";
+import { hasSecrets } from "../users/secret.ts";
 import type { JsonSchema } from "./contract-json.ts";
 import { portablePattern } from "./portable-pattern.ts";
 import { withoutReferences } from "./schema-walk.ts";
@@ -24,6 +25,8 @@ export function compileSchema(schema: z.ZodType, field: string, report: Report):
     const { rules, problems } = writeRules(schema);
     for (const { path, message } of problems) report(field, path === "" ? message : `${path}: ${message}`);
     if (problems.length > 0) return undefined;
+    if (field !== "input" && hasSecrets(rules))
+      report(field, "secret() is for inputs only; to store the digest of a secret, use z.string()");
     openRules(rules).read(null);
     const json = z.toJSONSchema(schema, {
       io: "input",

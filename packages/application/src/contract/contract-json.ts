@@ -6,6 +6,7 @@
 
 import type { EffectAllowances, EffectContract } from "../effects/effect-contract.ts";
 import type { ValueRules } from "../rules/value-rules.ts";
+import type { AccountContract, SecretsContract, UsersContract } from "../users/types.ts";
 
 /** JSON Schema, draft 2020-12, as zod 4 writes it: for people, documents and comparisons. */
 export type JsonSchema = Readonly<Record<string, unknown>>;
@@ -55,6 +56,9 @@ export interface OperationContract {
   readonly holdMs?: number;
   /** Roles of the principal that may call it; empty: everybody with a key. */
   readonly allow: readonly string[];
+  readonly account?: AccountContract;
+  /** Absent when the input has no `secret()` field. */
+  readonly secrets?: SecretsContract;
   readonly route: OperationRoute | null;
   /** Template of the object whose object cluster keeps the request record; null: the lowest cluster accessed (docs/PROTOCOL.md §3). */
   readonly home: string | null;
@@ -104,6 +108,8 @@ export interface ContractJson {
   readonly name: string;
   readonly title: string;
   readonly version: number;
+  /** Present when the application has end users. */
+  readonly users?: UsersContract;
   /** By object type. */
   readonly objects: Readonly<Record<string, ObjectContract>>;
   /** By operation name. */

@@ -4,6 +4,7 @@
  */
 import type { z } from "zod";
 import type { EffectAllowances, EffectDefinition } from "../effects/effect-contract.ts";
+import type { AccountContract, UsersDefinition } from "../users/types.ts";
 import type { AccessMode, ConfidentialField, GenesisObject, OperationRoute, RefusalContract } from "./contract-json.ts";
 
 export interface ObjectDefinition {
@@ -40,7 +41,9 @@ export interface OperationDefinition {
   readonly onQuarantine?: "reject" | "hold";
   /** With `hold`: how long, milliseconds; default one hour. */
   readonly holdMs?: number;
+  /** Client roles. In a contract with `users`, "anonymous" admits everybody and "user" every end user. */
   readonly allow?: readonly string[];
+  readonly account?: AccountContract;
   readonly route?: OperationRoute;
   /** The effects it may emit, and how many of each in one request. */
   readonly effects?: EffectAllowances;
@@ -52,6 +55,8 @@ export interface ContractDefinition {
   readonly name: string;
   readonly title: string;
   readonly version: number;
+  /** Gives the application end users. */
+  readonly users?: UsersDefinition;
   readonly objects: Readonly<Record<string, ObjectDefinition>>;
   readonly operations: Readonly<Record<string, OperationDefinition>>;
   /** Mail, webhooks and scheduled operations, by name. */

@@ -3,6 +3,7 @@
  * silently mean nothing. Every key is known here; another one is refused with the nearest right one.
  */
 import { z } from "zod";
+import { ACCOUNT_SHAPE, USERS_SHAPE } from "../users/shapes.ts";
 import { nearestName } from "./nearest.ts";
 import { describe } from "./template.ts";
 
@@ -20,6 +21,7 @@ export const SHAPES = {
     name: text,
     title: text,
     version: unchecked,
+    users: USERS_SHAPE.optional(),
     objects: named,
     operations: named,
     effects: named.optional(),
@@ -51,6 +53,7 @@ export const SHAPES = {
     onQuarantine: z.enum(["reject", "hold"]).optional(),
     holdMs: unchecked,
     allow: z.array(text).optional(),
+    account: ACCOUNT_SHAPE.optional(),
     route: z.strictObject({ method: z.literal("POST"), path: text }).optional(),
     effects: z.record(text, z.strictObject({ max: unchecked })).optional(),
     home: text.optional(),

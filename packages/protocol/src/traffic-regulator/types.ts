@@ -51,6 +51,8 @@ export interface AdmitRequest {
   readonly exchange: string;
   /** SHA-256 of the bearer key, 64 hexadecimal digits; absent when the request carried none. */
   readonly credentialDigest?: string;
+  /** The `Authorization` header as it came. The driver reads and removes it; the core never gets it. */
+  readonly authorization?: string;
   /** Already authenticated client, where the driver knows it (simulator, multiplexed connections). */
   readonly clientId?: string;
   /** Socket address of the client, or what a trusted proxy says it is. */

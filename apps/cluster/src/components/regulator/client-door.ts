@@ -86,7 +86,7 @@ export class ClientDoor {
         },
       },
       {
-        onAdmit: (request) => this.#admit(request),
+        onAdmit: ({ authorization: _, ...request }) => this.#admit(request),
         onLookUp: (request) =>
           this.#desk ? this.#desk.onLookUp(request) : this.respond(request.exchange, problemResponse("not-ready")),
         onAbandoned: (exchange) => this.#desk?.onAbandoned(exchange),

@@ -1,0 +1,96 @@
+/** Compiles and checks what a contract says about end users: `users`, each operation's `account`, and `secret()` fields. */
+import type { ContractJson, JsonSchema, OperationContract } from "../contract/contract-json.ts";
+import type { ContractDefinition } from "../contract/define-contract.ts";
+import { schemaAt } from "../contract/schema-path.ts";
+import { findSecrets, hasSecrets } from "./secret.ts";
+import type { AccountContract } from "./types.ts";
+
+type Report = (field: string, message: string) => void;
+
+const TOKEN_LIFETIME_SECONDS = 24 * 3600;
+const PATH = /^[A-Za-z_][A-Za-z0-9_-]*(\.[A-Za-z_][A-Za-z0-9_-]*)*$/;
+
+const MEMBERS: Readonly<Record<AccountContract["action"], { required: string[]; optional: string[] }>> = {
+  register: { required: ["password"], optional: ["token"] },
+  login: { required: ["user", "password", "token", "refusal"], optional: [] },
+  update: { required: ["password"], optional: ["token"] },
+  session: { required: ["token"], optional: [] },
+};
+
+/** The contract with its users, accounts and secrets. A contract that has none of them is returned as it is. */
+export function compileUsers(
+  definition: ContractDefinition,
+  contract: ContractJson,
+  reportIn: (where: string) => Report,
+): ContractJson {
+  const operations: Record<string, OperationContract> = {};
+  for (const [name, plain] of Object.entries(contract.operations)) {
+    const report = reportIn(`operation ${name}`);
+    const operation = withSecrets(plain, report);
+    const account = definition.operations[name]?.account;
+    if (account && !definition.users) report("account", "needs `users: {}` in the contract");
+    if (account && operation.rules) checkAccount(operation, account, report);
+    operations[name] = account ? { ...operation, account } : operation;
+  }
+  if (!definition.users) return { ...contract, operations };
+  const { scheme = "Bearer", tokenLifetimeSeconds = TOKEN_LIFETIME_SECONDS } = definition.users;
+  return { ...contract, operations, users: { scheme, tokenLifetimeSeconds } };
+}
+
+function withSecrets(operation: OperationContract, report: Report): OperationContract {
+  const { rules, title } = operation;
+  if (!rules || !hasSecrets(rules.input)) return operation;
+  const { fields, sealed, problems } = findSecrets(rules.input);
+  for (const problem of problems) report("input", problem);
+  for (const field of fields) {
+    const [outermost] = field.split(/[.[]/);
+    if (title.includes(`{${outermost}}`)) report("title", `{${outermost}} holds a secret and cannot be shown`);
+  }
+  return { ...operation, rules: { ...rules, input: sealed }, secrets: { fields, rules: rules.input } };
+}
+
+function checkAccount(operation: OperationContract, account: AccountContract, report: Report): void {
+  const { action } = account;
+  const { required, optional } = MEMBERS[action];
+  const missing = required.filter((member) => Reflect.get(account, member) === undefined);
+  for (const member of missing) report("account", `${member} is missing; action "${action}" needs it`);
+  for (const member of Object.keys(account))
+    if (!["action", ...required, ...optional].includes(member))
+      report("account", `${member} has no meaning for action "${action}"`);
+  if (missing.length > 0) return;
+
+  const role = action === "register" || action === "login" ? "anonymous" : "user";
+  if (operation.allow.join() !== role) report("allow", `must be ["${role}"] for account action "${action}"`);
+  if (action === "login" && !operation.readOnly)
+    report("readOnly", "must be true for a login: the password is checked after the operation has run");
+  if ((action === "register" || action === "update") && operation.readOnly)
+    report("readOnly", `must be false for account action "${action}", which stores a password`);
+  if (action === "login" && !Object.hasOwn(operation.refusals, account.refusal))
+    report("account", `refusal "${account.refusal}" is not one of the operation's refusals`);
+  if (action !== "session") checkPassword(operation, account.password, action !== "update", report);
+  if (account.token !== undefined) checkToken(operation.output, account.token, report);
+  if (operation.output.type !== "object") report("output", "must be an object in an operation with `account`");
+}
+
+const stepsOf = (names: readonly string[]) => names.map((name) => ({ name, each: false }));
+
+function checkPassword(operation: OperationContract, path: string, isRequired: boolean, report: Report): void {
+  if (!PATH.test(path) || !operation.secrets?.fields.includes(path)) {
+    report("account", `password "${path}" must be the path of a secret() field of the input, outside arrays`);
+    return;
+  }
+  if (JSON.stringify(operation.access).includes(`{${path}}`))
+    report("access", `{${path}} is a password and cannot name an object`);
+  const found = schemaAt(operation.input, stepsOf(path.split(".")));
+  if (isRequired && (!found.ok || found.value.type !== "string"))
+    report("account", `password "${path}" must not be optional or nullable`);
+}
+
+function checkToken(output: JsonSchema, path: string, report: Report): void {
+  const names = path.split(".");
+  const parent = schemaAt(output, stepsOf(names.slice(0, -1)));
+  if (!PATH.test(path) || names.includes("__proto__") || !parent.ok || parent.value.type !== "object")
+    report("account", `token "${path}" must be a path into an object that every reply has`);
+  else if (Object.hasOwn(parent.value.properties ?? {}, names.at(-1) as string))
+    report("account", `token "${path}" is added by the regulator; leave it out of the output schema`);
+}

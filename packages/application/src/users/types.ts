@@ -1,0 +1,38 @@
+/** End users, accounts and secrets as a contract declares them. Types only. */
+import type { ValueRules } from "../rules/value-rules.ts";
+
+export interface UsersDefinition {
+  /** The scheme of the `Authorization` header. `Bearer` is the default and is always accepted. */
+  readonly scheme?: string;
+  /** How long a token that the regulator issues is valid. Default: 24 hours. */
+  readonly tokenLifetimeSeconds?: number;
+}
+
+export type UsersContract = Required<UsersDefinition>;
+
+/**
+ * What the regulator does for an operation besides running it. `password` is the path of a `secret()` field of the input,
+ * `token` the path in the reply at which the regulator adds the token.
+ */
+export type AccountContract =
+  /** Creates the credential of the user `$new`. */
+  | { readonly action: "register"; readonly password: string; readonly token?: string }
+  /** `user` is a template for the user's id. An unknown user and a wrong password both get `refusal`. */
+  | {
+      readonly action: "login";
+      readonly user: string;
+      readonly password: string;
+      readonly token: string;
+      readonly refusal: string;
+    }
+  /** Changes the caller's password when the input has one. */
+  | { readonly action: "update"; readonly password: string; readonly token?: string }
+  /** Adds the caller's token to the reply. */
+  | { readonly action: "session"; readonly token: string };
+
+export interface SecretsContract {
+  /** Paths of the secret fields: `user.password`, `cards[].number`. */
+  readonly fields: readonly string[];
+  /** Rules for the input as the client sends it. The operation's own input rules describe it after sealing. */
+  readonly rules: ValueRules;
+}
