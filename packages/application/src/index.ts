@@ -18,6 +18,7 @@ export * from "./contract/compatibility.ts";
 export * from "./contract/compile-contract.ts";
 export * from "./contract/contract-json.ts";
 export * from "./contract/define-contract.ts";
+export * from "./contract/http-contract.ts";
 export { inputProblems } from "./contract/input-problems.ts";
 export * from "./contract/refusal-problem.ts";
 export { type Narrowing, projected } from "./contract/schema-inclusion.ts";

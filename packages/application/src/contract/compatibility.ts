@@ -5,6 +5,7 @@
  */
 import type { ContractProblem } from "./compile-contract.ts";
 import type { ContractJson, ObjectContract, OperationContract } from "./contract-json.ts";
+import { compareHttp, compareRoutes } from "./http-compatibility.ts";
 import { fieldsLost, isSameSchema, narrowings, readableBy } from "./schema-inclusion.ts";
 
 export interface ContractComparison {
@@ -48,6 +49,7 @@ export function compareContracts(
     if (next) compareObject(object, next, `object ${object.type}`, problem, note);
     else problem(`object ${object.type}`, "", "is missing, and objects of it exist");
   }
+  compareHttp(before, after, isInUse, note);
   const known = new Set(before.genesis.map(({ object }) => object));
   const added = after.genesis.filter(({ object }) => !known.has(object));
   if (added.length > 0)
@@ -68,8 +70,7 @@ function compareOperation(
   const closed =
     after.allow.length > 0 && (before.allow.length === 0 || before.allow.some((role) => !after.allow.includes(role)));
   if (closed) problem(where, "allow", "clients that may call it now would be refused");
-  if (before.route && before.route.path !== after.route?.path)
-    problem(where, "route", `${before.route.path} is missing`);
+  compareRoutes(before, after, where, problem, note);
   if (before.home !== after.home) problem(where, "home", "the home of an operation's requests may not change");
   else if (before.home === null && !before.readOnly && templatesOf(before) !== templatesOf(after))
     problem(where, "access", "other objects, and so perhaps another home, which may not change: give it a new name");

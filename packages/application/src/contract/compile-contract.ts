@@ -10,6 +10,7 @@ import { readersOf } from "../rules/contract-readers.ts";
 import { problemSentence } from "../rules/expected.ts";
 import { compileUsers } from "../users/compile-users.ts";
 import { correlationOf } from "./access.ts";
+import { compileHttp } from "./compile-http.ts";
 import { compileSchema } from "./compile-schema.ts";
 import type {
   AccessTemplate,
@@ -36,8 +37,6 @@ export interface ContractProblem {
 const NAME = /^[a-z][a-z0-9-]{0,63}$/;
 const FIELD = /^[A-Za-z_][A-Za-z0-9_]{0,63}$/;
 const KEY_PART = /^\{[A-Za-z_][A-Za-z0-9_]*\}$/;
-/** Statuses that mean something about the request's way through the infrastructure. */
-const STATUSES_OF_THE_REGULATOR = new Set([400, 401, 403, 408, 410, 413, 415, 429]);
 /** Less could not be told from what the kernel rounds; more than sixteen threads nobody can start. */
 const CPU_MS_MIN = 100;
 const CPU_MS_MAX = 960_000;
@@ -74,14 +73,14 @@ export function compileContract(definition: ContractDefinition): Result<Contract
     if (checkShape("operation", operation, reportIn(`operation ${name}`)))
       operations[name] = compileOperation(name, operation, known, reportIn(`operation ${name}`));
   if (Object.keys(definition.operations).length === 0) report("operations", "must hold at least one operation");
-  checkRoutes(operations, reportIn);
+  const http = compileHttp(definition, operations, reportIn);
 
   const { name, title, version } = definition;
   const contract: ContractJson = { format: 1, name, title, version, objects, operations, genesis: [] };
   const effects = compileEffects(definition, operations, reportIn);
   const genesis = compileGenesis(definition, contract, reportIn("genesis"));
   const withUsers = compileUsers(definition, contract, reportIn);
-  return problems.length > 0 ? fail(problems) : ok({ ...withUsers, ...effects, genesis });
+  return problems.length > 0 ? fail(problems) : ok({ ...withUsers, ...http, ...effects, genesis });
 }
 
 function compileObject(type: string, object: ObjectDefinition, report: Report): ObjectContract {
@@ -132,12 +131,10 @@ function compileOperation(
     report("cpuMs", `must be ${CPU_MS_MIN} to ${CPU_MS_MAX} milliseconds`);
   if (operation.home !== undefined && !access.some(({ object }) => object === operation.home))
     report("home", `"${operation.home}" must be one of the operation's access templates`);
-  if (operation.route && !/^\/[A-Za-z0-9/_-]{1,128}$/.test(operation.route.path))
-    report("route", "must be a plain path");
   for (const [refusal, { status }] of Object.entries(operation.refusals ?? {})) {
     if (!NAME.test(refusal)) report("refusals", `"${refusal}" must be lower-case letters, digits and dashes`);
-    if (!Number.isInteger(status) || status < 400 || status > 499 || STATUSES_OF_THE_REGULATOR.has(status))
-      report("refusals", `"${refusal}" has status ${status}; 402, 404, 409, 422 and other free 4xx are expected`);
+    if (!Number.isInteger(status) || status < 400 || status > 499)
+      report("refusals", `"${refusal}" has status ${status}; 400 to 499 is expected`);
   }
   return {
     name,
@@ -216,24 +213,6 @@ function checkTitle(title: string, input: JsonSchema, report: Report): void {
       ? schemaAt(input, [{ name: field ?? "", each: false }])
       : fail("no plain field name");
     if (!found.ok) report("title", `{${field}}: ${found.error} in the input`);
-  }
-}
-
-/** Paths that the client API has itself. */
-const OWN_PATHS = /^\/(healthz|readyz|v1\/(operations|requests)(\/.*)?)$/;
-
-function checkRoutes(
-  operations: Readonly<Record<string, OperationContract>>,
-  reportIn: (where: string) => Report,
-): void {
-  const taken = new Map<string, string>();
-  for (const { name, route } of Object.values(operations)) {
-    if (!route) continue;
-    const report = reportIn(`operation ${name}`);
-    const other = taken.get(route.path);
-    if (OWN_PATHS.test(route.path)) report("route", `${route.path} has a meaning of its own; choose another path`);
-    if (other !== undefined) report("route", `${route.path} is the path of operation ${other} already`);
-    taken.set(route.path, name);
   }
 }
 

@@ -7,6 +7,9 @@
 import type { EffectAllowances, EffectContract } from "../effects/effect-contract.ts";
 import type { ValueRules } from "../rules/value-rules.ts";
 import type { AccountContract, SecretsContract, UsersContract } from "../users/types.ts";
+import type { CorsContract, ErrorsContract, OperationRoute } from "./http-contract.ts";
+
+export type { OperationRoute };
 
 /** JSON Schema, draft 2020-12, as zod 4 writes it: for people, documents and comparisons. */
 export type JsonSchema = Readonly<Record<string, unknown>>;
@@ -29,12 +32,8 @@ export interface RefusalContract {
   readonly status: number;
   readonly title: string;
   readonly detail: string;
-}
-
-/** Route of an operation besides `POST /v1/operations/{name}`. */
-export interface OperationRoute {
-  readonly method: "POST";
-  readonly path: string;
+  /** On the operation's route this JSON value is sent instead of the problem document. */
+  readonly body?: unknown;
 }
 
 export interface OperationContract {
@@ -110,6 +109,8 @@ export interface ContractJson {
   readonly version: number;
   /** Present when the application has end users. */
   readonly users?: UsersContract;
+  readonly cors?: CorsContract;
+  readonly errors?: ErrorsContract;
   /** By object type. */
   readonly objects: Readonly<Record<string, ObjectContract>>;
   /** By operation name. */

@@ -6,6 +6,7 @@ import type { z } from "zod";
 import type { EffectAllowances, EffectDefinition } from "../effects/effect-contract.ts";
 import type { AccountContract, UsersDefinition } from "../users/types.ts";
 import type { AccessMode, ConfidentialField, GenesisObject, OperationRoute, RefusalContract } from "./contract-json.ts";
+import type { CorsContract, ErrorsContract } from "./http-contract.ts";
 
 export interface ObjectDefinition {
   readonly title?: string;
@@ -57,6 +58,9 @@ export interface ContractDefinition {
   readonly version: number;
   /** Gives the application end users. */
   readonly users?: UsersDefinition;
+  /** Origins whose pages may call the service from a browser. */
+  readonly cors?: CorsContract;
+  readonly errors?: ErrorsContract;
   readonly objects: Readonly<Record<string, ObjectDefinition>>;
   readonly operations: Readonly<Record<string, OperationDefinition>>;
   /** Mail, webhooks and scheduled operations, by name. */

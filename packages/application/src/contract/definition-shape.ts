@@ -4,6 +4,7 @@
  */
 import { z } from "zod";
 import { ACCOUNT_SHAPE, USERS_SHAPE } from "../users/shapes.ts";
+import { ROUTE_METHODS } from "./http-contract.ts";
 import { nearestName } from "./nearest.ts";
 import { describe } from "./template.ts";
 
@@ -14,6 +15,7 @@ const schema = z.custom<z.ZodType>((value) => typeof value === "object" && value
 /** What compile-contract.ts looks at itself. */
 const unchecked = z.unknown().optional();
 const named = z.record(text, z.unknown());
+const error = z.strictObject({ status: unchecked, body: unchecked }).optional();
 
 /** The parts of a contract, each looked at by itself so that a problem can name it. */
 export const SHAPES = {
@@ -22,6 +24,16 @@ export const SHAPES = {
     title: text,
     version: unchecked,
     users: USERS_SHAPE.optional(),
+    cors: z.strictObject({ origins: z.array(text), credentials: z.boolean().optional() }).optional(),
+    errors: z
+      .strictObject({
+        invalidInput: error,
+        unauthenticated: error,
+        forbidden: error,
+        notFound: error,
+        other: z.strictObject({ body: unchecked }).optional(),
+      })
+      .optional(),
     objects: named,
     operations: named,
     effects: named.optional(),
@@ -54,10 +66,20 @@ export const SHAPES = {
     holdMs: unchecked,
     allow: z.array(text).optional(),
     account: ACCOUNT_SHAPE.optional(),
-    route: z.strictObject({ method: z.literal("POST"), path: text }).optional(),
+    route: z
+      .strictObject({
+        method: z.enum(ROUTE_METHODS),
+        path: text,
+        status: z.literal([200, 201, 202, 204]).optional(),
+        query: z.array(text).optional(),
+        body: text.optional(),
+      })
+      .optional(),
     effects: z.record(text, z.strictObject({ max: unchecked })).optional(),
     home: text.optional(),
-    refusals: z.record(text, z.strictObject({ status: unchecked, title: text, detail: text })).optional(),
+    refusals: z
+      .record(text, z.strictObject({ status: unchecked, title: text, detail: text, body: unchecked }))
+      .optional(),
   }),
   effect: z.strictObject({
     kind: z.enum(["mail", "webhook", "operation"]),
@@ -89,7 +111,7 @@ function sentence(issue: z.core.$ZodIssue, value: unknown): string {
     const values = issue.values.map(String);
     const nearest = typeof value === "string" ? nearestName(value, values) : undefined;
     if (nearest !== undefined) return `"${value}" is unknown: did you mean "${nearest}"?`;
-    const quoted = values.map((each) => `"${each}"`);
+    const quoted = issue.values.map((each) => JSON.stringify(each));
     return `must be ${[quoted.slice(0, -1).join(", "), quoted.at(-1)].filter(Boolean).join(" or ")}`;
   }
   if (issue.code === "custom") return "must be a schema of zod, such as z.strictObject({ … })";

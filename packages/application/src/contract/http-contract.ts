@@ -1,0 +1,124 @@
+/**
+ * The HTTP side of a contract: routes, CORS and the shape of errors. Only the traffic regulator's HTTP layer reads it; inside the
+ * protocol a success is always 200 and a refusal always its problem document.
+ */
+import { z } from "zod";
+import type { JsonSchema, OperationContract } from "./contract-json.ts";
+
+export const ROUTE_METHODS = ["GET", "POST", "PUT", "PATCH", "DELETE"] as const;
+export type RouteMethod = (typeof ROUTE_METHODS)[number];
+
+/** Route of an operation besides `POST /v1/operations/{name}`. */
+export interface OperationRoute {
+  readonly method: RouteMethod;
+  /** A segment in braces is a field of the input: `/articles/{slug}/comments`. */
+  readonly path: string;
+  /** Status of a success; default 200. 204 sends no body. */
+  readonly status?: 200 | 201 | 202 | 204;
+  /** Input fields that come from the query string. Default: for GET and DELETE all that can, otherwise none. */
+  readonly query?: readonly string[];
+  /** The input field that receives the whole body, for bodies that are not objects. */
+  readonly body?: string;
+}
+
+export interface CorsContract {
+  /** `https://app.example.com`, or `*` alone for every origin. */
+  readonly origins: readonly string[];
+  /** Allows requests made with `credentials: "include"`; needs explicit origins. */
+  readonly credentials?: boolean;
+}
+
+/** In the strings of `body`, `{title}`, `{detail}` and `{status}` are replaced. */
+export interface ErrorContract {
+  readonly status?: number;
+  readonly body?: unknown;
+}
+
+/** How the regulator's own errors look on the contract's routes. */
+export interface ErrorsContract {
+  readonly invalidInput?: ErrorContract;
+  readonly unauthenticated?: ErrorContract;
+  readonly forbidden?: ErrorContract;
+  /** A path that no route matches. */
+  readonly notFound?: ErrorContract;
+  /** Every error without an entry of its own; it keeps its status. */
+  readonly other?: Pick<ErrorContract, "body">;
+}
+
+export const PUBLIC_URL_LENGTH_MAX = 2_048;
+const PUBLIC_URL_KEYWORD = "x-redoubt-public-url";
+
+/**
+ * An input field that the traffic regulator always fills with the service's public URL, which has no trailing slash. The default
+ * applies in the test kit, where there is no regulator.
+ */
+export const publicUrl = (): z.ZodDefault<z.ZodString> =>
+  z
+    .string()
+    .max(PUBLIC_URL_LENGTH_MAX)
+    .default("http://localhost")
+    .meta({ [PUBLIC_URL_KEYWORD]: true });
+
+export const isPublicUrlSchema = (schema: JsonSchema): boolean => schema[PUBLIC_URL_KEYWORD] === true;
+
+/** The schemas of an object's fields by name. */
+export const fieldSchemas = (schema: JsonSchema): ReadonlyMap<string, JsonSchema> =>
+  new Map(Object.entries((schema.properties ?? {}) as Readonly<Record<string, JsonSchema>>));
+
+export const publicUrlFields = (input: JsonSchema): string[] =>
+  [...fieldSchemas(input)].filter(([, schema]) => isPublicUrlSchema(schema)).map(([name]) => name);
+
+/** The field that a segment of a route's path names; undefined for a literal segment. */
+export const parameterOf = (segment: string): string | undefined => /^\{([A-Za-z_]\w{0,63})\}$/.exec(segment)?.[1];
+
+/** A route's path without the names of its parameters: two paths with the same shape match the same requests. */
+export const pathShape = (path: string): string =>
+  path.includes("{") ? path.replace(/\{[^}]*\}/g, "{}").replace(/\/$/, "") : path;
+
+/** The members of a union, or the schema itself. */
+export function alternativesOf(schema: JsonSchema): JsonSchema[] {
+  const members = schema.anyOf ?? schema.oneOf;
+  return Array.isArray(members) ? members.flatMap(alternativesOf) : [schema];
+}
+
+/** The JSON types that a schema allows; `any` where it names none. */
+export function typesOf(schema: JsonSchema): ReadonlySet<string> {
+  const typeOf = (value: unknown): string => (value === null ? "null" : typeof value);
+  return new Set(
+    alternativesOf(schema).flatMap(({ type, enum: values }) =>
+      type === undefined && Array.isArray(values) ? values.map(typeOf) : ([type ?? "any"].flat() as string[]),
+    ),
+  );
+}
+
+const SCALARS: ReadonlySet<string> = new Set(["string", "integer", "number", "boolean", "null"]);
+export const isScalarSchema = (schema: JsonSchema): boolean => [...typesOf(schema)].every((type) => SCALARS.has(type));
+
+/** The schema of the items, if the schema or a member of its union is an array. */
+export const itemsOf = (schema: JsonSchema): JsonSchema | undefined =>
+  alternativesOf(schema).find(({ type }) => type === "array")?.items as JsonSchema | undefined;
+
+/** Scalars and arrays of scalars can be written in a query string. */
+export const isQuerySchema = (schema: JsonSchema): boolean =>
+  alternativesOf(schema).every((each) => isScalarSchema(itemsOf(each) ?? each));
+
+/** Where each field of an input comes from on a route. Fields filled with the public URL are in none of the lists. */
+export interface RouteFields {
+  readonly path: readonly string[];
+  readonly query: readonly string[];
+  readonly body: readonly string[];
+  /** False for GET, and when the path gives every field: a body that is sent is ignored. */
+  readonly readsBody: boolean;
+}
+
+export function routeFields(route: OperationRoute, input: OperationContract["input"]): RouteFields {
+  const path = route.path.split("/").flatMap((segment) => parameterOf(segment) ?? []);
+  const rest = [...fieldSchemas(input)].filter(([name, schema]) => !path.includes(name) && !isPublicUrlSchema(schema));
+  const prefersQuery = route.method === "GET" || route.method === "DELETE";
+  const query =
+    route.query ??
+    rest.filter(([name, schema]) => prefersQuery && name !== route.body && isQuerySchema(schema)).map(([name]) => name);
+  const body = rest.map(([name]) => name).filter((name) => !query.includes(name));
+  const takesAnyField = typeof input.additionalProperties === "object";
+  return { path, query, body, readsBody: route.method !== "GET" && (rest.length > 0 || takesAnyField) };
+}
