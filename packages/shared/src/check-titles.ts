@@ -29,6 +29,8 @@ const titles: Readonly<Record<string, string>> = {
   "equal-changes": "all replicas got the same change",
   "incomplete-change": "every replica got the change",
   deadline: "it is answered in time",
+  oversize: "it stays within the limits",
+  thrown: "its handler does not throw",
   "process-gone": "its process survives it",
 };
 

@@ -7,6 +7,7 @@ import { canonicalJson } from "./canonical-json.ts";
 import type { Component } from "./components.ts";
 import type { DetectorFeed, DetectorReport } from "./detectors.ts";
 import type { Epoch, ServerName } from "./ids.ts";
+import type { LimitWarning } from "./output-limits.ts";
 
 export interface PeerAddress {
   readonly server: ServerName;
@@ -197,6 +198,8 @@ export type ServerHealthMessage = {
   readonly confinement?: Confinement | undefined;
   /** What was tried in its workers since the last report; bounded. */
   readonly attempts?: readonly AttemptReport[] | undefined;
+  /** Of an execution server: results that came close to a limit since the last report. */
+  readonly limitWarnings?: readonly LimitWarning[] | undefined;
 };
 
 /** Manager → agent: freeze (isolate for forensics) or end a process; its own, too, when that is to be replaced. */

@@ -31,3 +31,69 @@ export function excessOf({ input, reply, writes }: GivenOutput): string | undefi
   const bytesMax = changeBytesMax - OVERHEAD_BYTES;
   return sum > bytesMax ? `input, reply and changes have ${sum} bytes; at most ${bytesMax} expected` : undefined;
 }
+
+export const limitNames = ["object", "reply", "change", "depth", "objects"] as const;
+export const LIMIT_WARNING_LENGTH_MAX = 700;
+
+/** A result that fits, but uses more than three quarters of a limit. */
+export interface LimitWarning {
+  readonly limit: (typeof limitNames)[number];
+  readonly detail: string;
+}
+
+const WARNING_SHARE = 0.75;
+/** Of one UTF-16 code unit. */
+const UTF8_BYTES_MAX = 3;
+
+/** Undefined for a result that is far from every limit, and for one that exceeds a limit: that one fails. */
+export function limitWarningOf(operation: string, output: GivenOutput, objectsRead: number): LimitWarning | undefined {
+  const near = nearestOf(output, objectsRead);
+  if (!near || excessOf(output) !== undefined) return undefined;
+  return { limit: near.limit, detail: `${operation}: ${near.detail}`.slice(0, LIMIT_WARNING_LENGTH_MAX) };
+}
+
+function nearestOf({ input, reply, writes }: GivenOutput, objectsRead: number): LimitWarning | undefined {
+  const { objectBytesMax, objectsPerRequestMax, replyBytesMax } = LIMITS;
+  let length = input.length + reply.length;
+  for (const { object, value } of writes) {
+    const near = nearValue("object", object, value, objectBytesMax);
+    if (near) return near;
+    length += value.length;
+  }
+  const near = nearValue("reply", "the reply", reply, replyBytesMax);
+  if (near) return near;
+  const objects = Math.max(objectsRead, writes.length);
+  if (objects > objectsPerRequestMax * WARNING_SHARE)
+    return { limit: "objects", detail: `${objects} objects read or written; the limit is ${objectsPerRequestMax}` };
+  const bytesMax = LIMITS.changeBytesMax - OVERHEAD_BYTES;
+  if (length * UTF8_BYTES_MAX <= bytesMax * WARNING_SHARE) return undefined;
+  const bytes = [input, reply, ...writes.map(({ value }) => value)].reduce((sum, text) => sum + utf8(text).length, 0);
+  if (bytes <= bytesMax * WARNING_SHARE) return undefined;
+  return { limit: "change", detail: `input, reply and changes have ${bytes} bytes; the limit is ${bytesMax}` };
+}
+
+function nearValue(limit: "object" | "reply", what: string, text: string, bytesMax: number): LimitWarning | undefined {
+  const bytes = text.length * UTF8_BYTES_MAX > bytesMax * WARNING_SHARE ? utf8(text).length : 0;
+  if (bytes > bytesMax * WARNING_SHARE)
+    return { limit, detail: `${what} has ${bytes} bytes; the limit is ${bytesMax}` };
+  const depth = LIMITS.valueDepthMax * WARNING_SHARE;
+  if (text.length <= 2 * depth || isNestedWithin(text, depth)) return undefined;
+  return {
+    limit: "depth",
+    detail: `${what} is nested more than ${depth} levels deep; the limit is ${LIMITS.valueDepthMax}`,
+  };
+}
+
+/** Which limit an execution server's report is about, as one of a few fixed sentences: none of its text reaches the client. */
+export function limitSentenceOf(report: string): string {
+  const { changeBytesMax, objectBytesMax, objectsPerRequestMax, replyBytesMax, valueDepthMax } = LIMITS;
+  if (/ levels deep/.test(report))
+    return `An object or the reply would be nested more than ${valueDepthMax} levels deep`;
+  if (/the reply has \d+ bytes/.test(report)) return `The reply would be larger than ${replyBytesMax} bytes`;
+  if (/ has \d+ bytes/.test(report)) return `An object would be larger than ${objectBytesMax} bytes`;
+  if (/\d+ bytes/.test(report))
+    return `Input, reply and changed objects together would be larger than ${changeBytesMax - OVERHEAD_BYTES} bytes`;
+  if (/\d+ (objects|reads)/.test(report))
+    return `The request would read or write more than ${objectsPerRequestMax} objects`;
+  return "The request would read or change more data than one request may";
+}

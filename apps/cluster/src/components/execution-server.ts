@@ -32,6 +32,7 @@ import { AttemptReports } from "./attempt-reports.ts";
 import { firstRegulator, openComponent, secureRandom } from "./component.ts";
 import { ExecutionPools } from "./execution-pools.ts";
 import { finishedInput, readValue, startOf } from "./execution-values.ts";
+import { LimitWarnings } from "./limit-warnings.ts";
 
 type ExecuteEffect = Extract<ExecutionServerEffect, { kind: "execute" }>;
 type FinishedInput = Omit<Extract<ExecutionServerInput, { kind: "finished" }>, "now" | "wall">;
@@ -85,6 +86,7 @@ export async function runExecutionServer(
   );
   const running = new Map<string, ExecuteEffect>();
   const attempts = new AttemptReports(() => server.healthChanged());
+  const limits = new LimitWarnings(({ limit, detail }) => server.log.warn({ limit, detail }, "close to a limit"));
   /** Work waits until a worker has loaded the application: the regulator's deadlines do not wait for it. */
   const pools = new ExecutionPools({
     applications,
@@ -94,7 +96,11 @@ export async function runExecutionServer(
       onFinished: (execution, output) => {
         const effect = running.get(execution);
         running.delete(execution);
-        if (effect) driver.input(seams.finished(effect, finishedInput(contractOf(effect), effect, output)));
+        if (!effect) return;
+        const finished = finishedInput(contractOf(effect), effect, output);
+        const { reply, reads, writes } = finished;
+        limits.check(effect.operation, { input: effect.input, reply: reply.body, writes }, reads.length);
+        driver.input(seams.finished(effect, finished));
       },
       onFailed: (execution, reason, detail, alsoInside) => {
         running.delete(execution);
@@ -149,6 +155,7 @@ export async function runExecutionServer(
     counters: { steps: driver.steps, running: running.size },
     confinement: confinementOf(pools.sandbox),
     attempts: attempts.take(),
+    limitWarnings: limits.take(),
     processes: pools
       .status()
       .flatMap(({ pid }, index) =>

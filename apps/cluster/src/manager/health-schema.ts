@@ -7,6 +7,8 @@ import {
   ATTEMPTS_PER_REPORT_MAX,
   attemptActs,
   attemptWitnesses,
+  LIMIT_WARNING_LENGTH_MAX,
+  limitNames,
   SERVER_CONDITIONS,
   type ServerHealthMessage,
 } from "@redoubt/shared";
@@ -48,6 +50,10 @@ const schema = z.object({
   condition: z.enum(SERVER_CONDITIONS).optional(),
   confinement: z.object({ means: z.array(z.string().max(80)).max(12), sentence: z.string().max(500) }).optional(),
   attempts: z.array(attempt).max(ATTEMPTS_PER_REPORT_MAX).optional(),
+  limitWarnings: z
+    .array(z.object({ limit: z.enum(limitNames), detail: z.string().max(LIMIT_WARNING_LENGTH_MAX) }))
+    .max(limitNames.length)
+    .optional(),
 });
 
 /** Undefined when it is not what a server may say of itself. */

@@ -8,6 +8,7 @@ import type { ManagerFeed } from "./feed.ts";
 
 /** A discarded server about which no verdict comes: its replacement works, and nobody was blamed. */
 const VERDICT_LIMIT_MS = 10 * 60_000;
+const NEAR_LIMIT_QUIET_MS = 24 * 60 * 60_000;
 const OPEN_READ_MAX = 500;
 
 export class Incidents {
@@ -60,13 +61,16 @@ export class Incidents {
     });
   }
 
-  /** Housekeeping: what waits for a verdict that does not come. */
+  /** Housekeeping: what waits for a verdict that does not come, and warnings that are not repeated. */
   closeUndecided(): Promise<void> {
     return this.#inOrder(async () => {
       for (const incident of await this.#open("server-discarded")) {
         if (Date.now() - incident.openedAt.getTime() < VERDICT_LIMIT_MS) continue;
         await this.#close(incident.key, "replaced; nothing further was found against server or request");
       }
+      for (const { key, updatedAt } of await this.#open("near-limit"))
+        if (Date.now() - updatedAt.getTime() >= NEAR_LIMIT_QUIET_MS)
+          await this.#close(key, "no request has come close to the limit for a day");
     });
   }
 

@@ -45,6 +45,7 @@ import { parseServerHealth } from "./health-schema.ts";
 import { Incidents } from "./incidents.ts";
 import { Isolation } from "./isolation.ts";
 import { LeaseHolders } from "./lease-holders.ts";
+import { LimitIncidents } from "./limit-incidents.ts";
 import { Membership } from "./membership.ts";
 import { MemoryFile } from "./memory.ts";
 import { ProcessControl } from "./process-control.ts";
@@ -268,6 +269,7 @@ export class Manager {
       incidents,
       isDatabase: (target) => isDatabase(target, portBase),
     });
+    const limits = new LimitIncidents(incidents);
     this.registry.listen({
       onEnded: (view, ended) => {
         this.#control.ended(view, ended);
@@ -295,6 +297,7 @@ export class Manager {
         );
       },
       onAttempts: (view, attempts) => workerAttempts.take(view, attempts),
+      onLimitWarnings: (server, warnings) => limits.take(server, warnings),
       onViolations: (reporter, violations) =>
         tellViolations(incidents, reporter, this.#endedCertificates.take(reporter, violations)),
       onCondition: (server, condition) => tellCondition(incidents, server, condition),

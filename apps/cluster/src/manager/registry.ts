@@ -13,6 +13,7 @@ import {
 import type {
   AttemptReport,
   HealthReportMessage,
+  LimitWarning,
   NodeState,
   ServerCondition,
   ServerHealthMessage,
@@ -71,6 +72,7 @@ export interface RegistryListener {
   readonly onViolations: (reporter: ServerName, violations: ServerHealthMessage["violations"]) => void;
   /** What was tried in the workers of an execution server, as it tells. */
   readonly onAttempts: (view: ServerView, attempts: readonly AttemptReport[]) => void;
+  readonly onLimitWarnings?: (server: ServerName, warnings: readonly LimitWarning[]) => void;
   /** Something keeps a server that runs from serving, or does no longer (undefined). */
   readonly onCondition: (server: ServerName, condition: ServerCondition | undefined) => void;
 }
@@ -183,6 +185,7 @@ export class Registry {
     if (isNew) this.#listener?.onNewProcess(message.server);
     if (message.violations.length > 0) this.#listener?.onViolations(message.server, message.violations);
     if (message.attempts && message.attempts.length > 0) this.#listener?.onAttempts(view, message.attempts);
+    if (message.limitWarnings) this.#listener?.onLimitWarnings?.(message.server, message.limitWarnings);
     this.#judge(view);
   }
 

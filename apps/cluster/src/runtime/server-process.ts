@@ -15,6 +15,7 @@ import {
   type DirectoryMessage,
   isComponent,
   isControlKind,
+  type LimitWarning,
   type PeerAddress,
   type ServerCondition,
   type ServerHealthMessage,
@@ -49,6 +50,7 @@ export interface HealthPart {
   readonly confinement?: Confinement;
   /** Told once: whoever gives them forgets them. */
   readonly attempts?: readonly AttemptReport[];
+  readonly limitWarnings?: readonly LimitWarning[];
   readonly applications?: readonly string[];
 }
 

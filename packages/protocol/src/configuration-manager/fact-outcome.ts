@@ -157,7 +157,10 @@ function quarantined(
     reason,
     check: nameText(fact.check),
   };
-  const text = `the request failed again by itself (${reason}): the request was at fault, the server is exonerated`;
+  const text =
+    fact.evidence.failure === undefined
+      ? `the request failed again by itself (${reason}): the request was at fault, the server is exonerated`
+      : `the request failed in the same way on other servers (${nameText(fact.check)}): the server is exonerated`;
   return { events: [event], exonerates: { requestId: fact.requestId, text } };
 }
 

@@ -18,6 +18,7 @@ const PROBLEMS = {
   "too-large": { status: 413, title: "The request is too large" },
   "unsupported-media-type": { status: 415, title: "The body must be JSON" },
   "key-reused": { status: 422, title: "The idempotency key was used with another request" },
+  "limit-exceeded": { status: 422, title: "The request exceeds a limit of the service" },
   "quota-used-up": { status: 429, title: "This client has made too many requests within the window" },
   "too-many-requests": { status: 429, title: "Too many requests of this client are undecided" },
   "application-fault": { status: 500, title: "The application failed on this request" },

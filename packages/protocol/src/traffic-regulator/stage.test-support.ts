@@ -234,8 +234,9 @@ export class Stage {
 
   executionFailed(
     dispatched: Dispatched,
-    reason: "crash" | "timeout" | "cpu" | "thrown" | "refused",
+    reason: "crash" | "timeout" | "cpu" | "thrown" | "refused" | "oversize",
     alsoInside: RequestId[] = [],
+    detail: string = reason,
   ): void {
     const { server, requestId, attempt, run } = dispatched;
     this.message(server, {
@@ -243,7 +244,7 @@ export class Stage {
       requestId,
       attempt,
       reason,
-      detail: reason,
+      detail,
       alsoInside,
       ...(run === undefined ? {} : { run }),
     });

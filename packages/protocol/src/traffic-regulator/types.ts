@@ -203,6 +203,8 @@ export interface QuarantinedRecord {
   readonly blamed: boolean;
   /** Rejected, and its sender neither blocked nor its input learned: nothing but time speaks against it. */
   readonly spared?: true;
+  /** Confirmed on distinct processes: it exceeded a limit, or its handler threw. No signature is learned from it. */
+  readonly failure?: "oversize" | "thrown";
   readonly at: number;
   /** Held for a person: the masters have not closed its id. */
   readonly hold?: Hold;

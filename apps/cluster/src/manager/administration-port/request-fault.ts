@@ -34,6 +34,11 @@ export function faultOf(sources: FaultSources): RequestFault | null {
   return { ...verdictOf(sources), evidence, incidents };
 }
 
+const BLAMELESS: ReadonlyMap<string, string> = new Map([
+  ["oversize", "The request exceeded a limit. Nobody is blamed or blocked."],
+  ["thrown", "The application's handler threw an error. The client is blocked only if it keeps causing errors."],
+]);
+
 function verdictOf(sources: FaultSources): Verdict {
   const { hops, log, quarantined, attributions } = sources;
   if (quarantined?.blamed) {
@@ -44,6 +49,8 @@ function verdictOf(sources: FaultSources): Verdict {
       sentence: `The request is malformed: it failed “${checkTitle(quarantined.check)}”${where}. Servers that failed with it are exonerated.`,
     };
   }
+  const sentence = quarantined && BLAMELESS.get(quarantined.check);
+  if (sentence) return { guilty: "nobody", sentence };
   const last = attributions.at(-1);
   if (last) return attributed(last);
   if (quarantined)

@@ -259,6 +259,11 @@ const KNOWN: Readonly<Record<string, Known>> = {
     asks: "Please end other work on the machine, or give it more processors.",
     path: "/nodes",
   },
+  "near-limit": {
+    did: "Requests that exceed the limit will fail with 422.",
+    asks: "Please change the application so that it stays below the limit.",
+    path: "/incidents",
+  },
   "disk-damage": { did: "It is repaired from the other members.", asks: null, path: "/state" },
   "worker-attempt": { did: "It got nothing.", asks: "Please look at what the code tried.", path: "/incidents" },
   "link-violation": { did: "It was refused.", asks: "Please look at why.", path: "/incidents" },

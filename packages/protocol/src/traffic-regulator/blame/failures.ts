@@ -66,7 +66,9 @@ export function failAttempt(regulator: Regulator, request: PendingRequest, faile
     publish(regulator, { kind: "attemptFailed", requestId, attempt: number, server, cause: `${detector}: ${check}` });
   }
   doom(regulator, request, attempt, change, `${check} of ${attempt.server}`);
-  discardServer(regulator, attempt, requestId, failed);
+  // Honest servers report limits. One that lies about it is discarded when the shadow run passes.
+  const isLimit = detector === "crash" && check === "oversize" && request.disposition === "shadow";
+  if (!isLimit) discardServer(regulator, attempt, requestId, failed);
 }
 
 /**

@@ -4,6 +4,7 @@ import type { PendingRequest, RequestEvent } from "../logs/index.ts";
 import { Audits } from "./audits.ts";
 import { Breaker } from "./breaker.ts";
 import { Equivocations } from "./divergence.ts";
+import { RecentFailures } from "./handler-failures.ts";
 import { LatenessWatch } from "./lateness/index.ts";
 import { MisbehaviourLedger } from "./misbehaviour.ts";
 import { Quarantine } from "./quarantine.ts";
@@ -32,6 +33,7 @@ export interface Findings {
   readonly equivocations: Equivocations;
   readonly suspects: Suspects;
   readonly shadows: ShadowRuns;
+  readonly recentFailures: RecentFailures;
   /** Principals with a verified request. */
   readonly inGoodStanding: Set<string>;
   /** Principals that have sent what a signature names. */
@@ -55,6 +57,7 @@ export const openBlame = (onward: Onward): Findings => ({
   equivocations: new Equivocations(),
   suspects: new Suspects(),
   shadows: new ShadowRuns(),
+  recentFailures: new RecentFailures(),
   inGoodStanding: new Set(),
   recognised: new Set(),
   withheld: new Set(),

@@ -4,6 +4,7 @@ import { addFact, type Blame, note, type PendingRequest } from "../logs/index.ts
 import type { ShadowJudgement } from "./attribution.ts";
 import { forgiveEarlier } from "./exoneration.ts";
 import { clearSuspicion, discardServer } from "./failures.ts";
+import { confirmedFailureOf, keepsThrowing } from "./handler-failures.ts";
 import type { Regulator } from "./room.ts";
 import { evidenceOf } from "./trail.ts";
 import { isWithheld, withhold } from "./withholding.ts";
@@ -37,6 +38,8 @@ export function attribute(
     if (blame?.direct && !blame.areReadsVoid) {
       const { server, incarnation } = blame;
       const evidence = `failed ${blame.check}; the shadow run passed with result ${judgement.resultDigest}`;
+      // It is gone already, unless it had only reported a limit.
+      discardServer(regulator, blame, requestId, blame);
       addFact(regulator, { kind: "serverConvicted", server, incarnation, requestId, evidence });
       note(regulator, request, { kind: "convicted", server, evidence });
       regulator.blame.suspects.convicted(record.clientId, `${server} ${incarnation}`, regulator.turn.now);
@@ -51,25 +54,41 @@ export function attribute(
     request.isRehearsed = true;
     request.untestable = 0;
     clearSuspicion(regulator, request);
+    regulator.blame.recentFailures.remove(record);
     forgiveEarlier(regulator, request);
     regulator.blame.onward.advance(request, "innocent");
     return;
   }
   if (judgement.kind === "untestable") request.blamed = false;
-  else {
-    const { check, detail } = judgement;
-    // What the shadow run found is about the request; a crash or silence of the first attempt says less.
-    if (!blame) request.blame = blameOfRehearsal(request, check, detail);
-    else if (!blame.direct || blame.detector !== "acceptance-test")
-      request.blame = { ...blame, check, detail: `${blame.detail}; ${detail}`.slice(0, 2_000) };
-    // The first attempt's own words, where there was one.
-    const fault = { operation: record.operation, check, detail: blame?.direct ? blame.detail : detail };
-    if (isWithheld(regulator, request, fault)) {
-      request.blamed = false;
-      if (withhold(regulator, request, check)) return;
-    }
-  }
+  else if (blameMalformed(regulator, request, judgement) === "withheld") return;
   regulator.blame.onward.advance(request, "malformed");
+}
+
+/** Records what the request failed and whether its sender is blamed. `withheld`: it waits for another version. */
+function blameMalformed(
+  regulator: Regulator,
+  request: PendingRequest,
+  judgement: Extract<ShadowJudgement, { kind: "malformed" }>,
+): "withheld" | "closed" {
+  const { blame, record } = request;
+  const failure = confirmedFailureOf(regulator, request);
+  const check = failure ?? judgement.check;
+  // The first attempt's own words, where there was one that failed in this way.
+  const detail = blame?.direct && (!failure || blame.check === failure) ? blame.detail : judgement.detail;
+  if (failure) {
+    const found = { detector: "crash", reason: "crash", check, detail, failure } as const;
+    request.blame = { ...(blame ?? blameOfRehearsal(request, check, detail)), ...found };
+    request.blamed = failure === "thrown" && keepsThrowing(regulator, request);
+    regulator.blame.recentFailures.add(record, regulator.turn.now);
+    // A limit says nothing against the version: its other requests are served as before.
+    if (failure === "oversize") return "closed";
+  } else if (!blame) request.blame = blameOfRehearsal(request, check, detail);
+  // What the shadow run found is about the request; a crash or silence of the first attempt says less.
+  else if (!blame.direct || blame.detector !== "acceptance-test")
+    request.blame = { ...blame, check, detail: `${blame.detail}; ${judgement.detail}`.slice(0, 2_000) };
+  if (!isWithheld(regulator, request, { operation: record.operation, check, detail })) return "closed";
+  request.blamed = false;
+  return withhold(regulator, request, check) ? "withheld" : "closed";
 }
 
 /** Whoever failed with it: the first attempt's server, and those whose shadow runs failed too. */

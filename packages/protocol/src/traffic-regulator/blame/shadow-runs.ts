@@ -342,7 +342,9 @@ function conclude(regulator: Regulator, run: ShadowRun, timedOut: boolean): void
 function isConfirmed(regulator: Regulator, run: ShadowRun, check: string): boolean {
   const { shadows } = regulator.blame;
   const { wanted } = regulator;
-  if (failsSuspectCheck(regulator, run.request, check)) return true;
+  const isSuspectCheck = failsSuspectCheck(regulator, run.request, check);
+  // That a handler threw is only its server's word, so a second process has to confirm it.
+  if (isSuspectCheck && run.failure !== "thrown") return true;
   const { request, server, incarnation, failure } = run;
   const { blame, strikes } = request;
   const detector = failure === undefined ? "acceptance-test" : detectorOf(failure);
@@ -353,7 +355,7 @@ function isConfirmed(regulator: Regulator, run: ShadowRun, check: string): boole
   suspect(regulator, request);
   if (blame?.direct) strikes.set(`${blame.server} ${blame.incarnation}`, strikeKind(blame.detector, blame.check));
   shadows.accusers.set(request, [...(shadows.accusers.get(request) ?? []), { server, incarnation }]);
-  if (strikes.size >= PROCESSES_OF_A_FAULT && isUnproven(regulator, request)) return true;
+  if (strikes.size >= PROCESSES_OF_A_FAULT && (isSuspectCheck || isUnproven(regulator, request))) return true;
   return isStruckOut(strikes) || wanted?.strictPaper === true;
 }
 

@@ -6,6 +6,7 @@
  * What somebody gains who attacks meanwhile: he may try again. His changes fail as ever and none takes effect, the process that ran
  * them is discarded, and what comes after the first one runs alone in a worker of its own, few at a time.
  */
+import type { RequestId } from "@redoubt/shared";
 import type { ApplicationFault, PendingRequest } from "../logs/index.ts";
 import { type ProblemOptions, problemResponse } from "../problems.ts";
 import type { AdmittedRecord, RespondEffect } from "../types.ts";
@@ -63,13 +64,22 @@ export const isUnproven = (regulator: Regulator, { record, onTrial, internal }: 
 
 /** In development the client is told everything; elsewhere that would teach an attacker what the checks are. */
 export function faultResponse(
-  { wanted }: Regulator,
-  { operation, check, detail }: ApplicationFault,
+  regulator: Regulator,
+  fault: ApplicationFault,
   then: string,
   options: ProblemOptions,
 ): Pick<RespondEffect, "status" | "headers" | "bodyText"> {
-  if (!wanted?.trial?.isDevelopment) return problemResponse("withheld", { ...options, detail: then });
-  const { requestId } = options;
-  const fault = `${operation} failed (${check}): ${detail.slice(0, DETAIL_MAX)}`;
-  return problemResponse("application-fault", { detail: `${fault}\n${then}`, ...(requestId ? { requestId } : {}) });
+  if (!regulator.wanted?.trial?.isDevelopment) return problemResponse("withheld", { ...options, detail: then });
+  return errorResponse(regulator, fault, then, options.requestId);
+}
+
+/** 500; what failed is in it only in development. */
+export function errorResponse(
+  { wanted }: Regulator,
+  { operation, check, detail }: ApplicationFault,
+  then: string,
+  requestId: RequestId | undefined,
+): Pick<RespondEffect, "status" | "headers" | "bodyText"> {
+  const fault = wanted?.trial?.isDevelopment ? `${operation} failed (${check}): ${detail.slice(0, DETAIL_MAX)}\n` : "";
+  return problemResponse("application-fault", { detail: `${fault}${then}`, ...(requestId ? { requestId } : {}) });
 }

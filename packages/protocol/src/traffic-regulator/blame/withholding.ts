@@ -12,7 +12,7 @@ import type { CircuitName } from "../types.ts";
 import { exonerate, takeBack } from "./exoneration.ts";
 import { clearSuspicion } from "./failures.ts";
 import type { Regulator } from "./room.ts";
-import { faultResponse, isOnTrial, isUnproven } from "./trial.ts";
+import { errorResponse, faultResponse, isOnTrial, isUnproven } from "./trial.ts";
 
 /** Withheld requests kept in L3; beyond, and beyond each client's share, they are closed without blame. */
 const WITHHELD_MAX = 1_000;
@@ -44,6 +44,7 @@ export function isWithheld(regulator: Regulator, request: PendingRequest, fault:
   );
   if (unproven) request.fault = fault;
   if (tripped) trip(regulator, circuit, since, request);
+  if (withhold && fault.check === "thrown") request.fault = fault;
   if (withhold) {
     breaker.noteWithheld(circuit);
     remember(regulator, circuit);
@@ -99,17 +100,22 @@ export function withhold(regulator: Regulator, request: PendingRequest, check: s
 const WAITS_FOR_VERSION =
   "The application is at fault, not the request. It was not carried out; once the application is corrected, the same Idempotency-Key carries it out.";
 
+function withheldResponse(
+  regulator: Regulator,
+  { requestId, fault, withheldFor }: PendingRequest,
+): ReturnType<typeof problemResponse> {
+  const options = { requestId, retryAfterSeconds: RETRY_AFTER_SECONDS };
+  if (fault && withheldFor === "thrown") return errorResponse(regulator, fault, WAITS_FOR_VERSION, requestId);
+  if (fault) return faultResponse(regulator, fault, WAITS_FOR_VERSION, options);
+  const detail = "It was not carried out. Repeat the request with the same Idempotency-Key.";
+  return problemResponse("withheld", { ...options, detail });
+}
+
 /** Not definite: the same key is served when the version is rolled back. */
 export function answerWithheld(regulator: Regulator, request: PendingRequest): void {
-  const { requestId, exchanges } = request;
+  const { exchanges } = request;
   if (exchanges.length === 0) return;
-  const options = { requestId, retryAfterSeconds: RETRY_AFTER_SECONDS };
-  const answer = request.fault
-    ? faultResponse(regulator, request.fault, WAITS_FOR_VERSION, options)
-    : problemResponse("withheld", {
-        ...options,
-        detail: "It was not carried out. Repeat the request with the same Idempotency-Key.",
-      });
+  const answer = withheldResponse(regulator, request);
   regulator.traffic.count("withheld");
   note(regulator, request, {
     kind: "answered",
@@ -192,14 +198,19 @@ export function reviewBreaker(regulator: Regulator): void {
 const isOfOperation = ({ record }: PendingRequest, { applicationVersion, operation }: CircuitName): boolean =>
   record.applicationVersion === applicationVersion && record.operation === operation;
 
-/** True when a shadow run comes before the attempt: a check of its operation is suspect, or another version condemned the input. */
+/**
+ * True when a shadow run comes before the attempt: a check of its operation is suspect, another version condemned the input,
+ * or its principal's last call of the operation exceeded a limit or threw.
+ */
 export const isToRehearse = (
-  { blame: { breaker }, turn: { wall } }: Regulator,
+  { blame: { breaker, recentFailures }, turn: { now, wall } }: Regulator,
   { record, isRehearsed, internal, condemnedAs }: PendingRequest,
 ): boolean =>
   !isRehearsed &&
   !internal &&
-  (condemnedAs !== undefined || breaker.isSuspect(record.applicationVersion, record.operation, wall));
+  (condemnedAs !== undefined ||
+    recentFailures.has(record, now) ||
+    breaker.isSuspect(record.applicationVersion, record.operation, wall));
 
 /** A rehearsal failed the very check that is suspect: no further run is needed to withhold it. */
 export const failsSuspectCheck = (regulator: Regulator, request: PendingRequest, check: string): boolean =>

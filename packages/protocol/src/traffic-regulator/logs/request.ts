@@ -159,6 +159,8 @@ export interface Blame {
   readonly areReadsVoid?: true;
   /** False: it was only inside a worker that crashed, and is screened alone before it runs again. */
   readonly direct: boolean;
+  /** Set once distinct processes have confirmed it. */
+  readonly failure?: "oversize" | "thrown";
 }
 
 /** How a request leaves L3. */

@@ -8,6 +8,7 @@ import { isExempt } from "../addresses.ts";
 import {
   clearSuspicion,
   considerAudit,
+  failureResponse,
   faultResponse,
   isByTimeAlone,
   judgeDivergenceNow,
@@ -135,6 +136,7 @@ function endQuarantined(regulator: Regulator, request: PendingRequest, hold: Hol
     executionServer: blame?.server ?? "",
     blamed,
     ...(spared ? { spared } : {}),
+    ...(blame?.failure ? { failure: blame.failure } : {}),
     at: Math.trunc(regulator.turn.wall),
     ...(hold ? { hold } : {}),
   };
@@ -145,7 +147,8 @@ function endQuarantined(regulator: Regulator, request: PendingRequest, hold: Hol
   const answer = quarantineResponse(regulator, entry);
   noteAnswered(regulator, request, answer.status, hold ? "held" : "closed");
   quarantineRequest(regulator, entry, request.trace.seen);
-  if (blamed && !spared) learnExactSignature(regulator, entry);
+  // The same input may throw for everybody, and a signature would block them all.
+  if (blamed && !spared && !entry.failure) learnExactSignature(regulator, entry);
   for (const { exchange } of request.exchanges) respond(regulator, exchange, answer);
 }
 
@@ -155,11 +158,12 @@ function endQuarantined(regulator: Regulator, request: PendingRequest, hold: Hol
  */
 export function quarantineResponse(
   regulator: Regulator,
-  entry: Pick<QuarantinedRecord, "requestId" | "operation" | "blamed" | "check" | "detail" | "hold">,
+  entry: Pick<QuarantinedRecord, "requestId" | "operation" | "blamed" | "check" | "detail" | "hold" | "failure">,
 ): Omit<RespondEffect, "kind" | "exchange"> {
   const { requestId, operation, blamed, check, hold } = entry;
   if (hold) return heldResponse({ requestId, operation, hold });
   if (blamed || check === "closed-before") return problemResponse("rejected", { requestId });
+  if (entry.failure) return failureResponse(regulator, entry);
   return faultResponse(regulator, entry, NEVER_UNDER_THIS_KEY, { requestId, retryAfterSeconds: 60 });
 }
 
@@ -193,6 +197,7 @@ export function quarantineRequest(regulator: Regulator, entry: QuarantinedRecord
     evidence: {
       blamed,
       ...(entry.spared ? { spared: true } : {}),
+      ...(entry.failure ? { failure: entry.failure } : {}),
       ...(entry.signature === undefined ? {} : { signature: entry.signature }),
       // What led here outlives this process with the fact.
       ...(trace ? { trace } : {}),
