@@ -66,7 +66,7 @@ test("@long an instant message leads to the console where people use it, and ans
     const alert = heard.find((text) => text.includes("xaver")) ?? "";
     const [, order = "", number = ""] = /(ack R-(\d+))/.exec(alert) ?? [];
     server.say(ADA, "redoubt@localhost", order);
-    await expect.poll(() => heard.at(-1)).toMatch(new RegExp(`^You have taken on R-${number}: Quarantined`));
+    await expect.poll(() => heard.at(-1)).toMatch(new RegExp(`^Acknowledged R-${number}: Quarantined`));
 
     // Its first link leads whoever is not logged in there to the log-in, and then to the request.
     const [link = "", incident = ""] = alert.match(/https?:\S+/g) ?? [];

@@ -11,6 +11,7 @@ import { createServer } from "node:net";
  * @property {string} server `xmpp://127.0.0.1:PORT`
  * @property {(account: string) => string[]} kept texts for somebody who is not logged in
  * @property {(from: string, to: string, text: string) => void} say
+ * @property {(account: string, id: string, condition: string) => void} bounce returns a message later, as a remote server does
  * @property {() => void} disconnectAll as a server does that is started again
  * @property {() => Promise<void>} stop
  */
@@ -23,6 +24,10 @@ const ENTITIES = { "&lt;": "<", "&gt;": ">", "&quot;": '"', "&apos;": "'", "&amp
 
 /** @param {string} stanza @param {string} name */
 const attribute = (stanza, name) => new RegExp(`^<[^>]*\\s${name}=["']([^"']*)["']`).exec(stanza)?.[1] ?? "";
+
+/** @param {string} id @param {string} condition */
+const errorAbout = (id, condition) =>
+  `<message type="error" id="${id}"><error type="cancel"><${condition}/></error></message>`;
 
 /** @param {string} stanza */
 const textOf = (stanza) =>
@@ -49,8 +54,7 @@ export async function startXmppServer(passwords) {
     const there = online.get(to);
     if (there) there.write(stanza.replace("<message", `<message from="${from}/1"`));
     else if (kept.has(to)) kept.get(to)?.push(textOf(stanza));
-    else
-      return `<message type="error" id="${attribute(stanza, "id")}"><error type="cancel"><item-not-found/></error></message>`;
+    else return errorAbout(attribute(stanza, "id"), "item-not-found");
     return "";
   }
 
@@ -110,6 +114,7 @@ export async function startXmppServer(passwords) {
     server: `xmpp://127.0.0.1:${address.port}`,
     kept: (account) => kept.get(account) ?? [],
     say: (from, to, text) => void pass(`<message type="chat" to="${to}"><body>${text}</body></message>`, from),
+    bounce: (account, id, condition) => void online.get(account)?.write(errorAbout(id, condition)),
     disconnectAll,
     async stop() {
       const closed = once(listener, "close");

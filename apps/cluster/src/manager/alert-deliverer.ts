@@ -17,6 +17,8 @@ export type AlertContent = {
   readonly signingKey?: string;
   readonly event?: FeedEvent;
   readonly incident?: AlertedIncident;
+  /** Set by the outbox when the message had failed and is sent again after the channel has recovered. */
+  readonly resent?: true;
 };
 
 export interface AlertedIncident {
@@ -54,6 +56,8 @@ const RETRY_MAX_MS = 15 * 60_000;
 const ASKED_MAX_MS = 24 * 3_600_000;
 /** About a day with the pauses above. */
 const ATTEMPTS_MAX = 100;
+/** An XMPP server reports that it cannot reach another one only after its own timeout, usually 90 s. */
+const BOUNCE_WINDOW_MS = 150_000;
 
 const claimEnd = (): Date => new Date(Date.now() + CLAIM_MS);
 
@@ -66,6 +70,8 @@ export class AlertDeliverer {
   readonly #name = `manager-${process.pid}`;
   /** What is being sent, by delivery. */
   readonly #sending = new Map<string, Promise<void>>();
+  /** XMPP subscriptions that count as healthy unless a message bounces before the timer ends. */
+  readonly #unconfirmed = new Map<string, NodeJS.Timeout>();
   #keeping: NodeJS.Timeout | undefined;
   #timer: NodeJS.Timeout | undefined;
   #isWorking = false;
@@ -92,6 +98,22 @@ export class AlertDeliverer {
     await Promise.race([Promise.all(this.#sending.values()), limit]);
     clearTimeout(patience);
     clearInterval(this.#keeping);
+    for (const timer of this.#unconfirmed.values()) clearTimeout(timer);
+  }
+
+  /** An XMPP message that counted as sent came back: its attempt has failed after all. */
+  async bounced(deliveryId: string, attempt: WebhookOutcome): Promise<void> {
+    try {
+      await this.#sending.get(deliveryId);
+      const delivery = await this.#parts.database.persistently((store) =>
+        store.outbox.reclaim(deliveryId, "xmpp", this.#name, claimEnd()),
+      );
+      if (delivery === null) return;
+      await this.#record(delivery, { ...attempt, reply: `bounced: ${attempt.reply}` });
+      this.wake();
+    } catch (error) {
+      this.#waits(error);
+    }
   }
 
   /** There is something to send. */
@@ -159,14 +181,48 @@ export class AlertDeliverer {
       await this.#parts.database.persistently((store) => store.outbox.drop(delivery.id, this.#name));
       return;
     }
-    const attempt = await this.#parts.senders.send(delivery);
-    const outcome = outcomeOf(attempt, delivery.attempts);
+    if (await this.#isSuperseded(delivery)) {
+      const outcome = { kind: "failed", reply: "not retried: a later message of this incident was delivered" } as const;
+      await this.#complete(delivery, outcome);
+      return;
+    }
+    await this.#record(delivery, await this.#parts.senders.send(delivery));
+  }
+
+  /** Test messages and codes take this path too, so what they show is true of real alerts. */
+  async #record(delivery: ClaimedDelivery, attempt: WebhookOutcome): Promise<void> {
+    const { subscription, attempts, purpose } = delivery;
+    const { database, channels } = this.#parts;
+    const outcome = outcomeOf(attempt, attempts);
+    if (outcome.kind !== "sent") {
+      clearTimeout(this.#unconfirmed.get(subscription.id));
+      this.#unconfirmed.delete(subscription.id);
+      if (outcome.kind === "failed" || attempts >= DEAD_ATTEMPTS) await channels.failed(subscription, outcome.reply);
+    } else {
+      if (purpose === "test")
+        await database.persistently((store) => store.outbox.retryNow({ id: subscription.id }, new Date()));
+      if (subscription.channel === "xmpp") this.#confirmLater(subscription.id);
+      else await channels.succeeded(subscription.id);
+    }
+    await this.#complete(delivery, outcome);
+  }
+
+  /** Otherwise every retry would close the incident about the channel, and every bounce would open a new one. */
+  #confirmLater(subscriptionId: string): void {
+    if (this.#closed || this.#unconfirmed.has(subscriptionId)) return;
+    const confirm = (): void => {
+      this.#unconfirmed.delete(subscriptionId);
+      this.#parts.channels.succeeded(subscriptionId).then(
+        () => this.wake(),
+        (error: unknown) => this.#waits(error),
+      );
+    };
+    this.#unconfirmed.set(subscriptionId, setTimeout(confirm, BOUNCE_WINDOW_MS));
+  }
+
+  async #complete(delivery: ClaimedDelivery, outcome: DeliveryOutcome): Promise<void> {
     const { database, feed } = this.#parts;
-    await database.persistently(async (store) => {
-      await store.outbox.complete(delivery.id, this.#name, outcome, new Date());
-      if (attempt.kind === "failed" && attempt.refused)
-        await store.subscriptions.flag(delivery.subscriptionId, attempt.reply, new Date());
-    });
+    await database.persistently((store) => store.outbox.complete(delivery.id, this.#name, outcome, new Date()));
     void feed.record({
       kind: "alert.delivery",
       severity: outcome.kind === "failed" ? "warning" : "info",
@@ -176,8 +232,15 @@ export class AlertDeliverer {
       state: outcome.kind === "sent" ? "sent" : outcome.kind === "retry" ? "delayed" : "failed",
       detail: outcome.reply.slice(0, 500),
     });
-    if (outcome.kind === "failed" || delivery.attempts >= DEAD_ATTEMPTS || outcome.kind === "sent")
-      await this.#parts.channels.took(delivery.subscription, outcome.kind === "sent" ? null : outcome.reply);
+  }
+
+  /** A message that bounced or had failed must not arrive after a later one: "opened" would follow "resolved". */
+  async #isSuperseded({ id, subscriptionId, incidentId, attempts }: ClaimedDelivery): Promise<boolean> {
+    if (incidentId === null || attempts === 1) return false;
+    const history = await this.#parts.database.persistently((store) =>
+      store.outbox.history(subscriptionId, incidentId),
+    );
+    return history.slice(history.findIndex((each) => each.id === id) + 1).some(({ state }) => state === "sent");
   }
 
   /** Whoever is called only when nobody takes an incident on: is it so? Who was called is told that it is over. */

@@ -141,7 +141,7 @@ test("what cannot be delivered is kept, said to be delayed, and tried again late
   await alerts.remove(subscriptionId);
 });
 
-test("an address that is gone is flagged and gets nothing more", async () => {
+test("an address that is gone is flagged", async () => {
   status = 410;
   const { subscriptionId } = await subscribe(url, "info");
   const state = async () => (await alerts.list(ada.name)).find((one) => one.subscriptionId === subscriptionId)?.state;

@@ -18,6 +18,7 @@ import {
 import type { AuditLog } from "./administration-port/audit.ts";
 import { type AlertContent, AlertDeliverer } from "./alert-deliverer.ts";
 import { AlertQueue, CURSOR } from "./alert-queue.ts";
+import { AlertResender } from "./alert-resender.ts";
 import type { ManagerFeed } from "./feed.ts";
 import type { Incidents } from "./incidents.ts";
 import { type MaintainedNodes, Maintenance } from "./maintenance.ts";
@@ -34,6 +35,8 @@ export interface AlertsParts extends AlertSenderParts, MaintainedNodes {
   readonly feed: ManagerFeed;
   readonly incidents: Pick<Incidents, "report" | "close">;
   readonly log: Logger;
+  /** How often open incidents are sent to Alertmanager again. */
+  readonly resendMs?: number;
 }
 
 const codeHash = (subscriptionId: string, code: string): string =>
@@ -42,6 +45,7 @@ const codeHash = (subscriptionId: string, code: string): string =>
 export class Alerts {
   readonly #parts: AlertsParts;
   readonly #deliverer: AlertDeliverer;
+  readonly #resender: AlertResender;
   readonly #queue: AlertQueue;
   readonly silences: Silences;
   readonly maintenance: Maintenance;
@@ -52,8 +56,13 @@ export class Alerts {
   constructor(parts: AlertsParts) {
     this.#parts = parts;
     this.answers = new Answers(parts.database);
-    this.senders = new AlertSenders(parts, (from, text) => this.answers.answer("xmpp", from, text));
-    this.#channels = new DeadChannels(parts.incidents);
+    this.senders = new AlertSenders(
+      parts,
+      (from, text) => this.answers.answer("xmpp", from, text),
+      (id, outcome) => void this.#deliverer.bounced(id, outcome),
+    );
+    this.#channels = new DeadChannels(parts.database, parts.incidents);
+    this.#resender = new AlertResender({ ...parts, sender: this.senders.alertmanager, channels: this.#channels });
     this.#deliverer = new AlertDeliverer({ ...parts, senders: this.senders, channels: this.#channels });
     this.silences = new Silences(parts.database);
     this.maintenance = new Maintenance(parts.database, parts);
@@ -76,11 +85,13 @@ export class Alerts {
     this.#queue.open(typeof stored === "number" ? stored : feed.latest);
     this.senders.xmpp.open();
     this.#deliverer.start();
+    this.#resender.start(this.#parts.resendMs);
   }
 
   /** Resolves when what is being sent is written down. */
   async close(): Promise<void> {
     this.#queue.close();
+    this.#resender.close();
     await this.#deliverer.close();
     this.senders.xmpp.close();
   }
@@ -147,8 +158,8 @@ export class Alerts {
     });
     await this.#enqueue(id, "verification", `verification:${id}`, {
       purpose: "verification",
-      subject: "Your code for alerts of Redoubt",
-      text: `The code is ${code}.\nType it in where you added this address to get alerts here.\n`,
+      subject: "Redoubt verification code",
+      text: `The code is ${code}.\nEnter it on the Alerts page to receive alerts at this address.\n`,
       code,
       // A webhook learns with its code how to check signatures.
       ...(request.channel === "webhook" ? { signingKey: deriveWebhookKey(this.#parts.webhookKey, id) } : {}),
@@ -177,18 +188,43 @@ export class Alerts {
   async remove(subscriptionId: string): Promise<void> {
     const removed = await this.#parts.database.answering((store) => store.subscriptions.remove(subscriptionId));
     if (!removed) throw new AdministrationError("not-found", "There is no such subscription.", "subscriptionId");
+    this.senders.alertmanager.forget(subscriptionId);
     void this.#channels.removed(subscriptionId);
+  }
+
+  /** Changes which alerts a subscription gets, and when. It stays verified. */
+  async update(subscriptionId: string, filter: Omit<NewSubscription, "channel" | "address">): Promise<Subscription> {
+    const { kinds: events, minimumSeverity, afterMinutes } = filter;
+    await this.#parts.database.answering(async (store) => {
+      await store.subscriptions.update(subscriptionId, { events, minimumSeverity, afterMinutes });
+      await store.outbox.reschedule(subscriptionId, afterMinutes);
+    });
+    this.#deliverer.wake();
+    return this.#one(subscriptionId);
+  }
+
+  /** A new address gets a subscription of its own: the signing key and unsubscribe links of the old one must stop working. */
+  async replace(subscriptionId: string, request: NewSubscription, actor: Actor): Promise<Subscription> {
+    const added = await this.add(request, actor);
+    await this.remove(subscriptionId);
+    return added;
+  }
+
+  /** The sender of this channel was reconfigured, so its deliveries need not wait for their back-off. */
+  async retryNow(channel: Subscription["channel"]): Promise<void> {
+    await this.#parts.database.answering((store) => store.outbox.retryNow({ channel }, new Date()));
+    this.#deliverer.wake();
   }
 
   /** Through the same outbox as real alerts. */
   async testSend(subscriptionId: string): Promise<Delivery> {
     const subscription = await this.#one(subscriptionId);
-    if (subscription.state === "unverified")
-      throw new AdministrationError("refused", "This address has not been verified: it gets nothing but its code.");
+    if (subscription.verifiedAt === null)
+      throw new AdministrationError("refused", "This address has not been verified: enter its code first.");
     const id = await this.#enqueue(subscriptionId, "test", `test:${randomUUID()}`, {
       purpose: "test",
-      subject: "Test alert of Redoubt",
-      text: "This is a test. Real alerts go the same way.\n",
+      subject: "Redoubt test alert",
+      text: "This is a test. Real alerts are delivered the same way.\n",
     });
     const found = (await this.deliveries(null, 100)).find(({ deliveryId }) => deliveryId === id);
     if (!found) throw new AdministrationError("unavailable", "The test was queued and is not visible yet.");

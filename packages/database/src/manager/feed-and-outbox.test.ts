@@ -134,7 +134,31 @@ describe("the outbox", () => {
     expect(await managers.store.outbox.list({ owner: "ben", limit: 100 })).toEqual([]);
   });
 
-  test("a code is void after five wrong ones, and only a verified, unflagged address is active", async () => {
+  test("hands out the messages of an incident in order, and holds up no others", async () => {
+    const { outbox } = managers.store;
+    const about = (incidentId: string, stage: string, notBefore = at) =>
+      delivery(`${incidentId} ${stage}`, { incidentId, message: { incident: { stage } }, notBefore });
+    const claim = async (now: Date) => (await outbox.claim("sender", 10, now, later(900))).map(({ id }) => id);
+    const sent = (id: string) => outbox.complete(id, "sender", { kind: "sent", reply: "250" }, at);
+    await outbox.enqueue([
+      about("1", "over"),
+      about("1", "worse", later(600)),
+      about("1", "opened"),
+      about("2", "opened"),
+    ]);
+    expect(await claim(at)).toEqual(["1 opened", "2 opened"]);
+    expect(await claim(at)).toEqual([]);
+    await sent("2 opened");
+    await outbox.complete("1 opened", "sender", { kind: "retry", reply: "451", nextAttemptAt: later(50) }, at);
+    expect(await outbox.nextDue()).toEqual(later(50));
+    expect(await claim(later(49))).toEqual([]);
+    for (const id of ["1 opened", "1 worse", "1 over"]) {
+      expect(await claim(later(50))).toEqual([id]);
+      await sent(id);
+    }
+  });
+
+  test("a code is void after five wrong ones, and a verified address is active even when it is flagged", async () => {
     const right = "c".repeat(64);
     const wrong = "d".repeat(64);
     for (let attempt = 1; attempt <= 4; attempt++) {
@@ -146,7 +170,7 @@ describe("the outbox", () => {
     expect(await managers.store.subscriptions.verify("none", right, at)).toBe("not-found");
     expect((await managers.store.subscriptions.active()).map(({ id }) => id)).toEqual(["subscription-1"]);
     await managers.store.subscriptions.flag("subscription-1", "550 no such user", at);
-    expect(await managers.store.subscriptions.active()).toEqual([]);
+    expect(await managers.store.subscriptions.active()).toMatchObject([{ flaggedAt: at }]);
     expect(await managers.store.subscriptions.remove("subscription-1")).toBe(true);
     expect(await managers.store.outbox.list({ owner: "ada", limit: 1 })).toEqual([]);
   });

@@ -1,8 +1,9 @@
 /**
  * Outbox of alerts. Queueing is idempotent by key; a claim is exclusive, also between processes, and lapses, so that a
  * process that dies while sending loses nothing. A message may be sent twice when that happens, never not at all.
+ * The messages of one incident to one subscription are handed out one at a time and in order.
  */
-import type { AlertDelivery, AlertSubscription, PrismaClient } from "../generated/manager/client.ts";
+import { type AlertDelivery, type AlertSubscription, Prisma, type PrismaClient } from "../generated/manager/client.ts";
 import { storableJson, storableText } from "./storable.ts";
 
 export interface NewDelivery {
@@ -39,6 +40,24 @@ export const deliveryRow = ({ notBefore, eventNumber, incidentId, ...delivery }:
   nextAttemptAt: notBefore,
 });
 
+/** Orders the messages of one incident, whatever the clock did between them. */
+const stage = Prisma.sql`CASE "message"->'incident'->>'stage' WHEN 'opened' THEN 0 WHEN 'over' THEN 2 ELSE 1 END`;
+
+/**
+ * The first unfinished message of each incident and subscription, and when it is due. An escalation that was put off is due as soon
+ * as its incident is resolved, so that it does not hold up the message that says so.
+ */
+const heads = Prisma.sql`
+  SELECT DISTINCT ON ("subscriptionId", thread) "id", "state", "attempts",
+         CASE WHEN "state" = 'sending' THEN "claimedUntil"
+              WHEN "attempts" = 0 AND max(stage) OVER (PARTITION BY "subscriptionId", thread) = 2 THEN "createdAt"
+              ELSE "nextAttemptAt" END AS due
+    FROM (SELECT *, ${stage} AS stage, coalesce("incidentId"::text, "message"->'event'->>'incidentId', "id") AS thread
+            FROM "AlertDelivery" WHERE "state" IN ('queued', 'sending')) AS pending
+   ORDER BY "subscriptionId", thread, "state" = 'sending' DESC, stage, "createdAt", "eventNumber"`;
+
+const ofOpenIncident = Prisma.sql`"incidentId" IN (SELECT "id" FROM "IncidentGroup" WHERE "closedAt" IS NULL)`;
+
 export class OutboxRepository {
   readonly #client: PrismaClient;
 
@@ -61,10 +80,9 @@ export class OutboxRepository {
       UPDATE "AlertDelivery" SET "state" = 'sending', "attempts" = "attempts" + 1, "claimedBy" = ${by},
              "claimedUntil" = to_timestamp(${until.getTime()} / 1000.0)
        WHERE "id" IN (
-         SELECT "id" FROM "AlertDelivery"
-          WHERE ("state" = 'queued' AND "nextAttemptAt" <= to_timestamp(${now.getTime()} / 1000.0))
-             OR ("state" = 'sending' AND "claimedUntil" <= to_timestamp(${now.getTime()} / 1000.0))
-          ORDER BY "nextAttemptAt", "id" LIMIT ${limit} FOR UPDATE SKIP LOCKED)
+         SELECT delivery."id" FROM "AlertDelivery" AS delivery JOIN (${heads}) AS head USING ("id", "state", "attempts")
+          WHERE head.due <= to_timestamp(${now.getTime()} / 1000.0)
+          ORDER BY head.due, delivery."id" LIMIT ${limit} FOR UPDATE OF delivery SKIP LOCKED)
       RETURNING "id"`;
     return this.#client.alertDelivery.findMany({
       where: { id: { in: claimed.map(({ id }) => id) } },
@@ -95,6 +113,54 @@ export class OutboxRepository {
     return count === 1;
   }
 
+  /** Takes back a delivery that counted as sent on this channel, for `by` to complete anew. Null when there is none. */
+  async reclaim(id: string, channel: string, by: string, until: Date): Promise<ClaimedDelivery | null> {
+    const { count } = await this.#client.alertDelivery.updateMany({
+      where: { id, state: "sent", subscription: { channel } },
+      data: { state: "sending", claimedBy: by, claimedUntil: until },
+    });
+    return count === 0
+      ? null
+      : this.#client.alertDelivery.findUnique({ where: { id }, include: { subscription: true } });
+  }
+
+  /** Ends the back-off of the deliveries to one subscription, or to all of one channel. */
+  async retryNow(subscription: { id: string } | { channel: string }, now: Date): Promise<void> {
+    const where = { subscription, state: "queued", attempts: { gt: 0 }, nextAttemptAt: { gt: now } };
+    await this.#client.alertDelivery.updateMany({ where, data: { nextAttemptAt: now } });
+  }
+
+  /** Queues the failed messages of open incidents again, each at most once: its content may be what the receiver rejects. */
+  async requeueFailed(subscriptionId: string): Promise<void> {
+    await this.#client.$executeRaw`
+      UPDATE "AlertDelivery" SET "state" = 'queued', "message" = "message" || '{"resent": true}'::jsonb
+       WHERE "subscriptionId" = ${subscriptionId} AND "state" = 'failed' AND "message"->'resent' IS NULL AND ${ofOpenIncident}`;
+  }
+
+  /** Applies a new escalation delay to the alerts that have not been attempted yet. */
+  async reschedule(subscriptionId: string, afterMinutes: number): Promise<void> {
+    await this.#client.$executeRaw`
+      UPDATE "AlertDelivery" SET "nextAttemptAt" = "createdAt" + ${afterMinutes}::int * interval '1 minute'
+       WHERE "subscriptionId" = ${subscriptionId} AND "state" = 'queued' AND "attempts" = 0 AND ${ofOpenIncident}`;
+  }
+
+  /** The messages of one incident to one subscription, in their order. */
+  history(subscriptionId: string, incidentId: bigint): Promise<AlertDelivery[]> {
+    return this.#client.$queryRaw<AlertDelivery[]>`
+      SELECT * FROM "AlertDelivery" WHERE "subscriptionId" = ${subscriptionId} AND "incidentId" = ${incidentId}
+       ORDER BY ${stage}, "createdAt", "eventNumber"`;
+  }
+
+  /** The last finished message of each open incident; none for an incident of which a message is being sent. */
+  ofOpenIncidents(subscriptionId: string): Promise<AlertDelivery[]> {
+    return this.#client.$queryRaw<AlertDelivery[]>`
+      SELECT * FROM (
+        SELECT DISTINCT ON ("incidentId") * FROM "AlertDelivery"
+         WHERE "subscriptionId" = ${subscriptionId} AND "state" <> 'queued' AND ${ofOpenIncident}
+         ORDER BY "incidentId", ${stage} DESC, "createdAt" DESC, "eventNumber" DESC) AS latest
+       WHERE "state" <> 'sending'`;
+  }
+
   /** Forgets what `by` was about to send and nobody wants any more. */
   async drop(id: string, by: string): Promise<void> {
     await this.#client.alertDelivery.deleteMany({ where: { id, claimedBy: by } });
@@ -109,8 +175,7 @@ export class OutboxRepository {
   /** When the next delivery is due or a claim lapses; null when nothing waits. */
   async nextDue(): Promise<Date | null> {
     const [row] = await this.#client.$queryRaw<{ due: Date | null }[]>`
-      SELECT min(CASE WHEN "state" = 'queued' THEN "nextAttemptAt" ELSE "claimedUntil" END) AS due
-        FROM "AlertDelivery" WHERE "state" IN ('queued', 'sending')`;
+      SELECT min(due) AS due FROM (${heads}) AS head`;
     return row?.due ?? null;
   }
 

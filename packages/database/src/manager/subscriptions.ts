@@ -45,9 +45,9 @@ export class SubscriptionRepository {
     return this.#client.alertSubscription.findUnique({ where: { id } });
   }
 
-  /** Those that alerts may be sent to: verified and not flagged. */
+  /** Those that alerts may be sent to: all that are verified. A flagged one could not recover if it got nothing. */
   async active(): Promise<AlertSubscription[]> {
-    return this.#client.alertSubscription.findMany({ where: { verifiedAt: { not: null }, flaggedAt: null } });
+    return this.#client.alertSubscription.findMany({ where: { verifiedAt: { not: null } } });
   }
 
   /** Compares the hash of the code that was typed in. A code is void after five wrong ones. */
@@ -68,10 +68,29 @@ export class SubscriptionRepository {
     return current.verificationFailures < verificationFailuresMax ? "wrong-code" : "void";
   }
 
-  /** Notes that the address was refused for good. */
+  /** Records that deliveries to the address fail, with the latest reason and the time of the first. */
   async flag(id: string, because: string, at: Date): Promise<void> {
-    const data = { flaggedAt: at, flaggedBecause: storableText(because) };
-    await this.#client.alertSubscription.updateMany({ where: { id, flaggedAt: null }, data });
+    await this.#client.$executeRaw`
+      UPDATE "AlertSubscription" SET "flaggedBecause" = ${storableText(because)},
+             "flaggedAt" = coalesce("flaggedAt", to_timestamp(${at.getTime()} / 1000.0))
+       WHERE "id" = ${id}`;
+  }
+
+  async unflag(id: string): Promise<void> {
+    await this.#client.alertSubscription.updateMany({ where: { id }, data: { flaggedAt: null, flaggedBecause: null } });
+  }
+
+  /** Changes which alerts it gets, and when. */
+  async update(
+    id: string,
+    {
+      events,
+      minimumSeverity,
+      afterMinutes,
+    }: Required<Pick<NewSubscription, "events" | "minimumSeverity" | "afterMinutes">>,
+  ): Promise<void> {
+    const data = { events: [...events], minimumSeverity, afterMinutes };
+    await this.#client.alertSubscription.updateMany({ where: { id }, data });
   }
 
   /** With its deliveries. False when there is none. */

@@ -1,9 +1,4 @@
 /** Alert mail over SMTP. */
-export {
-  checkMailServer,
-  type MailMessage,
-  type MailOutcome,
-  type MailSettings,
-  mailSettingsSchema,
-  sendMail,
-} from "./send-mail.ts";
+export { mailboxOf, mailboxSchema } from "./mail-address.ts";
+export type { MailOutcome } from "./mail-outcome.ts";
+export { checkMailServer, type MailMessage, type MailSettings, mailSettingsSchema, sendMail } from "./send-mail.ts";

@@ -6,7 +6,9 @@ import { afterEach, describe, expect, test } from "vitest";
 import { writeCertificate } from "../../client-api/certificate.test-support.ts";
 import { hasExim, startExim } from "../testing/debian-exim.ts";
 import { waitUntil } from "../testing/wait.ts";
-import { checkMailServer, type MailOutcome, mailSettingsSchema, sendMail } from "./send-mail.ts";
+import { mailboxSchema } from "./mail-address.ts";
+import type { MailOutcome } from "./mail-outcome.ts";
+import { checkMailServer, mailSettingsSchema, sendMail } from "./send-mail.ts";
 
 const ends: (() => Promise<void>)[] = [];
 afterEach(async () => {
@@ -88,7 +90,14 @@ describe("a mail", () => {
     ["sender", "550 5.1.8 no such sender", retry],
     ["recipient", "550 5.1.8 no such sender", retry],
     ["recipient", "550 5.7.1 relaying denied", retry],
-    ["recipient", "550 no", failed],
+    ["recipient", "550 no", retry],
+    ["recipient", "550 5.1.0 <from@example.org>: Sender address rejected", retry],
+    ["recipient", "550 5.1.1 <from@example.org>: Sender address rejected: User unknown", retry],
+    ["recipient", "550 relay not permitted", retry],
+    ["recipient", "530 Authentication required", retry],
+    ["recipient", "552 5.2.2 mailbox full", retry],
+    ["recipient", "550 5.1.1 <sender@example.org>: User unknown in relay recipient table", silenced],
+    ["content", "554 blocked by policy", retry],
     ["recipient", "550 5.1.1 nobody of that name", silenced],
     ["content", "550 5.6.0 cannot read this", failed],
     ["content", "550 5.7.26 sender is not authenticated", retry],
@@ -149,7 +158,62 @@ describe("a mail", () => {
   });
 });
 
-test("Debian's exim4 delivers a mail, and refuses nobody for good", async ({ skip }) => {
+describe("a local relay", () => {
+  async function listenWithCertificate(): Promise<Listening & { cert: string; secured: boolean[] }> {
+    const files = await writeCertificate("mail.example.org");
+    const [cert, key] = [readFileSync(files.certificate, "utf8"), readFileSync(files.key, "utf8")];
+    const secured: boolean[] = [];
+    const onMailFrom: SMTPServerOptions["onMailFrom"] = (_address, session, done) => {
+      secured.push(session.secure);
+      done();
+    };
+    return { ...(await listen({}, { key, cert, disabledCommands: [], onMailFrom })), cert, secured };
+  }
+
+  test("with a self-signed certificate gets mail over opportunistic TLS, or without TLS", async () => {
+    const { port, secured } = await listenWithCertificate();
+    expect(await send(port)).toMatchObject({ kind: "sent" });
+    expect(await sendMail({ ...settingsOf(port), withoutTls: true }, mail)).toMatchObject({ kind: "sent" });
+    expect(secured).toEqual([true, false]);
+  });
+
+  test("must have a trusted certificate when STARTTLS is required, with the configured name if there is one", async () => {
+    const { port, cert } = await listenWithCertificate();
+    const required = { ...settingsOf(port), requireTls: true };
+    const trusted = { ...required, authorityPem: cert };
+    expect(await checkMailServer(required)).toMatch(/self.signed/);
+    expect(await checkMailServer(trusted)).toBeNull();
+    expect(await checkMailServer({ ...trusted, certificateName: "mail.example.org" })).toBeNull();
+    expect(await checkMailServer({ ...trusted, certificateName: "other.example.org" })).toContain("does not match");
+  });
+});
+
+describe("an address", () => {
+  test.each([
+    ["root@localhost", "root@localhost"],
+    ["ops+redoubt=1@[127.0.0.1]", "ops+redoubt=1@[127.0.0.1]"],
+    ["jörg@bücher.example", "jörg@bücher.example"],
+    ["Doe, Jane <jane@example.org>", "jane@example.org"],
+  ])("such as %s is accepted, as sender and as recipient", async (given, address) => {
+    const { port, received } = await listen();
+    const mailbox = mailboxSchema.parse(given);
+    const outcome = await sendMail({ ...settingsOf(port), from: mailbox }, { ...mail, to: mailbox });
+    expect(outcome).toMatchObject({ kind: "sent" });
+    expect(received[0]?.to).toEqual([address]);
+  });
+
+  test("of the sender keeps its display name", async () => {
+    const { port, received } = await listen();
+    await sendMail({ ...settingsOf(port), from: '"Redoubt alerts" <root@localhost>' }, mail);
+    expect(received[0]?.text).toMatch(/^From: "?Redoubt alerts"? <root@localhost>/m);
+  });
+
+  test.each(["ada", "a@b, c@d", "a@b\r\nBcc: c@d", "Ada <a@b> <c@d>", "a b@c", "a@b..c"])("%j is refused", (given) => {
+    expect(mailboxSchema.safeParse(given).error?.issues[0]?.message).toContain("expected an e-mail address");
+  });
+});
+
+test("Debian's exim4 delivers a mail, and an unknown recipient is told apart from a relay rule", async ({ skip }) => {
   if (!hasExim()) return skip("Debian's exim4 is not installed (apt install exim4), or this is not root");
   const server = await startExim("ada");
   ends.push(() => server.stop());
@@ -157,7 +221,7 @@ test("Debian's exim4 delivers a mail, and refuses nobody for good", async ({ ski
   await waitUntil(() => server.mails().length === 1, "the mail");
   expect(server.mails()[0]).toContain("something happened");
   const to = (address: string) => sendMail(settingsOf(server.port), { ...mail, to: address });
-  expect(await to("eve@example.org")).toMatchObject({ kind: "failed", refused: false });
-  expect(await to("ada@elsewhere.example")).toMatchObject({ kind: "failed", refused: false });
+  expect(await to("eve@example.org")).toMatchObject({ kind: "failed", refused: true });
+  expect(await to("ada@elsewhere.example")).toMatchObject({ kind: "retry" });
   return undefined;
 });

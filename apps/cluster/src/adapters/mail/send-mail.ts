@@ -1,13 +1,9 @@
-/**
- * One mail to one address, and what became of it: taken, to be tried again, or refused for good. It keeps nothing and
- * repeats nothing; the outbox does.
- *
- * nodemailer does not repeat a 4xx reply, so replies are told apart here: 4xx and everything that is no reply at all
- * (no connection, time-out) may succeed later, 5xx will not. A 5xx to the greeting, the log-in or the sender, or because of a rule,
- * speaks of our settings, which can be corrected: nothing is lost by it.
- */
+/** Sends one mail to one address. It stores nothing and retries nothing; the outbox does. */
+import type { ConnectionOptions } from "node:tls";
 import { createTransport, type Transporter } from "nodemailer";
 import { z } from "zod";
+import { mailboxOf } from "./mail-address.ts";
+import { type MailOutcome, outcomeOf, REPLY_MAX } from "./mail-outcome.ts";
 
 export const mailSettingsSchema = z.object({
   host: z.string().min(1, "expected the name of an SMTP server"),
@@ -17,6 +13,10 @@ export const mailSettingsSchema = z.object({
   secure: z.boolean().default(false),
   /** Refuses to send without TLS. */
   requireTls: z.boolean().default(false),
+  /** Never uses STARTTLS, even if the server offers it. */
+  withoutTls: z.boolean().optional(),
+  /** The name in the server's certificate, if it is not `host`. */
+  certificateName: z.string().optional(),
   user: z.string().optional(),
   password: z.string().optional(),
   /** Certificate authority of a server with a certificate of its own, PEM. */
@@ -35,35 +35,39 @@ export interface MailMessage {
   readonly headers?: Readonly<Record<string, string>> | undefined;
 }
 
-export type MailOutcome =
-  | { readonly kind: "sent"; readonly reply: string }
-  | { readonly kind: "retry"; readonly reply: string }
-  /** `refused`: the address itself, so nothing is to be sent there any more. */
-  | { readonly kind: "failed"; readonly reply: string; readonly refused: boolean };
-
 /** A server that has the whole mail may take ten minutes to say so (RFC 5321, 4.5.3.2.6); who leaves before sends it twice. */
 const LIMITS = { connectMs: 15_000, answerMs: 10 * 60_000 } as const;
 export type MailLimits = { readonly [Name in keyof typeof LIMITS]: number };
-const REPLY_MAX = 500;
-/** Enhanced codes (RFC 3463, 3.2) that say that there is no such recipient; 5.1.7 and 5.1.8 are about the sender. */
-const NO_SUCH_ADDRESS = /\b5\.1\.(0|1|2|3|6|10)\b/;
-/** The sender (3.2), or a rule such as that about relaying (3.8): about us, and can be allowed. */
-const ABOUT_US = /\b5\.(1\.[78]|7\.\d+)\b/;
-/** Commands whose refusal is about the recipient or this mail. */
-const OF_THIS_MAIL: readonly unknown[] = ["RCPT TO", "DATA"];
+const LOOPBACK = /^(localhost|127\.\d+\.\d+\.\d+|::1)$/i;
+
+function tlsOf({ host, secure, requireTls, user, authorityPem, certificateName }: MailSettings): ConnectionOptions {
+  const isLocal = LOOPBACK.test(host);
+  const isOptional = !secure && !requireTls && authorityPem === undefined && certificateName === undefined;
+  // Whoever could forge a certificate could as well hide STARTTLS (RFC 7435). A password still goes to no unverified remote server.
+  if (isOptional && (isLocal || user === undefined)) return { rejectUnauthorized: false };
+  return {
+    ...(authorityPem !== undefined && { ca: authorityPem }),
+    ...(certificateName !== undefined && { servername: certificateName }),
+    // A relay on this machine has a certificate for its public name.
+    ...(certificateName === undefined && isLocal && { checkServerIdentity: () => undefined }),
+  };
+}
 
 function transportOf(settings: MailSettings, { connectMs, answerMs }: MailLimits): Transporter {
-  const { host, port, secure, requireTls, user, password, authorityPem } = settings;
+  const { host, port, secure, requireTls, withoutTls = false, user, password } = settings;
   return createTransport({
     host,
     port,
     secure,
     requireTLS: requireTls,
+    ignoreTLS: withoutTls,
+    // Continues in plain text when the server offers STARTTLS and then refuses it.
+    opportunisticTLS: user === undefined,
     connectionTimeout: connectMs,
     greetingTimeout: connectMs,
     socketTimeout: answerMs,
     ...(user === undefined ? {} : { auth: { user, pass: password ?? "" } }),
-    ...(authorityPem === undefined ? {} : { tls: { ca: authorityPem } }),
+    tls: tlsOf(settings),
   });
 }
 
@@ -88,8 +92,8 @@ export async function sendMail(
   const transport = transportOf(settings, limits);
   try {
     const { response } = await transport.sendMail({
-      from: settings.from,
-      to: message.to,
+      from: mailboxOf(settings.from),
+      to: mailboxOf(message.to),
       subject: oneLine(message.subject),
       messageId: `<${message.id}@redoubt>`,
       text: message.text,
@@ -102,20 +106,6 @@ export async function sendMail(
   } finally {
     transport.close();
   }
-}
-
-function outcomeOf(error: unknown): MailOutcome {
-  const { responseCode, response, message, command } = error as {
-    command?: unknown;
-    responseCode?: unknown;
-    response?: unknown;
-    message?: unknown;
-  };
-  const reply = String(response ?? message ?? error).slice(0, REPLY_MAX);
-  const code = typeof responseCode === "number" ? responseCode : undefined;
-  const isOfThisMail = OF_THIS_MAIL.includes(command) && !ABOUT_US.test(reply);
-  if (code === undefined || code < 500 || !isOfThisMail) return { kind: "retry", reply };
-  return { kind: "failed", reply, refused: command === "RCPT TO" && NO_SUCH_ADDRESS.test(reply) };
 }
 
 /** A subject comes from a request's text in part: it must not start a header of its own. */

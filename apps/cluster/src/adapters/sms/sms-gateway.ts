@@ -3,14 +3,12 @@
  * the text in it, each written as its place needs it.
  */
 import { z } from "zod";
-import { sendJson, type WebhookOutcome } from "../webhook/index.ts";
+import { basicAuthorization, sendJson, type WebhookOutcome } from "../webhook/index.ts";
+import { reportsFailure } from "./gateway-answer.ts";
 
 export const smsSettingsSchema = z
   .object({
-    url: z
-      .url({ protocol: /^https?$/, error: "expected an http or https URL" })
-      .max(2_000)
-      .refine((url) => !URL.canParse(url) || new URL(url).username === "", "expected no name in it: use the header"),
+    url: z.url({ protocol: /^https?$/, error: "expected an http or https URL" }).max(2_000),
     method: z.enum(["POST", "PUT", "GET"]).default("POST"),
     /** JSON when it begins with a brace, else form fields, which GET puts behind the address. */
     body: z
@@ -24,10 +22,23 @@ export const smsSettingsSchema = z
       .trim()
       .regex(/^[\w-]{1,100}: *[\x20-\x7e]{1,2000}$/, "expected a header such as Authorization: Bearer TOKEN")
       .optional(),
+    /** Text that every successful response contains. Without it, the common forms of a failure are recognised. */
+    successText: z.string().trim().min(1).max(200, "expected at most 200 characters").optional(),
   })
   .refine(({ body }) => !isJson(body) || parses(fill(body, { id: "1", to: "1", text: "1" }, asJson)), {
     path: ["body"],
     message: "expected JSON, or form fields such as To={to}&Body={text}",
+  })
+  .refine(({ url, header }) => header === undefined || !URL.canParse(url) || !basicAuthorization(new URL(url)), {
+    path: ["url"],
+    message: "expected credentials in the URL or in the header, not in both",
+  })
+  // The URL is shown and audited; the header is not.
+  .overwrite((settings) => {
+    const authorization = URL.canParse(settings.url) ? basicAuthorization(new URL(settings.url)) : undefined;
+    if (authorization === undefined) return settings;
+    const url = Object.assign(new URL(settings.url), { username: "", password: "" }).href;
+    return { ...settings, url, header: `Authorization: ${authorization}` };
   });
 export type SmsSettings = z.infer<typeof smsSettingsSchema>;
 
@@ -57,7 +68,7 @@ function parses(text: string): boolean {
 }
 
 export async function sendSms(settings: SmsSettings, message: TextMessage): Promise<WebhookOutcome> {
-  const { method, header } = settings;
+  const { method, header, successText } = settings;
   const json = isJson(settings.body);
   const body = fill(settings.body, message, json ? asJson : encodeURIComponent);
   const [name = "", value = ""] = header === undefined ? [] : (/^([^:]+): *(.*)$/.exec(header)?.slice(1) ?? []);
@@ -68,6 +79,7 @@ export async function sendSms(settings: SmsSettings, message: TextMessage): Prom
       ? { url: `${settings.url}${settings.url.includes("?") ? "&" : "?"}${body}`, method, headers }
       : { url: settings.url, method, body, headers: { "content-type": type, ...headers } },
     () => false,
+    ({ text }) => (successText === undefined ? !reportsFailure(text) : text.includes(successText)),
   );
   return outcome.kind === "failed" && ABOUT_US.test(outcome.reply) ? { kind: "retry", reply: outcome.reply } : outcome;
 }

@@ -67,6 +67,35 @@ describe("a gateway", () => {
   });
 
   test.each([
+    ['{"message-count":"1","messages":[{"status":"0","message-id":"0C"}]}', undefined, "sent"],
+    ['{"sid":"SM1","status":"queued","error_code":null,"body":"Error rate is high"}', undefined, "sent"],
+    ['{"success":true,"errors":[]}', undefined, "sent"],
+    ["ID: 12ab", undefined, "sent"],
+    ['{"message-count":"1","messages":[{"status":"9"}]}', undefined, "retry"],
+    ['{"messages":[{"status":"4","error-text":"Bad Credentials"}]}', undefined, "retry"],
+    ['{"success":false}', undefined, "retry"],
+    ['{"messages":[{"status":{"groupName":"REJECTED"}}]}', undefined, "retry"],
+    ["ERR: 301, No credit left", undefined, "retry"],
+    ["result=error&code=7", undefined, "retry"],
+    ["<response><status>failed</status></response>", undefined, "retry"],
+    ["100", "100", "sent"],
+    ["900", "100", "retry"],
+  ])("that answers 200 with %s, where success is %s, means %s", async (answer, successText, kind) => {
+    gateway = await openHttpReceiver(() => [200, answer]);
+    const settings = smsSettingsSchema.parse({ url: gateway.url, body: "to={to}&text={text}", successText });
+    const reply = kind === "sent" ? "200 OK" : `200 OK: ${answer}`;
+    expect(await sendSms(settings, { id, to, text: "Down" })).toEqual({ kind, reply });
+  });
+
+  test("may have its credentials in the URL, from where they move into the header", () => {
+    const settings = smsSettingsSchema.parse({ url: "https://AC1:secret@sms.example.org/send", body: "{to}={text}" });
+    expect(settings).toMatchObject({
+      url: "https://sms.example.org/send",
+      header: "Authorization: Basic QUMxOnNlY3JldA==",
+    });
+  });
+
+  test.each([
     [{ body: "To={to}" }, "expected {to} and {text} in it"],
     [{ body: '{"to":{to},"text":{text}' }, "expected JSON, or form fields"],
     [{ header: "Authorization" }, "expected a header such as"],

@@ -19,8 +19,10 @@ export async function startProsody(
   const port = await freePort();
   const accounts = join(folder, "data", DOMAIN, "accounts");
   mkdirSync(accounts, { recursive: true });
-  for (const [account, password] of Object.entries(passwords))
-    writeFileSync(join(accounts, `${account.split("@")[0]}.dat`), `return { ["password"] = "${password}" };`);
+  for (const [account, password] of Object.entries(passwords)) {
+    const name = encodeURIComponent(account.split("@")[0] ?? "").toLowerCase();
+    writeFileSync(join(accounts, `${name}.dat`), `return { ["password"] = "${password}" };`);
+  }
   const configuration = join(folder, "prosody.cfg.lua");
   writeFileSync(
     configuration,

@@ -1,67 +1,67 @@
-import { afterEach, expect, test } from "vitest";
-import { z } from "zod";
-import { type HttpReceiver, openHttpReceiver } from "../testing/http-receiver.ts";
-import { type AlertmanagerMessage, sendToAlertmanager } from "./alertmanager.ts";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { type DebianAlertmanager, hasAlertmanager, startAlertmanager } from "../testing/debian-alertmanager.ts";
+import { openHttpReceiver } from "../testing/http-receiver.ts";
+import { type AlertmanagerAlert, AlertmanagerClient, alertsUrl } from "./alertmanager.ts";
 
-/** From the definitions postableAlerts and labelSet of its OpenAPI document, and what it demands of names and times. */
-const labelSet = z.record(z.string().regex(/^[a-zA-Z_][a-zA-Z0-9_]*$/), z.string());
-const postableAlerts = z.array(
-  z
-    .strictObject({
-      labels: labelSet.refine((labels) => Object.keys(labels).length > 0),
-      annotations: labelSet.optional(),
-      startsAt: z.iso.datetime().optional(),
-      endsAt: z.iso.datetime().optional(),
-      generatorURL: z.url().optional(),
-    })
-    .refine(({ startsAt = "", endsAt = "9" }) => endsAt >= startsAt),
-);
-
-let alertmanager: HttpReceiver | undefined;
-afterEach(() => alertmanager?.close());
-
-/** Takes alerts as Alertmanager does: those with the same labels are one. Returns what is firing, by its severity. */
-async function open() {
-  const alerts = new Map<string, { readonly severity: string; readonly endsAt: string }>();
-  alertmanager = await openHttpReceiver(({ path, method, headers, body }) => {
-    if (method !== "POST" || path !== "/prefix/api/v2/alerts") return 404;
-    const parsed = postableAlerts.safeParse(JSON.parse(body));
-    if (!parsed.success || headers["content-type"] !== "application/json") return 400;
-    for (const { labels, endsAt = "9" } of parsed.data)
-      alerts.set(JSON.stringify(labels), { severity: labels.severity ?? "", endsAt });
-    return 200;
-  });
-  const { url } = alertmanager;
-  const isFiring = ({ endsAt }: { readonly endsAt: string }) => endsAt > new Date().toISOString();
-  return {
-    url,
-    firing: () => [...alerts.values()].filter(isFiring).map(({ severity }) => severity),
-  };
-}
-
-const incident: AlertmanagerMessage = {
-  id: "42",
+const MINUTE_MS = 60_000;
+const alertAt = (startedAtMs: number, id = "42"): AlertmanagerAlert => ({
+  id,
   cluster: "bank",
   severity: "warning",
-  isOver: false,
+  isResolved: false,
   subject: "node-3 is down.",
   text: "node-3 is down.\nPlease look.",
   link: "https://redoubt.example.org/nodes",
-};
-
-test("an incident is one alert of Alertmanager, which gets worse and ends", async () => {
-  const { url, firing } = await open();
-  const send = (change: Partial<AlertmanagerMessage>) =>
-    sendToAlertmanager(`${url}/prefix/`, { ...incident, ...change });
-  expect(await send({})).toMatchObject({ kind: "sent" });
-  expect(firing()).toEqual(["warning"]);
-  await send({ severity: "critical" });
-  expect(firing()).toEqual(["critical"]);
-  await send({ severity: "critical", isOver: true });
-  expect(firing()).toEqual([]);
+  startedAtMs,
 });
 
-test("an address where there is no Alertmanager is refused for good", async () => {
-  const { url } = await open();
-  expect(await sendToAlertmanager(url, incident)).toMatchObject({ kind: "failed", refused: true });
+describe("with Debian's Alertmanager", () => {
+  let alertmanager: DebianAlertmanager | undefined;
+  beforeAll(async () => {
+    if (hasAlertmanager()) alertmanager = await startAlertmanager();
+  }, MINUTE_MS);
+  afterAll(() => alertmanager?.stop());
+
+  test.for([0, 50, 1_500, -1_500, 20_000, 60 * MINUTE_MS, -60 * MINUTE_MS])(
+    "an alert fires for minutes, fires again after a restart and resolves when our clock is %i ms ahead",
+    { timeout: MINUTE_MS },
+    async (skewMs, { skip }) => {
+      if (!alertmanager) return skip("Debian's Alertmanager is not installed (apt install prometheus-alertmanager)");
+      const now = () => Date.now() + skewMs;
+      const client = new AlertmanagerClient(`${alertmanager.url}/#/alerts`, now);
+      const alert = alertAt(now(), String(skewMs));
+      expect(await client.send([alert])).toEqual({ kind: "sent", reply: "200 OK" });
+      const [firing, ...others] = await alertmanager.firing();
+      expect(others).toEqual([]);
+      expect(firing?.labels).toEqual({
+        alertname: "Redoubt",
+        cluster: "bank",
+        incident: alert.id,
+        severity: "warning",
+      });
+      expect(Math.round((Date.parse(firing?.endsAt ?? "") - Date.now()) / MINUTE_MS)).toBe(5);
+      await alertmanager.restart();
+      expect(await alertmanager.firing()).toEqual([]);
+      await client.send([alert]);
+      expect(await alertmanager.firing()).toHaveLength(1);
+      // As a manager that has just taken over, and knows nothing of the skew.
+      await new AlertmanagerClient(alertmanager.url, now).send([{ ...alert, isResolved: true }]);
+      expect(await alertmanager.firing()).toEqual([]);
+      return undefined;
+    },
+  );
+});
+
+test.each([
+  ["http://am:9093", "http://am:9093/api/v2/alerts"],
+  ["http://am:9093/#/alerts?receiver=ops", "http://am:9093/api/v2/alerts"],
+  ["https://ada:pw@example.org/prefix/", "https://ada:pw@example.org/prefix/api/v2/alerts"],
+  ["http://am/prefix/api/v2/alerts?tenant=1", "http://am/prefix/api/v2/alerts?tenant=1"],
+])("alerts for %s are posted to %s", (address, url) => expect(alertsUrl(address)).toBe(url));
+
+test("a login page in front of Alertmanager is not a delivery", async () => {
+  const proxy = await openHttpReceiver(() => [200, "<html><title>Sign in</title></html>"]);
+  const outcome = await new AlertmanagerClient(proxy.url).send([alertAt(Date.now())]);
+  await proxy.close();
+  expect(outcome).toEqual({ kind: "retry", reply: "200 OK: Sign in" });
 });

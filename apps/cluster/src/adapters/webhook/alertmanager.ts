@@ -1,43 +1,80 @@
 /**
- * An incident as Prometheus's Alertmanager takes it (API v2): what is the same in all its messages are labels, the rest are
- * annotations. Alertmanager forgets an alert whose end has passed, so an open incident has one far away.
+ * Incidents as alerts of Prometheus's Alertmanager (API v2). Alertmanager keeps alerts in memory only and resolves one when its
+ * `endsAt` has passed, so a firing alert gets a short lifetime and the caller sends it again regularly. Alertmanager compares times
+ * with its own clock, so they are given in that clock, which the Date header of its responses shows.
  */
-import { type FeedSeverity, feedSeverities } from "@redoubt/shared";
+import type { FeedSeverity } from "@redoubt/shared";
 import { sendJson, type WebhookOutcome } from "./send-json.ts";
 
-export interface AlertmanagerMessage {
-  /** Incident, or the message itself when it is about none. */
+export interface AlertmanagerAlert {
+  /** The incident, or the message itself when it concerns none. */
   readonly id: string;
   readonly cluster: string;
+  /** A label, so each severity of an incident is an alert of its own. */
   readonly severity: FeedSeverity;
-  readonly isOver: boolean;
+  readonly isResolved: boolean;
   readonly subject: string;
   readonly text: string;
   readonly link: string;
-  /** Of something that nobody ends. */
-  readonly endsInMs?: number;
+  /** By our clock, in ms since 1970. */
+  readonly startedAtMs: number;
 }
 
-const OPEN_MS = 365 * 24 * 3_600_000;
-/** The address is that of the API, and this one is not. */
-const GONE = new Set([404, 410]);
+/** Outlasts a failover of the manager and several missed re-sends. */
+const LIFETIME_MS = 5 * 60_000;
+/** Date has whole seconds, so two readings of the same clock differ by up to one, plus the time in transit. */
+const SKEW_TOLERANCE_MS = 2_000;
+const GONE = 410;
 
-/** One alert a severity, since it is a label that people route by: when it gets worse, the one before ends. */
-export function alertmanagerAlerts(message: AlertmanagerMessage, nowMs: number): unknown[] {
-  const { id, cluster, severity, isOver, subject, text, link, endsInMs = OPEN_MS } = message;
-  const now = new Date(nowMs).toISOString();
-  return feedSeverities.map((each) => ({
-    labels: { alertname: "Redoubt", cluster, incident: id, severity: each },
-    annotations: { summary: subject, description: text },
-    generatorURL: link,
-    startsAt: now,
-    endsAt: isOver || each !== severity ? now : new Date(nowMs + endsInMs).toISOString(),
-  }));
+/** Accepts the address as a browser shows it (`/#/alerts`), with a path prefix, or with the path of the API. */
+export function alertsUrl(address: string): string {
+  const url = new URL(address);
+  url.pathname = `${url.pathname.replace(/\/+$/, "").replace(/\/api\/v\d(\/alerts)?$/, "")}/api/v2/alerts`;
+  url.hash = "";
+  return url.href;
 }
 
-/** @param address of Alertmanager itself, as people open it in a browser */
-export function sendToAlertmanager(address: string, message: AlertmanagerMessage): Promise<WebhookOutcome> {
-  const body = JSON.stringify(alertmanagerAlerts(message, Date.now()));
-  const url = `${address.replace(/\/+$/, "")}/api/v2/alerts`;
-  return sendJson({ url, method: "POST", body, headers: {} }, (status) => GONE.has(status));
+export class AlertmanagerClient {
+  readonly #url: string;
+  readonly #now: () => number;
+  /** Alertmanager's clock minus ours. */
+  #skewMs = 0;
+
+  constructor(address: string, now: () => number = Date.now) {
+    this.#url = alertsUrl(address);
+    this.#now = now;
+  }
+
+  /** Sends the alerts a second time if the response shows that their times were wrong. */
+  async send(alerts: readonly AlertmanagerAlert[]): Promise<WebhookOutcome> {
+    const assumedMs = this.#skewMs;
+    const outcome = await this.#post(alerts);
+    return outcome.kind === "sent" && this.#skewMs !== assumedMs ? this.#post(alerts) : outcome;
+  }
+
+  #post(alerts: readonly AlertmanagerAlert[]): Promise<WebhookOutcome> {
+    const body = JSON.stringify(alerts.map((alert) => this.#postable(alert)));
+    return sendJson(
+      { url: this.#url, method: "POST", body, headers: {} },
+      (status) => status === GONE,
+      (answer) => {
+        const skewMs = Date.parse(answer.header("date") ?? "") - this.#now();
+        if (Math.abs(skewMs - this.#skewMs) > SKEW_TOLERANCE_MS) this.#skewMs = skewMs;
+        // Alertmanager sends no body; a page comes from a login proxy in front of it.
+        return !answer.text.trimStart().startsWith("<");
+      },
+    );
+  }
+
+  #postable({ id, cluster, severity, isResolved, subject, text, link, startedAtMs }: AlertmanagerAlert): unknown {
+    // Certain to be in Alertmanager's past, whatever skew was tolerated.
+    const pastMs = this.#now() + this.#skewMs - SKEW_TOLERANCE_MS;
+    return {
+      labels: { alertname: "Redoubt", cluster, incident: id, severity },
+      annotations: { summary: subject, description: text },
+      generatorURL: link,
+      startsAt: new Date(Math.min(startedAtMs + this.#skewMs, pastMs)).toISOString(),
+      endsAt: new Date(isResolved ? pastMs : pastMs + LIFETIME_MS).toISOString(),
+    };
+  }
 }

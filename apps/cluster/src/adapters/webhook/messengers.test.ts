@@ -1,5 +1,7 @@
 import { describe, expect, test } from "vitest";
+import { openHttpReceiver } from "../testing/http-receiver.ts";
 import { addressProblem, MESSENGERS, type Messenger, messengerRequest, shownAddress } from "./messengers.ts";
+import { sendToMessenger } from "./send-to-messenger.ts";
 
 const LINK = "http://127.0.0.1:7401/quarantine/ab12";
 const alert = (subject: string, details = "client: shop") => ({
@@ -43,6 +45,34 @@ describe("an alert", () => {
     });
   });
 
+  test.each(["discord", "mattermost"] as const)("keeps its links intact on %s", (messenger) => {
+    const line = "Acknowledge: https://my-console.example.org/a_b/incidents/7";
+    expect(JSON.stringify(requestOf(messenger, "Down", line).body)).toContain(line);
+  });
+
+  test("asks Discord to confirm that the message was saved", () => {
+    const urlOf = (address: string) => messengerRequest("discord", address, alert("Down")).url;
+    expect(urlOf(ADDRESS.discord)).toBe(`${ADDRESS.discord}?wait=true`);
+    expect(urlOf(`${ADDRESS.discord}/slack?thread_id=7&wait=false`)).toBe(`${ADDRESS.discord}?thread_id=7&wait=true`);
+  });
+
+  test.each([
+    ["teams", 200, "1", "sent"],
+    [
+      "teams",
+      200,
+      "Webhook message delivery failed with error: Microsoft Teams endpoint returned HTTP error 429",
+      "retry",
+    ],
+    ["slack", 200, '{"ok":false,"error":"channel_not_found"}', "retry"],
+    ["telegram", 400, '{"ok":false,"description":"Bad Request: chat not found"}', "failed"],
+  ] as const)("that %s answers with %i %s is %s", async (messenger, status, body, kind) => {
+    const receiver = await openHttpReceiver(() => [status, body]);
+    const outcome = await sendToMessenger(messenger, receiver.url, alert("Down"));
+    await receiver.close();
+    expect(outcome).toMatchObject({ kind, reply: expect.stringContaining(kind === "sent" ? "200 OK" : body) });
+  });
+
   test("calls nobody and marks nothing up on behalf of whoever is named in it", () => {
     const hostile = "<!channel> @all **bold** [x](http://evil.example) `code`";
     const textOf = (messenger: Messenger) => JSON.stringify(requestOf(messenger, hostile).body);
@@ -73,8 +103,25 @@ describe("an address", () => {
     expect(addressProblem("matrix", "https://matrix.example.org/")).toContain("ROOM?TOKEN");
   });
 
+  test.each([
+    [
+      "telegram",
+      "https://tg.example.org/api/bot1:A/sendmessage?message_thread_id=7&chat_id=%40ops&parse_mode=HTML",
+      "https://tg.example.org/api/bot1:A/sendmessage?message_thread_id=7&chat_id=%40ops",
+    ],
+    [
+      "matrix",
+      "https://example.org/matrix/#/room/%21room%3Aexample.org?access_token=a+b/c",
+      "https://example.org/matrix/_matrix/client/v3/rooms/!room%3Aexample.org/send/m.room.message/delivery-1",
+    ],
+  ] as const)("of %s may be %s", (messenger, address, url) => {
+    expect(addressProblem(messenger, address)).toBeUndefined();
+    expect(messengerRequest(messenger, address, alert("Down")).url).toBe(url);
+  });
+
   test("is a secret, and shown as one", () => {
     expect(shownAddress("slack", ADDRESS.slack)).toBe("hooks.slack.com/…cret");
+    expect(shownAddress("alertmanager", "https://ada:pw@example.org/am")).toBe("https://…@example.org/am");
     expect(shownAddress("email", "a@example.org")).toBe("a@example.org");
   });
 });

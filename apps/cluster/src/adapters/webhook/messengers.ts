@@ -2,6 +2,8 @@
  * An alert as each messenger takes it: its request, its longest message, and the words of others as words: no mention of everybody,
  * no markup, whatever a client has called itself. Pure.
  */
+import { unescape as percentDecode } from "node:querystring";
+
 export const MESSENGERS = ["slack", "mattermost", "discord", "teams", "telegram", "matrix"] as const;
 export type Messenger = (typeof MESSENGERS)[number];
 
@@ -37,7 +39,10 @@ const LINK = /^https?:\/\/\S+$/;
 /** Slack reads three characters as markup (mentions and links are `<…>`). */
 const escapeSlack = (text: string): string =>
   text.replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll(">", "&gt;");
-const escapeMarkdown = (text: string): string => text.replace(/[\\`*_{}[\]()#+\-!|~<>]/g, "\\$&");
+/** A URL is linked as it is written, so a backslash in it would break it. This form of URL has no room for a masked link. */
+const URL_OR_MARKUP = /(https?:\/\/(?:[\w.-]+|\[[\da-f:]+\])(?::\d+)?(?:\/[\w./?=&%-]*)?)|[\\`*_{}[\]()#+\-!|~<>]/g;
+const escapeMarkdown = (text: string): string =>
+  text.replace(URL_OR_MARKUP, (found, url?: string) => url ?? `\\${found}`);
 /** An invisible blank keeps `@all` from being one. */
 const withoutMentions = (text: string): string => text.replaceAll("@", "@\u200b");
 const asItIs = (text: string): string => text;
@@ -101,23 +106,44 @@ function teamsCard({ lines, link }: Message): unknown {
 
 /** `https://server/#/!room:server?token`, as it was typed in: the token leaves in a header, where no proxy writes it down. */
 function matrixRequest(address: string, id: string, body: string): MessengerRequest {
-  const [, origin = "", room = "", token = ""] = MATRIX_ADDRESS.exec(address) ?? [];
+  const [, base = "", room = "", token = ""] = MATRIX_ADDRESS.exec(address) ?? [];
   return {
-    url: `${origin}/_matrix/client/v3/rooms/${encodeURIComponent(room)}/send/m.room.message/${encodeURIComponent(id)}`,
+    url: `${base}/_matrix/client/v3/rooms/${encodeURIComponent(percentDecode(room))}/send/m.room.message/${encodeURIComponent(id)}`,
     method: "PUT",
     headers: { authorization: `Bearer ${token}` },
     body: { msgtype: "m.text", body },
   };
 }
 
-const MATRIX_ADDRESS = /^(https?:\/\/[^/?#\s]+)\/#\/(![^/?#\s]+)\?([\w.~=-]+)$/;
-const TELEGRAM_ADDRESS = /^https?:\/\/[^/?#\s]+\/bot\d+:[\w-]+\/sendMessage\?chat_id=(-?\d+|@\w+)$/;
+const MATRIX_ADDRESS = /^(https?:\/\/[^?#\s]+?)\/?#\/(?:room\/)?((?:!|%21)[^?#\s]+)\?(?:access_token=)?([\x21-\x7e]+)$/;
+const TELEGRAM_PATH = /\/bot\d+(:|%3A)[\w-]+(\/test)?\/sendMessage\/?$/i;
+
+function isTelegramAddress(address: string): boolean {
+  if (!URL.canParse(address)) return false;
+  const { pathname, searchParams } = new URL(address);
+  return TELEGRAM_PATH.test(pathname) && /^(-?\d+|@\w+)$/.test(searchParams.get("chat_id") ?? "");
+}
+
+/** Keeps parameters such as `message_thread_id`, but none that would replace the text or have it read as markup. */
+function telegramUrl(address: string): string {
+  const url = new URL(address);
+  for (const name of ["text", "parse_mode"]) url.searchParams.delete(name);
+  return url.href;
+}
+
+/** Without `wait=true` Discord reports success before it has saved the message. Its `/slack` variant takes another body. */
+function discordUrl(address: string): string {
+  const url = new URL(address);
+  url.pathname = url.pathname.replace(/\/(slack|github)\/?$/, "");
+  url.searchParams.set("wait", "true");
+  return url.href;
+}
 
 /** What is wrong with an address for this messenger; undefined when nothing is. */
 export function addressProblem(messenger: Messenger, address: string): string | undefined {
   if (messenger === "matrix" && !MATRIX_ADDRESS.test(address))
     return "expected https://SERVER/#/ROOM?TOKEN, with the room's internal address (!…) and an access token";
-  if (messenger === "telegram" && !TELEGRAM_ADDRESS.test(address))
+  if (messenger === "telegram" && !isTelegramAddress(address))
     return "expected https://api.telegram.org/botTOKEN/sendMessage?chat_id=CHAT";
   return undefined;
 }
@@ -125,24 +151,27 @@ export function addressProblem(messenger: Messenger, address: string): string | 
 export function messengerRequest(messenger: Messenger, address: string, alert: MessengerAlert): MessengerRequest {
   const message = compose(ESCAPE[messenger], LENGTH_MAX[messenger], alert);
   const text = joined(message);
-  const post = (body: unknown): MessengerRequest => ({ url: address, method: "POST", body });
+  const post = (body: unknown, url = address): MessengerRequest => ({ url, method: "POST", body });
   switch (messenger) {
     case "slack":
     case "mattermost":
       return post({ text });
     case "discord":
-      return post({ content: text, allowed_mentions: { parse: [] } });
+      return post({ content: text, allowed_mentions: { parse: [] } }, discordUrl(address));
     case "teams":
       return post(teamsCard(message));
     case "telegram":
-      return post({ text, link_preview_options: { is_disabled: true } });
+      return post({ text, link_preview_options: { is_disabled: true } }, telegramUrl(address));
     case "matrix":
       return matrixRequest(address, alert.id, text);
   }
 }
 
-/** An address of a messenger is a secret that lets its bearer write there: where it leads, and its end to tell it from others. */
+/** An address without its secrets. The whole URL of a messenger is one, so only its host and last characters are shown. */
 export function shownAddress(channel: string, address: string): string {
-  if (!(MESSENGERS as readonly string[]).includes(channel) || !URL.canParse(address)) return address;
-  return `${new URL(address).host}/…${address.slice(-4)}`;
+  if (!/^https?:/i.test(address) || !URL.canParse(address)) return address;
+  const url = new URL(address);
+  if ((MESSENGERS as readonly string[]).includes(channel)) return `${url.host}/…${address.slice(-4)}`;
+  if (url.username === "" && url.password === "") return address;
+  return `${url.protocol}//…@${url.host}${url.pathname}${url.search}`;
 }

@@ -2,10 +2,16 @@
 import { type Messenger, type MessengerAlert, messengerRequest } from "./messengers.ts";
 import { sendJson, type WebhookOutcome } from "./send-json.ts";
 
-/** The hook or the room is gone, or we were put out of it. */
-const DEAD = new Set([401, 403, 404, 410]);
+const GONE = 410;
+/** Failures with status 200: the connectors of Teams, the APIs of Slack and Telegram, and the page of a login proxy. */
+const FAILURE_IN_BODY =
+  /^\s*(Webhook message delivery failed|Microsoft Teams endpoint returned|\{\s*"ok"\s*:\s*false|<!doctype html|<html)/i;
 
 export function sendToMessenger(messenger: Messenger, address: string, alert: MessengerAlert): Promise<WebhookOutcome> {
   const { url, method, headers = {}, body } = messengerRequest(messenger, address, alert);
-  return sendJson({ url, method, headers, body: JSON.stringify(body) }, (status) => DEAD.has(status));
+  return sendJson(
+    { url, method, headers, body: JSON.stringify(body) },
+    (status) => status === GONE,
+    ({ text }) => !FAILURE_IN_BODY.test(text),
+  );
 }

@@ -3,6 +3,7 @@ import { startXmppServer } from "../../../../../tooling/test/xmpp-server.mjs";
 import { hasProsody, startProsody } from "../testing/debian-prosody.ts";
 import { waitUntil } from "../testing/wait.ts";
 import { XmppAccount, type XmppAnswer } from "./xmpp-account.ts";
+import { xmppSettingsSchema } from "./xmpp-settings.ts";
 
 const PASSWORDS = { "redoubt@localhost": "secret", "ada@localhost": "secret" };
 const START_MS = 60_000;
@@ -58,6 +59,23 @@ describe.each(servers)("with %s", (_name, start, isHere) => {
   );
 
   test(
+    "names and passwords outside ASCII log in",
+    async ({ skip }) => {
+      if (!isHere) return skip(MISSING);
+      const passwords = { "anna@localhost": "grüße", "boris@localhost": "пароль€", "jörg@localhost": "grüße" };
+      const { server, stop } = await start(passwords);
+      ends.push(stop);
+      for (const [name, password] of Object.entries(passwords)) {
+        const account = new XmppAccount({ account: name, password, server }, async () => undefined);
+        ends.push(() => account.close());
+        await expect(account.open(), name).resolves.toBeUndefined();
+      }
+      return undefined;
+    },
+    START_MS,
+  );
+
+  test(
     "a wrong password is said, and messages wait",
     async ({ skip }) => {
       if (!isHere) return skip(MISSING);
@@ -95,4 +113,12 @@ test("a server without TLS gets neither password nor message, unless it is this 
   const account = new XmppAccount(settings, async () => undefined);
   ends.push(() => account.close());
   await expect(account.open()).rejects.toThrow("the server offers no TLS");
+});
+
+test("an account may be given as a URI or with a resource, and its server without a scheme", () => {
+  const given = { account: "xmpp:Ada@example.org/phone", password: "secret", server: "chat.example.org:5222" };
+  expect(xmppSettingsSchema.parse(given)).toMatchObject({
+    account: "ada@example.org",
+    server: "xmpp://chat.example.org:5222",
+  });
 });

@@ -1,7 +1,7 @@
 /**
  * One account that stays logged in: it sends messages and hears what people answer. A message counts as sent when the server
- * has handled it: it answers in order, so a ping after the message tells, and an error about the message comes before. Nothing is
- * kept here; the outbox repeats.
+ * has handled it: it answers in order, so its own error comes before the reply to a ping sent after the message. An error from the
+ * recipient's server can arrive much later and is reported as a bounce. Nothing is stored here; the outbox retries.
  *
  * The library would log in again every second, for which servers shut an account out, so pauses are ours; and it takes a server
  * without TLS, to which passwords and messages are given on this machine only.
@@ -19,11 +19,14 @@ export interface XmppMessage {
 export type XmppOutcome =
   | { readonly kind: "sent"; readonly reply: string }
   | { readonly kind: "retry"; readonly reply: string }
-  /** `refused`: nothing will ever be taken there. */
+  /** `refused`: the server rejects the address, not just this message. */
   | { readonly kind: "failed"; readonly reply: string; readonly refused: boolean };
 
 /** What somebody wrote, and what they are to read then. Their server vouches for the address. */
 export type XmppAnswer = (from: string, text: string) => Promise<string | undefined>;
+
+/** A message that had counted as sent came back. */
+export type XmppBounce = (id: string, outcome: XmppOutcome) => void;
 
 type Stanza = Parameters<Client["send"]>[0];
 
@@ -33,10 +36,9 @@ const PAUSE_FIRST_MS = 2_000;
 const PAUSE_MAX_MS = 5 * 60_000;
 /** Servers take at least this much (RFC 6120, 13.12). */
 const TEXT_MAX = 8_000;
-const LOCAL_SERVER = /^xmpps?:\/\/(localhost|127\.\d+\.\d+\.\d+)(:|$)/;
-/** Errors about a message (RFC 6120, 8.3.3) that no repetition changes: there is no such address; or it is not for us. */
+const LOCAL_SERVER = /^xmpps?:\/\/(localhost|127\.\d+\.\d+\.\d+|\[::1\])(:|$)/;
+/** Errors (RFC 6120, 8.3.3) that mean there is no such address. Policies and outages can change, so the others are retried. */
 const GONE = new Set(["gone", "item-not-found", "jid-malformed"]);
-const REFUSED = new Set(["forbidden", "not-acceptable", "not-allowed", "policy-violation"]);
 /** What XML has no way to say (XML 1.0, 2.2): one such character and the server ends the stream. */
 const NOT_XML = /[^\t\n\r\u0020-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/gu;
 
@@ -47,8 +49,9 @@ const messageOf = (error: unknown): string => (error instanceof Error ? error.me
 export class XmppAccount {
   readonly #settings: XmppSettings;
   readonly #answer: XmppAnswer;
+  readonly #onBounce: XmppBounce;
   /** Messages whose fate is open, by id, with what the server objected. */
-  readonly #open = new Map<string, string | undefined>();
+  readonly #open = new Map<string, XmppOutcome | undefined>();
   #client: Client | undefined;
   #online: Promise<Client> | undefined;
   #problem: string | null = null;
@@ -56,9 +59,10 @@ export class XmppAccount {
   #timer: NodeJS.Timeout | undefined;
   #isClosed = false;
 
-  constructor(settings: XmppSettings, answer: XmppAnswer) {
+  constructor(settings: XmppSettings, answer: XmppAnswer, onBounce: XmppBounce = () => undefined) {
     this.#settings = settings;
     this.#answer = answer;
+    this.#onBounce = onBounce;
   }
 
   /** Why it is not logged in; null: it is. */
@@ -95,11 +99,7 @@ export class XmppAccount {
       const body = text.replace(NOT_XML, "").slice(0, TEXT_MAX);
       await client.send(xml("message", { type: "chat", to, id }, xml("body", {}, body)));
       await handledBy(client, xml("iq", { type: "get" }, xml("ping", { xmlns: "urn:xmpp:ping" })));
-      const condition = this.#open.get(id);
-      if (condition === undefined) return { kind: "sent", reply: "taken by the server" };
-      if (GONE.has(condition)) return { kind: "failed", reply: condition, refused: true };
-      if (REFUSED.has(condition)) return { kind: "failed", reply: condition, refused: false };
-      return { kind: "retry", reply: `${condition}: no such address, or away with a server that keeps no messages` };
+      return this.#open.get(id) ?? { kind: "sent", reply: "accepted by the server" };
     } catch (error) {
       return { kind: "retry", reply: messageOf(error) };
     } finally {
@@ -111,16 +111,22 @@ export class XmppAccount {
     const { client, xml } = await import("@xmpp/client");
     const { account, password, server } = this.#settings;
     const [username = "", domain = ""] = account.split("@");
+    // Servers derive their SCRAM keys from the normalised password (RFC 4013).
+    const prepared = password.normalize("NFKC");
     const isHere = server !== undefined && LOCAL_SERVER.test(server);
     const connection = client({
       domain,
       service: server ?? domain,
       timeout: STEP_MS,
       credentials: async (authenticate, mechanisms, _fast, entity) => {
-        const [mechanism] = mechanisms;
+        const mechanism = mechanismFor(username, mechanisms);
         if (!entity.isSecure() && !isHere) throw new Error("the server offers no TLS");
-        if (mechanism === undefined) throw new Error("the server offers no log-in that we know");
-        await authenticate({ username, password }, mechanism, xml("user-agent", { id: crypto.randomUUID() }));
+        if (mechanism === undefined) throw new Error("the server offers no supported SASL mechanism");
+        const credentials = {
+          username: asBytes(username),
+          password: mechanism === "PLAIN" ? asBytes(prepared) : prepared,
+        };
+        await authenticate(credentials, mechanism, xml("user-agent", { id: crypto.randomUUID() }));
       },
     });
     connection.reconnect.stop();
@@ -160,8 +166,8 @@ export class XmppAccount {
     if (!stanza.is("message")) return;
     const { id = "", from = "", type = "normal" } = stanza.attrs as Partial<Record<string, string>>;
     if (type === "error") {
-      const condition = stanza.getChild("error")?.getChildElements()[0]?.name;
-      if (this.#open.has(id)) this.#open.set(id, condition ?? "refused");
+      if (this.#open.has(id)) this.#open.set(id, outcomeOfError(stanza));
+      else this.#onBounce(id, outcomeOfError(stanza));
       return;
     }
     const text = stanza.getChildText("body");
@@ -172,6 +178,24 @@ export class XmppAccount {
     const body = xml("body", {}, reply.replace(NOT_XML, ""));
     await client.send(xml("message", { type: "chat", to: from }, body)).catch(() => undefined);
   }
+}
+
+/** The library base64-encodes a string character by character, so it must be handed UTF-8 bytes. */
+const asBytes = (text: string): string => Buffer.from(text, "utf8").toString("latin1");
+
+/** Never ANONYMOUS, which ignores the account. The library's SCRAM signs a user name outside ASCII wrongly. */
+function mechanismFor(username: string, offered: readonly string[]): string | undefined {
+  const isAscii = asBytes(username) === username;
+  return offered.find((mechanism) => mechanism === "PLAIN" || (isAscii && mechanism.startsWith("SCRAM")));
+}
+
+function outcomeOfError(stanza: Stanza): XmppOutcome {
+  const error = stanza.getChild("error");
+  const condition = error?.getChildElements().find(({ name }) => name !== "text")?.name ?? "undefined-condition";
+  const hint = condition === "service-unavailable" ? "no such address, or offline without message storage" : "";
+  const text = error?.getChildText("text") || hint;
+  const reply = (text === "" ? condition : `${condition}: ${text}`).slice(0, 300);
+  return GONE.has(condition) ? { kind: "failed", reply, refused: true } : { kind: "retry", reply };
 }
 
 /** Any answer will do, also that it knows no ping. */

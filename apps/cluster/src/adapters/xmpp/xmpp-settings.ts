@@ -1,12 +1,13 @@
 /** The account that messages come from. */
 import { z } from "zod";
 
-/** `name@server`, without a resource: people have one address and several devices. */
+/** `name@server`, also from an `xmpp:` URI. A resource is dropped: people have one address and several devices. */
 export const xmppAddress = z
   .string()
   .trim()
   .toLowerCase()
   .max(1_000)
+  .overwrite((address) => address.normalize("NFC").replace(/^xmpp:|\/.*$|\?\w+$/g, ""))
   .regex(/^[^\s@/"&'<>:]+@[^\s@/"&'<>:]+$/, "expected an address such as ada@example.org");
 
 export const xmppSettingsSchema = z.object({
@@ -16,9 +17,11 @@ export const xmppSettingsSchema = z.object({
   server: z
     .string()
     .trim()
+    .max(300)
+    .overwrite((server) => (server.includes("://") ? server : `xmpp://${server}`).replace(/\/$/, ""))
     .regex(
-      /^xmpps?:\/\/[^\s/:]+(:\d{1,5})?$/,
-      "expected xmpps://HOST:PORT (TLS at once) or xmpp://HOST:PORT (STARTTLS)",
+      /^xmpps?:\/\/([^\s/:]+|\[::1\])(:\d{1,5})?$/,
+      "expected xmpps://HOST:PORT (implicit TLS) or xmpp://HOST:PORT (STARTTLS)",
     )
     .optional(),
 });

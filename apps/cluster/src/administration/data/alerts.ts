@@ -28,7 +28,7 @@ export interface Subscription {
   kinds: FeedEventKind[];
   /** Told of an incident only when nobody has taken it on for so long; 0: at once. */
   afterMinutes: number;
-  /** An unverified address gets nothing but its code; a flagged one was refused for good by its server. */
+  /** An unverified address gets nothing but its code; deliveries to a flagged one fail, but are still attempted. */
   state: "unverified" | "active" | "flagged";
   createdAt: string;
   verifiedAt: string | null;

@@ -8,8 +8,8 @@ export interface ConsoleReach {
   problem: string | null;
 }
 
-/** `starttls`: demanded, or nothing is sent; `offered`: used when the server offers it. */
-export const mailSecurities = ["starttls", "tls", "offered"] as const;
+/** `starttls`: required; `tls`: implicit TLS; `offered`: opportunistic STARTTLS; `none`: plain text. */
+export const mailSecurities = ["starttls", "tls", "offered", "none"] as const;
 export type MailSecurity = (typeof mailSecurities)[number];
 
 export interface MailServer {
@@ -21,6 +21,8 @@ export interface MailServer {
   user: string | null;
   /** Certificate authority of a server with a certificate of its own. */
   authorityPem: string | null;
+  /** The name in the server's certificate, if it is not `host`. */
+  certificateName?: string | undefined;
   /** What the server or the network objected last; null: nothing. */
   problem: string | null;
 }
@@ -45,6 +47,8 @@ export interface SmsGateway {
   body: string;
   /** Name of the header that proves who sends; its value is a secret. */
   header: string | null;
+  /** Text that every successful response contains. */
+  successText?: string | undefined;
   /** What the gateway or the network objected last; null: nothing. */
   problem: string | null;
 }

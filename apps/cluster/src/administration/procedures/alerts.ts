@@ -2,52 +2,48 @@
 import { type FeedEventKind, feedEventSchema, feedSeveritySchema } from "@redoubt/shared";
 import { TRPCError } from "@trpc/server";
 import { z } from "zod";
+import { mailboxOf, mailboxSchema } from "../../adapters/mail/index.ts";
 import { addressProblem, MESSENGERS, type Messenger, shownAddress } from "../../adapters/webhook/index.ts";
 import { xmppAddress } from "../../adapters/xmpp/index.ts";
 import type { Actor } from "../data/actor.ts";
+import type { Subscription } from "../data/alerts.ts";
 import { identifierInput, limitInput, nameInput, reasonInput } from "../inputs.ts";
 import { isAllowed } from "../permissions.ts";
 import type { AdministrationPort } from "../port.ts";
 import { change, read, router } from "../trpc.ts";
 
-const kinds: ReadonlySet<string> = new Set(feedEventSchema.options.map((option) => option.shape.kind.value));
+const eventKinds: ReadonlySet<string> = new Set(feedEventSchema.options.map((option) => option.shape.kind.value));
 const kindInput = z.custom<FeedEventKind>(
-  (value) => typeof value === "string" && kinds.has(value),
+  (value) => typeof value === "string" && eventKinds.has(value),
   "expected the name of an event such as quarantine.added",
 );
-/** Anybody who may see subscriptions, or the audit log, would read them; and they could not be sent. */
-const isWithoutCredentials = (url: string): boolean =>
-  !URL.canParse(url) || (new URL(url).username === "" && new URL(url).password === "");
-const webhook = z
-  .url({ protocol: /^https?$/, error: "expected an http or https URL" })
-  .max(2000)
-  .refine(isWithoutCredentials, "expected a URL without name and password: its signature proves who sent a webhook");
-const isBase = (url: string): boolean => !/[?#]|\/api\/v\d/.test(url);
+const webhook = z.url({ protocol: /^https?$/, error: "expected an http or https URL" }).max(2000);
 const address = {
-  email: z.email("expected an e-mail address").max(254),
+  email: mailboxSchema.transform((text) => mailboxOf(text).address),
   webhook,
   telephone: z
     .string()
-    .transform((text) => text.replace(/[\s()/.-]/g, ""))
+    .transform((text) => text.replace(/^tel:|\(0\)|[\s()/.-]/g, "").replace(/^00/, "+"))
     .pipe(z.string().regex(/^\+[1-9]\d{5,14}$/, "expected a number with its country, such as +49 151 12345678")),
-  alertmanager: webhook.refine(isBase, "expected the address of Alertmanager itself, such as http://HOST:9093"),
 };
 const isAddressOf = (messenger: Messenger) => (url: string, context: z.RefinementCtx) => {
   const message = addressProblem(messenger, url);
   if (message !== undefined) context.addIssue({ code: "custom", message });
 };
 const AFTER_MINUTES_MAX = 1_440;
+const kindsInput = z.array(kindInput).max(40);
+const afterMinutesInput = z.int().min(0).max(AFTER_MINUTES_MAX, "expected at most a day");
 const common = {
   minimumSeverity: feedSeveritySchema,
-  kinds: z.array(kindInput).max(40).default([]),
-  afterMinutes: z.int().min(0).max(AFTER_MINUTES_MAX, "expected at most a day").default(0),
+  kinds: kindsInput.default([]),
+  afterMinutes: afterMinutesInput.default(0),
 };
 const addInput = z.discriminatedUnion("channel", [
   z.object({ channel: z.literal("email"), address: address.email, ...common }),
   z.object({ channel: z.literal("webhook"), address: address.webhook, ...common }),
   z.object({ channel: z.literal("xmpp"), address: xmppAddress, ...common }),
   z.object({ channel: z.literal("sms"), address: address.telephone, ...common }),
-  z.object({ channel: z.literal("alertmanager"), address: address.alertmanager, ...common }),
+  z.object({ channel: z.literal("alertmanager"), address: address.webhook, ...common }),
   ...MESSENGERS.map((messenger) =>
     z.object({
       channel: z.literal(messenger),
@@ -57,6 +53,13 @@ const addInput = z.discriminatedUnion("channel", [
   ),
 ]);
 const oneInput = z.object({ subscriptionId: identifierInput });
+/** What is left out stays as it is. */
+const updateInput = oneInput.extend({
+  minimumSeverity: feedSeveritySchema.optional(),
+  kinds: kindsInput.optional(),
+  afterMinutes: afterMinutesInput.optional(),
+  address: z.string().trim().max(2000).optional(),
+});
 const verifyInput = oneInput.extend({
   code: z
     .string()
@@ -69,11 +72,28 @@ function ownerSeenBy(actor: Actor): string | null {
 }
 
 /** Refuses as "not found", so that nobody learns which subscriptions others have. */
-async function requireOwn(port: AdministrationPort, actor: Actor, subscriptionId: string): Promise<void> {
+async function requireOwn(port: AdministrationPort, actor: Actor, subscriptionId: string): Promise<Subscription> {
   const visible = await port.alerts.list(ownerSeenBy(actor));
-  if (!visible.some((subscription) => subscription.subscriptionId === subscriptionId)) {
-    throw new TRPCError({ code: "NOT_FOUND", message: "subscriptionId: no such subscription" });
-  }
+  const found = visible.find((subscription) => subscription.subscriptionId === subscriptionId);
+  if (!found) throw new TRPCError({ code: "NOT_FOUND", message: "subscriptionId: no such subscription" });
+  return found;
+}
+
+async function update(
+  port: AdministrationPort,
+  actor: Actor,
+  input: z.infer<typeof updateInput>,
+): Promise<Subscription> {
+  const before = await requireOwn(port, actor, input.subscriptionId);
+  const { minimumSeverity = before.minimumSeverity, kinds = before.kinds, afterMinutes = before.afterMinutes } = input;
+  const filter = { minimumSeverity, kinds, afterMinutes };
+  if (input.address === undefined) return port.alerts.update(input.subscriptionId, filter);
+  // A verified address acts for its owner when it acknowledges an incident.
+  if (before.owner !== actor.name)
+    throw new TRPCError({ code: "FORBIDDEN", message: "Only the owner of a subscription can change its address." });
+  const request = addInput.safeParse({ ...filter, channel: before.channel, address: input.address });
+  if (!request.success) throw new TRPCError({ code: "BAD_REQUEST", cause: request.error });
+  return port.alerts.replace(input.subscriptionId, request.data, actor);
 }
 
 const ofOne = (input: { subscriptionId: string }) => ({ subject: input.subscriptionId });
@@ -83,6 +103,9 @@ export const subscriptionProcedures = router({
   add: change("subscription.own", addInput, ({ channel, address: told }) => ({
     subject: shownAddress(channel, told),
   })).mutation(({ ctx, input }) => ctx.port.alerts.add(input, ctx.actor)),
+  update: change("subscription.own", updateInput, ofOne).mutation(({ ctx, input }) =>
+    update(ctx.port, ctx.actor, input),
+  ),
   verify: change("subscription.own", verifyInput, ofOne).mutation(async ({ ctx, input }) => {
     await requireOwn(ctx.port, ctx.actor, input.subscriptionId);
     return ctx.port.alerts.verify(input);

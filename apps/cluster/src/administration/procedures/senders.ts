@@ -1,5 +1,7 @@
 /** How messages leave the cluster, and where their links lead. */
+import { isIPv6 } from "node:net";
 import { z } from "zod";
+import { mailboxSchema } from "../../adapters/mail/index.ts";
 import { smsSettingsSchema } from "../../adapters/sms/index.ts";
 import { xmppAddress, xmppSettingsSchema } from "../../adapters/xmpp/index.ts";
 import { mailSecurities } from "../data/senders.ts";
@@ -20,16 +22,19 @@ const consoleInput = z.object({
 
 const passwordInput = z.string().min(1).max(1_000, "expected at most 1000 characters").optional();
 const PEM = /^-----BEGIN CERTIFICATE-----[\s\S]+-----END CERTIFICATE-----$/;
+const hostInput = z
+  .string()
+  .trim()
+  .overwrite((host) => host.replace(/^\[(.*)\]$/, "$1"))
+  .refine((host) => /^[^\s/:@]{1,253}$/.test(host) || isIPv6(host), "expected a host name such as mail.example.org");
 const mailInput = z.object({
-  host: z
-    .string()
-    .trim()
-    .regex(/^[^\s/:@]{1,253}$/, "expected the name of a mail server, such as mail.example.org"),
+  host: hostInput,
   port: z.int("expected a port").min(1, "expected a port").max(65_535, "expected a port up to 65535"),
   security: z.enum(mailSecurities),
-  from: z.email("expected an e-mail address").max(254),
+  from: mailboxSchema,
   user: z.string().trim().min(1).max(254).nullable(),
   authorityPem: z.string().trim().max(50_000).regex(PEM, "expected a certificate in PEM").nullable(),
+  certificateName: hostInput.optional(),
   password: passwordInput,
 });
 const xmppInput = z.object({
@@ -48,18 +53,21 @@ export const senderProcedures = router({
     subject: server?.host ?? "no mail server",
   })).mutation(async ({ ctx, input }) => {
     await ctx.port.senders.mail.set(input);
+    await ctx.port.alerts.retryNow("email");
     return ctx.port.senders.show();
   }),
   setXmpp: change("alert.configure", xmppInput.nullable(), (sender) => ({
     subject: sender?.account ?? "no XMPP account",
   })).mutation(async ({ ctx, input }) => {
     await ctx.port.senders.xmpp.set(input);
+    await ctx.port.alerts.retryNow("xmpp");
     return ctx.port.senders.show();
   }),
   setSms: change("alert.configure", smsSettingsSchema.nullable(), (gateway) => ({
     subject: gateway === null ? "no SMS gateway" : new URL(gateway.url).host,
   })).mutation(async ({ ctx, input }) => {
     ctx.port.senders.sms.set(input);
+    await ctx.port.alerts.retryNow("sms");
     return ctx.port.senders.show();
   }),
 });

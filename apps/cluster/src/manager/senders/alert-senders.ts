@@ -7,15 +7,15 @@ import {
   MESSENGERS,
   plainMessage,
   postWebhook,
-  sendToAlertmanager,
   sendToMessenger,
   type WebhookOutcome,
 } from "../../adapters/webhook/index.ts";
-import type { XmppAnswer } from "../../adapters/xmpp/index.ts";
+import type { XmppAnswer, XmppBounce } from "../../adapters/xmpp/index.ts";
 import type { Senders } from "../../administration/index.ts";
 import type { AlertContent } from "../alert-deliverer.ts";
 import type { ManagerDatabase } from "../database.ts";
 import { unsubscribeHeaders, unsubscribeUrl } from "../unsubscribe.ts";
+import { AlertmanagerSender } from "./alertmanager-sender.ts";
 import { MailServer } from "./mail-server.ts";
 import { SmsSender } from "./sms-sender.ts";
 import { XmppSender } from "./xmpp-sender.ts";
@@ -33,34 +33,47 @@ export interface AlertSenderParts {
 
 /** Servers take more; people read less. */
 const XMPP_TEXT_MAX = 4_000;
-/** A code or a test is in Alertmanager for so long. */
-const BRIEF_MS = 10 * 60_000;
+/**
+ * A server that restarts, or a proxy in front of it, answers with these for a while, and credentials can be corrected. Only 410 means
+ * that an address is gone.
+ */
+const MAY_PASS = new Set([301, 302, 303, 307, 308, 401, 402, 403, 404, 405, 407, 409, 423]);
 
 export class AlertSenders {
   readonly #parts: AlertSenderParts;
   readonly mail: MailServer;
   readonly xmpp: XmppSender;
   readonly sms: SmsSender;
+  readonly alertmanager: AlertmanagerSender;
 
-  constructor(parts: AlertSenderParts, answer: XmppAnswer) {
+  constructor(parts: AlertSenderParts, answer: XmppAnswer, onBounce?: XmppBounce) {
     const { database, secretsFolder } = parts;
     this.#parts = parts;
     this.mail = new MailServer(database, secretsFolder);
-    this.xmpp = new XmppSender(secretsFolder, answer);
+    this.xmpp = new XmppSender(secretsFolder, answer, onBounce);
     this.sms = new SmsSender(secretsFolder);
+    this.alertmanager = new AlertmanagerSender(parts);
   }
 
   async show(): Promise<Senders> {
     return { mail: await this.mail.show(), xmpp: this.xmpp.show(), sms: this.sms.show() };
   }
 
-  async send({ subscription, message, attempts, createdAt, id }: ClaimedDelivery): Promise<WebhookOutcome> {
+  async send(delivery: ClaimedDelivery): Promise<WebhookOutcome> {
+    const outcome = await this.#send(delivery);
+    const mayPass = outcome.kind === "failed" && MAY_PASS.has(outcome.status ?? 0);
+    return mayPass ? { kind: "retry", reply: outcome.reply } : outcome;
+  }
+
+  async #send(delivery: ClaimedDelivery): Promise<WebhookOutcome> {
+    const { subscription, message, attempts, createdAt, id } = delivery;
     const content = message as unknown as AlertContent;
     const { incident } = content;
     // In part from requests: it must not turn a sentence around, or hide some of it.
     const subject = inert(content.subject);
     const { channel, address: to } = subscription;
-    const late = attempts > 1 ? `\n(delayed by ${Math.round((Date.now() - createdAt.getTime()) / 60_000)} min)\n` : "";
+    const lateMinutes = attempts > 1 ? Math.round((Date.now() - createdAt.getTime()) / 60_000) : 0;
+    const late = lateMinutes > 0 ? `\n(delayed by ${lateMinutes} min)\n` : "";
     const text = inert(content.text) + late;
     const messenger = MESSENGERS.find((each) => each === channel);
     if (messenger) return sendToMessenger(messenger, to, { id, subject, text });
@@ -70,9 +83,9 @@ export class AlertSenders {
         return postWebhook(to, key, { deliveryId: id, subscriptionId: subscription.id, ...content });
       }
       case "alertmanager":
-        return this.#sendToAlertmanager(to, id, content);
+        return this.alertmanager.send(delivery);
       case "xmpp": {
-        const order = incident && incident.stage !== "over" ? `\nOr answer: ack R-${incident.id}\n` : "";
+        const order = incident && incident.stage !== "over" ? `\nOr reply: ack R-${incident.id}\n` : "";
         return this.xmpp.send({ id, to, text: plainMessage({ subject, text: text + order }, XMPP_TEXT_MAX) });
       }
       case "sms": {
@@ -95,20 +108,5 @@ export class AlertSenders {
     const headers = purpose === "verification" ? undefined : unsubscribeHeaders(link);
     const thread = incident === undefined ? undefined : `incident-${incident.id}`;
     return this.mail.send({ ...mail, thread, headers });
-  }
-
-  #sendToAlertmanager(address: string, id: string, content: AlertContent): Promise<WebhookOutcome> {
-    const { clusterName, console } = this.#parts;
-    const { incident, event } = content;
-    return sendToAlertmanager(address, {
-      id: incident?.id ?? id,
-      cluster: clusterName,
-      severity: incident?.severity ?? event?.severity ?? "info",
-      isOver: incident?.stage === "over",
-      subject: inert(content.subject),
-      text: inert(content.text),
-      link: `${console.url}${incident?.path ?? ""}`,
-      ...(incident === undefined && { endsInMs: BRIEF_MS }),
-    });
   }
 }

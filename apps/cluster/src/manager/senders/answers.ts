@@ -36,11 +36,11 @@ export class Answers {
     const owner = subscriptions.find((each) => each.channel === channel && each.address === from)?.owner;
     if (owner === undefined) return undefined;
     const incidentId = INCIDENT.exec(order[1] ?? "")?.[1];
-    if (incidentId === undefined) return "Which one? Answer “ack R-” and the number of the incident.";
+    if (incidentId === undefined) return "Which one? Reply “ack R-” and the number of the incident.";
     const actor = await this.#rights.actorOf(owner);
-    if (!actor) return "Whoever added this address may not log in to the console any more.";
+    if (!actor) return "The owner of this subscription may not log in to the console any more.";
     try {
-      return `You have taken on R-${incidentId}: ${await this.#rights.takeOn(incidentId, actor)}`;
+      return `Acknowledged R-${incidentId}: ${await this.#rights.takeOn(incidentId, actor)}`;
     } catch (error) {
       return error instanceof Error ? error.message : String(error);
     }

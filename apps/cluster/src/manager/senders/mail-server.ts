@@ -42,9 +42,19 @@ export class MailServer {
     const settings = await this.#settings();
     if (settings === undefined) return null;
     if (typeof settings === "string") return { ...NOTHING, problem: settings };
-    const { host, port, secure, requireTls, from, user = null, authorityPem = null } = settings;
-    const security = secure ? "tls" : requireTls ? "starttls" : "offered";
-    return { host, port, security, from, user, authorityPem, problem: this.#problem };
+    const {
+      host,
+      port,
+      secure,
+      requireTls,
+      withoutTls,
+      from,
+      user = null,
+      authorityPem = null,
+      certificateName,
+    } = settings;
+    const security = secure ? "tls" : requireTls ? "starttls" : withoutTls ? "none" : "offered";
+    return { host, port, security, from, user, authorityPem, certificateName, problem: this.#problem };
   }
 
   /** Says what the server says to a log-in, and keeps the settings in any case. Without a password the one before holds. */
@@ -52,11 +62,17 @@ export class MailServer {
     const before = await this.#settings();
     if (given === null) this.#file.write(undefined);
     else {
-      const { host, port, security, from, user, authorityPem } = given;
+      const { host, port, security, from, user, authorityPem, certificateName } = given;
       const known = typeof before === "object" && before.host === host && before.user === user ? before : undefined;
       const password = given.password ?? known?.password;
       const settings: MailSettings = {
-        ...{ host, port, from, secure: security === "tls", requireTls: security === "starttls" },
+        host,
+        port,
+        from,
+        secure: security === "tls",
+        requireTls: security === "starttls",
+        ...(security === "none" && { withoutTls: true }),
+        certificateName,
         ...(user !== null && { user, ...(password !== undefined && { password }) }),
         ...(authorityPem !== null && { authorityPem }),
       };

@@ -98,7 +98,7 @@ describe("an answer to an alert", () => {
     expect(await say("ada@chat", "ack")).toContain("Which one?");
     expect(await say("ada@chat", "ack R-43")).toBe("There is no such incident.");
     expect(taken).toEqual([]);
-    expect(await say("ada@chat", " Ack r-42. ")).toBe("You have taken on R-42: node-3 is down.");
+    expect(await say("ada@chat", " Ack r-42. ")).toBe("Acknowledged R-42: node-3 is down.");
     expect(taken).toEqual(["42 by ada@example.org"]);
   });
 });

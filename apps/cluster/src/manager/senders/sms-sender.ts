@@ -30,8 +30,8 @@ export class SmsSender {
     const settings = this.#file.read();
     if (settings === undefined) return null;
     if (typeof settings === "string") return { url: "", method: "POST", body: "", header: null, problem: settings };
-    const { url, method, body, header } = settings;
-    return { url, method, body, header: header?.split(":", 1)[0] ?? null, problem: this.#problem };
+    const { url, method, body, header, successText } = settings;
+    return { url, method, body, header: header?.split(":", 1)[0] ?? null, successText, problem: this.#problem };
   }
 
   /** Without a header the one before holds, at the same place. */
@@ -44,7 +44,7 @@ export class SmsSender {
     }
     const isSame = typeof before === "object" && new URL(before.url).origin === new URL(given.url).origin;
     const header = given.header ?? (isSame ? before.header : undefined);
-    const { url, method, body } = given;
-    this.#file.write({ url, method, body, ...(header !== undefined && { header }) });
+    const { url, method, body, successText } = given;
+    this.#file.write({ url, method, body, successText, ...(header !== undefined && { header }) });
   }
 }

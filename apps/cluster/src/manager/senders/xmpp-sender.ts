@@ -3,6 +3,7 @@ import { join } from "node:path";
 import {
   XmppAccount,
   type XmppAnswer,
+  type XmppBounce,
   type XmppMessage,
   type XmppOutcome,
   type XmppSettings,
@@ -16,11 +17,13 @@ const FILE = "xmpp.json";
 export class XmppSender {
   readonly #file: SecretSettings<XmppSettings>;
   readonly #answer: XmppAnswer;
+  readonly #onBounce: XmppBounce | undefined;
   #account: XmppAccount | undefined;
 
-  constructor(secretsFolder: string, answer: XmppAnswer) {
+  constructor(secretsFolder: string, answer: XmppAnswer, onBounce?: XmppBounce) {
     this.#file = new SecretSettings(join(secretsFolder, FILE), xmppSettingsSchema);
     this.#answer = answer;
+    this.#onBounce = onBounce;
   }
 
   /** Does not wait for the server: alerts do. */
@@ -63,7 +66,7 @@ export class XmppSender {
   async #logIn(): Promise<void> {
     void this.#account?.close();
     const settings = this.#file.read();
-    this.#account = typeof settings === "object" ? new XmppAccount(settings, this.#answer) : undefined;
+    this.#account = typeof settings === "object" ? new XmppAccount(settings, this.#answer, this.#onBounce) : undefined;
     // Tried again by itself; the page shows why it failed.
     await this.#account?.open().catch(() => undefined);
   }
