@@ -273,7 +273,38 @@ export type LogRecordsMessage = {
   readonly count: number;
 };
 
+/** Manager → regulator: a request under one of the cluster's own principals. */
+export type SystemRequestMessage = {
+  readonly kind: "systemRequest";
+  readonly query: string;
+  readonly principal: string;
+  readonly operation: string;
+  /** Idempotency key. */
+  readonly key?: string;
+  /** Canonical JSON text. */
+  readonly inputText: string;
+};
+/** Regulator → manager. */
+export type SystemReplyMessage = {
+  readonly kind: "systemReply";
+  readonly query: string;
+  readonly status: number;
+  readonly bodyText: string;
+  /** `replied`: the operation ran. `closed`: it never will under this key. `open`: it may yet. */
+  readonly outcome: "replied" | "closed" | "open";
+};
+/** Regulator → manager: replies were released of operations that may emit these effects. */
+export type EffectsEmittedMessage = {
+  readonly kind: "effectsEmitted";
+  readonly names: readonly string[];
+  /** Counts these messages from 1 in each process. Health reports repeat it, so that a lost one is noticed. */
+  readonly number: number;
+};
+
 export type ControlMessage =
+  | SystemRequestMessage
+  | SystemReplyMessage
+  | EffectsEmittedMessage
   | FollowLogsMessage
   | LogStateMessage
   | LogRecordsMessage
@@ -305,6 +336,9 @@ export const MAY_SEND_CONTROL: Readonly<
   processOrder: { from: ["configuration-manager"], to: ["node-agent"] },
   askProcessor: { from: ["traffic-regulator"], to: ["node-agent"] },
   processor: { from: ["node-agent"], to: ["traffic-regulator"] },
+  systemRequest: { from: ["configuration-manager"], to: ["traffic-regulator"] },
+  systemReply: { from: ["traffic-regulator"], to: ["configuration-manager"] },
+  effectsEmitted: { from: ["traffic-regulator"], to: ["configuration-manager"] },
   followLogs: { from: ["traffic-regulator"], to: ["traffic-regulator"] },
   logState: { from: ["traffic-regulator"], to: ["traffic-regulator"] },
   logRecords: { from: ["traffic-regulator"], to: ["traffic-regulator"] },

@@ -36,3 +36,4 @@ export * from "./trim-oldest.ts";
 export * from "./wire/messages.ts";
 export * from "./wire/records.ts";
 export * from "./wire/shapes.ts";
+export * from "./system-principals.ts";

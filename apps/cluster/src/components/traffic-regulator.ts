@@ -54,7 +54,8 @@ export async function runTrafficRegulator(environment: ServerEnvironment): Promi
     turn = await backup.awaitTurn();
   }
   const known = new Set(versions.hashes);
-  role = await PrimaryRegulator.start({ server, door, createCore, turn });
+  const effectsOf = (operation: string) => versions.effectsOf(operation);
+  role = await PrimaryRegulator.start({ server, door, createCore, effectsOf, turn });
   for (const { regulated } of versions.all) if (!known.has(regulated.version)) role.loaded(regulated);
   if (!turn) await server.open(links);
   if (!door.isOpen) await door.open();

@@ -20,7 +20,6 @@ const MAIL_PAYLOAD = z.strictObject({
     .max(255)
     .regex(/^[^\r\n]*$/),
   text: z.string(),
-  html: z.string().optional(),
 });
 
 /** The member `effects` of the contract's JSON; nothing for a contract without effects. */

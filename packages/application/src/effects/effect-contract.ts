@@ -37,7 +37,6 @@ export interface MailPayload {
   readonly to: string;
   readonly subject: string;
   readonly text: string;
-  readonly html?: string;
 }
 
 type EffectsOf<Contract extends ContractDefinition> = NonNullable<Contract["effects"]>;

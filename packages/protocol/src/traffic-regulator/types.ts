@@ -120,6 +120,7 @@ export type PublishedFact =
   | {
       readonly kind: "released";
       readonly requestId: RequestId;
+      readonly operation: string;
       readonly attempt: number;
       readonly changeDigest: Digest | undefined;
       readonly by: "all-members" | "masters";

@@ -18,6 +18,7 @@ import { checkpointOptions } from "./checkpoint-options.ts";
 import type { ClientDoor, Desk } from "./client-door.ts";
 import { step } from "./copied-logs.ts";
 import { LogServer } from "./log-server.ts";
+import { OutboxLink } from "./outbox-link.ts";
 
 /** The process has nothing more to do, and its node's agent starts another one, which stands by. */
 const PASSED_OVER = 0;
@@ -28,6 +29,8 @@ export interface PrimaryParts {
   readonly server: ServerProcess;
   readonly door: ClientDoor;
   readonly createCore: () => TrafficRegulator;
+  /** Names of the effects that an operation may emit. */
+  readonly effectsOf: (operation: string) => readonly string[];
   /** Where a backup takes over. */
   readonly turn: Turn | undefined;
 }
@@ -44,12 +47,14 @@ export class PrimaryRegulator {
   readonly #journal: Journal;
   readonly #driver: RegulatorDriver;
   readonly #logs: LogServer;
+  readonly #outbox: OutboxLink;
 
-  private constructor({ server, door, turn }: PrimaryParts, core: TrafficRegulator, journal: Journal) {
+  private constructor({ server, door, turn, effectsOf }: PrimaryParts, core: TrafficRegulator, journal: Journal) {
     this.#server = server;
     this.#core = core;
     this.#journal = journal;
     this.#logs = new LogServer(server, core);
+    this.#outbox = new OutboxLink(server, core, effectsOf);
     const cutter = new JournalCutter(journal, server.log);
     // Two checkpoints bear everything that is remembered: what is below the older one nobody reads again.
     cutter.allow(Number.MAX_SAFE_INTEGER);
@@ -67,6 +72,7 @@ export class PrimaryRegulator {
       checkpoints: checkpointOptions(server, cutter),
       isCurrent: turn?.copy !== undefined,
       perform: (effect) => {
+        if (this.#outbox.perform(effect)) return;
         if (effect.kind === "respond") door.respond(effect.exchange, effect);
         else if (effect.kind === "lookAt") askAgents(server, effect);
         else if (effect.kind === "passedOver") this.#passedOver(effect);
@@ -97,6 +103,7 @@ export class PrimaryRegulator {
   onControl({ server }: Parameters<ServerProcessHandlers["onMessage"]>[0], message: ControlMessage): void {
     if (message.kind === "processor") this.#driver.input({ ...message, kind: "looked" });
     else if (message.kind === "followLogs") this.#logs.ask(server, message);
+    else if (message.kind === "systemRequest") this.#outbox.admit(message, this.desk);
   }
 
   loaded(application: RegulatedApplication): void {
@@ -129,6 +136,7 @@ export class PrimaryRegulator {
         ...journalCounters(this.#journal),
         firstRecord: this.#journal.statistics.firstRecord,
         ...this.#logs.lags,
+        ...this.#outbox.counters,
       },
     };
   }

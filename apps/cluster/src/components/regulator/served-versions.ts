@@ -1,4 +1,5 @@
 /** The versions of the application as a regulator needs them: contract, routes, validators. */
+import type { ContractJson } from "@redoubt/application";
 import type { RegulatedApplication } from "@redoubt/protocol";
 import { type ServedContract, serveContract } from "../../applications/served-contract.ts";
 import type { ComponentBasis } from "../component.ts";
@@ -6,6 +7,7 @@ import type { ComponentBasis } from "../component.ts";
 export class ServedVersions {
   readonly #served: Map<string, ServedContract>;
   readonly #first: ServedContract;
+  readonly #effects = new Map<string, readonly string[]>();
 
   /** @param onNew a version that was not there before */
   constructor({ applications, hasher }: ComponentBasis, onNew: (application: RegulatedApplication) => void) {
@@ -13,11 +15,23 @@ export class ServedVersions {
     const [first] = this.#served.values();
     if (!first) throw new Error("a regulator has at least the version its cluster was made with");
     this.#first = first;
+    for (const { contract } of applications.all) this.#noteEffects(contract);
     applications.onLoaded((loaded) => {
+      this.#noteEffects(loaded.contract);
       const version = serveContract(loaded, hasher);
       this.#served.set(loaded.hash, version);
       onNew(version.regulated);
     });
+  }
+
+  #noteEffects({ operations }: ContractJson): void {
+    for (const { name, effects } of Object.values(operations))
+      if (effects) this.#effects.set(name, [...new Set([...this.effectsOf(name), ...Object.keys(effects)])]);
+  }
+
+  /** Names of the effects that an operation may emit in any version. */
+  effectsOf(operation: string): readonly string[] {
+    return this.#effects.get(operation) ?? [];
   }
 
   get all(): readonly ServedContract[] {

@@ -2,13 +2,14 @@
  * Preliminary screening: is this request fit to be looked at, in the order in which a refusal gives least away. Each rule
  * is a pure function with a stable outcome; the first that refuses wins. Nothing here remembers anything.
  */
-import { type Digest, LIMITS, type RequestId } from "@redoubt/shared";
+import { type Digest, isOutboxOperation, isSystemPrincipal, LIMITS, type RequestId } from "@redoubt/shared";
 import { GENESIS_OPERATION } from "../../application-port.ts";
 import { normaliseAddress } from "../addresses.ts";
 import type { MalformedSignature, Quarantine } from "../blame/index.ts";
 import { describeProblems, type Refusal } from "../problems.ts";
 import type { AdmitRequest, RegulatedApplication } from "../types.ts";
 import type { Regulator } from "./room.ts";
+import { systemClient } from "./system-senders.ts";
 
 export interface Client {
   readonly id: string;
@@ -41,6 +42,7 @@ const refused = (refusal: Refusal): Screened => ({ kind: "refused", refusal });
 
 /** Who is it, is it blocked, may it call this, is the text of the request in order? */
 export function screenSender({ turn, application, blame, door }: Regulator, request: AdmitRequest): Screened {
+  if (isSystemPrincipal(request.clientId)) return screenSystem(application, request);
   const address = normaliseAddress(request.address);
   if (blame.quarantine.isAddressBlocked(address, turn.wall))
     return refused({ problem: "rejected", counted: "blocked" });
@@ -52,13 +54,21 @@ export function screenSender({ turn, application, blame, door }: Regulator, requ
   return text ? refused({ ...text, clientId: client.id }) : { kind: "passed", client, address };
 }
 
+function screenSystem(application: RegulatedApplication, request: AdmitRequest): Screened {
+  const { clientId = "", operation, address } = request;
+  const client = systemClient(application, clientId, operation);
+  if (!client) return refused({ problem: "unknown-operation", counted: "operation", clientId });
+  const text = screenText(application, request);
+  return text ? refused({ ...text, clientId }) : { kind: "passed", client, address };
+}
+
 export function screenOperation(
   application: RegulatedApplication,
   request: Pick<AdmitRequest, "operation">,
   client: Client,
 ): Refusal | undefined {
   const operation = request.operation === GENESIS_OPERATION ? undefined : application.operationOf(request.operation);
-  if (!operation) return { problem: "unknown-operation", counted: "operation" };
+  if (!operation || isOutboxOperation(request.operation)) return { problem: "unknown-operation", counted: "operation" };
   if (operation.allow.length > 0 && !operation.allow.some((role) => client.roles.includes(role)))
     return { problem: "forbidden", counted: "role" };
   return undefined;

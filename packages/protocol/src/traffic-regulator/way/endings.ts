@@ -2,7 +2,7 @@
  * Out of L3: with a reply into L2, or, closed by the masters, into L1 with everything that follows from blame:
  * blocks, the learned signature, facts for the manager. The record is journalled before the answer leaves.
  */
-import type { RequestTraceSeen } from "@redoubt/shared";
+import { isOutboxOperation, isSystemPrincipal, type RequestTraceSeen } from "@redoubt/shared";
 import { digestText } from "../../digests.ts";
 import { isExempt } from "../addresses.ts";
 import {
@@ -69,6 +69,7 @@ function endVerified(regulator: Regulator, request: PendingRequest, ending: Extr
   publish(regulator, {
     kind: "released",
     requestId,
+    operation: record.operation,
     attempt: request.verified?.change.attempt ?? request.current?.number ?? request.attempt,
     changeDigest: ending.changeDigest,
     by: ending.by,
@@ -218,6 +219,7 @@ function isSpared(regulator: Regulator, { blame, strikes, computedAlone, record,
 
 function blockSender(regulator: Regulator, entry: QuarantinedRecord): void {
   const { clientId: principal, address, requestId, reason } = entry;
+  if (isSystemPrincipal(principal)) return;
   const { exemptAddresses = [], allowed, blockMs = BLOCK_MS } = regulator.wanted ?? {};
   const at = Math.trunc(regulator.turn.wall);
   const isHostExempt = isExempt(address, [...exemptAddresses, ...(allowed?.addresses ?? [])]);
@@ -235,7 +237,7 @@ function blockSender(regulator: Regulator, entry: QuarantinedRecord): void {
 
 function learnExactSignature(regulator: Regulator, entry: QuarantinedRecord): void {
   const { operation, inputDigest, requestId } = entry;
-  if (regulator.blame.quarantine.match({ operation, inputDigest })) return;
+  if (isOutboxOperation(operation) || regulator.blame.quarantine.match({ operation, inputDigest })) return;
   const name = digestText(regulator.dependencies.hasher, "signature", `${operation} ${inputDigest}`);
   const signature = `exact-${name.slice(0, 16)}`;
   append(regulator, { kind: "signature", signature, operation, inputDigest, requestId });
