@@ -10,6 +10,7 @@ import { registerDegree } from "./commands/degree.ts";
 import { registerDetectors } from "./commands/detectors.ts";
 import { registerDev } from "./commands/dev.ts";
 import { registerDrill } from "./commands/drill.ts";
+import { registerEffects } from "./commands/effects.ts";
 import { registerHosts } from "./commands/hosts.ts";
 import { registerIsolate } from "./commands/isolate.ts";
 import { registerMaintenance } from "./commands/maintenance.ts";
@@ -42,6 +43,7 @@ export function buildProgram(): Command {
     registerStatus,
     registerAttempts,
     registerApp,
+    registerEffects,
     registerClients,
     registerQuarantine,
     registerHosts,

@@ -27,6 +27,7 @@ export * from "./contract/template.ts";
 export * from "./contract/title.ts";
 export { defineUpgrades, type Upgrades, upgradeProblems, valueNow } from "./contract/upgrades.ts";
 export * from "./effects/effect-contract.ts";
+export * from "./effects/outbox.ts";
 export * from "./execution/define-execution.ts";
 export * from "./execution/refusal.ts";
 export * from "./execution/run-operation.ts";

@@ -7,6 +7,7 @@ export type * from "./data/applications.ts";
 export type * from "./data/cluster.ts";
 export type * from "./data/detectors.ts";
 export { detectorTitles } from "./data/detectors.ts";
+export type * from "./data/effects.ts";
 export type * from "./data/health.ts";
 export type * from "./data/isolation.ts";
 export { isolationPolicies } from "./data/isolation.ts";

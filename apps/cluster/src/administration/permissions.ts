@@ -28,6 +28,9 @@ export const permissions = {
   "application.deploy": admin,
   /** Back to what served before: whoever is on watch when an acceptance test turns out to be wrong. */
   "application.rollback": ["operator", "approver", "admin"],
+  "effect.retry": ["operator", "admin"],
+  /** Where effects go, and giving deliveries up. */
+  "effect.manage": admin,
   "incident.acknowledge": ["operator", "reviewer", "approver", "admin"],
   "alert.silence": ["operator", "approver", "admin"],
   /** How messages leave, and where their links lead. */

@@ -53,6 +53,7 @@ export function openAdministrationPort(manager: Manager, people: People) {
     applications,
     degrees,
     advice,
+    effects: manager.effects,
     quarantine: new Quarantine(manager),
     blocks,
     incidents: new IncidentRecords(manager),

@@ -8,6 +8,7 @@ import { hostProcedures, incidentProcedures, signatureProcedures } from "./proce
 import { degreeProcedures } from "./procedures/degrees.ts";
 import { detectorProcedures } from "./procedures/detectors.ts";
 import { drillProcedures } from "./procedures/drills.ts";
+import { effectProcedures } from "./procedures/effects.ts";
 import { healthProcedures } from "./procedures/health.ts";
 import { isolationProcedures } from "./procedures/isolation.ts";
 import { peopleProcedures } from "./procedures/people.ts";
@@ -24,6 +25,7 @@ export const administrationRouter = router({
   health: healthProcedures,
   isolation: isolationProcedures,
   applications: applicationProcedures,
+  effects: effectProcedures,
   degrees: degreeProcedures,
   quarantine: quarantineProcedures,
   hosts: hostProcedures,

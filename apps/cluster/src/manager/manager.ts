@@ -34,6 +34,7 @@ import { Degrees } from "./degrees.ts";
 import { Detectors } from "./detectors.ts";
 import type { DrillRuns } from "./drill-runs.ts";
 import { drillRunsOf } from "./drill-tools.ts";
+import { type Effects, effectsOf } from "./effects/effects.ts";
 import { EndedCertificates } from "./ended-certificates.ts";
 import { FactIntake } from "./facts.ts";
 import { Failures } from "./failures.ts";
@@ -98,6 +99,7 @@ export class Manager {
   readonly consoleAddress: ConsoleAddress;
   readonly detectors: Detectors;
   readonly drills: DrillRuns;
+  readonly effects: Effects;
   readonly isolation: Isolation;
   readonly facts: FactIntake;
   readonly storage: StorageEvents;
@@ -185,6 +187,7 @@ export class Manager {
       send: (node, message) => server.send(node, message),
     });
     this.drills = drillRunsOf(this);
+    this.effects = effectsOf(this);
     this.isolation = new Isolation({
       ...{ folder: layout.isolated, database, registry, degrees, incidents },
       discard: (...order) => this.#control.discard(...order),
@@ -231,6 +234,7 @@ export class Manager {
         this.advice,
         this.rejuvenation,
         this.drills,
+        this.effects,
       ])
         part.close();
       this.#memory.write();
@@ -247,6 +251,7 @@ export class Manager {
       this.#twoPersons = new Set(twoPersons.filter((reason) => typeof reason === "string"));
     await this.degrees.open(opening);
     this.applications.open(opening);
+    this.effects.open();
     this.blocks.open(opening);
     this.clients.open(opening);
     this.feed.open(opening);
@@ -366,8 +371,9 @@ export class Manager {
         this.history.takeHealth(health);
         if (from.component === "execution-server") this.regulator.configureSoon();
         else if (from.component === "traffic-regulator") this.regulator.look();
+        if (from.server === this.regulator.name) this.effects.takeHealth(health);
       } else this.server.log.warn({ from: from.server }, "a health report that no server may send");
-    }
+    } else this.effects.take(message);
   }
 
   #onReport(node: string, message: HealthReportMessage): void {

@@ -100,6 +100,15 @@ export class ApplicationVersions {
     return this.#state.choice.current;
   }
 
+  /** Content addresses of all versions that were deployed, the current one last. */
+  get deployed(): readonly string[] {
+    return this.#state.versions.map(({ hash }) => hash);
+  }
+
+  contractOf(hash: string): LoadedApplication["contract"] {
+    return this.#load(hash).contract;
+  }
+
   /** The bundle of this content address on this node; refuses what is no whole bundle. */
   #load(hash: string): LoadedApplication {
     try {

@@ -27,12 +27,13 @@ export class MailServer {
     this.#file = new SecretSettings(join(secretsFolder, FILE), mailSettingsSchema);
   }
 
-  async send(message: MailMessage): Promise<MailOutcome> {
+  /** @param from replaces the configured sender */
+  async send(message: MailMessage, from?: string): Promise<MailOutcome> {
     const settings = await this.#settings();
     if (settings === undefined) return { kind: "retry", reply: "no mail server is set up" };
     if (typeof settings === "string")
       return { kind: "retry", reply: `the mail server's settings are wrong: ${settings}` };
-    const outcome = await sendMail(settings, message);
+    const outcome = await sendMail({ ...settings, from: from ?? settings.from }, message);
     this.#problem = outcome.kind === "retry" ? outcome.reply : null;
     return outcome;
   }

@@ -10,6 +10,7 @@ import {
   Layers,
   LayoutDashboard,
   Package,
+  Send,
   ShieldAlert,
   Siren,
   Users,
@@ -32,6 +33,7 @@ export const navigation = [
       { href: "/requests", title: "Requests", Icon: ArrowLeftRight },
       { href: "/quarantine", title: "Quarantine", Icon: ShieldAlert },
       { href: "/state", title: "State", Icon: Activity },
+      { href: "/effects", title: "Effects", Icon: Send },
     ],
   },
   {

@@ -273,6 +273,12 @@ const KNOWN: Readonly<Record<string, Known>> = {
     asks: "Please look at the address and its server.",
     path: "/alerts",
   },
+  "effects-undelivered": {
+    isShared: true,
+    did: "They are kept until they succeed or are discarded.",
+    asks: "Check the destination, then retry the failed deliveries.",
+    path: "/effects",
+  },
   "intrusion-suspected": {
     isShared: true,
     did: "Nothing was ended for it.",

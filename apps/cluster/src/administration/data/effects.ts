@@ -1,0 +1,39 @@
+/** Plain data about the application's effects and their deliveries. Payloads and secrets are never part of it. */
+
+export type EffectDestination =
+  | { kind: "webhook"; origin: string }
+  /** `from` null: the mail server's sender. The domain `*` allows every recipient. */
+  | { kind: "mail"; from: string | null; domains: string[] };
+
+export interface EffectStatus {
+  name: string;
+  kind: "mail" | "webhook" | "operation";
+  /** With kind `operation`: the one that runs. */
+  operation: string | null;
+  /** Null: none is configured. A scheduled operation needs none. */
+  destination: EffectDestination | null;
+  /** Null until the outbox has been read. */
+  pending: number | null;
+  failed: number | null;
+  /** Why nothing is delivered at the moment. */
+  problem: string | null;
+}
+
+export interface EffectDelivery {
+  /** The same in every attempt: the webhook's `webhook-id`, the mail's Message-ID, the operation's idempotency key. */
+  id: string;
+  /** The operation that emitted it. */
+  emittedBy: string;
+  emittedAt: string;
+  /** Pending: when the next attempt is due. Failed: when it failed. */
+  at: string;
+  attempts: number;
+  error: string | null;
+}
+
+export interface EffectDeliveries {
+  deliveries: EffectDelivery[];
+  total: number;
+  /** Cursor of the next page. */
+  next: string | null;
+}

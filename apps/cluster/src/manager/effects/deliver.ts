@@ -1,0 +1,80 @@
+/** One attempt to deliver one effect: a mail, a webhook signed as the Standard Webhooks specification says, or an operation. */
+import { createHmac } from "node:crypto";
+import type { EffectContract, MailPayload, OutboxEffect } from "@redoubt/application";
+import { SCHEDULER_PRINCIPAL } from "@redoubt/shared";
+import type { MailMessage, MailOutcome } from "../../adapters/mail/index.ts";
+import { sendJson } from "../../adapters/webhook/index.ts";
+import type { Destinations, MailDestination, WebhookDestination } from "./destinations.ts";
+import { describeReply, type SystemRequests } from "./system-requests.ts";
+
+export type DeliveryOutcome =
+  | { readonly kind: "sent" }
+  /** `afterMs`: the receiver asked for this pause. */
+  | { readonly kind: "retry"; readonly reply: string; readonly afterMs?: number }
+  /** `isKeyClosed`: the operation did not run and never will under this idempotency key. */
+  | { readonly kind: "failed"; readonly reply: string; readonly isKeyClosed?: boolean };
+
+export interface DeliveryParts {
+  readonly destinations: Pick<Destinations, "of">;
+  /** @param from replaces the mail server's sender */
+  readonly sendMail: (message: MailMessage, from: string | undefined) => Promise<MailOutcome>;
+  readonly request: SystemRequests["request"];
+}
+
+const KEY_EXPIRED = 410;
+/** The input, or the operation itself, no longer fits the current version of the application. */
+const INCOMPATIBLE: ReadonlySet<number> = new Set([400, 404, 413]);
+
+export async function deliver(
+  parts: DeliveryParts,
+  contract: EffectContract,
+  effect: OutboxEffect,
+): Promise<DeliveryOutcome> {
+  if (contract.operation !== undefined) return runScheduled(parts, contract.operation, effect);
+  const destination = parts.destinations.of(effect.name);
+  if (destination?.kind !== contract.kind)
+    return { kind: "failed", reply: `No ${contract.kind} destination is configured for ${effect.name}.` };
+  return destination.kind === "mail" ? deliverMail(parts, destination, effect) : postSigned(destination, effect);
+}
+
+async function deliverMail(
+  { sendMail }: DeliveryParts,
+  { from, domains }: MailDestination,
+  { id, name, payload }: OutboxEffect,
+): Promise<DeliveryOutcome> {
+  const { to, subject, text } = payload as MailPayload;
+  const domain = to.slice(to.lastIndexOf("@") + 1).toLowerCase();
+  if (!domains.includes("*") && !domains.includes(domain))
+    return { kind: "failed", reply: `The recipient's domain ${domain} is not allowed for ${name}.` };
+  return sendMail({ id, to, subject, text }, from ?? undefined);
+}
+
+function postSigned(destination: WebhookDestination, effect: OutboxEffect): Promise<DeliveryOutcome> {
+  const { url, secret, previous } = destination;
+  const { id, name, emittedAt, payload } = effect;
+  const now = Date.now();
+  const body = JSON.stringify({ type: name, timestamp: new Date(emittedAt).toISOString(), data: payload });
+  const timestamp = String(Math.floor(now / 1_000));
+  const secrets = previous && previous.until > now ? [secret, previous.secret] : [secret];
+  const signatures = secrets.map((each) => {
+    const key = Buffer.from(each.slice("whsec_".length), "base64");
+    return `v1,${createHmac("sha256", key).update(`${id}.${timestamp}.${body}`).digest("base64")}`;
+  });
+  const headers = { "webhook-id": id, "webhook-timestamp": timestamp, "webhook-signature": signatures.join(" ") };
+  return sendJson({ url, method: "POST", body, headers }, () => false);
+}
+
+/** A new key is used only after the one before was closed, so at most one key can ever run the operation. */
+async function runScheduled(
+  { request }: DeliveryParts,
+  operation: string,
+  { id, closedKeys, payload }: OutboxEffect,
+): Promise<DeliveryOutcome> {
+  const key = closedKeys === 0 ? id : `${id}-${closedKeys}`;
+  const answer = await request({ principal: SCHEDULER_PRINCIPAL, operation, key, input: payload });
+  // A refusal of the application is a verified reply too, and an expired key had one more than a day ago.
+  if (answer?.outcome === "replied" || answer?.status === KEY_EXPIRED) return { kind: "sent" };
+  const reply = describeReply(answer);
+  if (answer?.outcome === "closed") return { kind: "failed", reply, isKeyClosed: true };
+  return { kind: answer && INCOMPATIBLE.has(answer.status) ? "failed" : "retry", reply };
+}

@@ -1,0 +1,92 @@
+"use client";
+/** The pending or the failed deliveries of one effect, a page at a time. */
+import { useMutation, useQuery } from "@tanstack/react-query";
+import { useEffect, useState } from "react";
+import { problemOf } from "@/live/problem";
+import { useTRPC } from "@/live/trpc";
+import type { EffectStatus } from "@/live/types";
+import { formatCount } from "@/text/format";
+import { Banner } from "@/ui/banner";
+import { Button } from "@/ui/button";
+import { Empty, Section } from "@/ui/page";
+import { Unavailable } from "@/ui/unavailable";
+import { usePermission } from "../shell/use-permission";
+import { DeliveriesTable } from "./deliveries-table";
+import { DiscardDialog } from "./discard-dialog";
+import { useRefresh } from "./use-refresh";
+
+/** Each reading is a request to the cluster. A change of the counts causes one sooner. */
+const refetchMs = 15_000;
+
+export function Deliveries({ effect, state }: { effect: EffectStatus; state: "pending" | "failed" }) {
+  const { name } = effect;
+  const trpc = useTRPC();
+  const [after, setAfter] = useState<string>();
+  const options = trpc.effects.deliveries.queryOptions({ name, state, ...(after === undefined ? {} : { after }) });
+  const { data, error, refetch } = useQuery({ ...options, staleTime: 0, refetchInterval: refetchMs });
+  const count = effect[state];
+  const total = data?.total;
+  useEffect(() => {
+    if (total !== undefined && count !== total) void refetch();
+  }, [count, total, refetch]);
+  const retry = useMutation(trpc.effects.retry.mutationOptions({ onSettled: useRefresh() }));
+  const [discarding, setDiscarding] = useState<{ id?: string }>();
+  const mayRetry = usePermission("effect.retry");
+  const mayDiscard = usePermission("effect.manage");
+  const actions = state === "failed" && Boolean(total) && (
+    <span className="flex gap-2">
+      {mayDiscard && (
+        <Button size="sm" onClick={() => setDiscarding({})}>
+          Discard all…
+        </Button>
+      )}
+      {mayRetry && (
+        <Button size="sm" look="primary" disabled={retry.isPending} onClick={() => retry.mutate({ name })}>
+          Retry all
+        </Button>
+      )}
+    </span>
+  );
+  return (
+    <Section
+      id="deliveries"
+      title={`${state === "failed" ? "Failed" : "Pending"} deliveries of ${name}`}
+      aside={actions}
+    >
+      <div className="flex flex-col gap-2">
+        {retry.isError && <Banner tone="bad" title={problemOf(retry.error).sentence} urgent />}
+        {retry.isSuccess && (
+          <Banner tone="idle" title={`Queued for another attempt: ${formatCount(retry.data.count)}`} />
+        )}
+        {data === undefined || error !== null ? (
+          <Unavailable error={error} what="the deliveries" />
+        ) : data.deliveries.length === 0 ? (
+          <Empty title={`No ${state} deliveries`}>Select a number in the table above to see other deliveries.</Empty>
+        ) : (
+          <DeliveriesTable
+            deliveries={data.deliveries}
+            state={state}
+            onRetry={mayRetry ? (id) => retry.mutate({ name, id }) : undefined}
+            onDiscard={mayDiscard ? (id) => setDiscarding({ id }) : undefined}
+          />
+        )}
+        <Paging isFirst={after === undefined} next={data?.next ?? null} onGo={setAfter} />
+      </div>
+      {discarding && <DiscardDialog name={name} id={discarding.id} onClose={() => setDiscarding(undefined)} />}
+    </Section>
+  );
+}
+
+function Paging({ isFirst, next, onGo }: { isFirst: boolean; next: string | null; onGo: (after?: string) => void }) {
+  if (isFirst && next === null) return null;
+  return (
+    <div className="flex justify-end gap-2">
+      <Button size="sm" disabled={isFirst} onClick={() => onGo()}>
+        First page
+      </Button>
+      <Button size="sm" disabled={next === null} onClick={() => onGo(next ?? undefined)}>
+        Next page
+      </Button>
+    </div>
+  );
+}
