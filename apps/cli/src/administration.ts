@@ -4,6 +4,7 @@ import { shellWord } from "@redoubt/shared";
 import { createTRPCClient, httpBatchLink, TRPCClientError } from "@trpc/client";
 import superjson from "superjson";
 import { type Access, findCluster, isRunning } from "./data-folder.ts";
+import { readEnvironment } from "./env.ts";
 import { CommandFailure } from "./failure.ts";
 
 const REQUEST_LIMIT_MS = 60_000;
@@ -45,12 +46,20 @@ function mayRepeat(error: unknown, method = "GET"): boolean {
   return code === "ECONNREFUSED" || (method === "GET" && (code === "ECONNRESET" || code === "UND_ERR_SOCKET"));
 }
 
+/** An API token in the environment replaces the data folder's token; with a URL too, no data folder is needed. */
+function accessOf(data: string): Access {
+  const { apiToken, apiUrl } = readEnvironment();
+  if (apiToken === undefined) return findCluster(data);
+  if (apiUrl === undefined) return findCluster(data, apiToken);
+  return { data, url: `${new URL(apiUrl).origin}/api`, token: apiToken };
+}
+
 /** Runs work against the cluster of a data folder. */
 export async function administer<Value>(
   data: string,
   work: (administration: Administration, access: Access) => Promise<Value>,
 ): Promise<Value> {
-  const access = findCluster(data);
+  const access = accessOf(data);
   try {
     return await work(connect(access), access);
   } catch (error) {

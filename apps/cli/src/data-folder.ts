@@ -17,13 +17,13 @@ export interface Access {
   readonly token: string;
 }
 
-export function findCluster(folder: string): Access {
+export function findCluster(folder: string, apiToken?: string): Access {
   const data = resolve(folder);
   const endpoints = readOwn(data, "run/endpoints.json");
   if (endpoints === undefined) throw new CommandFailure(absence(data, folder));
   const { administration } = endpointsSchema.parse(JSON.parse(endpoints));
   const manager = administration.find((entry) => entry.primary) ?? administration[0];
-  const token = readOwn(data, "secrets/admin-token")?.trim();
+  const token = apiToken ?? readOwn(data, "secrets/admin-token")?.trim();
   if (!manager || !token)
     throw new CommandFailure(
       `${data} holds no administration token; the next redoubt up --data ${shellWord(data)} makes one`,
@@ -68,7 +68,7 @@ function ownerOf(path: string): string {
 /** Its nodes' agents live: they start a manager that has ended again. */
 export function isRunning(data: string): boolean {
   const run = join(data, "run");
-  if (existsSync(join(run, "ending"))) return false;
+  if (!existsSync(run) || existsSync(join(run, "ending"))) return false;
   return readdirSync(run)
     .filter((name) => /^node-\d+\.json$/.test(name))
     .some((name) => isAlive((JSON.parse(readFileSync(join(run, name), "utf8")) as { pid: number }).pid));

@@ -5,6 +5,13 @@ import { CommandFailure } from "./failure.ts";
 const schema = z.object({
   /** Data folder of the cluster; `--data` wins. */
   REDOUBT_DATA: z.string().min(1).optional(),
+  /** Used instead of the data folder's administration token. */
+  REDOUBT_API_TOKEN: z
+    .string()
+    .regex(/^rat_[\w-]+$/, "REDOUBT_API_TOKEN: a token from redoubt token create expected")
+    .optional(),
+  /** With an API token: the console through which a remote cluster is reached. */
+  REDOUBT_API_URL: z.url({ protocol: /^https?$/, error: "REDOUBT_API_URL: the console's URL expected" }).optional(),
   /** Of the first administrator; checked here, used by the launcher, which has the same environment. */
   REDOUBT_ADMIN_EMAIL: z.email("REDOUBT_ADMIN_EMAIL: an e-mail address expected").optional(),
   REDOUBT_ADMIN_PASSWORD: z.string().min(12, "REDOUBT_ADMIN_PASSWORD: at least 12 characters expected").optional(),
@@ -12,12 +19,17 @@ const schema = z.object({
 
 export interface CommandEnvironment {
   readonly data: string;
+  readonly apiToken: string | undefined;
+  readonly apiUrl: string | undefined;
 }
 
 export function readEnvironment(): CommandEnvironment {
   const parsed = schema.safeParse(process.env);
   if (!parsed.success) throw new CommandFailure(parsed.error.issues.map((issue) => issue.message).join("; "), 2);
-  return { data: parsed.data.REDOUBT_DATA ?? ".redoubt" };
+  const { REDOUBT_DATA: data = ".redoubt", REDOUBT_API_TOKEN: apiToken, REDOUBT_API_URL: apiUrl } = parsed.data;
+  if (apiUrl !== undefined && apiToken === undefined)
+    throw new CommandFailure("REDOUBT_API_URL is set, but REDOUBT_API_TOKEN is not", 2);
+  return { data, apiToken, apiUrl };
 }
 
 /** For the launcher: URLs hold passwords, and the arguments of a process can be read by every user. */

@@ -24,6 +24,7 @@ import { registerServer } from "./commands/server.ts";
 import { registerSimulate } from "./commands/simulate.ts";
 import { registerState } from "./commands/state.ts";
 import { registerStatus } from "./commands/status.ts";
+import { registerTokens } from "./commands/tokens.ts";
 import { registerUp } from "./commands/up.ts";
 import { requestIdText } from "./request-id.ts";
 
@@ -48,6 +49,7 @@ export function buildProgram(): Command {
     registerQuarantine,
     registerHosts,
     registerPeople,
+    registerTokens,
     registerRecords,
     registerState,
     registerMasters,

@@ -25,7 +25,8 @@ export async function proxy(request: NextRequest): Promise<NextResponse> {
   if (pathname === "/reached") return toManager(request, `/reached${search}`);
   // What was kept of a server, as a file.
   if (pathname.startsWith("/isolated/")) return toManager(request, pathname);
-  if (pathname.startsWith(trpcPrefix) && !(await isOurs(request))) {
+  // A call with an API token uses no cookie, so its origin does not matter.
+  if (pathname.startsWith(trpcPrefix) && apiTokenOf(request) === null && !(await isOurs(request))) {
     return NextResponse.json({ error: "Changes are taken from the console's own pages only." }, { status: 403 });
   }
   if (pathname.startsWith(trpcPrefix)) return toManager(request, `/trpc/${pathname.slice(trpcPrefix.length)}${search}`);
@@ -40,8 +41,14 @@ async function isOurs(request: NextRequest): Promise<boolean> {
   return origin !== null && type === "application/json" && (await consoleOrigins()).includes(origin);
 }
 
+const apiTokenOf = (request: NextRequest): string | null =>
+  /^Bearer (rat_\S+)$/.exec(request.headers.get("authorization") ?? "")?.[1] ?? null;
+
 async function toManager(request: NextRequest, path: string): Promise<NextResponse> {
-  const [url, token] = await Promise.all([managerUrl(), managerToken(request.headers).catch(() => null)]);
+  const [url, token] = await Promise.all([
+    managerUrl(),
+    apiTokenOf(request) ?? managerToken(request.headers).catch(() => null),
+  ]);
   const isUpgrade = request.headers.get("upgrade")?.toLowerCase() === "websocket";
   if (url === null && !isUpgrade) {
     return NextResponse.json({ error: "The configuration manager has no primary at the moment." }, { status: 503 });

@@ -8,6 +8,7 @@ export type {
   Incident,
   IncidentGroup as IncidentGroupRow,
 } from "./generated/manager/client.ts";
+export type { ApiTokenRow } from "./manager/api-tokens.ts";
 export type { AttributionRow } from "./manager/attributions.ts";
 export type { AuditSearch } from "./manager/audit.ts";
 export type { AuditRow } from "./manager/audit-chain.ts";
@@ -24,6 +25,7 @@ export * from "./manager/screening.ts";
 export * from "./manager/settings.ts";
 export { type ManagerStore, openManagerStore } from "./manager/store.ts";
 export * from "./manager/subscriptions.ts";
+export type { TrafficSample } from "./manager/traffic-buckets.ts";
 export { openMasterStore } from "./master/client.ts";
 export { MasterStore } from "./master/master-store.ts";
 export * from "./master/rows.ts";

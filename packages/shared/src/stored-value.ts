@@ -22,3 +22,6 @@ export function parseStored(bytes: string): StoredValue {
   if (!found) return { schemaVersion: FIRST_SCHEMA_VERSION, text: bytes };
   return { schemaVersion: Number(found[1]), text: bytes.slice(found[0].length) };
 }
+
+/** The value of a credential object is never shown to administrators, whatever their role. */
+export const hasSecretValue = (object: string): boolean => object.startsWith("$credential/");

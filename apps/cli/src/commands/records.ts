@@ -16,10 +16,11 @@ function registerLog(program: Command): void {
       .command("log")
       .description("entries of one of the regulator's logs")
       .addArgument(new Argument("<log>").choices(["L1", "L2", "L3"]))
+      .option("--client <name>", "only this client's requests")
       .option("--limit <n>", "at most this many", wholeNumber(1), 50),
-  ).action(async (log: "L1" | "L2" | "L3", options: CommonOptions & { limit: number }) => {
+  ).action(async (log: "L1" | "L2" | "L3", options: CommonOptions & { limit: number; client?: string }) => {
     const page = await administer(options.data, (administration) =>
-      administration.requests.log.query({ log, limit: options.limit }),
+      administration.requests.log.query({ log, limit: options.limit, client: options.client }),
     );
     if (options.json) return printJson(page);
     print(`${page.log}: ${page.total} in all`);

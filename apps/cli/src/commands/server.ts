@@ -1,9 +1,9 @@
 /** `redoubt server`: ends one server and keeps it so, or starts it again. Returns when it is done. */
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import { type Administration, administer } from "../administration.ts";
 import { CommandFailure } from "../failure.ts";
 import { print, printJson } from "../output.ts";
-import { type CommonOptions, withCommonOptions } from "./shared-options.ts";
+import { type CommonOptions, wholeNumber, withCommonOptions } from "./shared-options.ts";
 
 const DONE_LIMIT_MS = 30_000;
 const POLL_MS = 100;
@@ -18,7 +18,7 @@ interface StopOptions extends ReasonOptions {
 }
 
 export function registerServer(program: Command): void {
-  const server = program.command("server").description("end a single server and keep it so; start it again");
+  const server = program.command("server").description("stop or start a single server; read its log");
   const withReason = (command: Command, usual: string): Command =>
     withCommonOptions(command.option("--reason <text>", "for the audit log", usual));
   withReason(
@@ -37,6 +37,27 @@ export function registerServer(program: Command): void {
       .argument("<server>", "such as state-replica-2"),
     "end of maintenance",
   ).action((name: string, options: ReasonOptions) => start(name, options));
+  withCommonOptions(
+    server
+      .command("log")
+      .description("the last lines of the log of a server or a node's agent")
+      .argument("<server>", "such as state-replica-2 or node-1")
+      .addOption(new Option("--level <level>", "lowest level shown").choices(levels).default("debug"))
+      .option("--limit <n>", "at most this many lines", wholeNumber(1, 500), 100),
+  ).action((name: string, options: LogOptions) => showLog(name, options));
+}
+
+const levels = ["debug", "info", "warn", "error"] as const;
+
+interface LogOptions extends CommonOptions {
+  readonly level: (typeof levels)[number];
+  readonly limit: number;
+}
+
+async function showLog(name: string, { data, json, level, limit }: LogOptions): Promise<void> {
+  const tail = await administer(data, (administration) => administration.servers.log.query({ name, level, limit }));
+  if (json) return printJson(tail);
+  for (const line of tail.lines) print([line.at, line.level, line.message, line.fields].filter(Boolean).join(" "));
 }
 
 async function stop(server: string, { data, json, kill, force, reason }: StopOptions): Promise<void> {

@@ -1,5 +1,5 @@
 /**
- * Who is calling: a Bearer token that is either a session token of the console (JWT, five minutes, role inside) or the
+ * Who is calling: a Bearer token that is a session token of the console (JWT, five minutes, role inside), an API token, or the
  * administration token of this machine (`DATA/secrets/admin-token`). A session token is checked against the console's published
  * keys; nothing here can issue one. Cookies are never looked at, so a browser has no ambient authority here.
  */
@@ -7,16 +7,25 @@ import { createHash, timingSafeEqual } from "node:crypto";
 import { createLocalJWKSet, errors, type JSONWebKeySet, type JWTVerifyGetKey, jwtVerify } from "jose";
 import { z } from "zod";
 import { type Actor, roles } from "./data/actor.ts";
+import { API_TOKEN_PREFIX } from "./data/tokens.ts";
+import type { SessionDirectory } from "./feed.ts";
 
 /** Public keys that sign session tokens. Asked again when a token names an unknown key, at most every few seconds. */
 export interface JwksProvider {
   keys(): Promise<JSONWebKeySet>;
 }
 
+export interface ApiTokenDirectory {
+  /** Null for an unknown, expired or revoked token. */
+  authenticate(token: string): Promise<Actor | null>;
+  activeActors(): Promise<ReadonlySet<string>>;
+}
+
 export interface AuthenticationOptions {
   /** Content of `DATA/secrets/admin-token`. */
   adminToken: string;
   jwks: JwksProvider;
+  apiTokens: ApiTokenDirectory;
 }
 
 /** Fixed in both ends: what the console writes into its tokens and the manager demands. */
@@ -25,9 +34,9 @@ export const tokenAudience = "redoubt-administration";
 
 export interface Session {
   actor: Actor;
-  /** Console session behind the token, for revocation; null for the administration token. */
+  /** Console session or API token behind the call, for revocation; null for the administration token. */
   sessionId: string | null;
-  /** Epoch milliseconds; null for the administration token. */
+  /** Epoch milliseconds; null unless it is a console session. */
   expiresAtMs: number | null;
 }
 
@@ -61,7 +70,25 @@ export function createAuthentication(options: AuthenticationOptions): Authentica
     if (timingSafeEqual(sha256(token), adminDigest)) {
       return { actor: { name: "local", role: "admin", via: "local" }, sessionId: null, expiresAtMs: null };
     }
-    return sessionOf(token, verifyKeys);
+    if (!token.startsWith(API_TOKEN_PREFIX)) return sessionOf(token, verifyKeys);
+    const actor = await options.apiTokens.authenticate(token);
+    return actor && { actor, sessionId: `${API_TOKEN_PREFIX}:${actor.name}`, expiresAtMs: null };
+  };
+}
+
+/** Adds API tokens to the revocation check of live sockets: a socket closes when its token expires or is revoked. */
+export function withApiTokens(sessions: SessionDirectory | null, apiTokens: ApiTokenDirectory): SessionDirectory {
+  const prefix = `${API_TOKEN_PREFIX}:`;
+  return {
+    async revoked(ids) {
+      const ofTokens = ids.filter((id) => id.startsWith(prefix));
+      const active = ofTokens.length === 0 ? new Set<string>() : await apiTokens.activeActors();
+      const ended = ofTokens.filter((id) => !active.has(id.slice(prefix.length)));
+      const ofConsole = ids.filter((id) => !id.startsWith(prefix));
+      // Reported first, so that an outage of the log-in database cannot keep a revoked token connected.
+      if (ended.length > 0 || ofConsole.length === 0 || sessions === null) return new Set(ended);
+      return sessions.revoked(ofConsole);
+    },
   };
 }
 

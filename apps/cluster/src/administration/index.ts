@@ -17,5 +17,8 @@ export type * from "./data/quarantine.ts";
 export type * from "./data/records.ts";
 export type * from "./data/request.ts";
 export type * from "./data/senders.ts";
+export * from "./data/server-log.ts";
 export type * from "./data/state.ts";
+export * from "./data/tokens.ts";
+export * from "./data/traffic.ts";
 export type { EventFeed, SessionDirectory } from "./feed.ts";

@@ -38,6 +38,10 @@ export const permissions = {
   "subscription.own": everybody,
   "subscription.all": admin,
   "client.manage": admin,
+  "token.read": ["admin", "auditor"],
+  "token.manage": admin,
+  /** Log files of servers and node agents. */
+  "log.read": ["operator", "admin"],
   "drill.start": admin,
   "server.end": admin,
   "server.renew": ["operator", "admin"],
@@ -58,6 +62,9 @@ export function isAllowed(role: Role, permission: Permission): boolean {
   const allowed: readonly Role[] = permissions[permission];
   return allowed.includes(role);
 }
+
+/** Denied to API tokens of any role: with these, a token could create access that outlives its own expiry or revocation. */
+export const deniedToTokens: readonly Permission[] = ["token.manage", "people.manage"];
 
 export function permissionsOf(role: Role): Permission[] {
   return (Object.keys(permissions) as Permission[]).filter((permission) => isAllowed(role, permission));

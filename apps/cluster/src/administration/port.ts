@@ -10,11 +10,13 @@ import { ClusterView } from "../manager/administration-port/cluster.ts";
 import { Corruption } from "../manager/administration-port/corruption.ts";
 import { IncidentRecords } from "../manager/administration-port/incident-records.ts";
 import { Masters } from "../manager/administration-port/masters.ts";
+import { ObjectValues } from "../manager/administration-port/object-values.ts";
 import { Quarantine } from "../manager/administration-port/quarantine.ts";
 import { Requests } from "../manager/administration-port/request-history.ts";
 import { Servers } from "../manager/administration-port/servers.ts";
 import { StateExplorer } from "../manager/administration-port/state.ts";
 import { VersionSearch } from "../manager/administration-port/version-search.ts";
+import { ApiTokens } from "../manager/api-tokens.ts";
 import { readMembershipKey } from "../manager/certificates.ts";
 import type { Manager } from "../manager/manager.ts";
 import type { People } from "../manager/people.ts";
@@ -58,10 +60,12 @@ export function openAdministrationPort(manager: Manager, people: People) {
     blocks,
     incidents: new IncidentRecords(manager),
     state: new StateExplorer(manager),
+    values: new ObjectValues(manager),
     versions: new VersionSearch(manager),
     corruption: new Corruption(manager),
     masters: new Masters(manager),
     requests: new Requests(manager),
+    tokens: new ApiTokens(manager.database),
     clients,
     alerts,
     senders: alerts.senders,

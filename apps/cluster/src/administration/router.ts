@@ -17,6 +17,7 @@ import { requestProcedures } from "./procedures/records.ts";
 import { senderProcedures } from "./procedures/senders.ts";
 import { serverProcedures } from "./procedures/servers.ts";
 import { masterProcedures, stateProcedures } from "./procedures/state.ts";
+import { tokenProcedures } from "./procedures/tokens.ts";
 import { router } from "./trpc.ts";
 
 export const administrationRouter = router({
@@ -35,6 +36,7 @@ export const administrationRouter = router({
   masters: masterProcedures,
   requests: requestProcedures,
   clients: clientProcedures,
+  tokens: tokenProcedures,
   subscriptions: subscriptionProcedures,
   silences: silenceProcedures,
   maintenance: maintenanceProcedures,

@@ -7,7 +7,7 @@ import type { AddressInfo } from "node:net";
 import { TRPCError } from "@trpc/server";
 import { createHTTPHandler } from "@trpc/server/adapters/standalone";
 import { ARCHIVES_PATH, sendArchive } from "./archive-download.ts";
-import { createAuthentication, type JwksProvider } from "./authentication.ts";
+import { createAuthentication, type JwksProvider, withApiTokens } from "./authentication.ts";
 import { AdministrationError } from "./data/actor.ts";
 import type { EventFeed, SessionDirectory } from "./feed.ts";
 import { attachLive } from "./live.ts";
@@ -44,7 +44,8 @@ const openingPatienceMs = 5_000;
 /** Resolves when the server listens; rejects when the address is taken. */
 export async function startAdministrationServer(options: AdministrationServerOptions): Promise<AdministrationServer> {
   const opening = watchOpening(options.opened ?? Promise.resolve());
-  const authenticate = createAuthentication({ adminToken: options.adminToken, jwks: options.jwks });
+  const apiTokens = options.port.tokens;
+  const authenticate = createAuthentication({ adminToken: options.adminToken, jwks: options.jwks, apiTokens });
   const trpc = createHTTPHandler({
     router: administrationRouter,
     basePath: "/trpc/",
@@ -52,7 +53,10 @@ export async function startAdministrationServer(options: AdministrationServerOpt
     async createContext({ req, info }): Promise<AdministrationContext> {
       if (!info.calls.every(({ path }) => path === ALWAYS_SHOWN) && !(await opening.soon()))
         throw new TRPCError({ code: "SERVICE_UNAVAILABLE", message: "The manager is starting; try in a moment." });
-      const session = await authenticate(req.headers.authorization);
+      const session = await authenticate(req.headers.authorization).catch((error: unknown) => {
+        if (!(error instanceof AdministrationError)) throw error;
+        throw new TRPCError({ code: "SERVICE_UNAVAILABLE", message: error.message });
+      });
       return { actor: session?.actor ?? null, port: options.port, feed: options.feed };
     },
     onError({ error }) {
@@ -66,7 +70,7 @@ export async function startAdministrationServer(options: AdministrationServerOpt
   const live = attachLive(http, {
     authenticate,
     feed: options.feed,
-    sessions: options.sessions,
+    sessions: withApiTokens(options.sessions, apiTokens),
     allowedOrigins: options.allowedOrigins,
     opened: opening.soon,
     onFault: options.onFault,
@@ -122,7 +126,10 @@ function answer(
     if (path === "/healthz") return response.writeHead(isOpen() ? 200 : 503).end(`{"ok":${isOpen()}}`);
     if (path.startsWith(ARCHIVES_PATH)) {
       const asked = authenticate(request.headers.authorization);
-      return void asked.then((session) => sendArchive(session?.actor ?? null, request, response, port));
+      return void asked.then(
+        (session) => sendArchive(session?.actor ?? null, request, response, port),
+        () => response.writeHead(503).end('{"error":"The token cannot be checked now; try again in a moment."}'),
+      );
     }
     if (path === "/unsubscribe" && request.method === "POST") return void endSubscription(request, response, port);
     if (path === "/reached") {

@@ -8,7 +8,7 @@ import superjson from "superjson";
 import { ZodError, type ZodType } from "zod";
 import { type Actor, AdministrationError, type AdministrationErrorCode } from "./data/actor.ts";
 import type { EventFeed } from "./feed.ts";
-import { isAllowed, type Permission, permissions } from "./permissions.ts";
+import { deniedToTokens, isAllowed, type Permission, permissions } from "./permissions.ts";
 import type { AdministrationPort } from "./port.ts";
 
 export interface AdministrationContext {
@@ -81,7 +81,8 @@ const translateFailures = t.middleware(async ({ next }) => {
 });
 
 const authorise = t.middleware(({ ctx, meta, next }) => {
-  if (ctx.actor === null) throw new TRPCError({ code: "UNAUTHORIZED", message: "Log in first." });
+  if (ctx.actor === null)
+    throw new TRPCError({ code: "UNAUTHORIZED", message: "Log in first, or send a valid API token." });
   // Default deny: a procedure without a permission is nobody's.
   if (meta === undefined) throw new TRPCError({ code: "FORBIDDEN", message: "Nobody may do this." });
   if (!isAllowed(ctx.actor.role, meta.permission)) {
@@ -89,6 +90,8 @@ const authorise = t.middleware(({ ctx, meta, next }) => {
     const message = `Your role (${ctx.actor.role}) may not do this; it takes one of: ${allowed}.`;
     throw new TRPCError({ code: "FORBIDDEN", message });
   }
+  if (ctx.actor.via === "token" && deniedToTokens.includes(meta.permission))
+    throw new TRPCError({ code: "FORBIDDEN", message: "An API token cannot manage tokens or users." });
   return next({ ctx: { ...ctx, actor: ctx.actor } });
 });
 

@@ -29,6 +29,8 @@ export interface AcceptanceTesting {
   readonly confidential: ConfidentialTexts;
   /** Versions whose routines are loaded. */
   readonly versions: () => readonly string[];
+  /** Tests started by this process. */
+  readonly started: () => number;
   readonly close: () => Promise<void>;
 }
 
@@ -61,8 +63,11 @@ export function createAcceptanceTesting(
   applications.onLoaded(prepare);
   const answer = (test: string, verdict: Verdict): void =>
     void setImmediate(() => onTested({ kind: "tested", test, verdict }));
+  let started = 0;
   return {
+    started: () => started,
     test(effect) {
+      started += 1;
       const worker = workerOf(effect.applicationVersion);
       const contract = applications.of(effect.applicationVersion)?.contract;
       const record = contract && recordOfStored(contract, effect);

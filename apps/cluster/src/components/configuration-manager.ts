@@ -195,6 +195,7 @@ async function servePeople(manager: Manager): Promise<void> {
     await administration.close();
     await sessions.close();
   });
+  server.onStop(() => manager.traffic.history.save(Date.now()));
   const metrics = await serveMetrics(clusterMetrics(manager), ports.metrics);
   server.onStop(() => metrics.close());
   await opened;

@@ -200,7 +200,7 @@ export async function runStateReplica(
     ready: true,
     role: core.transfer.state === "member" ? "member" : "learner",
     applications: testing.versions(),
-    counters: { steps: driver.steps, ...journalCounters(journal), ...scrubCounters(core) },
+    counters: { steps: driver.steps, tests: testing.started(), ...journalCounters(journal), ...scrubCounters(core) },
     processes: [],
   }));
 }

@@ -53,8 +53,14 @@ export class Clients {
       createdBy: client.createdBy,
       lastSeenAt: client.lastSeenAt?.toISOString() ?? null,
       revokedAt: client.revokedAt?.toISOString() ?? null,
+      previousKeyUntil: client.revokedAt === null ? this.#previousKeyUntil(client.name) : null,
       blocked: blocked.has(client.id),
     }));
+  }
+
+  #previousKeyUntil(name: string): string | null {
+    const former = this.#formerKeys.find(({ client, until }) => client === name && until > Date.now());
+    return former === undefined ? null : new Date(former.until).toISOString();
   }
 
   /** The key is in this answer and nowhere else. */
@@ -65,7 +71,7 @@ export class Clients {
     if (!added.ok)
       throw new AdministrationError(
         "conflict",
-        `There is, or was, a client named ${name}; names are used once.`,
+        `The name ${name} is taken. Client names cannot be reused, even after revocation.`,
         "client",
       );
     await this.#change();
@@ -78,7 +84,7 @@ export class Clients {
     const now = Date.now();
     const before = await this.#database.answering((store) => store.clients.changeKey(name, hashOfKey(key)));
     if (before === undefined)
-      throw new AdministrationError("not-found", `There is no client named ${name} that could get a key.`, "client");
+      throw new AdministrationError("not-found", `There is no active client named ${name}.`, "client");
     // Whoever changes a key again because somebody else has it wants none of the older ones taken.
     const others = this.#formerKeys.filter(({ client, until }) => client !== name && until > now);
     this.#formerKeys = keepMs > 0 ? [...others, { client: name, keyHash: before, until: now + keepMs }] : others;
@@ -90,8 +96,7 @@ export class Clients {
 
   async revoke(name: string): Promise<void> {
     const revoked = await this.#database.answering((store) => store.clients.revoke(name, new Date()));
-    if (!revoked)
-      throw new AdministrationError("not-found", `There is no client named ${name} that could be revoked.`, "client");
+    if (!revoked) throw new AdministrationError("not-found", `There is no active client named ${name}.`, "client");
     await this.#change();
   }
 

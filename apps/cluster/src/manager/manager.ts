@@ -147,7 +147,7 @@ export class Manager {
     this.#control = new ProcessControl({ server, memory, membership, registry, certificates, regulator });
     this.state = new StateLink(server, membership, registry);
     this.holders = new LeaseHolders(this.state);
-    this.traffic = new TrafficView(feed);
+    this.traffic = new TrafficView(feed, database);
     const seating = new Seating({ server, membership, registry, regulator, state: this.state });
     this.seating = seating;
     this.degrees = new Degrees({ cluster, database, membership, registry, seating, feed, incidents });
@@ -369,6 +369,7 @@ export class Manager {
       if (health) {
         this.registry.takeHealth(health);
         this.history.takeHealth(health);
+        this.traffic.takeHealth(health);
         if (from.component === "execution-server") this.regulator.configureSoon();
         else if (from.component === "traffic-regulator") this.regulator.look();
         if (from.server === this.regulator.name) this.effects.takeHealth(health);

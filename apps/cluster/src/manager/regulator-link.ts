@@ -157,7 +157,7 @@ export class RegulatorLink {
   }
 
   /** Reads a log; `unavailable` when the regulator does not answer. */
-  async readLog(log: ReadLogMessage["log"], limit: number, requestId?: RequestId): Promise<LogPage> {
+  async readLog(log: ReadLogMessage["log"], limit: number, requestId?: RequestId, clientId?: string): Promise<LogPage> {
     const { query, answer } = this.#pages.ask(LOG_PATIENCE_MS);
     this.#server.send(this.name, {
       kind: "readLog",
@@ -165,6 +165,7 @@ export class RegulatorLink {
       log,
       limit,
       ...(requestId === undefined ? {} : { requestId }),
+      ...(clientId === undefined ? {} : { clientId }),
     });
     const page = await answer;
     if (!page) throw new AdministrationError("unavailable", "The traffic regulator does not answer; try in a moment.");

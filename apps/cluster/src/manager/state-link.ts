@@ -4,6 +4,7 @@ import type {
   ChangeDescription,
   Decision,
   DescribeChangesMessage,
+  Digest,
   MetadataQueryMessage,
   RequestId,
   ServerName,
@@ -223,6 +224,7 @@ export class StateLink {
   async describe(
     object: string,
     numbers?: { readonly from: number; readonly to: number },
+    bytesOf?: Digest,
   ): Promise<{ server: ServerName; versions: ObjectDescription["versions"] }[]> {
     const answers = await Promise.all(
       this.#replicas.map(async (server) => {
@@ -232,6 +234,7 @@ export class StateLink {
           query,
           object,
           ...(numbers ? { numbers } : {}),
+          ...(bytesOf ? { bytesOf } : {}),
         });
         const description = await answer;
         return description === undefined ? [] : [{ server, versions: description.versions }];

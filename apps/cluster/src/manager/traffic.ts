@@ -1,7 +1,11 @@
-/** The regulator's counters as the console shows them: totals and rates on the edges of Figure 1, depths of the logs. Never kept. */
-import { type TrafficCounters, trafficEndSchema } from "@redoubt/shared";
+/** The regulator's counters as the console shows them: totals and rates on the edges of Figure 1, depths of the logs, and history. */
+import { componentOf, type TrafficCounters, trafficEndSchema } from "@redoubt/shared";
 import { inStep } from "../runtime/in-step.ts";
+import { CounterIncreases, type Totals } from "./counter-increases.ts";
+import type { ManagerDatabase } from "./database.ts";
 import type { ManagerFeed } from "./feed.ts";
+import { InnerEdges } from "./inner-edges.ts";
+import { TrafficHistory } from "./traffic-history.ts";
 
 const INTERVAL_MS = 1_000;
 /** Counters older than this say nothing about now: the regulator sends none while nothing happens. */
@@ -15,20 +19,36 @@ interface Sample {
 const EMPTY: Sample = { at: 0, counters: {} };
 
 export class TrafficView {
+  readonly history: TrafficHistory;
+  readonly #increases = new CounterIncreases(Date.now());
+  readonly #innerEdges = new InnerEdges();
   readonly #rest: () => void;
   #newest: Sample = EMPTY;
   #previous: Sample = EMPTY;
   #logs = { L1: 0, L2: 0, L3: 0 };
 
-  constructor(feed: ManagerFeed) {
-    this.#rest = inStep(() => feed.traffic(this.current), INTERVAL_MS);
+  constructor(feed: ManagerFeed, database: Pick<ManagerDatabase, "store" | "answering">) {
+    this.history = new TrafficHistory(database);
+    this.#rest = inStep(() => {
+      feed.traffic(this.current);
+      this.history.beat(Date.now());
+    }, INTERVAL_MS);
   }
 
   close(): void {
     this.#rest();
   }
 
+  takeHealth(health: Totals): void {
+    const now = Date.now();
+    const increase = this.#increases.take(health, now);
+    if (increase === undefined) return;
+    if (componentOf(health.server) === "traffic-regulator") this.history.takeResponses(increase, now);
+    else this.#innerEdges.take(health.server, increase, now);
+  }
+
   take(counters: Readonly<Record<string, number>>): void {
+    this.history.takeRecent(counters, Date.now());
     this.#previous = this.#newest;
     this.#newest = { at: Date.now(), counters };
     const { L1, L2, L3 } = this.#logs;
@@ -60,17 +80,21 @@ export class TrafficView {
     const p99 = counters["latency.p99Ms"];
     return {
       at: new Date(now).toISOString(),
-      edges: Object.entries(counters).flatMap(([name, total]) => {
-        const [, from, to] = /^edge\.([^.]+)\.([^.]+)$/.exec(name) ?? [];
-        const ends = [trafficEndSchema.safeParse(from), trafficEndSchema.safeParse(to)] as const;
-        if (!ends[0].success || !ends[1].success) return [];
-        return [{ from: ends[0].data, to: ends[1].data, total, ratePerSecond: isFresh ? this.#rate(name) : 0 }];
-      }),
+      edges: [...this.#regulatorEdges(isFresh), ...this.#innerEdges.current(now)],
       logs: this.logs,
       oldestPendingMs: this.#logs.L3 > 0 ? (counters.oldestPendingMs ?? 0) + (now - at) : null,
       requestsPerSecond: isFresh ? this.#rate("released") : 0,
       latencyMs: isFresh && p50 !== undefined && p99 !== undefined ? { p50, p99 } : null,
     };
+  }
+
+  #regulatorEdges(isFresh: boolean): TrafficCounters["edges"] {
+    return Object.entries(this.#newest.counters).flatMap(([name, total]) => {
+      const [, from, to] = /^edge\.([^.]+)\.([^.]+)$/.exec(name) ?? [];
+      const ends = [trafficEndSchema.safeParse(from), trafficEndSchema.safeParse(to)] as const;
+      if (!ends[0].success || !ends[1].success) return [];
+      return [{ from: ends[0].data, to: ends[1].data, total, ratePerSecond: isFresh ? this.#rate(name) : 0 }];
+    });
   }
 
   #rate(name: string): number {

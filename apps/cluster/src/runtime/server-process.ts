@@ -86,6 +86,8 @@ export class ServerProcess {
   #stopping: (() => Promise<void>)[] = [];
   readonly #heldBack = new Set<string>();
   #condition: ServerCondition | undefined;
+  /** Protocol messages received, by the sender's component. */
+  readonly #received = new Map<Component, number>();
 
   constructor(environment: ServerEnvironment) {
     this.environment = environment;
@@ -139,8 +141,10 @@ export class ServerProcess {
         }
         const { message } = decoded;
         if (from.component === "configuration-manager" && isVoid(message.kind, from.server, this.#manager)) return;
-        if (!isControlKind(message.kind)) handlers.onMessage(from, message as AnyMessage);
-        else if (message.kind === "directory") this.takeDirectory(message);
+        if (!isControlKind(message.kind)) {
+          this.#received.set(from.component, (this.#received.get(from.component) ?? 0) + 1);
+          handlers.onMessage(from, message as AnyMessage);
+        } else if (message.kind === "directory") this.takeDirectory(message);
         else handlers.onControl?.(from, message as ControlMessage);
       },
     });
@@ -234,6 +238,7 @@ export class ServerProcess {
     const report = (lagMs = 0): void => {
       const { server, incarnation } = this.environment;
       const own = part();
+      const received = [...this.#received].map(([component, count]) => [`received.${component}`, count] as const);
       const message: ServerHealthMessage = {
         kind: "serverHealth",
         server,
@@ -241,7 +246,7 @@ export class ServerProcess {
         pid: process.pid,
         violations: this.takeViolations(),
         ...own,
-        counters: { lagMs, ...own.counters },
+        counters: { lagMs, ...Object.fromEntries(received), ...own.counters },
         ...(this.#condition && { condition: this.#condition }),
       };
       for (const peer of this.#peers) if (peer.component === "configuration-manager") this.send(peer.server, message);

@@ -5,7 +5,7 @@
 import type { FeedEvent, FeedEventKind, FeedEventOf, FeedFact } from "@redoubt/shared";
 import type { FeedEvent as FeedEventRow, PrismaClient } from "../generated/manager/client.ts";
 import { lockForTransaction } from "./locks.ts";
-import { storableJson } from "./storable.ts";
+import { storableJson, storableText } from "./storable.ts";
 
 /** Beside the fields of an event, never shown. */
 export const SOURCE = "source:";
@@ -70,6 +70,13 @@ export class FeedRepository {
   async newestOf<Kind extends FeedEventKind>(kind: Kind, limit: number): Promise<FeedEventOf<Kind>[]> {
     const rows = await this.#client.feedEvent.findMany({ where: { kind }, orderBy: { number: "desc" }, take: limit });
     return rows.map((row) => toEvent(row) as FeedEventOf<Kind>);
+  }
+
+  /** The newest events in which one of these fields is exactly `name`, newest first. */
+  async newestAbout(fields: readonly string[], name: string, limit: number): Promise<FeedEvent[]> {
+    const where = { OR: fields.map((field) => ({ payload: { path: [field], equals: storableText(name) } })) };
+    const rows = await this.#client.feedEvent.findMany({ where, orderBy: { number: "desc" }, take: limit });
+    return rows.map(toEvent);
   }
 
   async range(): Promise<FeedRange> {

@@ -2,7 +2,7 @@
  * Incidents as people are told of them. What was read of the feed, what it made of them and what is to be sent are saved in one
  * transaction, so that a manager that is killed in between tells nobody twice and forgets nothing.
  */
-import type { IncidentGroup as GroupRow, PrismaClient } from "../generated/manager/client.ts";
+import type { IncidentGroup as GroupRow, Prisma, PrismaClient } from "../generated/manager/client.ts";
 import { deliveryRow, type NewDelivery } from "./outbox.ts";
 import { storableJson, storableText } from "./storable.ts";
 
@@ -21,6 +21,46 @@ export interface GroupingProgress {
   readonly deliveries: readonly NewDelivery[];
   /** Setting that says how far the feed was read. */
   readonly cursor: { readonly key: string; readonly value: number };
+}
+
+export interface GroupFilter {
+  readonly limit: number;
+  readonly openOnly: boolean;
+  readonly state?: "open" | "unacknowledged" | "acknowledged" | "resolved" | undefined;
+  readonly severity?: string | undefined;
+  /** Exact name of a server, node, client or operation. */
+  readonly subject?: string | undefined;
+  /** Part of the title, in any case. */
+  readonly text?: string | undefined;
+  /** ISO 8601: leaves out incidents resolved before this time. */
+  readonly from?: string | undefined;
+}
+
+const inState = {
+  open: { closedAt: null },
+  unacknowledged: { closedAt: null, acknowledgedAt: null },
+  acknowledged: { closedAt: null, acknowledgedAt: { not: null } },
+  resolved: { closedAt: { not: null } },
+} as const;
+
+function conditionsOf({
+  openOnly,
+  state,
+  severity,
+  subject,
+  text,
+  from,
+}: GroupFilter): Prisma.IncidentGroupWhereInput[] {
+  const conditions: Prisma.IncidentGroupWhereInput[] = openOnly ? [inState.open] : [];
+  if (state) conditions.push(inState[state]);
+  if (severity) conditions.push({ state: { path: ["severity"], equals: severity } });
+  if (subject) conditions.push({ state: { path: ["subjects"], array_contains: [storableText(subject)] } });
+  // Prisma passes the text to LIKE as it is.
+  const literal = text && storableText(text).replace(/[\\%_]/g, "\\$&");
+  if (literal)
+    conditions.push({ state: { path: ["headline", "title"], string_contains: literal, mode: "insensitive" } });
+  if (from) conditions.push({ OR: [inState.open, { closedAt: { gte: new Date(from) } }] });
+  return conditions;
 }
 
 const keptMax = 2_000;
@@ -59,9 +99,9 @@ export class IncidentGroupRepository {
   }
 
   /** Newest first. */
-  async list({ limit, openOnly }: { limit: number; openOnly: boolean }): Promise<GroupRow[]> {
-    const where = openOnly ? { closedAt: null } : {};
-    return this.#client.incidentGroup.findMany({ where, orderBy: { id: "desc" }, take: limit });
+  async list(filter: GroupFilter): Promise<GroupRow[]> {
+    const where = { AND: conditionsOf(filter) };
+    return this.#client.incidentGroup.findMany({ where, orderBy: { id: "desc" }, take: filter.limit });
   }
 
   /** Those that were not over at that time, or began later; newest first. */

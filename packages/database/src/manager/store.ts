@@ -1,6 +1,7 @@
 /** The configuration manager's database: one repository per subject over one connection pool. */
 import { poolAdapter, transactionOptions } from "../connection.ts";
 import { PrismaClient } from "../generated/manager/client.ts";
+import { ApiTokenRepository } from "./api-tokens.ts";
 import { AttributionRepository } from "./attributions.ts";
 import { AuditRepository } from "./audit.ts";
 import { ClientRepository } from "./clients.ts";
@@ -15,10 +16,12 @@ import { QuarantineRepository } from "./quarantine.ts";
 import { ScreeningRepository } from "./screening.ts";
 import { SettingRepository } from "./settings.ts";
 import { SubscriptionRepository } from "./subscriptions.ts";
+import { TrafficBucketRepository } from "./traffic-buckets.ts";
 
 const connectionsMax = 8;
 
 export interface ManagerStore {
+  readonly apiTokens: ApiTokenRepository;
   readonly attributions: AttributionRepository;
   readonly audit: AuditRepository;
   readonly clients: ClientRepository;
@@ -33,6 +36,7 @@ export interface ManagerStore {
   readonly screening: ScreeningRepository;
   readonly settings: SettingRepository;
   readonly subscriptions: SubscriptionRepository;
+  readonly trafficBuckets: TrafficBucketRepository;
   close(): Promise<void>;
 }
 
@@ -40,6 +44,7 @@ export interface ManagerStore {
 export function openManagerStore(url: string): ManagerStore {
   const client = new PrismaClient({ adapter: poolAdapter(url, connectionsMax), transactionOptions });
   return {
+    apiTokens: new ApiTokenRepository(client),
     attributions: new AttributionRepository(client),
     audit: new AuditRepository(client),
     clients: new ClientRepository(client),
@@ -54,6 +59,7 @@ export function openManagerStore(url: string): ManagerStore {
     screening: new ScreeningRepository(client),
     settings: new SettingRepository(client),
     subscriptions: new SubscriptionRepository(client),
+    trafficBuckets: new TrafficBucketRepository(client),
     close: () => client.$disconnect(),
   };
 }

@@ -1,7 +1,9 @@
 /** What this member stores, for others: object histories for the state explorer, records for acceptance test servers. */
 import {
   type DescribeObjectMessage,
+  type Digest,
   type FetchRecordMessage,
+  hasSecretValue,
   LIMITS,
   type RequestId,
   type ServerName,
@@ -27,9 +29,14 @@ const DESCRIPTIONS_MAX = 32;
 
 type Description = Extract<ToConfigurationManager, { kind: "objectDescription" }>["versions"][number];
 
-const describe = (hasher: Hasher, { stored, status, executionServer }: ObjectVersion): Description => {
-  const { number, epoch, requestId } = stored;
-  return { number, epoch, c1: computeC1(hasher, stored, requestId), status, requestId, executionServer };
+const describe = (
+  hasher: Hasher,
+  { stored, status, executionServer }: ObjectVersion,
+  bytesOf?: Digest,
+): Description => {
+  const { number, epoch, requestId, bytes } = stored;
+  const c1 = computeC1(hasher, stored, requestId);
+  return { number, epoch, c1, status, requestId, executionServer, ...(c1 === bytesOf ? { bytes } : {}) };
 };
 
 /**
@@ -38,6 +45,7 @@ const describe = (hasher: Hasher, { stored, status, executionServer }: ObjectVer
  */
 export function describeObject(replica: Replica, turn: Turn, to: ServerName, message: DescribeObjectMessage): void {
   const { query, object, numbers } = message;
+  const bytesOf = hasSecretValue(object) ? undefined : message.bytesOf;
   const isAsked = ({ number }: { readonly number: number }): boolean =>
     numbers === undefined || (number >= numbers.from && number <= numbers.to);
   if (replica.descriptions.open >= DESCRIPTIONS_MAX) return;
@@ -47,27 +55,37 @@ export function describeObject(replica: Replica, turn: Turn, to: ServerName, mes
   const ended = replica.store.ended
     .of(object)
     .filter(({ writes }) => writes.some((write) => write.object === object && isAsked(write)));
-  walkChain(replica, turn, object, {
-    visit(version) {
-      if (isAsked(version)) verified.push(version);
-      return verified.length < VERSIONS_MAX && version.number > (numbers?.from ?? 1);
+  walkChain(
+    replica,
+    turn,
+    { object, bytesOf },
+    {
+      visit(version) {
+        if (isAsked(version)) verified.push(version);
+        return verified.length < VERSIONS_MAX && version.number > (numbers?.from ?? 1);
+      },
+      ended(now) {
+        readEnded(replica, now, { object, bytesOf }, ended.slice(-ENDED_MAX), (later, invalid) => {
+          replica.descriptions.open--;
+          const above = undecided.map((version) => describe(replica.hasher, version, bytesOf));
+          const versions = [...verified.reverse(), ...above, ...invalid].slice(-VERSIONS_MAX);
+          put(later, send("configuration-manager", to, { kind: "objectDescription", query, object, versions }));
+        });
+      },
     },
-    ended(now) {
-      readEnded(replica, now, object, ended.slice(-ENDED_MAX), (later, invalid) => {
-        replica.descriptions.open--;
-        const above = undecided.map((version) => describe(replica.hasher, version));
-        const versions = [...verified.reverse(), ...above, ...invalid].slice(-VERSIONS_MAX);
-        put(later, send("configuration-manager", to, { kind: "objectDescription", query, object, versions }));
-      });
-    },
-  });
+  );
+}
+
+interface Wanted {
+  readonly object: string;
+  readonly bytesOf: Digest | undefined;
 }
 
 /** One record after the other; one that cannot be read is left out. */
 function readEnded(
   replica: Replica,
   turn: Turn,
-  object: string,
+  wanted: Wanted,
   [change, ...others]: readonly EndedChange[],
   ended: (turn: Turn, versions: readonly Description[]) => void,
   found: readonly Description[] = [],
@@ -78,18 +96,22 @@ function readEnded(
   }
   replica.reads.readFresh(turn, change.record, (later, durable) => {
     const record = durable && "parents" in durable ? durable.record : undefined;
-    const written = record?.writes.find((write) => write.object === object);
+    const written = record?.writes.find((write) => write.object === wanted.object);
     const { requestId, executionServer, end } = change;
     const version = written && {
-      ...describe(replica.hasher, {
-        stored: { ...written, requestId, c1: ZERO_DIGEST },
-        change: change.digest,
-        executionServer,
-        status: "invalid",
-      }),
+      ...describe(
+        replica.hasher,
+        {
+          stored: { ...written, requestId, c1: ZERO_DIGEST },
+          change: change.digest,
+          executionServer,
+          status: "invalid",
+        },
+        wanted.bytesOf,
+      ),
       end,
     };
-    readEnded(replica, later, object, others, ended, version ? [...found, version] : found);
+    readEnded(replica, later, wanted, others, ended, version ? [...found, version] : found);
   });
 }
 
@@ -100,7 +122,7 @@ interface ChainVisitor {
 }
 
 /** Reads one record of the chain after the other, each from the disk; nothing but the visitor's notes stays in memory. */
-function walkChain(replica: Replica, turn: Turn, object: string, { visit, ended }: ChainVisitor): void {
+function walkChain(replica: Replica, turn: Turn, { object, bytesOf }: Wanted, { visit, ended }: ChainVisitor): void {
   let read = 0;
   /** `candidates`: records one of which wrote the version sought, in the request `sought` where that is known. */
   const step = (now: Turn, candidates: readonly RecordNumber[], sought: RequestId | undefined): void => {
@@ -122,7 +144,7 @@ function walkChain(replica: Replica, turn: Turn, object: string, { visit, ended 
       const stored = { ...write, requestId, c1: ZERO_DIGEST };
       const version: ObjectVersion = { stored, change: ZERO_DIGEST, executionServer, status: "verified" };
       const parent = change?.parents[index];
-      if (visit({ ...describe(replica.hasher, version), record: number }) && parent)
+      if (visit({ ...describe(replica.hasher, version, bytesOf), record: number }) && parent)
         step(later, replica.store.recordsOf(parent), parent);
       else ended(later);
     });

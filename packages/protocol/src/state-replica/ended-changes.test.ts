@@ -1,4 +1,4 @@
-import type { ChangeDescription, ChangeRecord } from "@redoubt/shared";
+import type { ChangeDescription, ChangeRecord, Digest } from "@redoubt/shared";
 import { describe, expect, it } from "vitest";
 import {
   digestOf,
@@ -76,6 +76,20 @@ describe("what a captured server wrote is told after it was voided", () => {
       [3, "invalid", "follows"],
     ]);
     expect(description?.versions[1]?.c1).toBe(told[1]?.writes[0]?.c1);
+  });
+
+  it("with the stored bytes of only the version whose C1 is asked for", () => {
+    const { member } = afterAttack();
+    const describeWith = (bytesOf: Digest | undefined) => {
+      member.clear();
+      const question = { kind: "describeObject", query: "q", object: "account/1" } as const;
+      member.receive("configuration-manager-1", bytesOf ? { ...question, bytesOf } : question);
+      return member.sent("configuration-manager", "objectDescription")[0]?.versions ?? [];
+    };
+    const versions = describeWith(undefined);
+    expect(versions.map(({ bytes }) => bytes)).toEqual([undefined, undefined, undefined]);
+    for (const { c1 } of versions)
+      expect(describeWith(c1).flatMap((each) => (each.bytes === undefined ? [] : [each.c1]))).toEqual([c1]);
   });
 
   it("by server, request, time and slot", () => {

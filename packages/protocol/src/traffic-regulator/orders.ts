@@ -165,25 +165,28 @@ export function onReadLog(regulator: Regulator, manager: ServerName, message: Re
 /** Newest first (L3: oldest first). */
 function entriesOf(
   regulator: Regulator,
-  { log, requestId }: ReadLogMessage,
+  { log, requestId, clientId }: ReadLogMessage,
   limit: number,
 ): Readonly<Record<string, unknown>>[] {
   const { logs } = regulator;
   // About one request everything is told that is remembered of it.
   const trace = requestId === undefined ? undefined : traceOf(regulator, requestId);
   if (log === "L2") {
-    const entries = requestId === undefined ? logs.newestVerified(limit) : [logs.verified(requestId)];
+    const entries = requestId === undefined ? logs.newestVerified(limit, clientId) : [logs.verified(requestId)];
     return entries.filter((entry) => entry !== undefined).map((entry) => ({ ...entry, ...trace }));
   }
   if (log === "L1") {
-    const entries = requestId === undefined ? logs.newestMalformed(limit) : [logs.malformed(requestId)];
+    const entries = requestId === undefined ? logs.newestMalformed(limit, clientId) : [logs.malformed(requestId)];
     const quarantined = entries
       .filter((entry) => entry !== undefined)
       .map((entry) => ({ ...entry, inputText: entry.inputText.slice(0, PAYLOAD_SHOWN_MAX), ...trace }));
-    const unqualified = requestId === undefined ? logs.newestUnqualified(limit) : [];
+    const unqualified = requestId === undefined ? logs.newestUnqualified(limit, clientId) : [];
     return [...quarantined, ...unqualified.map((entry) => ({ ...entry }))].slice(0, limit);
   }
-  const pending = requestId === undefined ? [...logs.allPending()].slice(0, limit) : [logs.pending(requestId)];
+  const isWanted = ({ record }: { record: { clientId: string } }) =>
+    clientId === undefined || record.clientId === clientId;
+  const pending =
+    requestId === undefined ? [...logs.allPending()].filter(isWanted).slice(0, limit) : [logs.pending(requestId)];
   return pending
     .filter((request) => request !== undefined)
     .map(({ record, state, attempt, current, suspect }) => ({

@@ -1,4 +1,6 @@
 /** Counters for the console's topology: totals, sizes of the logs, and the latency of the last second. */
+import { latencyBinOf } from "../latency-histogram.ts";
+
 const LATENCIES_MAX = 4_096;
 const IDLE_ENDS: ReadonlySet<string> = new Set(["state-master", "configuration-manager"]);
 
@@ -7,6 +9,8 @@ export class TrafficCounters {
   readonly #edges: { readonly from: string; readonly to: string; readonly name: string }[] = [];
   #latencies: number[] = [];
   #changed = false;
+  /** Totals of attacks and blocked requests at the last report. */
+  #reported = { attacks: 0, blocked: 0 };
 
   count(name: string, by = 1): void {
     this.#totals.set(name, (this.#totals.get(name) ?? 0) + by);
@@ -49,8 +53,25 @@ export class TrafficCounters {
       sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * share))] ?? 0;
     const latency: Record<string, number> =
       sorted.length === 0 ? {} : { "latency.p50Ms": quantile(0.5), "latency.p99Ms": quantile(0.99) };
+    const recent = this.#takeRecent();
     this.#latencies = [];
     this.#changed = false;
-    return { ...Object.fromEntries(this.#totals), ...gauges, ...latency };
+    return { ...Object.fromEntries(this.#totals), ...gauges, ...latency, ...recent };
+  }
+
+  /** Counts since the last report, for the traffic history. Zeros are left out. */
+  #takeRecent(): Record<string, number> {
+    let attacks = 0;
+    for (const [name, total] of this.#totals) if (name.startsWith("quarantined.")) attacks += total;
+    const blocked = this.total("rejected.blocked") + this.total("rejected.known-malformed");
+    const recent: Record<string, number> = {};
+    if (attacks > this.#reported.attacks) recent["recent.attacks"] = attacks - this.#reported.attacks;
+    if (blocked > this.#reported.blocked) recent["recent.blocked"] = blocked - this.#reported.blocked;
+    this.#reported = { attacks, blocked };
+    for (const latencyMs of this.#latencies) {
+      const name = `recent.latency.${latencyBinOf(latencyMs)}`;
+      recent[name] = (recent[name] ?? 0) + 1;
+    }
+    return recent;
   }
 }

@@ -245,6 +245,8 @@ export type ToConfigurationManager =
         readonly record?: number;
         /** Of an invalid version. */
         readonly end?: ChangeEnd;
+        /** Only of the version that `bytesOf` named. */
+        readonly bytes?: string;
       }[];
     }
   | {

@@ -131,6 +131,8 @@ export type DescribeObjectMessage = {
   readonly object: string;
   /** Only versions with these numbers, inclusive; absent: the newest. */
   readonly numbers?: { readonly from: number; readonly to: number };
+  /** Also send the stored bytes of the version with this C1. Ignored for credentials. */
+  readonly bytesOf?: Digest;
 };
 
 /**

@@ -229,6 +229,8 @@ export type ReadLogMessage = {
   readonly query: string;
   readonly log: "L1" | "L2" | "L3";
   readonly requestId?: RequestId;
+  /** Only this client's entries. */
+  readonly clientId?: string;
   readonly limit: number;
 };
 export type FactsAcknowledgedMessage = {

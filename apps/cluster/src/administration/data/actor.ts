@@ -4,11 +4,11 @@ import { type Role, roles } from "@redoubt/shared";
 
 export { type Role, roles };
 
-/** Who asks: a person through the console (session token) or the command line on this machine (administration token). */
+/** Who asks: a person through the console (session token), the command line on this machine (administration token) or an API token. */
 export interface Actor {
   name: string;
   role: Role;
-  via: "console" | "local";
+  via: "console" | "local" | "token";
 }
 
 export type AdministrationErrorCode = "not-found" | "invalid" | "conflict" | "refused" | "unavailable";

@@ -11,6 +11,8 @@ export interface ServerStatus {
   /** `primary`/`backup` for regulator, manager and masters; `lease holder`, `spare`, `member`, … for the others. */
   role: string;
   since: string;
+  /** An administrator stopped it, and it stays stopped until started. */
+  stopped?: true;
   /** Components hosted in the same process (optimized profile: a state replica hosts an acceptance test server). */
   hosts?: FeedComponent[];
   /** Execution servers: how the processes that run the application's code are confined, as the server says itself. */

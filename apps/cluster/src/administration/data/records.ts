@@ -119,6 +119,8 @@ export interface ClientAccount {
   createdBy: string;
   lastSeenAt: string | null;
   revokedAt: string | null;
+  /** After a rotation: until when the previous key is still accepted. */
+  previousKeyUntil: string | null;
   blocked: boolean;
 }
 
@@ -127,7 +129,7 @@ export interface AuditEntry {
   at: string;
   actor: string;
   role: string;
-  via: "console" | "local";
+  via: "console" | "local" | "token";
   /** `<subject>.<verb>`, the name of the procedure. */
   action: string;
   subject: string;

@@ -178,3 +178,18 @@ export interface CorruptedRecord {
   bytes: number;
   at: string;
 }
+
+/** The value of one version. */
+export interface ObjectValue {
+  object: string;
+  number: number;
+  /** This version deletes the object. */
+  deleted: boolean;
+  schemaVersion: number;
+  /** JSON, with confidential fields masked unless they were asked for with a reason. */
+  text: string;
+  /** Names of the masked fields. */
+  maskedFields: string[];
+  /** Replicas that returned exactly these bytes: at least t+1. */
+  confirmedBy: string[];
+}

@@ -1,13 +1,25 @@
 /** Cluster as a whole: status, nodes, traffic, settings, shut-down. */
 import { z } from "zod";
-import { limitInput } from "../inputs.ts";
-import { maySeeEvent, permissionsOf } from "../permissions.ts";
+import { type TrafficRange, trafficRanges } from "../data/traffic.ts";
+import { limitInput, nameInput } from "../inputs.ts";
+import { deniedToTokens, maySeeEvent, permissionsOf } from "../permissions.ts";
 import { change, read, router } from "../trpc.ts";
+
+const ranges = Object.keys(trafficRanges) as [TrafficRange, ...TrafficRange[]];
 
 export const clusterProcedures = router({
   status: read("metadata.read").query(({ ctx }) => ctx.port.cluster.status()),
   nodes: read("metadata.read").query(({ ctx }) => ctx.port.cluster.nodes()),
   traffic: read("metadata.read").query(({ ctx }) => ctx.port.traffic.current),
+  trafficHistory: read("metadata.read")
+    .input(z.object({ range: z.enum(ranges).default("1h") }))
+    .query(({ ctx, input }) => ctx.port.traffic.history.show(input.range)),
+  eventsAbout: read("metadata.read")
+    .input(z.object({ kind: z.enum(["node", "server", "client"]), name: nameInput, limit: limitInput }))
+    .query(async ({ ctx, input }) => {
+      const events = await ctx.port.cluster.eventsAbout(input);
+      return events.filter(({ kind }) => maySeeEvent(ctx.actor.role, kind));
+    }),
   /** The newest events, newest first, and where the feed stands: where a page's live subscription goes on from. */
   events: read("metadata.read")
     .input(z.object({ limit: limitInput }))
@@ -18,7 +30,12 @@ export const clusterProcedures = router({
     }),
   settings: read("metadata.read").query(({ ctx }) => ctx.port.cluster.settings()),
   /** The caller as the manager sees it, and what it may do: for hiding what would be refused. */
-  whoAmI: read("metadata.read").query(({ ctx }) => ({ ...ctx.actor, permissions: permissionsOf(ctx.actor.role) })),
+  whoAmI: read("metadata.read").query(({ ctx }) => ({
+    ...ctx.actor,
+    permissions: permissionsOf(ctx.actor.role).filter(
+      (each) => ctx.actor.via !== "token" || !deniedToTokens.includes(each),
+    ),
+  })),
   shutdown: change("cluster.shutdown", z.object({}).strict(), () => ({ subject: "cluster" })).mutation(({ ctx }) =>
     ctx.port.cluster.shutdown(),
   ),

@@ -1,4 +1,5 @@
 /** What the cluster holds against attackers and what went wrong: blocked hosts, signatures, incidents. */
+import { feedSeveritySchema } from "@redoubt/shared";
 import { z } from "zod";
 import { limitInput, nameInput, reasonInput } from "../inputs.ts";
 import { change, read, router } from "../trpc.ts";
@@ -42,6 +43,13 @@ export const signatureProcedures = router({
 });
 
 const incidentsInput = z.object({ limit: limitInput, openOnly: z.boolean().default(false) });
+const groupsInput = incidentsInput.extend({
+  state: z.enum(["open", "unacknowledged", "acknowledged", "resolved"]).optional(),
+  severity: feedSeveritySchema.optional(),
+  subject: nameInput.optional(),
+  text: nameInput.optional(),
+  from: z.iso.datetime({ error: "expected a time in UTC, such as 2026-03-01T12:00:00Z" }).optional(),
+});
 const incidentInput = z.object({ incidentId: z.string().regex(/^[0-9]{1,15}$/, "expected the number of an incident") });
 
 export const incidentProcedures = router({
@@ -49,7 +57,7 @@ export const incidentProcedures = router({
     .input(incidentsInput)
     .query(({ ctx, input }) => ctx.port.incidents.list(input)),
   groups: read("metadata.read")
-    .input(incidentsInput)
+    .input(groupsInput)
     .query(({ ctx, input }) => ctx.port.incidents.groups(input)),
   group: read("metadata.read")
     .input(incidentInput)

@@ -1,6 +1,6 @@
 /** What the cluster remembers of requests: one request's way, the logs L1, L2, L3. Metadata only. */
 import { z } from "zod";
-import { limitInput, requestIdInput } from "../inputs.ts";
+import { limitInput, nameInput, requestIdInput } from "../inputs.ts";
 import { read, router } from "../trpc.ts";
 
 const logInput = z.object({
@@ -9,6 +9,8 @@ const logInput = z.object({
   before: z.int().positive().optional(),
   /** With the requests by which the cluster makes the first objects. */
   internal: z.boolean().default(true),
+  /** Only this client's requests; `total` then counts its newest 500 at most. */
+  client: nameInput.optional(),
 });
 
 export const requestProcedures = router({

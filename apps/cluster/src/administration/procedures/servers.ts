@@ -1,6 +1,7 @@
 /** Single servers: ended by an administrator and kept so, for maintenance or to rehearse a failure, and started again, or given a new process. */
 import { z } from "zod";
-import { nameInput, reasonInput } from "../inputs.ts";
+import { logLevels } from "../data/server-log.ts";
+import { limitInput, nameInput, reasonInput } from "../inputs.ts";
 import { change, read, router } from "../trpc.ts";
 
 const SERVERS_MAX = 100;
@@ -22,7 +23,13 @@ const renewInput = z.object({
   reason: reasonInput,
 });
 
+const logInput = z.object({ name: nameInput, limit: limitInput, level: z.enum(logLevels).default("debug") });
+
 export const serverProcedures = router({
+  /** The end of the log of a server or a node's agent. */
+  log: read("log.read")
+    .input(logInput)
+    .query(({ ctx, input }) => ctx.port.servers.log(input)),
   ages: read("metadata.read").query(({ ctx }) => ctx.port.servers.ages()),
   /** What was tolerated while processes were replaced the last time. */
   round: read("metadata.read").query(({ ctx }) => ctx.port.rejuvenation.round()),

@@ -1,13 +1,32 @@
-/** The state explorer and the masters: objects, versions, where they are kept, and whether that is whole. Metadata only. */
+/** The state explorer and the masters: objects, versions, where they are kept, and whether that is whole. */
 import { z } from "zod";
-import { limitInput, nameInput, objectInput, requestIdInput } from "../inputs.ts";
+import { AdministrationError } from "../data/actor.ts";
+import { limitInput, nameInput, objectInput, reasonInput, requestIdInput } from "../inputs.ts";
+import { isAllowed } from "../permissions.ts";
 import { change, read, router } from "../trpc.ts";
 
 const timeInput = z.iso.datetime({ error: "expected a time in UTC, such as 2026-03-01T12:00:00Z" });
 /** Places in pages are the manager's own words; they only come back. */
 const placeInput = z.string().regex(/^\d{1,16}(\.\d{1,16}){0,3}$/, "expected a place that an answer gave");
 
+const valueInput = z.object({
+  object: objectInput,
+  number: z.int().min(1, "expected at least 1"),
+  c1: z.string().regex(/^[0-9a-f]{64}$/, "expected the version's C1, 64 hex digits"),
+  unmask: z.boolean().default(false),
+  reason: reasonInput.optional(),
+});
+
 export const stateProcedures = router({
+  /** Same rules as for a quarantined payload: audited, and unmasked only with a reason. */
+  value: change("payload.unmask", valueInput, ({ object, reason }) => ({ subject: object, reason })).mutation(
+    ({ ctx, input }) => {
+      const needsReason = input.unmask || !isAllowed(ctx.actor.role, "payload.read");
+      if (needsReason && input.reason === undefined)
+        throw new AdministrationError("invalid", "reason: expected why you need to read this value", "reason");
+      return ctx.port.values.show(input);
+    },
+  ),
   list: read("metadata.read")
     .input(
       z.object({

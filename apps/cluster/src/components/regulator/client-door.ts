@@ -15,6 +15,7 @@ import {
 import { doorAddresses } from "../../launch/door.ts";
 import type { ServerProcess } from "../../runtime/server-process.ts";
 import type { CommonSettings } from "../component.ts";
+import { ResponseCounts } from "./response-counts.ts";
 
 /** Then they are told to try again. */
 const EARLY_MS = 3_000;
@@ -34,6 +35,7 @@ export interface Desk extends Pick<ClientApiPorts, "onLookUp" | "onAbandoned" | 
 }
 
 export class ClientDoor {
+  readonly responses = new ResponseCounts();
   readonly #parts: DoorParts;
   #api: ClientApi | undefined;
   #desk: Desk | undefined;
@@ -98,6 +100,7 @@ export class ClientDoor {
   }
 
   respond(exchange: string, answer: Answer): void {
+    this.responses.count(answer);
     this.#api?.respond(exchange, answer);
   }
 

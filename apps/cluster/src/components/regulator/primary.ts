@@ -48,11 +48,13 @@ export class PrimaryRegulator {
   readonly #driver: RegulatorDriver;
   readonly #logs: LogServer;
   readonly #outbox: OutboxLink;
+  readonly #responses: ClientDoor["responses"];
 
   private constructor({ server, door, turn, effectsOf }: PrimaryParts, core: TrafficRegulator, journal: Journal) {
     this.#server = server;
     this.#core = core;
     this.#journal = journal;
+    this.#responses = door.responses;
     this.#logs = new LogServer(server, core);
     this.#outbox = new OutboxLink(server, core, effectsOf);
     const cutter = new JournalCutter(journal, server.log);
@@ -137,6 +139,7 @@ export class PrimaryRegulator {
         firstRecord: this.#journal.statistics.firstRecord,
         ...this.#logs.lags,
         ...this.#outbox.counters,
+        ...this.#responses.totals,
       },
     };
   }

@@ -135,7 +135,7 @@ function toEntry(row: AuditRow): AuditEntry {
     at: at.toISOString(),
     actor,
     role,
-    via: via === "console" ? "console" : "local",
+    via: via === "console" || via === "token" ? via : "local",
     action,
     subject,
     reason,

@@ -2,7 +2,7 @@
 import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { serverNumber } from "@redoubt/protocol";
-import type { Confinement } from "@redoubt/shared";
+import type { Confinement, FeedEvent } from "@redoubt/shared";
 import type {
   ClusterSettings,
   ClusterStatus,
@@ -13,6 +13,13 @@ import type {
 import { portsOf } from "../../runtime/ports.ts";
 import type { NodeView, ServerView } from "../registry.ts";
 import type { PortParts } from "./parts.ts";
+
+/** The fields in which events name a node, a server or a client. */
+const eventFields = {
+  node: ["node", "subject"],
+  server: ["server", "holder", "subject"],
+  client: ["client", "subject"],
+} as const;
 
 export class ClusterView {
   readonly #parts: PortParts;
@@ -46,6 +53,12 @@ export class ClusterView {
         heartbeats: node.heartbeats.history(Date.now()),
       };
     });
+  }
+
+  /** Newest first. */
+  async eventsAbout(about: { kind: keyof typeof eventFields; name: string; limit: number }): Promise<FeedEvent[]> {
+    const { kind, name, limit } = about;
+    return this.#parts.database.answering((store) => store.feed.newestAbout(eventFields[kind], name, limit));
   }
 
   async settings(): Promise<ClusterSettings> {
@@ -110,6 +123,7 @@ function serverStatus(parts: PortParts, view: ServerView): ServerStatus {
     ...causeOf(view),
     role: roleOf(parts, view),
     since: new Date(view.since).toISOString(),
+    ...(parts.membership.find(view.server)?.ended === undefined ? {} : { stopped: true as const }),
     ...(hosting ? { hosts: ["acceptance-test-server" as const] } : {}),
     ...(lag === undefined ? {} : { lag }),
     ...confinementOf(view).reduce((_, confinement) => ({ confinement }), {}),

@@ -1,5 +1,5 @@
 /** Incidents: single reports, what people were told of them, and who has taken them on. */
-import type { IncidentGroupRow, Incident as IncidentRow } from "@redoubt/database";
+import type { GroupFilter, IncidentGroupRow, Incident as IncidentRow } from "@redoubt/database";
 import { didSentence, type IncidentGroup as GroupState } from "@redoubt/protocol";
 import { feedSeveritySchema } from "@redoubt/shared";
 import { type Actor, AdministrationError, type Incident, type IncidentGroup } from "../../administration/index.ts";
@@ -19,7 +19,7 @@ export class IncidentRecords {
   }
 
   /** What people were told of, newest first. */
-  async groups(filter: { limit: number; openOnly: boolean }): Promise<IncidentGroup[]> {
+  async groups(filter: GroupFilter): Promise<IncidentGroup[]> {
     const rows = await this.#parts.database.answering((store) => store.incidentGroups.list(filter));
     return rows.map(toGroup);
   }

@@ -94,17 +94,21 @@ export class Requests {
     limit: number;
     before?: number | undefined;
     internal: boolean;
+    client?: string | undefined;
   }): Promise<LogPage> {
-    const { log, limit, before, internal } = request;
+    const { log, limit, before, internal, client } = request;
     const { regulator, traffic } = this.#parts;
-    const { entries, counts } = await regulator.readLog(log, PAGE_MAX);
+    const { entries, counts } = await regulator.readLog(log, PAGE_MAX, undefined, client);
     traffic.takeLogs(counts);
-    const total = counts[log];
+    const total = client === undefined ? counts[log] : entries.length;
     // L3 is told oldest first, the others newest first; people read newest first and numbers grow with time.
     const newestFirst = log === "L3" ? [...entries].reverse() : entries;
     const numbered = newestFirst.map((entry, index) => toLogEntry(log, entry, Math.max(1, total - index)));
-    const isWanted = ({ number, operation }: LogEntry): boolean =>
-      (before === undefined || number < before) && (internal || operation !== GENESIS_OPERATION);
+    const isWanted = (entry: LogEntry): boolean =>
+      (before === undefined || entry.number < before) &&
+      (internal || entry.operation !== GENESIS_OPERATION) &&
+      // A regulator of the previous release ignores the filter.
+      (client === undefined || entry.client === client);
     return { log, total, entries: numbered.filter(isWanted).slice(0, limit) };
   }
 }

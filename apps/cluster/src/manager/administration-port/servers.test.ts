@@ -21,6 +21,6 @@ test("a manager can be stopped while another one stands by", async () => {
 
 test("the last manager cannot, not even by force", async () => {
   const { servers, end } = serversWith(0);
-  await expect(servers.end(order)).rejects.toThrow(/Without a manager nobody could order it to start again/);
+  await expect(servers.end(order)).rejects.toThrow(/last configuration manager cannot be stopped/);
   expect(end).not.toHaveBeenCalled();
 });

@@ -1,9 +1,11 @@
 /** Ending single servers and starting them again. A server that is ended keeps its place, its data and its membership. */
-import { AdministrationError, type ServerAge } from "../../administration/index.ts";
+import { join } from "node:path";
+import { AdministrationError, type LogLevel, type LogTail, type ServerAge } from "../../administration/index.ts";
 import { startedAtOf } from "../../runtime/incarnation.ts";
 import type { PlacedServer } from "../orders.ts";
 import type { ServerView } from "../registry.ts";
 import type { Rejuvenation } from "../rejuvenation.ts";
+import { tailLog } from "./log-tail.ts";
 import type { PortParts } from "./parts.ts";
 
 const startOf = ({ report }: ServerView): number | undefined =>
@@ -50,9 +52,13 @@ export class Servers {
     const { component, ended } = this.#placed(server);
     const { faultsToleratedNow } = degrees.all()[component];
     if (component === "configuration-manager" && ended === undefined && faultsToleratedNow < 1)
-      throw new AdministrationError("refused", "Without a manager nobody could order it to start again.", "server");
+      throw new AdministrationError(
+        "refused",
+        "The last configuration manager cannot be stopped: nothing could start it again.",
+        "server",
+      );
     if (!force && ended === undefined && faultsToleratedNow < 1) {
-      const text = `No further ${component} may be missing: requests could not be decided. To end it all the same, force it.`;
+      const text = `No further ${component} may be missing: the cluster would stop serving requests. Force the stop to do it anyway.`;
       throw new AdministrationError("refused", text, "server");
     }
     membership.end(server, kill ? "killed" : "stopped");
@@ -61,6 +67,15 @@ export class Servers {
   async start(server: string): Promise<void> {
     this.#placed(server);
     this.#parts.membership.end(server, undefined);
+  }
+
+  /** Of a server or a node's agent. Only a known name becomes part of a path. */
+  async log({ name, limit, level }: { name: string; limit: number; level: LogLevel }): Promise<LogTail> {
+    const { registry, server } = this.#parts;
+    if (registry.server(name) === undefined && registry.node(name) === undefined)
+      throw new AdministrationError("not-found", `There is no server or node named ${name}.`, "name");
+    const lines = await tailLog(join(server.layout.logs, `${name}.log`), limit, level);
+    return { asOf: new Date().toISOString(), lines };
   }
 
   #placed(server: string): PlacedServer {

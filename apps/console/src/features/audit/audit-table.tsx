@@ -24,7 +24,7 @@ export function AuditTable({ entries }: { entries: readonly AuditEntry[] }) {
               {inert(entry.actor)}
               <span className="block text-2xs text-ink-faint leading-[14px]">
                 {entry.role === "" ? "" : `${entry.role}, `}
-                {entry.via === "local" ? "command line" : "console"}
+                {{ local: "command line", console: "console", token: "API token" }[entry.via]}
               </span>
             </Cell>
             <RowHeader className="font-mono text-xs">{entry.action}</RowHeader>

@@ -319,14 +319,14 @@ export class RequestLogs {
   }
 
   /** Newest first. */
-  newestVerified(limit: number): VerifiedEntry[] {
-    return this.#verified.newest(limit);
+  newestVerified(limit: number, clientId?: string): VerifiedEntry[] {
+    return clientId === undefined ? this.#verified.newest(limit) : this.#verified.newestOf(clientId, limit);
   }
 
-  newestMalformed(limit: number): MalformedEntry[] {
+  newestMalformed(limit: number, clientId?: string): MalformedEntry[] {
     // What is held is told first, however old it is: somebody has to decide about it.
-    const held = this.held.all().slice(-limit);
-    return [...[...this.#malformed.values()].slice(-limit), ...held].slice(-limit).reverse();
+    const held = ofClient(this.held.all(), clientId).slice(-limit);
+    return [...ofClient([...this.#malformed.values()], clientId).slice(-limit), ...held].slice(-limit).reverse();
   }
 
   #allOfL1(): MalformedEntry[] {
@@ -345,8 +345,8 @@ export class RequestLogs {
     );
   }
 
-  newestUnqualified(limit: number): UnqualifiedRecord[] {
-    return this.#unqualified.slice(-limit).reverse();
+  newestUnqualified(limit: number, clientId?: string): UnqualifiedRecord[] {
+    return ofClient(this.#unqualified, clientId).slice(-limit).reverse();
   }
 
   get counts(): { readonly L1: number; readonly L2: number; readonly L3: number } {
@@ -357,3 +357,8 @@ export class RequestLogs {
     };
   }
 }
+
+const ofClient = <Entry extends { readonly clientId: string }>(
+  entries: readonly Entry[],
+  clientId: string | undefined,
+) => (clientId === undefined ? entries : entries.filter((entry) => entry.clientId === clientId));

@@ -59,3 +59,29 @@ test("a checkpoint with many entries in each text is read whole", () => {
   log.restore(new ByteReader(writer.finish()));
   expect(log.newest(1_000).reverse()).toEqual(entries);
 });
+
+test("a search by client finds its newest entries across pages, but none that was forgotten or of a client with the same hash", () => {
+  const log = new VerifiedLog(nodeHasher);
+  // "an" and "c0" have the same tag.
+  const clients = ["an", "c0", "shop"];
+  const entries = Array.from({ length: 300 }, (_, at) => ({
+    requestId: String(at).padEnd(63, "a").padStart(64, "0") as RequestId,
+    clientId: at === 5 || at === 70 ? "rare" : (clients[at % 3] as string),
+    key: `k${at}`,
+    operation: "deposit",
+    status: 200,
+    bodyText: "{}",
+    admittedAt: at,
+    at,
+  }));
+  for (const entry of entries) log.add(entry);
+  for (let forgotten = 0; forgotten < 10; forgotten++) log.forgetOldest();
+  for (const client of [...clients, "rare", "nobody"]) {
+    const expected = entries
+      .slice(10)
+      .filter(({ clientId }) => clientId === client)
+      .reverse();
+    expect(log.newestOf(client, 500)).toEqual(expected);
+    expect(log.newestOf(client, 3)).toEqual(expected.slice(0, 3));
+  }
+});

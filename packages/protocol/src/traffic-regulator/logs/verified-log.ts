@@ -29,11 +29,20 @@ interface Page {
   bytes: Uint8Array;
   /** Where each begins, and where the last one ends. */
   readonly offsets: number[];
+  /** A hash of each entry's client id, so that a search by client decodes only likely matches. */
+  readonly clientTags: number[];
 }
 
 export const nameOfKey = (clientId: string, key: string): string => `${clientId.length}:${clientId}${key}`;
 
 const fingerprintOf = (digest: string): number => numberInDigest(digest, 0, FINGERPRINT_DIGITS);
+
+function tagOf(clientId: string): number {
+  let tag = 0;
+  for (let index = 0; index < clientId.length; index++)
+    tag = (Math.imul(tag, 31) + clientId.charCodeAt(index)) & 0x3fffffff;
+  return tag;
+}
 
 export class VerifiedLog {
   readonly #hasher: Hasher;
@@ -67,6 +76,22 @@ export class VerifiedLog {
     return Array.from({ length: Math.min(limit, this.size) }, (_, back) => this.#read(last - back));
   }
 
+  /** Newest first. */
+  newestOf(clientId: string, limit: number): VerifiedEntry[] {
+    const tag = tagOf(clientId);
+    const { first } = this.#byId;
+    const found: VerifiedEntry[] = [];
+    for (let position = first + this.size - 1; position >= first && found.length < limit; ) {
+      const { clientTags } = this.#pageOf(position);
+      const start = position - (position % ENTRIES_PER_PAGE);
+      const index = clientTags.lastIndexOf(tag, position - start);
+      const entry = index >= 0 && start + index >= first ? this.#read(start + index) : undefined;
+      if (entry?.clientId === clientId) found.push(entry);
+      position = start + Math.max(index, 0) - 1;
+    }
+    return found;
+  }
+
   get(requestId: RequestId): VerifiedEntry | undefined {
     return this.#byId.find(fingerprintOf(requestId), (position) => {
       const entry = this.#read(position);
@@ -90,7 +115,8 @@ export class VerifiedLog {
     this.#byKey.add(this.#fingerprintOfKey(entry.clientId, entry.key));
     const position = this.#byId.add(fingerprintOf(entry.requestId));
     if (position % ENTRIES_PER_PAGE === 0)
-      this.#pages.set(position / ENTRIES_PER_PAGE, { bytes: new Uint8Array(), offsets: [0] });
+      this.#pages.set(position / ENTRIES_PER_PAGE, { bytes: new Uint8Array(), offsets: [0], clientTags: [] });
+    this.#pageOf(position).clientTags.push(tagOf(entry.clientId));
     const writer = new ByteWriter().text(text);
     const bytes = writer.finish();
     append(this.#pageOf(position), bytes);

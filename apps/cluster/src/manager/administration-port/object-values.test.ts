@@ -1,0 +1,51 @@
+import { expect, test } from "vitest";
+import { ObjectValues } from "./object-values.ts";
+
+const c1 = "ab".repeat(32);
+const account = '{"checking":5,"holder":"Ada"}';
+
+/** One entry per replica that answers: the bytes it returns, if any. */
+function show(replies: readonly (string | undefined)[], { object = "account/1", unmask = false } = {}) {
+  const answers = replies.map((bytes, index) => ({
+    server: `state-replica-${index + 1}`,
+    versions: bytes === undefined ? [] : [{ number: 2, c1, bytes }],
+  }));
+  const versions = [[], ["holder"]].map((confidentialFields) => ({
+    objects: [{ type: "account", confidentialFields }],
+  }));
+  const values = new ObjectValues({
+    state: { describe: async () => answers as never },
+    degrees: { statusOf: () => ({ faultsToleratedByDesign: 1 }) as never },
+    applications: { overview: async () => ({ versions }) as never },
+  });
+  return values.show({ object, number: 2, c1, unmask });
+}
+
+test("a lying replica is outvoted, and a value that only one replica returns is not shown", async () => {
+  expect(await show(['{"checking":9}', account, account], { unmask: true })).toMatchObject({
+    text: account,
+    confirmedBy: ["state-replica-2", "state-replica-3"],
+  });
+  await expect(show(['{"checking":9}', account])).rejects.toMatchObject({ code: "unavailable" });
+  await expect(show([])).rejects.toMatchObject({ code: "unavailable" });
+  await expect(show([undefined, undefined])).rejects.toMatchObject({ code: "not-found" });
+});
+
+test("a field is masked if any application version declares it confidential, and text that is not JSON entirely", async () => {
+  expect(await show([`2:${account}`, `2:${account}`])).toMatchObject({
+    schemaVersion: 2,
+    text: '{"checking":5,"holder":"••••••"}',
+    maskedFields: ["holder"],
+  });
+  expect((await show(["holder=Ada", "holder=Ada"])).text).not.toContain("Ada");
+});
+
+test("null is a deleted object", async () => {
+  expect(await show(["null", "null"])).toMatchObject({ deleted: true });
+  expect(await show(['"null"', '"null"'])).toMatchObject({ deleted: false });
+});
+
+test("a credential is refused even when it is asked for unmasked and the replicas would return it", async () => {
+  const asked = show([account, account], { object: "$credential/ada", unmask: true });
+  await expect(asked).rejects.toMatchObject({ code: "refused" });
+});
