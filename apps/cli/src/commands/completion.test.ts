@@ -53,7 +53,7 @@ describe("bash offers", () => {
     ],
     [
       ["log", "L1", ""],
-      ["--limit", "--data", "--json", "--help"],
+      ["--client", "--limit", "--data", "--json", "--help"],
     ],
     [["up", "--app", "my"], ["my service"]],
     [

@@ -100,7 +100,7 @@ export class Isolation {
     if (report?.state !== "running" || this.#isUnderWay(server))
       throw new AdministrationError("conflict", `${server} does not run; try when it is up.`, "server");
     if (!force && degrees.statusOf(component).faultsToleratedNow < 1) {
-      const text = `No further ${component} may be missing: requests could not be decided. To isolate it all the same, force it.`;
+      const text = `No further ${component} may be missing: the cluster would stop serving requests. Force the isolation to do it anyway.`;
       throw new AdministrationError("refused", text, "server");
     }
     return { archiveId: this.#begin(server, report.incarnation, { reason, by: name }) };

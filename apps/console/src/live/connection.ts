@@ -15,8 +15,6 @@ export interface LiveState {
   /** Newest first, at most `eventsKept`. */
   events: readonly FeedEvent[];
   traffic: TrafficCounters | null;
-  /** Counters of the last two minutes, oldest first. */
-  trafficHistory: readonly TrafficCounters[];
 }
 
 /** Where the first paint stood; `latest` null when the manager could not say. */
@@ -35,7 +33,6 @@ export interface LiveListener {
 }
 
 const eventsKept = 200;
-const trafficKept = 120;
 const reconnectAfterEndMs = 300;
 
 export class LiveConnection {
@@ -53,7 +50,6 @@ export class LiveConnection {
       disconnectedSinceMs: null,
       events: initial.events,
       traffic: initial.traffic,
-      trafficHistory: initial.traffic === null ? [] : [initial.traffic],
     };
   }
 
@@ -85,8 +81,7 @@ export class LiveConnection {
     socket.on("traffic", (traffic) => {
       const before = this.#state.traffic;
       if (before !== null && before.logs.L2 !== traffic.logs.L2) this.#listener.onProgress();
-      const trafficHistory = [...this.#state.trafficHistory, traffic].slice(-trafficKept);
-      this.#change({ traffic, trafficHistory });
+      this.#change({ traffic });
     });
     socket.on("disconnect", (reason) => {
       this.#lost();

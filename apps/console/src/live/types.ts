@@ -49,3 +49,7 @@ export type ApplicationsStatus = Answers["applications"]["status"];
 export type ApplicationVersion = ApplicationsStatus["versions"][number];
 export type BreakerState = ApplicationsStatus["breakers"][number];
 export type OperationStrength = ApplicationVersion["operations"][number];
+export type TrafficHistory = Answers["cluster"]["trafficHistory"];
+export type ClientAccount = Answers["clients"]["list"][number];
+export type ApiToken = Answers["tokens"]["list"][number];
+export type ObjectValue = Answers["state"]["value"];

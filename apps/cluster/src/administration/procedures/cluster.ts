@@ -12,7 +12,7 @@ export const clusterProcedures = router({
   nodes: read("metadata.read").query(({ ctx }) => ctx.port.cluster.nodes()),
   traffic: read("metadata.read").query(({ ctx }) => ctx.port.traffic.current),
   trafficHistory: read("metadata.read")
-    .input(z.object({ range: z.enum(ranges).default("1h") }))
+    .input(z.object({ range: z.enum(ranges).default("15m") }))
     .query(({ ctx, input }) => ctx.port.traffic.history.show(input.range)),
   eventsAbout: read("metadata.read")
     .input(z.object({ kind: z.enum(["node", "server", "client"]), name: nameInput, limit: limitInput }))

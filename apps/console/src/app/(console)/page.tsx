@@ -1,6 +1,16 @@
+import { dehydrate, HydrationBoundary } from "@tanstack/react-query";
 import { OverviewPanel } from "@/features/overview/overview-panel";
+import { readRange } from "@/features/overview/traffic-range";
+import { manager } from "@/server/manager";
 
-/** The layout has asked for the status already; the panel finds it in the cache. */
-export default function OverviewPage() {
-  return <OverviewPanel />;
+export default async function OverviewPage({ searchParams }: PageProps<"/">) {
+  const { queryClient, trpc } = await manager();
+  const range = readRange((await searchParams).range).value;
+  // The layout has already fetched the status.
+  await queryClient.prefetchQuery(trpc.cluster.trafficHistory.queryOptions({ range }));
+  return (
+    <HydrationBoundary state={dehydrate(queryClient)}>
+      <OverviewPanel />
+    </HydrationBoundary>
+  );
 }

@@ -53,7 +53,7 @@ export const HealthFigure = memo(function HealthFigure({ figure, history, ofNode
                     const value = line.values[index] ?? null;
                     return (
                       <Cell key={line.name} numeric className={value === null ? "text-ink-faint" : ""}>
-                        {value === null ? "not known" : format(value)}
+                        {value === null ? "no data" : format(value)}
                       </Cell>
                     );
                   })}

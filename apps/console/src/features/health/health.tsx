@@ -2,23 +2,40 @@
 /** How nodes and servers were over time, and what happened meanwhile. */
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
 import { useSearchParams } from "next/navigation";
+import { useCallback } from "react";
 import { useTRPC } from "@/live/trpc";
+import type { HealthHistory } from "@/live/types";
 import { classes } from "@/ui/classes";
 import { SelectField } from "@/ui/field";
 import { Empty, Section } from "@/ui/page";
+import { RangePicker } from "@/ui/range-picker";
+import { ranges } from "@/ui/ranges";
 import { Unavailable } from "@/ui/unavailable";
 import { lineLook } from "./drawing";
 import { HealthFigure } from "./health-figure";
 import { Marks } from "./marks";
-import { type Choice, figures, ranges, readChoice, subjects, writeChoice } from "./words";
+import { type Choice, figures, readChoice, subjects, writeChoice } from "./words";
 
 const minuteMs = 60_000;
 
-export function Health({ className }: { className?: string }) {
-  const choice = readChoice(new URLSearchParams(useSearchParams().toString()));
+export interface HealthProps {
+  className?: string;
+  /** Shows only this node or server. */
+  only?: { name: string; component: Choice["component"] };
+}
+
+export function Health({ className, only }: HealthProps) {
+  const chosen = readChoice(new URLSearchParams(useSearchParams().toString()));
+  const choice = { ...chosen, component: only?.component ?? chosen.component };
+  const name = only?.name;
+  const select = useCallback(
+    (history: HealthHistory) => (name === undefined ? history : narrow(history, name)),
+    [name],
+  );
   const trpc = useTRPC();
   const { data, error } = useQuery({
     ...trpc.health.history.queryOptions(choice),
+    select,
     refetchInterval: minuteMs,
     placeholderData: keepPreviousData,
   });
@@ -26,13 +43,13 @@ export function Health({ className }: { className?: string }) {
   const shown = figures.filter(({ name }) => data?.series.some((each) => each[name].some((value) => value !== null)));
   return (
     <Section id="health" title="Health over time" className={className ?? ""}>
-      <Chooser choice={choice} />
+      <Chooser choice={choice} isFixed={only !== undefined} />
       {data === undefined ? (
         <Unavailable error={error} what="the health over time" />
       ) : (
         <>
           {shown.length === 0 ? (
-            <Empty title={`Nothing is known of ${spoken}`}>The first figures are there after a minute or two.</Empty>
+            <Empty title={`No data for ${spoken}`}>The first data point appears after a minute or two.</Empty>
           ) : (
             <>
               <Lines names={data.series.map(({ subject }) => subject)} />
@@ -48,47 +65,46 @@ export function Health({ className }: { className?: string }) {
               </div>
             </>
           )}
-          <h3 className="mt-4 mb-1.5 font-medium">Meanwhile</h3>
-          <Marks marks={data.marks} spoken={spoken} />
+          {(only === undefined || data.marks.length > 0) && (
+            <>
+              <h3 className="mt-4 mb-1.5 font-medium">Incidents and changes</h3>
+              <Marks marks={data.marks} spoken={spoken} />
+            </>
+          )}
         </>
       )}
     </Section>
   );
 }
 
-function Chooser({ choice }: { choice: Choice }) {
+const narrow = (history: HealthHistory, name: string): HealthHistory => ({
+  ...history,
+  series: history.series.filter(({ subject }) => subject === name),
+  marks: history.marks.filter(({ text }) => text.split(/[^\w-]+/).includes(name)),
+});
+
+function Chooser({ choice, isFixed }: { choice: Choice; isFixed: boolean }) {
   // Next follows the address without asking the server for the page again.
   const change = (next: Partial<Choice>) =>
-    window.history.replaceState(null, "", `/nodes${writeChoice({ ...choice, ...next })}`);
+    window.history.replaceState(
+      null,
+      "",
+      isFixed ? `?range=${next.range}` : `/nodes${writeChoice({ ...choice, ...next })}`,
+    );
   return (
     <div className="mb-3 flex flex-wrap items-end gap-x-4 gap-y-2">
-      <SelectField
-        label="Show"
-        className="w-56"
-        options={subjects}
-        value={choice.component}
-        onChange={({ target }) =>
-          change({ component: readChoice(new URLSearchParams({ of: target.value })).component })
-        }
-      />
-      <fieldset className="flex overflow-hidden rounded-md border border-line-strong">
-        <legend className="sr-only">Time</legend>
-        {ranges.map(({ value, label, spoken }) => (
-          <button
-            key={value}
-            type="button"
-            aria-pressed={value === choice.range}
-            aria-label={spoken}
-            onClick={() => change({ range: value })}
-            className={classes(
-              "h-[30px] border-line border-l px-3 text-xs first:border-l-0 focus-visible:outline-offset-[-2px]",
-              value === choice.range ? "bg-accent-soft font-medium text-accent" : "text-ink-soft hover:bg-hover",
-            )}
-          >
-            {label}
-          </button>
-        ))}
-      </fieldset>
+      {!isFixed && (
+        <SelectField
+          label="Show"
+          className="w-56"
+          options={subjects}
+          value={choice.component}
+          onChange={({ target }) =>
+            change({ component: readChoice(new URLSearchParams({ of: target.value })).component })
+          }
+        />
+      )}
+      <RangePicker ranges={ranges} value={choice.range} onChange={(range) => change({ range })} />
     </div>
   );
 }
@@ -112,7 +128,7 @@ function Lines({ names }: { names: readonly string[] }) {
       })}
       <li className="flex items-center gap-1.5 whitespace-nowrap">
         <span aria-hidden className="h-3 w-4 border border-line bg-sunken" />
-        nothing is known
+        no data
       </li>
     </ul>
   );

@@ -11,8 +11,8 @@ import { Time } from "@/ui/time";
 const words: Record<HealthMark["kind"], string> = {
   incident: "Incident",
   degree: "Degree changed",
-  restart: "Started again after its end",
-  renewal: "Replaced by a clean process",
+  restart: "Restarted",
+  renewal: "Rejuvenated",
 };
 
 /** Name of a colour of the theme. */
@@ -25,10 +25,10 @@ export function markColour({ kind, severity }: HealthMark): string {
 const textOf = ({ kind, text }: HealthMark): string => inert(kind === "degree" ? titleOf(text) : text);
 
 export function Marks({ marks, spoken }: { marks: readonly HealthMark[]; spoken: string }) {
-  if (marks.length === 0) return <Empty title={`No incident and no change in ${spoken}`} />;
+  if (marks.length === 0) return <Empty title={`No incidents or changes in ${spoken}`} />;
   return (
     <Table label="Incidents and changes" stacks className="max-h-80">
-      <Head titles={["When", "What", "About", "Lasted"]} />
+      <Head titles={["Time", "Type", "Subject", "Duration"]} />
       <tbody>
         {marks.map((mark) => (
           <Row key={`${mark.kind} ${mark.at} ${mark.text}`} className="align-top">
@@ -62,5 +62,5 @@ export function Marks({ marks, spoken }: { marks: readonly HealthMark[]; spoken:
 
 function lastedOf({ kind, at, until }: HealthMark): string {
   if (until !== null) return formatDuration(Math.max(0, Date.parse(until) - Date.parse(at)));
-  return kind === "incident" || kind === "degree" ? "not over" : "";
+  return kind === "incident" || kind === "degree" ? "ongoing" : "";
 }

@@ -45,7 +45,7 @@ export function tooltip({ lines, format, marks, step }: TooltipParts): uPlot.Plu
     row(formatTime(new Date(at * 1_000).toISOString(), Date.now(), undefined));
     for (const [number, { name }] of lines.entries()) {
       const value = plot.data[number + 1]?.[index];
-      valueRow(name, value === null || value === undefined ? "not known" : format(value), number);
+      valueRow(name, value === null || value === undefined ? "no data" : format(value), number);
     }
     const meanwhile = marks.filter((mark) => Math.floor(Date.parse(mark.at) / 1_000 / step) * step === at);
     for (const { text } of meanwhile.slice(0, marksShown)) row(inert(text));

@@ -1,5 +1,6 @@
 /** What can be looked at over time, and how its figures read. Pure. */
 import { formatBytes, formatDuration } from "../../text/format.ts";
+import { ranges } from "../../ui/ranges.ts";
 
 export const subjects = [
   { value: "node-agent", label: "Nodes" },
@@ -9,14 +10,6 @@ export const subjects = [
   { value: "state-replica", label: "State replicas" },
   { value: "state-master", label: "State masters" },
   { value: "configuration-manager", label: "Configuration managers" },
-] as const;
-
-export const ranges = [
-  { value: "1h", label: "1 h", spoken: "the last hour" },
-  { value: "6h", label: "6 h", spoken: "the last 6 hours" },
-  { value: "24h", label: "24 h", spoken: "the last 24 hours" },
-  { value: "7d", label: "7 d", spoken: "the last 7 days" },
-  { value: "30d", label: "30 d", spoken: "the last 30 days" },
 ] as const;
 
 export interface Choice {
@@ -55,8 +48,8 @@ const formatShortTime = (ms: number): string => (ms < 10 ? `${ms.toFixed(1)} ms`
 export const figures: readonly Figure[] = [
   {
     name: "cpu",
-    title: "Processor",
-    what: { node: "share of all processors", server: "100 % is one processor; a server may use several" },
+    title: "CPU",
+    what: { node: "share of all cores", server: "100 % is one core" },
     format: formatShare,
   },
   {
@@ -68,25 +61,25 @@ export const figures: readonly Figure[] = [
   {
     name: "diskBytes",
     title: "Disk",
-    what: { node: "in use on the data folder’s disk", server: "taken by the journal" },
+    what: { node: "in use on the data folder’s disk", server: "journal size" },
     format: formatBytes,
   },
   {
     name: "requestMs",
-    title: "Latency of requests",
-    what: { node: "", server: "99 of 100 were answered within" },
+    title: "Request latency",
+    what: { node: "", server: "99th percentile" },
     format: formatShortTime,
   },
   {
     name: "writeMs",
-    title: "Latency of the disk",
-    what: { node: "", server: "until written records were safe, on average" },
+    title: "Disk sync latency",
+    what: { node: "", server: "mean time to make a write durable" },
     format: formatShortTime,
   },
   {
     name: "lagMs",
     title: "Event loop lag",
-    what: { node: "longest wait of the node agent", server: "longest wait of the process" },
+    what: { node: "maximum, of the node agent", server: "maximum" },
     format: formatShortTime,
   },
 ];
@@ -98,7 +91,7 @@ export function summaryOf(lines: readonly { name: string; values: Values }[], fo
   return lines
     .map(({ name, values }) => {
       const known = values.filter((value) => value !== null);
-      return known.length === 0 ? `${name} not known` : `${name} at most ${format(Math.max(...known))}`;
+      return known.length === 0 ? `${name} no data` : `${name} at most ${format(Math.max(...known))}`;
     })
     .join(", ");
 }

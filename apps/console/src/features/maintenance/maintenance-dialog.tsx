@@ -13,12 +13,12 @@ const hourMs = 3_600_000;
 /** Undefined where the field is empty. */
 const isoOf = (local: string): string | undefined => (local === "" ? undefined : new Date(local).toISOString());
 
-export function MaintenanceDialog({ onClose }: { onClose: () => void }) {
+export function MaintenanceDialog({ node: preset, onClose }: { node?: string; onClose: () => void }) {
   const trpc = useTRPC();
   const queryClient = useQueryClient();
   const reason = useReason();
   const nodes = useQuery(trpc.cluster.nodes.queryOptions()).data ?? [];
-  const [chosen, setChosen] = useState<string>();
+  const [chosen, setChosen] = useState(preset);
   const [since, setSince] = useState("");
   const [until, setUntil] = useState(() => toLocalInput(Date.now() + 2 * hourMs));
   const add = useMutation(
@@ -35,9 +35,9 @@ export function MaintenanceDialog({ onClose }: { onClose: () => void }) {
   };
   return (
     <FormDialog
-      title="Plan maintenance"
-      description="Nobody is alerted that the node or a server of it is away. What is still away at the end is told then."
-      action="Plan"
+      title="Schedule maintenance"
+      description="Down alerts for this node and its servers are suppressed. Anything still down when maintenance ends raises an alert."
+      action="Schedule"
       sending={add}
       onSend={send}
       onClose={onClose}
@@ -55,7 +55,7 @@ export function MaintenanceDialog({ onClose }: { onClose: () => void }) {
             <TextField
               label="From"
               type="datetime-local"
-              hint="Empty: from now on."
+              hint="Leave empty to start now."
               value={since}
               onChange={(event) => setSince(event.target.value)}
               error={problems.since}

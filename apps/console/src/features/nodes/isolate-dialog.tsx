@@ -7,11 +7,13 @@ import { SelectField } from "@/ui/field";
 import { CommandLine } from "@/ui/hash";
 import { FormDialog } from "../shell/form-dialog";
 import { ReasonField, useReason } from "../shell/reason-field";
+import { ForceField } from "./force-field";
 
 /** The others hold keys of the whole cluster; the manager refuses them. */
-const isolable: readonly string[] = ["execution-server", "acceptance-test-server", "state-replica"];
+export const isolable: readonly string[] = ["execution-server", "acceptance-test-server", "state-replica"];
 
-export function IsolateDialog({ onClose }: { onClose: () => void }) {
+/** Without `server` the dialog offers a choice. */
+export function IsolateDialog({ server: fixed, onClose }: { server?: string; onClose: () => void }) {
   const trpc = useTRPC();
   const queryClient = useQueryClient();
   const reason = useReason();
@@ -22,38 +24,37 @@ export function IsolateDialog({ onClose }: { onClose: () => void }) {
     .map(({ name }) => name)
     .sort();
   const [chosen, setChosen] = useState<string>();
+  const [force, setForce] = useState(false);
   const isolate = useMutation(
     trpc.isolation.isolate.mutationOptions({
       onSuccess: onClose,
       onSettled: () => queryClient.invalidateQueries({ queryKey: trpc.isolation.pathKey() }),
     }),
   );
-  const server = chosen ?? servers[0];
+  const server = fixed ?? chosen ?? servers[0];
   const send = () => {
-    if (reason.isGiven() && server !== undefined) isolate.mutate({ server, reason: reason.text });
+    if (reason.isGiven() && server !== undefined) isolate.mutate({ server, force, reason: reason.text });
   };
   return (
     <FormDialog
-      title="Isolate a server"
-      description="Nobody believes it from now on. It is frozen until its memory, files and log are kept, a minute at most; then a clean process takes its place. Clients are served meanwhile."
+      title={`Isolate ${fixed ?? "a server"}`}
+      description="Its certificate is revoked and the process is frozen for up to a minute while its memory, files and log are archived. A clean process then replaces it."
       action="Isolate"
       sending={isolate}
       onSend={send}
       onClose={onClose}
-      after={<CommandLine command={`npx redoubt isolate ${server ?? "SERVER"}`} />}
+      after={<CommandLine command={`npx redoubt isolate ${server ?? "SERVER"}${force ? " --force" : ""}`} />}
     >
-      {(problems) => (
-        <>
-          <SelectField
-            label="Server"
-            value={server ?? ""}
-            onChange={(event) => setChosen(event.target.value)}
-            options={servers.map((name) => ({ value: name, label: name }))}
-            error={problems.server}
-          />
-          <ReasonField reason={reason} />
-        </>
+      {fixed === undefined && (
+        <SelectField
+          label="Server"
+          value={server ?? ""}
+          onChange={(event) => setChosen(event.target.value)}
+          options={servers.map((name) => ({ value: name, label: name }))}
+        />
       )}
+      <ReasonField reason={reason} />
+      <ForceField error={isolate.error} force={force} onChange={setForce} />
     </FormDialog>
   );
 }

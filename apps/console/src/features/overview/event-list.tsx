@@ -1,20 +1,16 @@
 "use client";
+import type { FeedEvent } from "@redoubt/shared";
 import Link from "next/link";
-import { useLive } from "@/live/live-provider";
 import { Empty } from "@/ui/page";
 import { ToneIcon } from "@/ui/status";
 import { Time } from "@/ui/time";
 import { linkOf, sentenceOf, severityTones } from "./event-text";
 
-export function EventList({ limit }: { limit: number }) {
-  const { events } = useLive();
-  // What administrators did has a page of its own, and would drown what the cluster did.
-  const shown = events.filter(({ kind }) => kind !== "audit.appended").slice(0, limit);
-  if (shown.length === 0)
-    return <Empty title="No events yet">The feed starts with the first thing that happens.</Empty>;
+export function EventList({ events }: { events: readonly FeedEvent[] }) {
+  if (events.length === 0) return <Empty title="No events yet" />;
   return (
     <ol aria-label="Recent events" className="divide-y divide-line rounded-md border border-line bg-surface">
-      {shown.map((event) => {
+      {events.map((event) => {
         const href = linkOf(event);
         const sentence = sentenceOf(event);
         return (

@@ -13,18 +13,18 @@ import type { Tone } from "../../ui/tone.ts";
 import { checkWords } from "../quarantine/words.ts";
 
 const decisions: Record<QuarantineState, string> = {
-  new: "put back to new by",
+  new: "reopened by",
   claimed: "claimed by",
-  "waiting-second": "waits for a second person after",
+  "waiting-second": "awaits a second approval after",
   released: "released by",
   confirmed: "confirmed by",
-  expired: "expired, noted by",
+  expired: "expired, recorded by",
 };
 
 const applicationActions = {
   deployed: "of the application deployed by",
   "rolled-back": "of the application restored by",
-  "trial-passed": "of the application has passed its trial, noted by",
+  "trial-passed": "of the application passed its trial, recorded by",
 } as const;
 
 type Sentences = { [Kind in FeedEventKind]: (event: FeedEventOf<Kind>) => string };
@@ -36,7 +36,7 @@ const sentences: Sentences = {
   "server.misbehaved": ({ server, act, reporters, count, cause }) =>
     `${server}: ${act.replaceAll("-", " ")}${count > 1 ? `, ${count} times` : ""}, refused (${reporters.join(", ")}): ${cause}`,
   "worker.attempt": ({ server, act, target, operation, count, witness }) =>
-    `${server}: code of ${operation ?? "the application"} tried ${act.replaceAll("-", " ")} (${target})${count > 1 ? `, ${count} times` : ""}, seen by the ${witness}; it got nothing`,
+    `${server}: code of ${operation ?? "the application"} tried ${act.replaceAll("-", " ")} (${target})${count > 1 ? `, ${count} times` : ""}, seen by the ${witness}; blocked`,
   "storage.damage": ({ server, state, record, object, version }) =>
     `${server}: corruption ${state} on its disk, record ${record}${object === null ? "" : ` (${object}, version ${version})`}`,
   "degree.changed": ({ component, previous, wanted, decidedBy }) =>
@@ -49,7 +49,7 @@ const sentences: Sentences = {
     client === host ? `Blocked client ${client}` : `Blocked ${host}${client === null ? "" : ` and client ${client}`}`,
   "host.unblocked": ({ host, by }) => `Unblocked ${host} by ${by}`,
   "block.withheld": ({ host, client, cause }) =>
-    `Block of ${client === null ? host : `client ${client}`} withheld: ${cause}`,
+    `Block of ${client === null ? host : `client ${client}`} skipped: ${cause}`,
   "incident.opened": ({ title }) => `Incident opened: ${title}`,
   "incident.closed": ({ title, durationMs }) => `Incident closed after ${formatDuration(durationMs)}: ${title}`,
   "epoch.opened": ({ objectClusters, holder, cause }) =>
@@ -61,7 +61,7 @@ const sentences: Sentences = {
   "breaker.changed": ({ operation, check, state, cause }) =>
     state === "open"
       ? `Acceptance test suspect: “${checkTitle(check)}” of ${operation}. ${cause}`
-      : `Breaker closed for “${checkTitle(check)}” of ${operation}: ${cause}`,
+      : `Circuit breaker closed for “${checkTitle(check)}” of ${operation}: ${cause}`,
   "alert.delivery": ({ channel, state, detail }) => `Alert by ${channel} ${state}: ${detail}`,
   "audit.appended": ({ actor, action, subject }) => `${actor}: ${action} ${subject}`,
 };
@@ -87,7 +87,8 @@ export function linkOf(event: FeedEvent): string | null {
     return "/blocks";
   if (event.kind === "degree.changed" || event.kind === "degree.progress") return "/degrees";
   if (event.kind === "incident.opened" || event.kind === "incident.closed") return "/incidents";
-  if (event.kind === "node.state" || event.kind === "server.state") return "/nodes";
+  if (event.kind === "node.state") return `/nodes/${event.node}`;
+  if ("server" in event) return `/servers/${event.server}`;
   if (event.kind === "epoch.opened") return "/masters";
   if (event.kind === "application.changed" || event.kind === "breaker.changed") return "/applications";
   if (event.kind === "alert.delivery") return "/alerts";

@@ -15,7 +15,7 @@ export function NodeStrip({ nodes, stale }: { nodes: readonly ShownNode[]; stale
         {orderByTrouble(nodes).map((node) => (
           <Row key={node.name}>
             <RowHeader>
-              <Link href="/nodes" className="underline-offset-2 hover:underline">
+              <Link href={`/nodes/${node.name}`} className="underline-offset-2 hover:underline">
                 {node.name}
               </Link>
             </RowHeader>

@@ -12,12 +12,14 @@ import { Banner } from "@/ui/banner";
 import { CommandLine } from "@/ui/hash";
 import { PageHeader, Section } from "@/ui/page";
 import { Status } from "@/ui/status";
+import { useOpenItems } from "../shell/use-open-counts";
+import { Attention, needsAttention } from "./attention";
 import { EventList } from "./event-list";
-import { Figures } from "./figures";
 import { NodeStrip } from "./node-strip";
 import { headlineOf } from "./tolerance";
 import { ToleranceTable } from "./tolerance-table";
 import { Topology } from "./topology/topology";
+import { Traffic } from "./traffic";
 
 const neverAsked = "1970-01-01T00:00:00.000Z";
 const eventsShown = 10;
@@ -26,7 +28,8 @@ const troublesShown = 6;
 export function OverviewPanel() {
   const trpc = useTRPC();
   const { data: status, error } = useQuery({ ...trpc.cluster.status.queryOptions(), refetchInterval: beatMs });
-  const { traffic } = useLive();
+  const { traffic, events } = useLive();
+  const open = useOpenItems();
   const stale = useStale(status?.asOf ?? neverAsked);
   if (status === undefined) return <Unavailable error={error} />;
   const headline = headlineOf(status.degrees);
@@ -35,8 +38,8 @@ export function OverviewPanel() {
       <PageHeader
         title="Overview"
         sentence={
-          <Status tone={stale ? "idle" : headline.tone} wrap>
-            {stale ? "What follows is stale: the manager has not answered lately." : headline.sentence}
+          <Status tone={stale || (headline.tone === "good" && needsAttention(open)) ? "idle" : headline.tone} wrap>
+            {stale ? "This data is stale: the manager is not responding." : headline.sentence}
           </Status>
         }
         actions={
@@ -45,11 +48,12 @@ export function OverviewPanel() {
           </span>
         }
       />
+      {!stale && <Attention open={open} />}
       {!stale && <Troubles nodes={status.nodes} isGrave={headline.tone === "bad"} />}
-      <Figures logs={status.logs} />
+      <Traffic stale={stale} />
       {/* Two columns where the whole topology has room in the first. */}
       <div className="mt-6 grid grid-cols-[minmax(0,1fr)] gap-x-6 gap-y-6 min-[1420px]:grid-cols-[minmax(0,1fr)_minmax(0,470px)]">
-        <Section id="topology" title="Topology" aside="in the order of a request">
+        <Section id="topology" title="Topology" aside="in request order">
           <Topology
             nodes={status.nodes}
             degrees={status.degrees}
@@ -67,7 +71,8 @@ export function OverviewPanel() {
           </Section>
         </div>
         <Section id="events" title="Recent events" className="min-[1420px]:col-span-2">
-          <EventList limit={eventsShown} />
+          {/* The audit log has its own page, and its entries would crowd out the rest. */}
+          <EventList events={events.filter(({ kind }) => kind !== "audit.appended").slice(0, eventsShown)} />
         </Section>
       </div>
       <div className="mt-6 max-w-md">
@@ -90,7 +95,7 @@ function Troubles({ nodes, isGrave }: { nodes: readonly ShownNode[]; isGrave: bo
       className="mb-4"
       action={
         <Link href="/nodes" className="underline underline-offset-2">
-          Look at the nodes
+          View nodes
         </Link>
       }
     >
@@ -107,7 +112,7 @@ function Unavailable({ error }: { error: unknown }) {
         <Banner tone="idle" title="Waiting for the configuration manager…" />
       ) : (
         <Banner tone="bad" title={problemOf(error).sentence}>
-          Requests are not affected: the manager is not on their way.
+          Requests are not affected: the manager is not on the request path.
         </Banner>
       )}
     </>

@@ -71,7 +71,7 @@ export function headlineOf(degrees: Partial<Record<FeedComponent, Degree>>): Hea
     return { tone: "warn", sentence: `${listOf(short)}: serving with less tolerance than designed.`, groups: short };
   }
   if (groupOrder.every((component) => degrees[component] === undefined)) {
-    return { tone: "idle", sentence: "Nothing is known of any group yet.", groups: [] };
+    return { tone: "idle", sentence: "No group has reported yet.", groups: [] };
   }
   return { tone: "good", sentence: "Every group tolerates the faults it is designed for.", groups: [] };
 }

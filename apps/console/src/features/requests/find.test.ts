@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { onlyMatch, wantedBy } from "./find.ts";
+import { matchNames, type Named, onlyMatch, wantedBy } from "./find.ts";
 
 const id = "ab12cd".padEnd(64, "0");
 
@@ -18,4 +18,17 @@ test("a beginning finds the only request that has it, never one of several", () 
   expect(onlyMatch("ab12cd", [{ requestId: id }, { requestId: id }, { requestId: null }])).toEqual({ requestId: id });
   expect(onlyMatch("ab12c", [{ requestId: id }, { requestId: other }])).toHaveProperty("sentence");
   expect(onlyMatch("ffffff", [{ requestId: id }])).toHaveProperty("sentence");
+});
+
+test("an exact name wins over longer ones, and a kind tells equal names apart", () => {
+  const all: Named[] = [
+    { kind: "node", name: "node-1" },
+    { kind: "node", name: "node-10" },
+    { kind: "client", name: "node-1" },
+    { kind: "server", name: "state-replica-2" },
+  ];
+  expect(matchNames(" Replica-2 ", all)).toEqual([all[3]]);
+  expect(matchNames("node-1", all)).toEqual([all[0], all[2]]);
+  expect(matchNames("client node-1", all)).toEqual([all[2]]);
+  expect(matchNames("", all)).toEqual([]);
 });

@@ -1,4 +1,4 @@
-/** What somebody means who types into the search box: a request by its id or its beginning, or an object by its name. Pure. */
+/** What somebody means who types into the search box: a request ID or its prefix, an object, or a name. Pure. */
 export type Wanted =
   | { kind: "request"; requestId: string }
   | { kind: "beginning"; beginning: string }
@@ -7,7 +7,7 @@ export type Wanted =
 
 const whole = /^[0-9a-f]{64}$/;
 const beginning = /^[0-9a-f]{6,63}$/;
-const object = /^[a-z][a-z0-9-]*\/.+$/;
+const object = /^\$?[a-z][a-z0-9-]*\/.+$/;
 
 export function wantedBy(typed: string): Wanted {
   const text = typed.trim();
@@ -15,7 +15,10 @@ export function wantedBy(typed: string): Wanted {
   if (whole.test(digits)) return { kind: "request", requestId: digits };
   if (beginning.test(digits)) return { kind: "beginning", beginning: digits };
   if (object.test(text)) return { kind: "object", object: text };
-  return { kind: "unclear", sentence: "A request id, its first 6 digits or more, or an object such as account/1." };
+  return {
+    kind: "unclear",
+    sentence: "No match. Enter a client, server, node, object (account/1) or at least 6 digits of a request ID.",
+  };
 }
 
 /** The only request that begins so among those given. */
@@ -25,8 +28,22 @@ export function onlyMatch(
 ): { requestId: string } | { sentence: string } {
   const ids = new Set(entries.flatMap(({ requestId }) => (requestId?.startsWith(digits) ? [requestId] : [])));
   const [first, ...others] = ids;
-  if (first === undefined) return { sentence: `No request of late begins with ${digits}; give its whole id.` };
+  if (first === undefined) return { sentence: `No recent request ID starts with ${digits}; use the full ID.` };
   return others.length === 0
     ? { requestId: first }
-    : { sentence: `Several requests begin with ${digits}; give more of the id.` };
+    : { sentence: `Several request IDs start with ${digits}; enter more digits.` };
+}
+
+export interface Named {
+  readonly kind: "node" | "server" | "client";
+  readonly name: string;
+}
+
+/** The exact name if there is one, else all names that contain the text. "client x" looks only at that kind. */
+export function matchNames(typed: string, all: readonly Named[]): Named[] {
+  const [, kind, text = ""] = /^(?:(node|server|client)\s+)?(.*)$/s.exec(typed.trim().toLowerCase()) ?? [];
+  const partial =
+    text === "" ? [] : all.filter((each) => (kind ?? each.kind) === each.kind && each.name.includes(text));
+  const exact = partial.filter(({ name }) => name === text);
+  return exact.length > 0 ? exact : partial;
 }

@@ -1,32 +1,35 @@
 "use client";
+import { shellWord } from "@redoubt/shared";
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
 import Link from "next/link";
 import { useSearchParams } from "next/navigation";
-import { useState } from "react";
+import { useCallback, useState } from "react";
 import { AsOf } from "@/live/as-of";
 import { beatMs } from "@/live/freshness";
 import { useTRPC } from "@/live/trpc";
-import type { LogPage } from "@/live/types";
 import { formatCount } from "@/text/format";
-import { inert } from "@/text/inert";
 import { Button } from "@/ui/button";
 import { classes } from "@/ui/classes";
 import { TextField } from "@/ui/field";
-import { CommandLine, Hash } from "@/ui/hash";
-import { Empty, PageHeader } from "@/ui/page";
-import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
-import { Time } from "@/ui/time";
+import { CommandLine } from "@/ui/hash";
+import { PageHeader } from "@/ui/page";
+import { TypedFilter } from "@/ui/typed-filter";
 import { Unavailable } from "@/ui/unavailable";
-import { isInternalAsked, type LogName, logInput, logs, readLogName } from "./log";
+import { addressOfLog, type LogView, logInput, logs, readLogView } from "./log";
+import { LogTable } from "./log-table";
 import { useFind } from "./use-find";
 
 export function RequestsPanel() {
   const trpc = useTRPC();
   const parameters = useSearchParams();
-  const log = readLogName(parameters.get("log"));
-  const internal = isInternalAsked(parameters.get("internal"));
+  const view = readLogView((name) => parameters.get(name));
+  const { log, internal, client } = view;
+  const filter = useCallback(
+    (name: string) => window.history.replaceState(null, "", addressOfLog({ log, internal, client: name })),
+    [log, internal],
+  );
   const { data, error, dataUpdatedAt } = useQuery({
-    ...trpc.requests.log.queryOptions(logInput(log, internal)),
+    ...trpc.requests.log.queryOptions(logInput(view)),
     refetchInterval: beatMs,
     placeholderData: keepPreviousData,
   });
@@ -35,7 +38,7 @@ export function RequestsPanel() {
     <>
       <PageHeader
         title="Requests"
-        sentence="The newest requests of each of the regulator's logs. Each opens with every hop, verdict and version."
+        sentence="The newest requests in the regulator's logs. Open one to see its hops, verdicts and versions."
         actions={
           data !== undefined && (
             <span className="text-ink-faint text-xs">
@@ -44,27 +47,30 @@ export function RequestsPanel() {
           )
         }
       />
-      <Find />
-      <Logs current={log} />
+      <div className="mb-4 flex flex-wrap items-start gap-x-6 gap-y-2">
+        <Find />
+        <TypedFilter label="Client" className="w-56" value={client} onSettle={filter} />
+      </div>
+      <Logs view={view} />
       {data === undefined || data.log !== log ? (
         <Unavailable error={error} what="the log" />
       ) : (
         <>
           <p className="mb-2 text-ink-soft text-xs">
-            {sentence} {formatCount(data.total)} in all
-            {data.total > data.entries.length && `, ${formatCount(data.entries.length)} here`}.{" "}
+            {sentence} Showing {formatCount(data.entries.length)}
+            {client === "" && ` of ${formatCount(data.total)}`}.{" "}
             <Link
-              href={`/requests?log=${log}${internal ? "" : "&internal=shown"}`}
+              href={addressOfLog({ ...view, internal: !internal })}
               className="underline underline-offset-2 hover:text-ink"
             >
-              {internal ? "Hide the cluster's own" : "Show the cluster's own, too"}
+              {internal ? "Hide internal requests" : "Show internal requests"}
             </Link>
           </p>
-          <LogTable page={data} />
+          <LogTable page={data} label="Requests" />
         </>
       )}
       <div className="mt-6 max-w-xl">
-        <CommandLine command={`npx redoubt log ${log}`} />
+        <CommandLine command={`npx redoubt log ${log}${client === "" ? "" : ` --client ${shellWord(client)}`}`} />
       </div>
     </>
   );
@@ -74,7 +80,7 @@ function Find() {
   const { fault, find, clear } = useFind();
   const [typed, setTyped] = useState("");
   return (
-    <search className="mb-4 max-w-xl">
+    <search className="w-full max-w-xl">
       <form
         className="flex items-end gap-2"
         onSubmit={(event) => {
@@ -83,7 +89,7 @@ function Find() {
         }}
       >
         <TextField
-          label="Request id or its beginning"
+          label="Request ID or prefix"
           value={typed}
           error={fault ?? undefined}
           onChange={(event) => {
@@ -100,13 +106,14 @@ function Find() {
   );
 }
 
-function Logs({ current }: { current: LogName }) {
+function Logs({ view }: { view: LogView }) {
+  const current = view.log;
   return (
     <nav aria-label="Logs" className="mb-3 flex gap-5 border-line border-b">
       {logs.map(({ log, title }) => (
         <Link
           key={log}
-          href={`/requests?log=${log}`}
+          href={addressOfLog({ ...view, log })}
           aria-current={log === current ? "page" : undefined}
           className={classes(
             "-mb-px flex h-9 items-center border-b-2 px-0.5",
@@ -117,57 +124,5 @@ function Logs({ current }: { current: LogName }) {
         </Link>
       ))}
     </nav>
-  );
-}
-
-const nothing: Record<LogName, string> = {
-  L1: "Nothing was quarantined, and nothing refused at the door.",
-  L2: "No request has been answered yet.",
-  L3: "Nothing waits: every admitted request has its answer.",
-};
-
-function LogTable({ page }: { page: LogPage }) {
-  const [frozen, setFrozen] = useState<LogPage | null>(null);
-  // Rows do not move away under the pointer.
-  const { log, entries } = frozen?.log === page.log ? frozen : page;
-  if (entries.length === 0) return <Empty title={nothing[log]} />;
-  return (
-    <Table label="Requests" stacks onPresence={(present) => setFrozen(present ? page : null)}>
-      <Head
-        titles={["Request", "Operation", "Client", log !== "L2" && "Host", { figures: "Status" }, "Outcome", "At"]}
-      />
-      <tbody>
-        {entries.map(({ number, requestId, operation, client, host, replyStatus, outcome, at }) => (
-          <Row key={requestId ?? `${number} ${at}`} className="hover:bg-hover/60">
-            <RowHeader className="whitespace-nowrap">
-              {requestId === null ? (
-                <span className="font-normal text-ink-faint">none</span>
-              ) : (
-                <Link href={`/requests/${requestId}`} className="underline-offset-2 hover:underline">
-                  <Hash value={requestId} digits={12} />
-                </Link>
-              )}
-            </RowHeader>
-            <Cell className="whitespace-nowrap">{operation === null ? "–" : inert(operation)}</Cell>
-            <Cell data-label="Client" className="whitespace-nowrap">
-              {client === null ? "–" : inert(client)}
-            </Cell>
-            {/* Verified requests are kept without it. */}
-            {log !== "L2" && (
-              <Cell data-label="Host" className="font-mono text-xs">
-                {inert(host)}
-              </Cell>
-            )}
-            <Cell data-label="Status" numeric>
-              {replyStatus ?? <span className="text-ink-faint">–</span>}
-            </Cell>
-            <Cell className="min-w-40 text-ink-soft">{inert(outcome)}</Cell>
-            <Cell>
-              <Time iso={at} />
-            </Cell>
-          </Row>
-        ))}
-      </tbody>
-    </Table>
   );
 }

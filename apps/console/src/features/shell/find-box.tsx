@@ -1,5 +1,5 @@
 "use client";
-/** Finds a request or an object from anywhere; "/" puts the cursor here, as in so many tools. */
+/** Finds a request, object, client, server or node from anywhere; "/" puts the cursor here, as in so many tools. */
 import { Search } from "lucide-react";
 import { useEffect, useId, useRef, useState } from "react";
 import { useFind } from "@/features/requests/use-find";
@@ -25,7 +25,7 @@ export function FindBox() {
     return () => window.removeEventListener("keydown", focus);
   }, []);
   return (
-    <search className="relative hidden min-w-0 max-w-sm flex-1 md:block">
+    <search className="relative min-w-0 max-w-sm flex-1">
       <form
         onSubmit={(event) => {
           event.preventDefault();
@@ -36,10 +36,10 @@ export function FindBox() {
         <input
           ref={input}
           type="search"
-          aria-label="Find a request or an object"
+          aria-label="Search"
           aria-describedby={fault === null ? undefined : faultId}
           aria-invalid={fault === null ? undefined : true}
-          placeholder="Request id or object"
+          placeholder="Request, object, client, server or node"
           value={typed}
           onChange={(event) => {
             setTyped(event.target.value);
@@ -47,11 +47,11 @@ export function FindBox() {
           }}
           onKeyDown={(event) => event.key === "Escape" && input.current?.blur()}
           onBlur={clear}
-          className="peer h-[30px] w-full rounded-md border border-line bg-surface pr-8 pl-8 text-ink text-xs placeholder:text-ink-faint hover:border-line-strong aria-invalid:border-bad"
+          className="peer h-[30px] w-full rounded-md border border-line bg-surface pr-2 pl-8 md:pr-8 text-ink text-xs placeholder:text-ink-faint hover:border-line-strong aria-invalid:border-bad"
         />
         <kbd
           aria-hidden
-          className="pointer-events-none absolute top-[6px] right-2 rounded-sm border border-line px-1.5 text-2xs text-ink-faint peer-focus:hidden"
+          className="pointer-events-none absolute top-[6px] right-2 rounded-sm border border-line px-1.5 text-2xs text-ink-faint peer-focus:hidden max-md:hidden"
         >
           /
         </kbd>

@@ -6,11 +6,13 @@ import {
   Bell,
   BookLock,
   Boxes,
+  KeyRound,
   Landmark,
   Layers,
   LayoutDashboard,
   Package,
   Send,
+  Plug,
   ShieldAlert,
   Siren,
   Users,
@@ -42,13 +44,21 @@ export const navigation = [
       { href: "/incidents", title: "Incidents", Icon: Siren },
       { href: "/blocks", title: "Blocks", Icon: Ban },
       { href: "/alerts", title: "Alerts", Icon: Bell },
+    ],
+  },
+  {
+    title: "Access",
+    pages: [
+      { href: "/clients", title: "Clients", Icon: Plug },
+      { href: "/tokens", title: "API tokens", Icon: KeyRound },
       { href: "/people", title: "People", Icon: Users },
       { href: "/audit", title: "Audit", Icon: BookLock },
     ],
   },
 ] as const;
 
-/** "/" only by itself; every other page also for what is below it. */
+/** "/" only by itself; every other page also for what is below it. Servers are below Nodes. */
 export function isCurrent(href: string, pathname: string): boolean {
+  if (href === "/nodes" && pathname.startsWith("/servers/")) return true;
   return href === "/" ? pathname === "/" : pathname === href || pathname.startsWith(`${href}/`);
 }

@@ -8,13 +8,14 @@ import { formatCount } from "@/text/format";
 import { classes } from "@/ui/classes";
 import { Mark } from "@/ui/mark";
 import { isCurrent, navigation } from "./navigation";
-import { useOpenCounts } from "./use-open-counts";
+import { useOpenItems } from "./use-open-counts";
 
 export function Sidebar() {
   const pathname = usePathname();
   const trpc = useTRPC();
   const { data: status } = useQuery(trpc.cluster.status.queryOptions());
-  const counts = useOpenCounts();
+  const { incidents, attacks } = useOpenItems();
+  const counts: Record<string, number> = { "/quarantine": attacks, "/incidents": incidents.length };
   const pages = useRef<HTMLElement>(null);
   // On a telephone they stand in a line that is longer than the screen.
   useEffect(() => {
@@ -32,7 +33,7 @@ export function Sidebar() {
         <nav
           ref={pages}
           aria-label="Pages"
-          className="relative flex gap-x-4 overflow-x-auto px-2 pb-2 lg:flex-col lg:gap-y-4 lg:pt-3"
+          className="relative flex gap-x-4 overflow-x-auto px-2 pb-2 lg:flex-col lg:gap-y-3 lg:pt-3"
         >
           {navigation.map((group) => (
             <div key={group.title} className="flex gap-1 lg:block">

@@ -1,13 +1,26 @@
 "use client";
 import { useQuery } from "@tanstack/react-query";
 import { useTRPC } from "@/live/trpc";
+import type { IncidentGroup } from "@/live/types";
 import { openIncidentsInput, undecidedInput } from "./open-counts";
 
-/** How much waits for a person, per page. */
-export function useOpenCounts(): Record<string, number | undefined> {
+export interface OpenItems {
+  incidents: readonly IncidentGroup[];
+  /** Quarantined requests that have no decision yet. */
+  attacks: number;
+  /** The last query failed, so there may be more. */
+  isUnknown: boolean;
+}
+
+/** What is waiting for an administrator. */
+export function useOpenItems(): OpenItems {
   const trpc = useTRPC();
-  const quarantine = useQuery(trpc.quarantine.list.queryOptions(undecidedInput));
-  // An incident is made from what events tell, a moment after them.
+  const quarantine = useQuery({ ...trpc.quarantine.list.queryOptions(undecidedInput), refetchInterval: 30_000 });
+  // An incident is created a moment after its first event, so events alone would miss it.
   const incidents = useQuery({ ...trpc.incidents.groups.queryOptions(openIncidentsInput), refetchInterval: 10_000 });
-  return { "/quarantine": quarantine.data?.total, "/incidents": incidents.data?.length };
+  return {
+    incidents: incidents.data ?? [],
+    attacks: quarantine.data?.total ?? 0,
+    isUnknown: quarantine.isError || incidents.isError,
+  };
 }

@@ -1,4 +1,5 @@
 "use client";
+import { shellWord } from "@redoubt/shared";
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
 import Link from "next/link";
 import { useSearchParams } from "next/navigation";
@@ -44,7 +45,7 @@ export function ObjectPanel({ object }: { object: string }) {
             State
           </Link>
         }
-        sentence="Every version ever stored, with who made it and what each replica holds. Versions are never overwritten."
+        sentence={`${object.startsWith("$") ? "A system object, managed by Redoubt. " : ""}Every stored version, with its provenance and each replica's checksum. Versions are never overwritten.`}
         actions={
           <span className="text-ink-faint text-xs">
             {data !== undefined && <AsOf iso={new Date(dataUpdatedAt).toISOString()} />}
@@ -63,7 +64,7 @@ export function ObjectPanel({ object }: { object: string }) {
       )}
       <div className="mt-6 max-w-xl">
         <CommandLine
-          command={`npx redoubt state show ${object}${place.before === "" ? "" : ` --before ${place.before}`}`}
+          command={`npx redoubt state show ${shellWord(object)}${place.before === "" ? "" : ` --before ${place.before}`}`}
         />
       </div>
     </>

@@ -42,7 +42,7 @@ const placeForm = /^\d{1,16}(\.\d{1,16}){0,3}$/;
 
 export const isRequestId = (text: string): boolean => requestIdForm.test(text);
 /** type/key, as every object is named. */
-export const isObjectName = (text: string): boolean => /^[a-z][a-z0-9-]*\/.+$/.test(text);
+export const isObjectName = (text: string): boolean => /^\$?[a-z][a-z0-9-]*\/.+$/.test(text);
 
 export function readSearch(query: URLSearchParams): Search {
   const text = (name: string) => (query.get(name) ?? "").trim().slice(0, textLengthMax);

@@ -14,6 +14,7 @@ import { Time } from "@/ui/time";
 import { type Copy, isWrong, sentenceOf } from "./divergence";
 import { addressOfObject, addressOfRequest, addressOfServer } from "./search";
 import { keyOf, statusSentences, versionTones } from "./version-tones";
+import { VersionValue } from "./version-value";
 
 const link = "text-accent underline-offset-2 hover:underline";
 
@@ -39,6 +40,7 @@ export function VersionDetail({ object, version, copies, parentPage, onSelect }:
       </Status>
       <p className="mt-0.5 mb-4 text-ink-soft">{version.why ? inert(version.why) : statusSentences[version.status]}</p>
       <div className="flex flex-col gap-4 [&>*+*]:border-line [&>*+*]:border-t [&>*+*]:pt-4">
+        <VersionValue key={`${object} ${version.c1}`} object={object} version={version} />
         <Asked object={object} version={version} />
         <Made version={version} parentPage={parentPage} onSelect={onSelect} />
         <Stored version={version} copies={copies} />

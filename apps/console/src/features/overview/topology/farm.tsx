@@ -1,6 +1,7 @@
 "use client";
 /** One farm of the paper's Figure 1: its servers, each with the node it runs on, and what the farm still tolerates. */
 import type { FeedComponent, ServerState } from "@redoubt/shared";
+import Link from "next/link";
 import type { ReactNode } from "react";
 import { serverStateTones } from "@/features/nodes/node-tones";
 import { classes } from "@/ui/classes";
@@ -76,14 +77,21 @@ function ServerChip({ server, stale, narrow }: ServerChipProps) {
     <li
       title={`${server.name} on ${server.node}, ${state}, ${server.role}${server.pid === null ? "" : `, process ${server.pid}`}`}
       className={classes(
-        "flex min-w-0 items-center gap-1.5 rounded-sm px-1.5 py-1",
+        "relative flex min-w-0 items-center gap-1.5 rounded-sm px-1.5 py-1",
         tone === "bad" ? "bg-bad-soft" : tone === "warn" ? "bg-warn-soft" : "bg-sunken",
       )}
     >
       <ToneIcon tone={tone} />
       <span className="min-w-0 flex-1">
         <span className="flex items-baseline justify-between gap-1.5 text-xs leading-4">
-          <span className="font-medium">{number}</span>
+          <Link
+            href={`/servers/${server.name}`}
+            prefetch={false}
+            aria-label={server.name}
+            className="font-medium after:absolute after:inset-0 hover:underline"
+          >
+            {number}
+          </Link>
           {!narrow && <span className="truncate text-2xs text-ink-faint">{server.node}</span>}
         </span>
         <span className="block truncate text-2xs text-ink-faint leading-[13px]">

@@ -7,7 +7,7 @@
 import type { FeedComponent, TrafficCounters, TrafficEnd } from "@redoubt/shared";
 import { Users } from "lucide-react";
 import type { ReactNode } from "react";
-import { formatCount, plural } from "@/text/format";
+import { formatCount, formatDuration, plural } from "@/text/format";
 import { type Degree, groupTitles } from "../tolerance";
 import { Edge } from "./edge";
 import { Farm, type FarmServer } from "./farm";
@@ -42,8 +42,8 @@ function serversOf(nodes: readonly TopologyNode[], component: FeedComponent): Fa
 export function Topology({ nodes, degrees, logs, traffic, stale }: TopologyProps) {
   const rate = (from: TrafficEnd, to: TrafficEnd): number | null => {
     if (traffic === null || stale) return null;
-    // What nobody counts is not known, which is something else than nothing.
-    return traffic.edges.find((edge) => edge.from === from && edge.to === to)?.ratePerSecond ?? null;
+    // The regulator lists an edge from its first message on.
+    return traffic.edges.find((edge) => edge.from === from && edge.to === to)?.ratePerSecond ?? 0;
   };
   const farm = (component: FeedComponent, children?: ReactNode) => (
     <Farm
@@ -69,7 +69,7 @@ export function Topology({ nodes, degrees, logs, traffic, stale }: TopologyProps
           <Edge direction="right" what="requests" ratePerSecond={rate("client", "traffic-regulator")} />
           <Edge direction="left" what="replies" ratePerSecond={rate("traffic-regulator", "client")} />
         </div>
-        {farm("traffic-regulator", <Logs logs={logs} />)}
+        {farm("traffic-regulator", <Logs logs={logs} oldestMs={stale ? null : traffic?.oldestPendingMs} />)}
         <Edge direction="right" what="dispatched" ratePerSecond={rate("traffic-regulator", "execution-server")} />
         {farm("execution-server")}
 
@@ -78,7 +78,7 @@ export function Topology({ nodes, degrees, logs, traffic, stale }: TopologyProps
           direction="up"
           what="verdicts, replies"
           ratePerSecond={
-            rate("acceptance-test-server", "traffic-regulator") ?? rate("state-replica", "traffic-regulator")
+            rate("acceptance-test-server", "traffic-regulator") || rate("state-replica", "traffic-regulator")
           }
           className="h-12"
         />
@@ -92,16 +92,11 @@ export function Topology({ nodes, degrees, logs, traffic, stale }: TopologyProps
 
         <div className="col-span-2" />
         {farm("acceptance-test-server")}
-        <Edge direction="left" what="C1, replies" ratePerSecond={rate("state-replica", "acceptance-test-server")} />
+        <Edge direction="left" what="to be tested" ratePerSecond={rate("state-replica", "acceptance-test-server")} />
         {farm("state-replica")}
 
         <div className="col-span-4" />
-        <Edge
-          direction="down"
-          what="reports, labels"
-          ratePerSecond={rate("state-replica", "state-master")}
-          className="h-12"
-        />
+        <Edge direction="down" what="reports" ratePerSecond={rate("state-replica", "state-master")} className="h-12" />
 
         <div className="col-span-3">{farm("configuration-manager", <ManagerNote nodes={nodes.length} />)}</div>
         <div />
@@ -115,14 +110,14 @@ export function Topology({ nodes, degrees, logs, traffic, stale }: TopologyProps
 function ManagerNote({ nodes }: { nodes: number }) {
   return (
     <p className="mt-2 text-2xs text-ink-faint leading-[15px]">
-      Watches and starts every server through the agents of {plural(nodes, "node")}. Requests never pass here.
+      Starts and monitors all servers through the agents of {plural(nodes, "node")}. Not on the request path.
     </p>
   );
 }
 
-function Logs({ logs }: { logs: { L1: number; L2: number; L3: number } }) {
+function Logs({ logs, oldestMs }: { logs: TopologyProps["logs"]; oldestMs: number | null | undefined }) {
   const rows = [
-    { name: "L3", what: "pending", count: logs.L3 },
+    { name: "L3", what: oldestMs ? `pending, oldest ${formatDuration(oldestMs)}` : "pending", count: logs.L3 },
     { name: "L2", what: "verified", count: logs.L2 },
     { name: "L1", what: "malformed", count: logs.L1 },
   ];

@@ -1,0 +1,16 @@
+import { dehydrate, HydrationBoundary } from "@tanstack/react-query";
+import type { Metadata } from "next";
+import { ClientsPanel } from "@/features/clients/clients-panel";
+import { manager } from "@/server/manager";
+
+export const metadata: Metadata = { title: "Clients" };
+
+export default async function ClientsPage() {
+  const { queryClient, trpc } = await manager();
+  await queryClient.prefetchQuery(trpc.clients.list.queryOptions());
+  return (
+    <HydrationBoundary state={dehydrate(queryClient)}>
+      <ClientsPanel />
+    </HydrationBoundary>
+  );
+}

@@ -1,0 +1,125 @@
+"use client";
+/** Add a client, rotate its key, revoke it. `gcTime: 0` keeps a new key out of the cache once its dialog closes. */
+import { shellWord } from "@redoubt/shared";
+import { useMutation, useQueryClient } from "@tanstack/react-query";
+import { useState } from "react";
+import { useTRPC } from "@/live/trpc";
+import { SelectField, TextField } from "@/ui/field";
+import { CommandLine } from "@/ui/hash";
+import { FormDialog } from "../shell/form-dialog";
+import { SecretDialog } from "../shell/secret-dialog";
+
+function useRefresh() {
+  const trpc = useTRPC();
+  const queryClient = useQueryClient();
+  return { gcTime: 0, onSettled: () => void queryClient.invalidateQueries({ queryKey: trpc.clients.pathKey() }) };
+}
+
+export function AddClientDialog({ onClose }: { onClose: () => void }) {
+  const add = useMutation(useTRPC().clients.add.mutationOptions(useRefresh()));
+  const [name, setName] = useState("");
+  const [typedRoles, setTypedRoles] = useState("");
+  const client = name.trim();
+  const roles = typedRoles.split(/[\s,]+/).filter((role) => role !== "");
+  if (add.data)
+    return <SecretDialog title={`Key of ${add.data.client}`} kind="key" secret={add.data.key} onClose={onClose} />;
+  const command = [
+    "npx redoubt client add",
+    client === "" ? "NAME" : shellWord(client),
+    ...roles.map((role) => `--role ${shellWord(role)}`),
+  ];
+  return (
+    <FormDialog
+      title="Add a client"
+      description="The client gets a key to send as a bearer token with each request."
+      action="Add client"
+      sending={add}
+      onSend={() => add.mutate({ client, roles })}
+      onClose={onClose}
+      after={<CommandLine command={command.join(" ")} />}
+    >
+      {(problems) => (
+        <>
+          <TextField
+            label="Name"
+            value={name}
+            onChange={({ target }) => setName(target.value)}
+            error={problems.client}
+            autoComplete="off"
+            required
+          />
+          <TextField
+            label="Roles"
+            hint="Optional, separated by commas. The application's contract defines what each role may call."
+            value={typedRoles}
+            onChange={({ target }) => setTypedRoles(target.value)}
+            error={Object.entries(problems).find(([field]) => field.startsWith("roles"))?.[1]}
+            autoComplete="off"
+          />
+        </>
+      )}
+    </FormDialog>
+  );
+}
+
+interface ClientDialogProps {
+  client: string;
+  onClose: () => void;
+}
+
+const gracePeriods = [
+  { value: "0", label: "Reject it immediately" },
+  { value: "1", label: "Accept it for 1 hour" },
+  { value: "24", label: "Accept it for 24 hours" },
+  { value: "168", label: "Accept it for 7 days" },
+];
+
+export function RotateKeyDialog({ client, onClose }: ClientDialogProps) {
+  const rotate = useMutation(useTRPC().clients.rotate.mutationOptions(useRefresh()));
+  const [hours, setHours] = useState("0");
+  if (rotate.data)
+    return <SecretDialog title={`Key of ${client}`} kind="key" secret={rotate.data.key} onClose={onClose} />;
+  return (
+    <FormDialog
+      title={`Rotate the key of ${client}`}
+      description="The client gets a new key. If the current key has leaked, reject it immediately."
+      action="Rotate key"
+      sending={rotate}
+      onSend={() => rotate.mutate({ client, keepSeconds: Number(hours) * 3_600 })}
+      onClose={onClose}
+      after={<CommandLine command={`npx redoubt client rotate ${client}${hours === "0" ? "" : ` --keep ${hours}h`}`} />}
+    >
+      <SelectField
+        label="Current key"
+        options={gracePeriods}
+        value={hours}
+        onChange={({ target }) => setHours(target.value)}
+      />
+    </FormDialog>
+  );
+}
+
+export function RevokeClientDialog({ client, onClose }: ClientDialogProps) {
+  const revoke = useMutation(useTRPC().clients.revoke.mutationOptions({ ...useRefresh(), onSuccess: onClose }));
+  const [typed, setTyped] = useState("");
+  return (
+    <FormDialog
+      title={`Revoke ${client}`}
+      description="All keys of this client are rejected from now on. This cannot be undone, and the name cannot be reused."
+      action="Revoke client"
+      look="danger"
+      isReady={typed.trim() === client}
+      sending={revoke}
+      onSend={() => revoke.mutate({ client })}
+      onClose={onClose}
+      after={<CommandLine command={`npx redoubt client revoke ${client}`} />}
+    >
+      <TextField
+        label={`Type ${client} to confirm`}
+        value={typed}
+        onChange={({ target }) => setTyped(target.value)}
+        autoComplete="off"
+      />
+    </FormDialog>
+  );
+}

@@ -1,0 +1,114 @@
+"use client";
+/** One node: its state, its servers and their actions, charts, events and the agent's log. */
+import { useQuery } from "@tanstack/react-query";
+import { useState } from "react";
+import { AsOf, useStale } from "@/live/as-of";
+import { beatMs } from "@/live/freshness";
+import { useTRPC } from "@/live/trpc";
+import type { NodeDetail } from "@/live/types";
+import { inert } from "@/text/inert";
+import { Button } from "@/ui/button";
+import { Facts } from "@/ui/facts";
+import { CommandLine } from "@/ui/hash";
+import { ParentLink } from "@/ui/link";
+import { Empty, PageHeader, Section } from "@/ui/page";
+import { Status } from "@/ui/status";
+import { Ago, Time } from "@/ui/time";
+import { Unavailable } from "@/ui/unavailable";
+import { Health } from "../health/health";
+import { MaintenanceDialog } from "../maintenance/maintenance-dialog";
+import { EventsAbout } from "../shell/events-about";
+import { usePermission } from "../shell/use-permission";
+import { HeartbeatBar } from "./heartbeat-bar";
+import { LogTail } from "./log-tail";
+import { nodeStateTones } from "./node-tones";
+import { RenewDialog } from "./renew-dialog";
+import { ServersTable } from "./servers-table";
+import { InMaintenance, Suspected } from "./state-notes";
+
+export function NodePanel({ name }: { name: string }) {
+  const trpc = useTRPC();
+  const { data, error } = useQuery({ ...trpc.cluster.nodes.queryOptions(), refetchInterval: beatMs });
+  const node = data?.find((each) => each.name === name);
+  return (
+    <>
+      <PageHeader
+        title={inert(name)}
+        above={<ParentLink href="/nodes">Nodes</ParentLink>}
+        actions={node && <NodeActions node={node} />}
+      />
+      {node ? (
+        <Node node={node} />
+      ) : data ? (
+        <Empty title="There is no node with this name" />
+      ) : (
+        <Unavailable error={error} what="the node" />
+      )}
+    </>
+  );
+}
+
+function Node({ node }: { node: NodeDetail }) {
+  const { name, state, cause, lastHeartbeatAt } = node;
+  const stale = useStale(node.asOf);
+  const status = (
+    <>
+      <Status tone={stale ? "idle" : nodeStateTones[state]} wrap>
+        {stale ? "stale" : inert(cause === undefined ? state : `${state}: ${cause}`)}
+      </Status>
+      <InMaintenance node={name} />
+      <Suspected node={name} />
+    </>
+  );
+  return (
+    <div className="flex flex-col gap-6">
+      <Section id="status" title="Status" aside={<AsOf iso={node.asOf} />}>
+        <Facts
+          wide
+          facts={[
+            ["State", status],
+            ["Since", <Time key="since" iso={node.since} />],
+            [
+              "Heartbeats",
+              <span key="beats" className="flex overflow-hidden">
+                <HeartbeatBar node={name} beats={node.heartbeats} />
+              </span>,
+            ],
+            ["Last heartbeat", lastHeartbeatAt === null ? "never" : <Ago key="beat" iso={lastHeartbeatAt} />],
+            ["Address", node.address],
+            ["Agent process", node.pid ?? "none"],
+          ]}
+        />
+      </Section>
+      <Section id="servers" title="Servers" aside={`${node.slotsUsed} of ${node.slots} slots used`}>
+        {node.servers.length === 0 ? (
+          <Empty title="No servers on this node" />
+        ) : (
+          <ServersTable nodes={[node]} stale={stale} ofOneNode />
+        )}
+      </Section>
+      <Health only={{ name, component: "node-agent" }} />
+      <EventsAbout kind="node" name={name} />
+      <LogTail name={name} title="Agent log" />
+      <div className="max-w-md">
+        <CommandLine command={`npx redoubt server log ${name}`} />
+      </div>
+    </div>
+  );
+}
+
+function NodeActions({ node: { name, servers } }: { node: NodeDetail }) {
+  const mayRenew = usePermission("server.renew");
+  const mayPlan = usePermission("alert.silence");
+  const [renewing, setRenewing] = useState<readonly string[] | null>(null);
+  const [isPlanning, setPlanning] = useState(false);
+  const running = servers.filter(({ stopped }) => !stopped).map((server) => server.name);
+  return (
+    <>
+      {mayPlan && <Button onClick={() => setPlanning(true)}>Schedule maintenance…</Button>}
+      {mayRenew && <Button onClick={() => setRenewing([name, ...running])}>Rejuvenate node…</Button>}
+      {isPlanning && <MaintenanceDialog node={name} onClose={() => setPlanning(false)} />}
+      {renewing && <RenewDialog servers={renewing} onClose={() => setRenewing(null)} />}
+    </>
+  );
+}

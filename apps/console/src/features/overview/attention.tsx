@@ -1,0 +1,54 @@
+"use client";
+/** Open incidents and unreviewed attacks, at the top of the Overview. */
+import Link from "next/link";
+import { plural } from "@/text/format";
+import { inert } from "@/text/inert";
+import { Banner } from "@/ui/banner";
+import { openIncidentsInput } from "../shell/open-counts";
+import type { OpenItems } from "../shell/use-open-counts";
+
+const incidentsShown = 3;
+const link = "underline underline-offset-2";
+
+export const needsAttention = ({ incidents, attacks, isUnknown }: OpenItems): boolean =>
+  incidents.length + attacks > 0 || isUnknown;
+
+export function Attention({ open }: { open: OpenItems }) {
+  const { incidents, attacks, isUnknown } = open;
+  if (!needsAttention(open)) return null;
+  const critical = incidents.filter(({ severity }) => severity === "critical");
+  const counts = [
+    incidents.length > 0 &&
+      `${plural(incidents.length, "open incident")}${incidents.length < openIncidentsInput.limit ? "" : " or more"}`,
+    critical.length > 0 && `${critical.length} critical`,
+    attacks > 0 && plural(attacks, "unreviewed attack"),
+    isUnknown && "Incidents and attacks cannot be loaded now",
+  ];
+  return (
+    <Banner
+      tone={critical.length > 0 ? "bad" : "warn"}
+      title={counts.filter(Boolean).join(" · ")}
+      className="mb-4"
+      action={
+        <span className="flex gap-4">
+          {incidents.length > 0 && (
+            <Link href="/incidents?state=open" className={link}>
+              View incidents
+            </Link>
+          )}
+          {attacks > 0 && (
+            <Link href="/quarantine" className={link}>
+              Review attacks
+            </Link>
+          )}
+        </span>
+      }
+    >
+      {[...new Set([...critical, ...incidents])].slice(0, incidentsShown).map(({ incidentId, title }) => (
+        <Link key={incidentId} href={`/incidents/${incidentId}`} className="block truncate hover:underline">
+          {inert(title)}
+        </Link>
+      ))}
+    </Banner>
+  );
+}

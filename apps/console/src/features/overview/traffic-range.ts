@@ -1,0 +1,6 @@
+/** The range of the Overview's charts, kept in the URL. */
+import { ranges } from "../../ui/ranges.ts";
+
+export const trafficRanges = [{ value: "15m", label: "15 min", spoken: "the last 15 minutes" }, ...ranges] as const;
+
+export const readRange = (text: unknown) => trafficRanges.find(({ value }) => value === text) ?? trafficRanges[0];

@@ -1,0 +1,67 @@
+"use client";
+import Link from "next/link";
+import { useState } from "react";
+import type { LogPage } from "@/live/types";
+import { inert } from "@/text/inert";
+import { Hash } from "@/ui/hash";
+import { NameLink } from "@/ui/link";
+import { Empty } from "@/ui/page";
+import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
+import { Time } from "@/ui/time";
+import type { LogName } from "./log";
+
+const nothing: Record<LogName, string> = {
+  L1: "No quarantined or invalid requests",
+  L2: "No verified requests",
+  L3: "No pending requests",
+};
+
+export function LogTable({ page, label }: { page: LogPage; label: string }) {
+  const [frozen, setFrozen] = useState<LogPage | null>(null);
+  // Rows do not move away under the pointer.
+  const { log, entries } = frozen?.log === page.log ? frozen : page;
+  if (entries.length === 0) return <Empty title={nothing[log]} />;
+  return (
+    <Table label={label} stacks onPresence={(present) => setFrozen(present ? page : null)}>
+      <Head
+        titles={["Request", "Operation", "Client", log !== "L2" && "Host", { figures: "Status" }, "Outcome", "Time"]}
+      />
+      <tbody>
+        {entries.map(({ number, requestId, operation, client, host, replyStatus, outcome, at }) => (
+          <Row key={requestId ?? `${number} ${at}`} className="hover:bg-hover/60">
+            <RowHeader className="whitespace-nowrap">
+              {requestId === null ? (
+                <span className="font-normal text-ink-faint">none</span>
+              ) : (
+                <Link href={`/requests/${requestId}`} className="underline-offset-2 hover:underline">
+                  <Hash value={requestId} digits={12} />
+                </Link>
+              )}
+            </RowHeader>
+            <Cell className="whitespace-nowrap">{operation === null ? "–" : inert(operation)}</Cell>
+            <Cell data-label="Client" className="whitespace-nowrap">
+              {client === null ? (
+                "–"
+              ) : (
+                <NameLink href={`/clients/${encodeURIComponent(client)}`}>{inert(client)}</NameLink>
+              )}
+            </Cell>
+            {/* Verified requests are kept without it. */}
+            {log !== "L2" && (
+              <Cell data-label="Host" className="font-mono text-xs">
+                {inert(host)}
+              </Cell>
+            )}
+            <Cell data-label="Status" numeric>
+              {replyStatus ?? <span className="text-ink-faint">–</span>}
+            </Cell>
+            <Cell className="min-w-40 text-ink-soft">{inert(outcome)}</Cell>
+            <Cell>
+              <Time iso={at} />
+            </Cell>
+          </Row>
+        ))}
+      </tbody>
+    </Table>
+  );
+}

@@ -1,0 +1,47 @@
+/** Resolves a search to a page. Loaded on the first search. */
+import type { QueryClient } from "@tanstack/react-query";
+import type { useTRPC } from "@/live/trpc";
+import { matchNames, type Named, onlyMatch, wantedBy } from "./find";
+
+type Trpc = ReturnType<typeof useTRPC>;
+type Found = { address: string } | { sentence: string };
+
+const requestsSearched = 500;
+const namesListed = 5;
+
+export async function lookUp(typed: string, trpc: Trpc, queryClient: QueryClient): Promise<Found> {
+  const wanted = wantedBy(typed);
+  if (wanted.kind === "request") return { address: `/requests/${wanted.requestId}` };
+  if (wanted.kind === "object") return { address: `/state/${encodeURIComponent(wanted.object)}` };
+  const matches = matchNames(typed, await allNames(trpc, queryClient));
+  const [first, second] = matches;
+  if (first && !second) return { address: `/${first.kind}s/${first.name}` };
+  if (first) {
+    const listed = matches.slice(0, namesListed).map(({ kind, name }) => `${kind} ${name}`);
+    return { sentence: `Several names match: ${listed.join(", ")}${matches.length > namesListed ? ", …" : "."}` };
+  }
+  if (wanted.kind === "unclear") return wanted;
+  const pages = await Promise.all(
+    (["L3", "L2", "L1"] as const).map((log) =>
+      queryClient.fetchQuery({ ...trpc.requests.log.queryOptions({ log, limit: requestsSearched }), staleTime: 0 }),
+    ),
+  );
+  const found = onlyMatch(
+    wanted.beginning,
+    pages.flatMap(({ entries }) => entries),
+  );
+  return "requestId" in found ? { address: `/requests/${found.requestId}` } : found;
+}
+
+async function allNames(trpc: Trpc, queryClient: QueryClient): Promise<Named[]> {
+  const [{ nodes }, clients] = await Promise.all([
+    queryClient.fetchQuery(trpc.cluster.status.queryOptions()),
+    // Servers must be found while the manager's database is down.
+    queryClient.fetchQuery({ ...trpc.clients.list.queryOptions(), staleTime: 0, retry: false }).catch(() => []),
+  ]);
+  return [
+    ...nodes.map(({ name }): Named => ({ kind: "node", name })),
+    ...nodes.flatMap(({ servers }) => servers.map(({ name }): Named => ({ kind: "server", name }))),
+    ...clients.map(({ client }): Named => ({ kind: "client", name: client })),
+  ];
+}

@@ -1,0 +1,32 @@
+"use client";
+import { useQuery } from "@tanstack/react-query";
+import Link from "next/link";
+import { useTRPC } from "@/live/trpc";
+import { Section } from "@/ui/page";
+import { Unavailable } from "@/ui/unavailable";
+import { EventList } from "../overview/event-list";
+
+const eventsShown = 20;
+const refreshMs = 15_000;
+
+/** The newest events about one node, server or client. */
+export function EventsAbout({ kind, name }: { kind: "node" | "server" | "client"; name: string }) {
+  const trpc = useTRPC();
+  const { data, error } = useQuery({
+    ...trpc.cluster.eventsAbout.queryOptions({ kind, name, limit: eventsShown }),
+    refetchInterval: refreshMs,
+  });
+  return (
+    <Section
+      id="events"
+      title="Events"
+      aside={
+        <Link href={`/incidents?${new URLSearchParams({ subject: name })}`} className="underline underline-offset-2">
+          Incidents of {name}
+        </Link>
+      }
+    >
+      {data === undefined ? <Unavailable error={error} what="the events" /> : <EventList events={data} />}
+    </Section>
+  );
+}

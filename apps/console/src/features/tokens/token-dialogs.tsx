@@ -1,0 +1,114 @@
+"use client";
+import { shellWord } from "@redoubt/shared";
+import { useMutation, useQueryClient } from "@tanstack/react-query";
+import { useState } from "react";
+import { useTRPC } from "@/live/trpc";
+import { SelectField, TextField } from "@/ui/field";
+import { CommandLine } from "@/ui/hash";
+import { FormDialog } from "../shell/form-dialog";
+import { SecretDialog } from "../shell/secret-dialog";
+
+const roles = [
+  { value: "viewer", label: "viewer", hint: "Reads status and metadata." },
+  {
+    value: "operator",
+    label: "operator",
+    hint: "Also reads logs, acknowledges incidents, silences alerts and rejuvenates.",
+  },
+  { value: "reviewer", label: "reviewer", hint: "Reads payloads and decides on quarantined requests." },
+  { value: "auditor", label: "auditor", hint: "Reads status, metadata and the audit log." },
+  { value: "admin", label: "admin", hint: "Does what an administrator does, except managing tokens and users." },
+] as const;
+
+const lifetimes = [
+  { value: "7", label: "In 7 days" },
+  { value: "30", label: "In 30 days" },
+  { value: "90", label: "In 90 days" },
+  { value: "365", label: "In a year" },
+  { value: "never", label: "Never" },
+];
+
+/** `gcTime: 0` keeps a new token out of the cache once its dialog closes. */
+function useRefresh() {
+  const trpc = useTRPC();
+  const queryClient = useQueryClient();
+  return { gcTime: 0, onSettled: () => void queryClient.invalidateQueries({ queryKey: trpc.tokens.pathKey() }) };
+}
+
+export function CreateTokenDialog({ onClose }: { onClose: () => void }) {
+  const create = useMutation(useTRPC().tokens.create.mutationOptions(useRefresh()));
+  const [typed, setTyped] = useState("");
+  const [role, setRole] = useState<(typeof roles)[number]>(roles[0]);
+  const [days, setDays] = useState("90");
+  const name = typed.trim();
+  if (create.data)
+    return (
+      <SecretDialog title={`Token ${create.data.name}`} kind="token" secret={create.data.token} onClose={onClose}>
+        <CommandLine
+          command={`curl -H "authorization: Bearer $TOKEN" ${window.location.origin}/api/trpc/cluster.status`}
+        />
+      </SecretDialog>
+    );
+  const expires = days === "never" ? days : `${days}d`;
+  return (
+    <FormDialog
+      title="Create an API token"
+      description="Changes made with the token appear in the audit log under its name."
+      action="Create token"
+      sending={create}
+      onSend={() =>
+        create.mutate({ name, role: role.value, lifetimeSeconds: days === "never" ? null : Number(days) * 86_400 })
+      }
+      onClose={onClose}
+      after={
+        <CommandLine
+          command={`npx redoubt token create ${name === "" ? "NAME" : shellWord(name)} --role ${role.value} --expires ${expires}`}
+        />
+      }
+    >
+      {(problems) => (
+        <>
+          <TextField
+            label="Name"
+            value={typed}
+            onChange={({ target }) => setTyped(target.value)}
+            error={problems.name}
+            autoComplete="off"
+            required
+          />
+          <SelectField
+            label="Role"
+            options={roles}
+            hint={role.hint}
+            value={role.value}
+            onChange={({ target }) => setRole(roles[target.selectedIndex] ?? roles[0])}
+          />
+          <SelectField
+            label="Expires"
+            options={lifetimes}
+            value={days}
+            onChange={({ target }) => setDays(target.value)}
+          />
+        </>
+      )}
+    </FormDialog>
+  );
+}
+
+export function RevokeTokenDialog({ name, onClose }: { name: string; onClose: () => void }) {
+  const revoke = useMutation(useTRPC().tokens.revoke.mutationOptions({ ...useRefresh(), onSuccess: onClose }));
+  return (
+    <FormDialog
+      title={`Revoke ${name}`}
+      description="The token is rejected from now on, and its open connections are closed."
+      action="Revoke token"
+      look="danger"
+      sending={revoke}
+      onSend={() => revoke.mutate({ name })}
+      onClose={onClose}
+      after={<CommandLine command={`npx redoubt token revoke ${name}`} />}
+    >
+      <p>This cannot be undone.</p>
+    </FormDialog>
+  );
+}
