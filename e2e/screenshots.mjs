@@ -141,7 +141,7 @@ async function takeAll(place, started) {
     await load.abandon();
     await page.goto(`${started.console.url}/masters`);
     await waitUntilLive(page);
-    await page.getByText("Yes: every row of every table is equal on all masters.").waitFor();
+    await page.getByText("All masters hold identical data.").waitFor();
     await take(page, "masters");
     await page.goto(`${started.console.url}/applications`);
     await waitUntilLive(page);

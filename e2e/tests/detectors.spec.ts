@@ -67,7 +67,7 @@ test("@long what AIDE finds puts its node under suspicion, and people are told, 
     await expect(node).not.toContainText("under suspicion");
     expect(await processesOf(run), "nothing was ended for it").toEqual(before);
     await expect.poll(stages).toEqual(["opened", "over"]);
-    await page.getByRole("button", { name: `Leave ${file} of node-2 alone` }).click();
+    await page.getByRole("button", { name: `Stop following ${file} on node-2` }).click();
     await expect(followed).toHaveCount(0);
     await removeSubscription(run, subscriptionId);
   } finally {

@@ -11,7 +11,7 @@ test("@long how nodes and servers were is drawn, told and tabled, and an address
   await page.goto("/nodes");
   await waitUntilLive(page);
   const health = page.getByRole("region", { name: "Health over time" });
-  const chart = health.getByRole("img", { name: /^Processor: node-1 at most [\d.]+ %/ });
+  const chart = health.getByRole("img", { name: /^CPU: node-1 at most [\d.]+ %/ });
   await expect(async () => {
     await page.reload();
     await expect(chart.locator("canvas")).toBeVisible({ timeout: 3_000 });
@@ -23,13 +23,13 @@ test("@long how nodes and servers were is drawn, told and tabled, and an address
   );
   await health.getByRole("button", { name: "the last 6 hours" }).click();
   await expect(page).toHaveURL("/nodes?of=state-replica&range=6h");
-  await expect(health.getByRole("img", { name: /^Latency of the disk: state-replica-1 at most/ })).toBeVisible();
+  await expect(health.getByRole("img", { name: /^Disk sync latency: state-replica-1 at most/ })).toBeVisible();
 
   await health.getByRole("button", { name: "Table of Memory" }).click();
   const table = health.getByRole("table", { name: "Memory" });
   await expect(table.getByRole("row")).toHaveCount(361);
   // Before the cluster was there nothing is known, and nothing is made up.
-  await expect(table.getByRole("row").last()).toContainText("not known");
+  await expect(table.getByRole("row").last()).toContainText("no data");
   await expect(table.getByRole("row").filter({ hasText: "MiB" })).not.toHaveCount(0);
   await page.reload();
   await expect(health.getByLabel("Show")).toHaveValue("state-replica");

@@ -17,7 +17,7 @@ test("a server is isolated from the page Nodes, and what was kept of it is downl
   const kept = page.getByRole("table", { name: "Isolated servers" }).getByRole("row", { name: SERVER });
   await expect(kept).toContainText("it sent mail");
   const waiting = page.waitForEvent("download");
-  await kept.getByRole("link", { name: `Download what was kept of ${SERVER}` }).click();
+  await kept.getByRole("link", { name: `Download the archive of ${SERVER}` }).click();
   const download = await waiting;
   expect(download.suggestedFilename()).toMatch(new RegExp(`^${SERVER}-\\d{14}\\.tar\\.gz$`));
   const names = execFileSync("tar", ["-tzf", await download.path()], { encoding: "utf8" })
@@ -28,8 +28,8 @@ test("a server is isolated from the page Nodes, and what was kept of it is downl
   const row = page.getByRole("table", { name: "Servers", exact: true }).getByRole("row", { name: SERVER });
   await expect(row.getByRole("cell").first()).toHaveText("up");
 
-  await page.getByRole("button", { name: "Isolate them from now on" }).click();
-  await expect(page.getByText("A server found at fault is isolated")).toBeVisible();
-  await page.getByRole("button", { name: "Shut them down from now on" }).click();
-  await expect(page.getByText("A server found at fault is shut down at once")).toBeVisible();
+  await page.getByRole("button", { name: "Isolate faulty servers" }).click();
+  await expect(page.getByText("Faulty servers are isolated")).toBeVisible();
+  await page.getByRole("button", { name: "Shut down faulty servers" }).click();
+  await expect(page.getByText("Faulty servers are shut down immediately")).toBeVisible();
 });

@@ -66,9 +66,9 @@ async function expectMasters(page: Page, run: BrowserRun): Promise<void> {
   const table = page.getByRole("table", { name: "State masters" });
   await expect(table.getByRole("row")).toHaveCount(1 + masters.length);
   await expect(table.getByText("leader", { exact: true })).toHaveCount(1);
-  await expect(table.getByText("level", { exact: true })).toHaveCount(masters.length);
+  await expect(table.getByText("in sync", { exact: true })).toHaveCount(masters.length);
   await page.getByRole("button", { name: "Compare now" }).click();
-  await expect(page.getByText("Yes: every row of every table is equal on all masters.")).toBeVisible();
+  await expect(page.getByText("All masters hold identical data.")).toBeVisible();
   const placement = page.getByRole("table", { name: "Placement" }).getByRole("row").nth(1);
   await expect(placement).toContainText(/0 to \d+/);
   await expect(placement).toContainText(/execution-server-\d/);
@@ -83,6 +83,6 @@ async function expectMasters(page: Page, run: BrowserRun): Promise<void> {
   const row = table.getByRole("row", { name: new RegExp(`^${follower}\\b`) });
   await end(run, recorded, row);
   await expect(row.getByRole("cell").first()).toHaveText("up");
-  await expect(row.getByText("level", { exact: true })).toBeVisible();
+  await expect(row.getByText("in sync", { exact: true })).toBeVisible();
   await expect(headline).toBeVisible();
 }

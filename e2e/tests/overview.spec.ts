@@ -40,22 +40,20 @@ test("the overview shows every component with the numbers of `redoubt status`, l
 
   const load = new Load(run.client, { first: 100, last: 200, ratePerSecond: requestsPerSecond });
   const figure = (title: string) => page.locator("dl > div").filter({ has: page.getByText(title, { exact: true }) });
-  await expect(figure("Requests per second")).toContainText(/[1-9]\d*\.\d/);
+  await expect(figure("Requests per second")).toContainText(/[1-9][\d,]* requests/);
   await expect(figure("Reply latency, p99")).toContainText(/p50 \d/);
   await expect(topology.getByText("dispatched").locator("..")).toContainText(/[1-9]\d*\.\d\/s/);
-  await expect(topology.getByText("0/s", { exact: true }), "an edge without traffic while requests pass").toHaveCount(
-    0,
-  );
+  await expect(topology.getByText(/^[\d.,]*[1-9][\d.,]*\/s$/), "all seven edges show traffic").toHaveCount(7);
+  await expect(topology.getByText("–", { exact: true })).toHaveCount(0);
   await load.finish();
   // Both are told the regulator's counters once a second, but not at the same moment.
   await expect(async () => {
     const verified = (await status(run)).logs.L2.toLocaleString("en-GB");
-    await expect(figure("Requests per second")).toContainText(`L2, verified: ${verified}`, { timeout: 2_000 });
     await expect(topology).toContainText(`L2 verified${verified}`, { timeout: 2_000 });
   }).toPass({ timeout: 60_000 });
 
   await context.setOffline(true);
-  await expect(page.getByText("What follows is stale: the manager has not answered lately.")).toBeVisible();
+  await expect(page.getByText("This data is stale: the manager is not responding.")).toBeVisible();
   const tolerance = page.getByRole("table", { name: "Fault tolerance" });
   await expect(tolerance.getByText("stale")).toHaveCount(Object.keys(groups).length);
   await expect(page.getByRole("table", { name: "Nodes" }).getByText("up", { exact: true })).toHaveCount(0);

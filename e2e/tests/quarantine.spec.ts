@@ -87,7 +87,7 @@ test("a payload is evidence and nothing else; a confirmation and a release are l
 
   await test.step("every hop that led here: three servers failed with it, so the request is at fault", async () => {
     await page.getByRole("link", { name: "Every hop of it" }).click();
-    const fault = page.getByRole("region", { name: "Who was at fault" });
+    const fault = page.getByRole("region", { name: "Fault attribution" });
     await expect(fault).toContainText("The request is malformed");
     const attempts = page.getByRole("table", { name: "Attempts" });
     const servers = await attempts.getByRole("link", { name: /^execution-server-\d/ }).allTextContents();

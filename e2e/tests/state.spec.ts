@@ -17,18 +17,18 @@ async function seeEveryHop(page: Page, requestId: string, server: string): Promi
   await expect(hop("state masters", "verified")).toContainText(/in slot \d+; counted the tests of state-replica-\d/);
   await expect(page.getByRole("table", { name: "Attempts" }).getByText(/^state-replica-\d passed$/)).toHaveCount(2);
   await expect(page.getByRole("list", { name: "Answers" })).toContainText("200");
-  await expect(page.getByText("Who was at fault")).toHaveCount(0);
-  await expect(page.getByText("Not all of it is known")).toHaveCount(0);
+  await expect(page.getByText("Fault attribution")).toHaveCount(0);
+  await expect(page.getByText("Some details are missing")).toHaveCount(0);
 
   // The parts are the whole: what the phases took is what the client waited.
-  const sum = page.getByRole("paragraph").filter({ hasText: "from admission to the answer" });
+  const sum = page.getByRole("paragraph").filter({ hasText: "from admission to response" });
   const total = Number.parseFloat((await sum.textContent()) ?? "");
   const parts = await page.getByRole("list", { name: "Where the time went" }).getByRole("listitem").allTextContents();
   const took = parts.map((text) => Number.parseFloat(text.match(/([\d.]+) ms$/)?.[1] ?? "NaN"));
   expect(Math.abs(took.reduce((all, each) => all + each, 0) - total), `${parts} of ${total} ms`).toBeLessThan(1);
 
   // From anywhere by the first digits of its id, and on to what it wrote.
-  const box = page.getByRole("searchbox", { name: "Find a request or an object" });
+  const box = page.getByRole("searchbox", { name: "Search", exact: true });
   await page.goto("/masters");
   await waitUntilLive(page);
   await page.keyboard.press("/");
@@ -36,7 +36,7 @@ async function seeEveryHop(page: Page, requestId: string, server: string): Promi
   await page.keyboard.type(`${requestId.slice(0, 12)}\n`);
   await expect(page).toHaveURL(`/requests/${requestId}`);
   const versions = page.getByRole("table", { name: "Versions written" });
-  await expect(versions.getByRole("row", { name: /account\/1/ })).toContainText("3 replicas alike");
+  await expect(versions.getByRole("row", { name: /account\/1/ })).toContainText("3 identical replicas");
   await versions.getByRole("link", { name: "account/1" }).click();
   await expect(page.getByRole("region", { name: /^Version \d/ }).getByTitle(requestId)).toBeVisible();
 }
@@ -68,7 +68,7 @@ test("a version is found by object, request and server as it is made, with every
   const server = (await rowOf("Versions", requestId).textContent())?.match(/execution-server-\d/)?.[0] ?? "";
 
   // By request id: what it changed and nothing else.
-  await page.getByLabel("Request id", { exact: true }).fill(requestId.toUpperCase());
+  await page.getByLabel("Request ID", { exact: true }).fill(requestId.toUpperCase());
   const summary = page.getByRole("region", { name: "The request" });
   await expect(summary).toContainText("deposit");
   await expect(page.getByRole("table", { name: "Versions" }).getByRole("row")).toHaveCount(2);
@@ -86,7 +86,7 @@ test("a version is found by object, request and server as it is made, with every
 
   // By name.
   await page.getByRole("navigation", { name: "What to find" }).getByRole("link", { name: "Objects" }).click();
-  await page.getByLabel("Object name or its beginning").fill("account/1");
+  await page.getByLabel("Object name or prefix").fill("account/1");
   await page.getByRole("button", { name: "Find" }).click();
   await expect(page).toHaveURL("/state?prefix=account%2F1");
   await expect(page.getByRole("table", { name: "Objects" }).getByRole("rowheader").first()).toHaveText("account/1");

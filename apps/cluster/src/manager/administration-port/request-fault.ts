@@ -57,7 +57,7 @@ function verdictOf(sources: FaultSources): Verdict {
     return { guilty: "nobody", sentence: "It was withheld without blame: nothing is blocked and nothing was learned." };
   const convicted = convictedOf(sources);
   if (convicted.length > 0) return { guilty: "execution-server", sentence: wereAtFault(convicted) };
-  if (log === "L3") return { guilty: "undecided", sentence: "Something failed; who was at fault is being found out." };
+  if (log === "L3") return { guilty: "undecided", sentence: "Something failed; fault attribution is in progress." };
   return { guilty: "nobody", sentence: "Something failed, and nobody was found at fault." };
 }
 
@@ -69,10 +69,11 @@ function attributed({ guilty, servers, check, detail }: RequestAttribution): Ver
   const sentences: Record<RequestAttribution["guilty"], string> = {
     request: `The request is malformed: it failed “${checkTitle(check)}”.`,
     "execution-server": wereAtFault(names.length === 0 ? ["The execution server"] : names),
-    "state-replica": `${names.join(" and ")} held something else than the others: ${detail}`,
-    "acceptance-test-server": `${names.join(" and ")} judged otherwise than the others: ${detail}`,
-    "acceptance-test": "The acceptance test itself seems to be wrong: nobody is blamed, blocked or learned from.",
-    network: "Messages were late or lost, or nobody can be told guilty: nobody is blamed.",
+    "state-replica": `${names.join(" and ")} stored different data from the others: ${detail}`,
+    "acceptance-test-server": `${names.join(" and ")} returned a different verdict from the others: ${detail}`,
+    "acceptance-test":
+      "The acceptance test itself seems to be wrong: no client is blocked and no signature is learned.",
+    network: "Messages were late or lost, or the fault cannot be attributed.",
   };
   return { guilty, sentence: sentences[guilty] };
 }
@@ -136,7 +137,7 @@ function runWords({
     failed: `failed “${checkTitle(check)}”`,
     inside: "ran in a process that ended",
     passed: "passed",
-    inconclusive: "said nothing",
+    inconclusive: "was inconclusive",
   }[outcome];
   return `${name} ${words}${detail === "" ? "" : `: ${detail}`}`;
 }
@@ -150,7 +151,7 @@ function shadowWords({ attempt, judgement, detail }: Extract<RequestHop, { kind:
     innocent: "passed here",
     malformed: "failed here too",
     untestable: "could not be tested",
-    inconclusive: "said nothing about the request",
+    inconclusive: "was inconclusive",
   }[judgement];
   return `Shadow run ${attempt} ${words}${detail === "" ? "" : `: ${detail}`}`;
 }

@@ -140,8 +140,8 @@ const hostOf = (trace: RequestTraceSeen | undefined): string =>
 
 const notFound = (keptFrom: string | null): string =>
   keptFrom === null
-    ? "No request of this id is in the logs or was decided."
-    : `No request of this id is in the logs or was decided since ${keptFrom}. If it is older, it is older than the masters' retention window.`;
+    ? "No request with this ID was found."
+    : `No request with this ID was found since ${keptFrom}. If it is older, it is older than the masters' retention window.`;
 
 interface Found {
   readonly log: LogName | undefined;
@@ -278,10 +278,10 @@ export function unknownOf(known: {
   if (!found.answered)
     sentences.push("The traffic regulator did not answer: client, host, attempts and answers may be missing.");
   else if (!found.entry)
-    sentences.push("It has left the regulator's logs: who sent it and how it was answered is not known any more.");
+    sentences.push("It has left the regulator's logs: its client and response are no longer available.");
   if (found.answered && trace === undefined)
     sentences.push(
-      "The regulator keeps the hops of the newest requests only, in memory: where this one's milliseconds went is not known any more.",
+      "The regulator keeps the hops of the newest requests only, in memory: this one's timeline is no longer available.",
     );
   if (trace?.hops[0]?.kind === "restored")
     sentences.push("The regulator has restarted since its admission: what happened before that is not known.");

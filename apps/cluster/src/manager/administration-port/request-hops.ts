@@ -29,16 +29,16 @@ export const timeAt = ({ since }: RequestTraceSeen, ms: number): string => new D
 
 /** What each state of the regulator's table means; states that another hop tells better are left out. */
 const STATES: Readonly<Record<string, readonly [event: string, detail: string, tone: HopTone]>> = {
-  checking: ["looked up", "asks the masters whether this id had an outcome before", "plain"],
-  waiting: ["waiting in L3", "for its domain to be settled and its execution server to have room", "plain"],
-  doomed: ["attempt given up", "a new epoch's settlement will say what became of its change", "warn"],
+  checking: ["looked up", "checks with the masters whether this ID already has an outcome", "plain"],
+  waiting: ["waiting in L3", "for its domain to be settled and its execution server to have capacity", "plain"],
+  doomed: ["attempt aborted", "the next epoch's settlement decides its change", "warn"],
   surviving: ["change survived", "the settlement kept it: verdicts and the masters' decision are awaited", "plain"],
   shadowing: [
-    "who was at fault?",
-    "the change is dead; the request runs again alone elsewhere, its result discarded",
+    "fault attribution",
+    "the change is aborted; the request runs again alone elsewhere, its result discarded",
     "warn",
   ],
-  closing: ["condemned", "the masters are asked to close its id, unless it is held for a person", "bad"],
+  closing: ["classified as malformed", "the masters close its ID, unless it is held for review", "bad"],
   fetching: ["reply fetched", "verified already; members are asked for the reply's text", "plain"],
 };
 
@@ -126,7 +126,7 @@ function wordsOf(hop: RequestHop, { regulator, client }: HopNames): Words | unde
         event: hop.decision,
         attempt: hop.attempt,
         tone: hop.decision === "verified" ? "good" : "bad",
-        detail: hop.decision === "verified" ? "decided for ever" : "no change of this id can be verified any more",
+        detail: hop.decision === "verified" ? "final" : "no change of this id can be verified any more",
       };
     case "repeated":
       return { server: client, event: "repeated", detail: "the same request came again with its key" };
@@ -146,7 +146,7 @@ const JUDGEMENTS = {
   innocent: "it passed here: whoever failed with it was at fault",
   malformed: "it failed here too",
   untestable: "the acceptance test ended on it",
-  inconclusive: "says nothing about the request",
+  inconclusive: "inconclusive",
 } as const;
 
 const REASONS = {
@@ -154,15 +154,15 @@ const REASONS = {
   masters: "released: the masters decided",
   closed: "rejected: the masters closed its id",
   expired: "its key is older than the window",
-  patience: "the client had waited long enough; the request goes on",
-  logged: "the logged answer again",
-  held: "held for a person: the same key gets this answer until it is released or rejected",
+  patience: "the client's deadline passed; the request continues",
+  logged: "replay of the logged response",
+  held: "held for review: the same key gets this answer until it is released or rejected",
   withheld: "not carried out: the acceptance test is the suspect, and the same key is served when it is right again",
 } as const;
 
 function answerWords({ because, exchanges, repeated }: Extract<RequestHop, { kind: "answered" }>): string {
   if (because === "logged" || because === "patience") return REASONS[because];
-  const whom = exchanges === 0 ? "; nobody waited for it any more" : exchanges > 1 ? `; to ${exchanges} waiting` : "";
+  const whom = exchanges === 0 ? "; the client had disconnected" : exchanges > 1 ? `; to ${exchanges} waiting` : "";
   return `${REASONS[because]}${whom}${repeated > 0 ? `, ${repeated} of them repeated` : ""}`;
 }
 

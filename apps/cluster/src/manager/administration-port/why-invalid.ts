@@ -43,7 +43,7 @@ async function read(store: ManagerStore, requestIds: readonly string[]): Promise
 /** Pure. */
 export function explain({ requestId, attempt, end }: Ended, { attributions, rejected }: Records): string {
   if (!end) return "No replica holds it as part of the state.";
-  const where = `void since slot ${end.slot}`;
+  const where = `aborted in slot ${end.slot}`;
   switch (end.cause) {
     case "failed": {
       const check = failedCheck(
@@ -58,7 +58,7 @@ export function explain({ requestId, attempt, end }: Ended, { attributions, reje
       return `${what}; ${where}${closure}.`;
     }
     case "follows":
-      return `It continues a change that is void; ${where}.`;
+      return `It continues an aborted change; ${where}.`;
     case "unsettled":
       return `The settlement of its epoch did not keep it, because too few replicas held it; ${where}.`;
     case "overtaken":

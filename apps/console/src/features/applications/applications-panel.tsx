@@ -23,7 +23,7 @@ export function ApplicationsPanel() {
     <>
       <PageHeader
         title="Applications"
-        sentence="Which version of the application serves, how strongly its results are judged, and the one step back."
+        sentence="The deployed versions of the application, the acceptance tests of each operation, and rollback."
         actions={
           data !== undefined && (
             <>
@@ -61,7 +61,7 @@ function Versions({ status }: { status: ApplicationsStatus }) {
           <Section
             id="operations"
             title={`Operations of version ${shown.version}`}
-            aside={`${inert(shown.title)}, how each is judged`}
+            aside={`${inert(shown.title)}, with their acceptance tests`}
           >
             <OperationsTable
               operations={shown.operations}
@@ -73,7 +73,7 @@ function Versions({ status }: { status: ApplicationsStatus }) {
           </Section>
         </>
       )}
-      <Section id="bundles" title="Bundles ready to be deployed">
+      <Section id="bundles" title="Bundles ready to deploy">
         <Bundles
           bundles={status.bundles.filter(({ hash }) => status.versions.every((version) => version.hash !== hash))}
         />

@@ -23,8 +23,9 @@ export function Breakers({ breakers, versions }: BreakersProps) {
         tone="bad"
         title={`Acceptance test suspect: “${checkTitle(inert(check))}” of ${inert(operation)}${version === undefined ? "" : ` in version ${version}`}`}
       >
-        Requests of {plural(principals, "client")} in good standing failed it. Failing ones are withheld with 503 (
-        {plural(withheld, "request")} so far); nobody is blamed, blocked or learned from, and other operations go on.
+        Requests of {plural(principals, "client")} in good standing failed it. Requests that fail it get 503 (
+        {plural(withheld, "request")} so far); no client is blocked, no signature is learned, and other operations
+        continue.
         {openedAt !== null && (
           <>
             {" "}
@@ -38,7 +39,7 @@ export function Breakers({ breakers, versions }: BreakersProps) {
           </>
         )}{" "}
         <Link href="/incidents" className="text-accent underline-offset-2 hover:underline">
-          Its incident
+          View incident
         </Link>
       </Banner>
     );

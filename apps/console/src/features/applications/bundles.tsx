@@ -17,7 +17,7 @@ export function Bundles({ bundles }: Pick<ApplicationsStatus, "bundles">) {
   const [checked, setChecked] = useState<string | null>(null);
   if (bundles.length === 0)
     return (
-      <Empty title="No other bundle is here">
+      <Empty title="No other bundles">
         <code>npx redoubt app check FOLDER</code> says whether another version may take the place of the one that
         serves.
       </Empty>
@@ -66,7 +66,7 @@ function Check({ hash }: { hash: string }) {
   return (
     <div className="mt-2 flex flex-col gap-1.5 border-line border-t pt-2">
       <Status tone={data.problems.length === 0 ? "good" : "bad"} className="font-medium">
-        {data.problems.length === 0 ? "It may be deployed" : "It may not be deployed"}
+        {data.problems.length === 0 ? "Compatible" : "Incompatible"}
       </Status>
       {lines.map(({ where, field, message, tone }) => (
         <Status key={`${where} ${field} ${message}`} tone={tone} wrap>

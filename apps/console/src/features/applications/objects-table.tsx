@@ -7,7 +7,7 @@ import { Empty } from "@/ui/page";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 
 export function ObjectsTable({ objects }: Pick<ApplicationVersion, "objects">) {
-  if (objects.length === 0) return <Empty title="No objects are known of this version" />;
+  if (objects.length === 0) return <Empty title="This version has no objects" />;
   return (
     <Table label="Objects">
       <Head titles={["Type", "Title", { figures: "Schema" }, "Confidential fields"]} />

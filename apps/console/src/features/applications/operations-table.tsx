@@ -16,18 +16,18 @@ export interface OperationsTableProps {
 }
 
 export function OperationsTable({ operations, breakers }: OperationsTableProps) {
-  if (operations.length === 0) return <Empty title="No operations are known of this version" />;
+  if (operations.length === 0) return <Empty title="This version has no operations" />;
   return (
     <Table label="Operations" stacks>
       <Head
         titles={[
           "Operation",
-          "Own checks",
+          "Custom checks",
           "Refusals proved",
           "Access",
           { figures: "Deadline" },
           "When quarantined",
-          "Breaker",
+          "Circuit breaker",
         ]}
       />
       <tbody>
@@ -36,10 +36,10 @@ export function OperationsTable({ operations, breakers }: OperationsTableProps) 
             <RowHeader className="min-w-44">
               {inert(operation.operation)}
               <span className="block font-normal text-ink-faint text-xs">
-                {operation.readOnly ? "only reads" : "writes"}
+                {operation.readOnly ? "read-only" : "writes"}
               </span>
             </RowHeader>
-            <Cell data-label="Own checks">
+            <Cell data-label="Custom checks">
               <OwnChecks operation={operation} />
             </Cell>
             <Cell data-label="Refusals proved" className="whitespace-nowrap">
@@ -60,9 +60,9 @@ export function OperationsTable({ operations, breakers }: OperationsTableProps) 
               {formatDuration(operation.deadlineMs)}
             </Cell>
             <Cell data-label="When quarantined" className="whitespace-nowrap">
-              {operation.onQuarantine === "hold" ? "held for a person" : "rejected"}
+              {operation.onQuarantine === "hold" ? "held for review" : "rejected"}
             </Cell>
-            <Cell data-label="Breaker" className="min-w-40">
+            <Cell data-label="Circuit breaker" className="min-w-40">
               <BreakerCell breakers={breakers.filter((breaker) => breaker.operation === operation.operation)} />
             </Cell>
           </Row>

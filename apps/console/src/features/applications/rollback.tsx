@@ -99,10 +99,10 @@ const namesOf = (names: readonly string[]): string => names.map(inert).join(", "
 function Consequences({ from, to, difference }: Pick<Offer, "from" | "to"> & { difference: Difference }) {
   const { lost, gained, judgedOtherwise, schemas } = difference;
   const lines = [
-    `Requests admitted from now on run on ${confirmationOf(to)}; those under way finish on ${confirmationOf(from)}.`,
+    `Requests admitted from now on run on ${confirmationOf(to)}; those in flight finish on ${confirmationOf(from)}.`,
     lost.length > 0 && `Clients can no longer call ${namesOf(lost)}.`,
     gained.length > 0 && `Clients can call ${namesOf(gained)} again.`,
-    judgedOtherwise.length > 0 && `Judged by other checks again: ${namesOf(judgedOtherwise)}.`,
+    judgedOtherwise.length > 0 && `Acceptance tests change for: ${namesOf(judgedOtherwise)}.`,
     ...schemas.map(({ type, from: before, to: after }) => `Schema of ${inert(type)}: version ${before} → ${after}.`),
     "No version of any object is changed or lost.",
   ].filter((line) => line !== false);

@@ -20,7 +20,7 @@ const stateTones: Record<ApplicationVersion["state"], Tone> = {
 const stateTitles: Record<ApplicationVersion["state"], string> = {
   loading: "loading",
   current: "serves",
-  previous: "one step back",
+  previous: "previous",
   retired: "retired",
 };
 
@@ -77,7 +77,7 @@ export function VersionsTable({ versions, selected, onSelect }: VersionsTablePro
 }
 
 function Trial({ version: { trial, state, version } }: { version: ApplicationVersion }) {
-  if (trial === null) return <span className="text-ink-faint">{state === "current" ? "none under way" : "–"}</span>;
+  if (trial === null) return <span className="text-ink-faint">{state === "current" ? "none" : "–"}</span>;
   return (
     <span className="flex items-center gap-2">
       <span className="w-16">

@@ -20,7 +20,7 @@ export function ClearDialog({ node, onClose }: { node: string; onClose: () => vo
   return (
     <FormDialog
       title={`Clear the suspicion of ${node}`}
-      description="You have looked at everything that was found there. Its incidents are over then."
+      description="Confirms that you have reviewed all findings on this node, and resolves their incidents."
       action="Clear"
       sending={clear}
       onSend={send}

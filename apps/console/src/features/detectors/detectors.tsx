@@ -42,14 +42,14 @@ export function Detectors({ className }: { className?: string }) {
       }
     >
       {data === undefined ? (
-        <Unavailable error={error} what="what was detected" />
+        <Unavailable error={error} what="the findings" />
       ) : (
         <div className="flex flex-col gap-3">
           {data.suspicions.length > 0 && <Suspicions suspicions={data.suspicions} />}
           {data.feeds.length === 0 ? (
-            <Empty title="No intrusion detection system is listened to">
-              Findings of AIDE, auditd, Falco, Suricata and Wazuh put their node under suspicion. Nothing is ended for
-              them.
+            <Empty title="No intrusion detection system is connected">
+              Findings of AIDE, auditd, Falco, Suricata and Wazuh put their node under suspicion. No server is stopped
+              automatically.
             </Empty>
           ) : (
             <FeedsTable feeds={data.feeds} mayEnd={mayFollow} />
@@ -67,7 +67,7 @@ function Suspicions({ suspicions }: { suspicions: readonly Suspicion[] }) {
   return (
     <>
       <Table label="Suspicions" stacks>
-        <Head titles={["Node", "What was found", "Since", { unseen: "Action" }]} />
+        <Head titles={["Node", "Finding", "Since", { unseen: "Action" }]} />
         <tbody>
           {suspicions.map(({ node, title, severity, since, findings }) => (
             <Row key={`${node} ${title}`} className="align-top">
@@ -134,7 +134,7 @@ function FeedsTable({ feeds, mayEnd }: { feeds: readonly DetectorStatus[]; mayEn
                 {mayEnd && (
                   <Button
                     size="sm"
-                    aria-label={`Leave ${feed.file} of ${feed.node} alone`}
+                    aria-label={`Stop following ${feed.file} on ${feed.node}`}
                     disabled={unfollow.isPending}
                     onClick={() => unfollow.mutate({ feedId: feed.feedId })}
                   >
@@ -159,20 +159,20 @@ function FeedState({ feed: { problem, lines, unreadable, skippedBytes } }: { fee
   if (problem !== null)
     return (
       <Status tone="warn" wrap>
-        <span className="break-words">Not read: {inert(problem)}</span>
+        <span className="break-words">Cannot be read: {inert(problem)}</span>
       </Status>
     );
   if (skippedBytes > 0)
     return (
       <Status tone="warn" wrap>
-        Too much at once: {formatBytes(skippedBytes)} not read
+        Rate limit reached: {formatBytes(skippedBytes)} skipped
       </Status>
     );
   // A file of another tool, or in another of its formats, would be quiet for ever.
   if (unreadable > 0)
     return (
       <Status tone="warn" wrap>
-        {formatCount(unreadable)} of {formatCount(lines)} lines are not understood
+        {formatCount(unreadable)} of {formatCount(lines)} lines could not be parsed
       </Status>
     );
   return <Status tone="good">Followed</Status>;

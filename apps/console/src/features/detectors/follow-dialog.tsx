@@ -31,7 +31,7 @@ export function FollowDialog({ onClose }: { onClose: () => void }) {
   return (
     <FormDialog
       title="Follow a file"
-      description="The node’s agent reads what a tool writes there from now on, as the user who runs the cluster."
+      description="The node’s agent reads new lines of this file, as the user that runs the cluster."
       action="Follow"
       sending={follow}
       onSend={() => node !== undefined && follow.mutate({ node, detector, file })}

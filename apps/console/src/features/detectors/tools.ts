@@ -23,7 +23,7 @@ export const tools: Readonly<Record<Detector, Tool>> = {
   falco: {
     title: "Falco",
     file: "/var/log/falco/events.json",
-    hint: "The file of its file_output, with json_output: true. From priority notice on.",
+    hint: "The file of its file_output, with json_output: true. Priority notice and above counts.",
   },
   suricata: {
     title: "Suricata",
@@ -33,6 +33,6 @@ export const tools: Readonly<Record<Detector, Tool>> = {
   wazuh: {
     title: "Wazuh",
     file: "/var/ossec/logs/alerts/alerts.json",
-    hint: "Its alerts as JSON. From level 7 on.",
+    hint: "Its alerts as JSON. Level 7 and above counts.",
   },
 };

@@ -32,16 +32,16 @@ export function Maintenance({ className }: { className?: string }) {
       aside={
         mayPlan && (
           <Button size="sm" onClick={() => setAdding(true)}>
-            Plan maintenance…
+            Schedule maintenance…
           </Button>
         )
       }
     >
       {data === undefined ? (
-        <Unavailable error={error} what="the maintenance" />
+        <Unavailable error={error} what="the maintenance windows" />
       ) : data.length === 0 ? (
-        <Empty title="No node is worked on">
-          While one is, nobody is alerted that it or its servers are away. Everything else about it is told.
+        <Empty title="No maintenance scheduled">
+          During maintenance, down alerts for the node and its servers are suppressed. Other alerts are still sent.
         </Empty>
       ) : (
         <MaintenanceTable windows={data} mayEnd={mayPlan} />
@@ -62,7 +62,7 @@ function MaintenanceTable({ windows, mayEnd }: { windows: readonly MaintenanceWi
   return (
     <>
       <Table label="Maintenance" stacks>
-        <Head titles={["Node", "Why", "By", "From", "Until", { unseen: "Action" }]} />
+        <Head titles={["Node", "Reason", "By", "From", "Until", { unseen: "Action" }]} />
         <tbody>
           {windows.map(({ windowId, node, reason, by, since, until }) => (
             <Row key={windowId}>

@@ -31,7 +31,7 @@ export function Comparison() {
   return (
     <Section
       id="compare"
-      title="The same in every master's database?"
+      title="Database consistency"
       aside={
         <span className="flex items-center gap-3">
           {data !== undefined && (
@@ -69,15 +69,15 @@ function Result({ comparison }: { comparison: MastersComparison }) {
     <>
       <Status tone={equal ? "good" : areOnlyApart ? "idle" : "warn"} className="mb-2" wrap>
         {equal
-          ? "Yes: every row of every table is equal on all masters."
+          ? "All masters hold identical data."
           : areOnlyApart
-            ? "Not comparable just now: they were never at the same slot. Compare again when there is less to do."
+            ? "The masters were never at the same slot during the comparison. Retry under lower load."
             : `No: ${differences.join("; ")}.`}
       </Status>
       {comparedAfter > 0 && (
         <p className="mb-2 text-ink-soft">
-          Compared after slot {formatCount(comparedAfter)}. What is older is beyond the retention window, where each
-          master tidies up in its own time: of that, only the newest version of each object is compared.
+          Compared after slot {formatCount(comparedAfter)}. Beyond the retention window, only the newest version of each
+          object is compared.
         </p>
       )}
       <Table label="Databases of the masters">
@@ -97,7 +97,7 @@ function Result({ comparison }: { comparison: MastersComparison }) {
                 {master.reachable ? (
                   <Hash value={master.digest} digits={16} />
                 ) : (
-                  <Status tone="bad">does not answer</Status>
+                  <Status tone="bad">unreachable</Status>
                 )}
               </Cell>
               <Cell numeric>{master.reachable ? formatCount(master.appliedSlot) : "–"}</Cell>

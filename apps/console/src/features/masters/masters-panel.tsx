@@ -31,7 +31,7 @@ export function MastersPanel() {
         sentence={
           headline !== null && (
             <Status tone={stale ? "idle" : headline.tone} wrap>
-              {stale ? "What follows is stale: the manager has not answered lately." : headline.sentence}
+              {stale ? "This data is stale: the manager is not responding." : headline.sentence}
             </Status>
           )
         }
@@ -76,8 +76,8 @@ function Masters({ status, stale }: { status: MastersStatus; stale: boolean }) {
           "Node",
           { figures: "Decided through" },
           { figures: "Applied slot" },
-          "Behind",
-          "Own database",
+          "Lag",
+          "Database",
           "Since",
         ]}
       />
@@ -100,10 +100,10 @@ function Masters({ status, stale }: { status: MastersStatus; stale: boolean }) {
             <Cell data-label="Applied slot" numeric>
               <Slot slot={master.appliedSlot} />
             </Cell>
-            <Cell data-label="Behind" className="min-w-36">
+            <Cell data-label="Lag" className="min-w-36">
               <Behind master={master} stale={stale} />
             </Cell>
-            <Cell data-label="Own database">
+            <Cell data-label="Database">
               <Status tone={stale ? "idle" : databaseOf(master.databaseUp).tone}>
                 {databaseOf(master.databaseUp).word}
               </Status>
@@ -119,7 +119,7 @@ function Masters({ status, stale }: { status: MastersStatus; stale: boolean }) {
 }
 
 function Slot({ slot }: { slot: number | null }) {
-  return slot === null ? <span className="text-ink-faint">not known</span> : formatCount(slot);
+  return slot === null ? <span className="text-ink-faint">unknown</span> : formatCount(slot);
 }
 
 /** A learner's way in is told in bytes; everybody else's distance in slots. */
@@ -134,6 +134,6 @@ function Behind({ master, stale }: { master: MastersStatus["masters"][number]; s
         <ProgressBar label={`Snapshot of ${server}`} done={snapshot.doneBytes} total={snapshot.totalBytes} />
       </span>
     );
-  if (lag === null) return <Status tone="idle">not known</Status>;
-  return <Status tone={stale ? "idle" : lagToneOf(lag)}>{lag === 0 ? "level" : plural(lag, "slot")}</Status>;
+  if (lag === null) return <Status tone="idle">unknown</Status>;
+  return <Status tone={stale ? "idle" : lagToneOf(lag)}>{lag === 0 ? "in sync" : plural(lag, "slot")}</Status>;
 }

@@ -42,10 +42,10 @@ function PlacementTable({ groups }: { groups: readonly PlacementGroup[] }) {
         titles={[
           "Object clusters",
           "Epoch",
-          "Lease held by",
+          "Lease holder",
           "Members",
           "Faults tolerated now / by design",
-          "Whole since",
+          "In sync since",
         ]}
       />
       <tbody>
@@ -65,7 +65,7 @@ function PlacementTable({ groups }: { groups: readonly PlacementGroup[] }) {
                 </Status>
               )}
             </Cell>
-            <Cell data-label="Lease held by" className="whitespace-nowrap">
+            <Cell data-label="Lease holder" className="whitespace-nowrap">
               {group.holder === "" ? (
                 <span className="text-ink-faint">nobody</span>
               ) : (
@@ -88,9 +88,9 @@ function PlacementTable({ groups }: { groups: readonly PlacementGroup[] }) {
                 {group.faultsToleratedNow} / {group.faultsTolerated}
               </Status>
             </Cell>
-            <Cell data-label="Whole since">
+            <Cell data-label="In sync since">
               {group.fullyReplicatedAt === null ? (
-                <span className="text-ink-faint">{isWhole(group) ? "not known" : "not yet"}</span>
+                <span className="text-ink-faint">{isWhole(group) ? "unknown" : "not yet"}</span>
               ) : (
                 <Time iso={group.fullyReplicatedAt} />
               )}
@@ -110,7 +110,7 @@ const toleranceTone = ({ faultsTolerated, faultsToleratedNow }: PlacementGroup) 
 
 function Member({ member }: { member: PlacementGroup["members"][number] }) {
   const { server, state, serverState } = member;
-  if (state === "struck off") return <Status tone="bad">{server}, struck off until it has everything again</Status>;
+  if (state === "struck off") return <Status tone="bad">{server}, evicted until it has caught up</Status>;
   if (state === "joining") return <Status tone="accent">{server}, joining</Status>;
   return (
     <Status tone={stateTone(serverState)}>

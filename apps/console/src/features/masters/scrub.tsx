@@ -11,16 +11,16 @@ type Replica = MastersStatus["scrub"][number];
 
 export function Scrub({ replicas, stale }: { replicas: readonly Replica[]; stale: boolean }) {
   return (
-    <Section id="scrub" title="Scrub and repair" aside="stored bytes read again, compared, mended from peers">
+    <Section id="scrub" title="Scrub and repair" aside="stored data is re-read, verified and repaired from peers">
       <Table label="Scrub" stacks>
         <Head
           titles={[
             "Replica",
             "State",
-            { figures: "Whole passes" },
-            { figures: "The last took" },
-            { figures: "and read" },
-            "Damage found",
+            { figures: "Completed passes" },
+            { figures: "Last duration" },
+            { figures: "Last read" },
+            "Corruption found",
             "Repaired",
           ]}
         />
@@ -30,21 +30,21 @@ export function Scrub({ replicas, stale }: { replicas: readonly Replica[]; stale
               <RowHeader className="whitespace-nowrap">{replica.server}</RowHeader>
               <Cell>
                 {replica.gatheredBytes !== null && !stale ? (
-                  <Status tone="accent">gathering, {formatBytes(replica.gatheredBytes)} so far</Status>
+                  <Status tone="accent">catching up, {formatBytes(replica.gatheredBytes)} so far</Status>
                 ) : (
                   <Status tone={stale ? "idle" : stateTone(replica.state)}>{stale ? "stale" : replica.state}</Status>
                 )}
               </Cell>
-              <Cell data-label="Whole passes" numeric>
+              <Cell data-label="Completed passes" numeric>
                 {replica.passes === null ? <Status tone="idle">not reported</Status> : formatCount(replica.passes)}
               </Cell>
-              <Cell data-label="The last took" numeric>
+              <Cell data-label="Last duration" numeric>
                 {replica.lastPassMs === null ? "–" : formatDuration(replica.lastPassMs)}
               </Cell>
-              <Cell data-label="and read" numeric>
+              <Cell data-label="Last read" numeric>
                 {replica.lastPassBytes === null ? "–" : formatBytes(replica.lastPassBytes)}
               </Cell>
-              <Cell data-label="Damage found">
+              <Cell data-label="Corruption found">
                 <Found found={replica.found} />
               </Cell>
               <Cell data-label="Repaired">
@@ -58,7 +58,7 @@ export function Scrub({ replicas, stale }: { replicas: readonly Replica[]; stale
   );
 }
 
-const unknown = <span className="text-ink-faint">not known</span>;
+const unknown = <span className="text-ink-faint">unknown</span>;
 
 function Found({ found }: { found: number | null }) {
   if (found === null) return unknown;

@@ -61,7 +61,7 @@ describe("how long masters keep decisions", () => {
 
   it("is said with the window, and from when on all of them keep everything", () => {
     expect(keeping(0, null)).toContain("for ever");
-    expect(keeping(30 * DAY_MS, null, null)).toBe("Decisions are kept whole for 30 days; none is older yet.");
+    expect(keeping(30 * DAY_MS, null, null)).toBe("Decisions are retained for 30 days; none is older yet.");
     const sentence = keeping(DAY_MS / 16, "2026-03-01T11:00:00.000Z", null, "2026-03-01T12:00:00.000Z");
     expect(sentence).toContain("for 1.5 hours");
     expect(sentence).toContain("before 2026-03-01 12:00 UTC");

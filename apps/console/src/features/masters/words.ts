@@ -22,7 +22,7 @@ const LAG_NOTABLE = 200;
 export const lagToneOf = (lag: number): Tone => (lag <= LAG_NOTABLE ? "good" : "warn");
 
 export function databaseOf(isUp: boolean | null): { tone: Tone; word: string } {
-  if (isUp === null) return { tone: "idle", word: "not known" };
+  if (isUp === null) return { tone: "idle", word: "unknown" };
   return isUp ? { tone: "good", word: "up" } : { tone: "warn", word: "down, votes go on" };
 }
 
@@ -35,7 +35,7 @@ export function retentionOf({ masters }: Pick<MastersStatus, "masters">): string
   const told = masters.flatMap(({ retention }) => (retention === null ? [] : [retention]));
   const [first] = told;
   if (first === undefined) return null;
-  if (first.windowMs === 0) return "Decisions are kept whole for ever.";
+  if (first.windowMs === 0) return "Decisions are retained indefinitely.";
   const hours = first.windowMs / MS_PER_HOUR;
   const window =
     hours >= DAYS_FROM_HOURS ? plural(Math.round(hours / HOURS_PER_DAY), "day") : `${Number(hours.toFixed(2))} hours`;
@@ -44,8 +44,8 @@ export function retentionOf({ masters }: Pick<MastersStatus, "masters">): string
     .sort()
     .at(-1);
   return since === undefined
-    ? `Decisions are kept whole for ${window}; none is older yet.`
-    : `Decisions are kept whole for ${window}. Of those before ${since.slice(0, 16).replace("T", " ")} UTC only the newest version of each object is.`;
+    ? `Decisions are retained for ${window}; none is older yet.`
+    : `Decisions are retained for ${window}. For those before ${since.slice(0, 16).replace("T", " ")} UTC only the newest version of each object is kept.`;
 }
 
 /** One sentence for the whole page: can the masters decide, and how many may still fail? */
@@ -57,8 +57,7 @@ export function headlineOf(status: MastersStatus): { tone: Tone; sentence: strin
       tone: "bad",
       sentence: `Only ${live} of ${voters} masters are up, and ${quorum} must agree: nothing can be decided now, so requests get 503.`,
     };
-  if (leader === null)
-    return { tone: "warn", sentence: "The masters are choosing a leader; decisions wait for a moment." };
+  if (leader === null) return { tone: "warn", sentence: "Leader election is in progress; decisions are delayed." };
   if (masters.length === 1) return { tone: "idle", sentence: `${leader} decides alone: no tolerance by design.` };
   const left =
     faultsToleratedNow === 0 ? "none of them may fail now" : `${formatCount(faultsToleratedNow)} more may fail`;

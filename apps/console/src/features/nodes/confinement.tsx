@@ -7,7 +7,7 @@ import { groupsOf } from "./confinement-groups";
 
 export function Confinement({ nodes }: { nodes: readonly NodeDetail[] }) {
   const { groups, silent } = groupsOf(nodes.flatMap(({ servers }) => servers));
-  if (groups.length === 0 && silent.length === 0) return <Empty title="No execution server runs" />;
+  if (groups.length === 0 && silent.length === 0) return <Empty title="No execution server is running" />;
   return (
     <ul className="divide-y divide-line rounded-md border border-line bg-surface">
       {groups.map(({ sentence, means, servers }) => (
@@ -30,7 +30,7 @@ export function Confinement({ nodes }: { nodes: readonly NodeDetail[] }) {
       ))}
       {silent.length > 0 && (
         <li className="px-3 py-2.5 text-ink-soft">
-          <span className="font-medium text-ink">{silent.join(", ")}</span>: has not said how its workers are confined.
+          <span className="font-medium text-ink">{silent.join(", ")}</span>: no sandbox reported.
         </li>
       )}
     </ul>

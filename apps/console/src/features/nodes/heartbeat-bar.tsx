@@ -22,7 +22,7 @@ export function HeartbeatBar({ node, beats }: { node: string; beats: readonly Be
       {beats.map((beat) => (
         <span
           key={beat.at}
-          title={`${formatUtc(beat.at)}: ${beat.fraction === null ? "not known" : `${beat.received} of ${beat.expected} beats`}`}
+          title={`${formatUtc(beat.at)}: ${beat.fraction === null ? "no data" : `${beat.received} of ${beat.expected} beats`}`}
           className={classes("w-[3px] rounded-[1px]", colourOf(beat.fraction))}
           style={{ height: `${Math.round(20 * Math.max(0.25, beat.fraction ?? 0.25))}px` }}
         />

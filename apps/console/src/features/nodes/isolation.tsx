@@ -41,8 +41,8 @@ export function Isolation({ className }: { className: string }) {
         <>
           <Policy isolation={data} mayChange={mayIsolate} />
           {data.archives.length === 0 ? (
-            <Empty title="Nothing is kept">
-              An isolated server is frozen. Its memory, files and log are kept, and a clean one takes its place.
+            <Empty title="No isolated servers">
+              An isolated server is frozen, its memory, files and log are archived, and a clean process replaces it.
             </Empty>
           ) : (
             <ArchivesTable archives={data.archives} maySave={mayIsolate} />
@@ -68,13 +68,13 @@ function Policy({ isolation, mayChange }: { isolation: IsolationState; mayChange
     <div className="mb-2 flex flex-wrap items-center gap-x-3 gap-y-1 text-ink-soft">
       <p>
         {policy === "isolate"
-          ? "A server found at fault is isolated, at most one in ten minutes; others are shut down."
-          : "A server found at fault is shut down at once, and nothing of it is kept."}
+          ? "Faulty servers are isolated, at most one every ten minutes; the others are shut down."
+          : "Faulty servers are shut down immediately, without an archive."}
         {underWay.length > 0 && ` Frozen now: ${underWay.join(", ")}.`}
       </p>
       {mayChange && (
         <Button size="sm" disabled={set.isPending} onClick={() => set.mutate({ policy: other })}>
-          {other === "isolate" ? "Isolate them from now on" : "Shut them down from now on"}
+          {other === "isolate" ? "Isolate faulty servers" : "Shut down faulty servers"}
         </Button>
       )}
       {set.isError && (
@@ -89,7 +89,7 @@ function Policy({ isolation, mayChange }: { isolation: IsolationState; mayChange
 function ArchivesTable({ archives, maySave }: { archives: readonly IsolationArchive[]; maySave: boolean }) {
   return (
     <Table label="Isolated servers" stacks>
-      <Head titles={["Server", "Isolated", "Why", "By", "Kept", "SHA-256", maySave && { unseen: "Action" }]} />
+      <Head titles={["Server", "Isolated", "Reason", "By", "Archive", "SHA-256", maySave && { unseen: "Action" }]} />
       <tbody>
         {archives.map((archive) => (
           <Row key={archive.archiveId} className="align-top">
@@ -97,12 +97,12 @@ function ArchivesTable({ archives, maySave }: { archives: readonly IsolationArch
             <Cell data-label="Isolated">
               <Time iso={archive.isolatedAt} />
             </Cell>
-            <Cell data-label="Why" className="min-w-44 max-w-96 break-words">
+            <Cell data-label="Reason" className="min-w-44 max-w-96 break-words">
               {inert(archive.reason)}
             </Cell>
             <Cell data-label="By">{inert(archive.by)}</Cell>
-            <Cell data-label="Kept" className="max-w-80 break-words">
-              {archive.failure === null ? formatBytes(archive.bytes) : `nothing: ${archive.failure}`}
+            <Cell data-label="Archive" className="max-w-80 break-words">
+              {archive.failure === null ? formatBytes(archive.bytes) : `failed: ${archive.failure}`}
               {archive.leftOut.length > 0 && `, without ${archive.leftOut.join("; ")}`}
             </Cell>
             <Cell data-label="SHA-256">{archive.failure === null && <Hash value={archive.sha256} />}</Cell>
@@ -113,7 +113,7 @@ function ArchivesTable({ archives, maySave }: { archives: readonly IsolationArch
                     href={`/isolated/${archive.archiveId}`}
                     download
                     className="underline"
-                    aria-label={`Download what was kept of ${archive.server}`}
+                    aria-label={`Download the archive of ${archive.server}`}
                   >
                     Download
                   </a>

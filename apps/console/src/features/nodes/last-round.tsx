@@ -18,11 +18,11 @@ export function LastRound() {
   return (
     <details className="mb-2">
       <summary className="cursor-pointer text-ink-soft">
-        {round.endedAt === null ? "Processes are being replaced" : "Processes were last replaced"} since{" "}
-        <Time iso={round.startedAt} />: {leastOf(round)}
+        {round.endedAt === null ? "The current round" : "The last round"} started <Time iso={round.startedAt} />:{" "}
+        {leastOf(round)}
       </summary>
-      <Table label="Faults tolerated meanwhile" stacks>
-        <Head titles={["Component", { figures: "By design" }, { figures: "At least" }, "From when on how many"]} />
+      <Table label="Faults tolerated during the round" stacks>
+        <Head titles={["Component", { figures: "By design" }, { figures: "Minimum" }, "Timeline"]} />
         <tbody>
           {round.components.map(({ component, byDesign, least, timeline }) => (
             <Row key={component} className="align-top">
@@ -30,10 +30,10 @@ export function LastRound() {
               <Cell numeric data-label="By design">
                 {byDesign}
               </Cell>
-              <Cell numeric data-label="At least">
+              <Cell numeric data-label="Minimum">
                 {least}
               </Cell>
-              <Cell data-label="From when on how many">
+              <Cell data-label="Timeline">
                 {timeline.length > stepsMax && "… "}
                 {timeline.slice(-stepsMax).map(({ at, faults }, index) => (
                   <span key={at} className="whitespace-nowrap">
@@ -52,5 +52,5 @@ export function LastRound() {
 
 function leastOf({ components }: RenewalRound): string {
   const least = Math.min(...components.map((each) => each.least));
-  return `every group tolerated at least ${plural(least, "fault")} all the time`;
+  return `every group tolerated at least ${plural(least, "fault")} throughout`;
 }

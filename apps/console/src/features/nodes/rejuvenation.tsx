@@ -33,30 +33,21 @@ export function Rejuvenation() {
       aside={
         mayRenew && (
           <Button size="sm" onClick={() => setRenewing([])}>
-            Renew all…
+            Rejuvenate all…
           </Button>
         )
       }
     >
       <p className="mb-2 max-w-3xl text-ink-soft">
-        Whatever hides in a process goes with it: an intruder nobody noticed can be there no longer than the process is
-        old.
+        Processes are regularly replaced by clean ones, so an undetected intruder stays no longer than the age of the
+        process.
       </p>
       <LastRound />
       {data === undefined ? (
         <Unavailable error={error} what="the ages of the processes" />
       ) : (
         <Table label="Rejuvenation" stacks>
-          <Head
-            titles={[
-              "Process",
-              "Last renewed",
-              "An intruder could have stayed",
-              "Next",
-              "Now",
-              mayRenew && { unseen: "Action" },
-            ]}
-          />
+          <Head titles={["Process", "Started", "Age", "Next due", "Status", mayRenew && { unseen: "Action" }]} />
           <tbody>
             {data.toSorted(byAge).map((age) => (
               <AgeRow key={age.name} age={age} onRenew={mayRenew ? () => setRenewing([age.name]) : undefined} />
@@ -75,18 +66,18 @@ function AgeRow({ age, onRenew }: { age: ServerAge; onRenew: (() => void) | unde
   return (
     <Row className="hover:bg-hover/60">
       <RowHeader className="whitespace-nowrap">{name}</RowHeader>
-      <Cell data-label="Last renewed">{startedAt === null ? "does not run" : <Time iso={startedAt} />}</Cell>
-      <Cell data-label="An intruder could have stayed">
+      <Cell data-label="Started">{startedAt === null ? "not running" : <Time iso={startedAt} />}</Cell>
+      <Cell data-label="Age">
         {startedAt !== null && nowMs !== null && formatDuration(Math.max(0, nowMs - Date.parse(startedAt)))}
       </Cell>
-      <Cell data-label="Next">{dueAt === null ? "when asked for" : <Time iso={dueAt} />}</Cell>
-      <Cell data-label="Now" className="min-w-44 max-w-96 break-words text-ink-soft">
-        {renewal ?? "nothing due"}
+      <Cell data-label="Next due">{dueAt === null ? "on request" : <Time iso={dueAt} />}</Cell>
+      <Cell data-label="Status" className="min-w-44 max-w-96 break-words text-ink-soft">
+        {renewal ?? "not due"}
       </Cell>
       {onRenew !== undefined && (
         <Cell className="text-right">
-          <Button size="sm" aria-label={`Renew ${name}`} onClick={onRenew}>
-            Renew
+          <Button size="sm" aria-label={`Rejuvenate ${name}`} onClick={onRenew}>
+            Rejuvenate…
           </Button>
         </Cell>
       )}

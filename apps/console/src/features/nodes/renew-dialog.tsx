@@ -35,8 +35,8 @@ export function RenewDialog({ servers, onClose }: RenewDialogProps) {
     <Dialog
       open
       onOpenChange={(open) => !open && onClose()}
-      title={names === "" ? "Renew every process" : `Renew ${names}`}
-      description="A clean process with a new certificate takes the place of each, one after the other, as soon as it can be spared. Others stand in where one that is away would be missed. Clients are served meanwhile."
+      title={names === "" ? "Rejuvenate all processes" : `Rejuvenate ${servers.join(", ")}`}
+      description="Each process is replaced by a clean one with a new certificate, one at a time. Temporary servers are added where a restart would leave no fault tolerance."
     >
       <form onSubmit={submit} className="flex flex-col gap-4">
         <ReasonField reason={reason} />
@@ -44,7 +44,7 @@ export function RenewDialog({ servers, onClose }: RenewDialogProps) {
         <div className="flex flex-wrap items-center justify-between gap-3">
           <Button onClick={onClose}>Cancel</Button>
           <Button look="primary" type="submit" disabled={isPending}>
-            Renew
+            Rejuvenate
           </Button>
         </div>
         <CommandLine command={`npx redoubt rejuvenate ${names}`.trimEnd()} />

@@ -22,7 +22,7 @@ export function AttemptsTable({ attempts, tests }: Pick<RequestHistory, "attempt
     return <Empty title="It was never executed">What is refused at the door reaches no execution server.</Empty>;
   return (
     <Table label="Attempts" stacks>
-      <Head titles={["Attempt", "Executed by", { figures: "After" }, "Verdicts", "What became of it"]} />
+      <Head titles={["Attempt", "Executed by", { figures: "After" }, "Verdicts", "Outcome"]} />
       <tbody>
         {attempts.map((attempt) => (
           <AttemptRow
@@ -52,7 +52,7 @@ function AttemptRow({ attempt, tests }: { attempt: Attempt; tests: readonly Test
         {alone && <span className="block text-ink-faint text-xs">in a worker of its own</span>}
       </Cell>
       <Cell data-label="After" numeric className="whitespace-nowrap">
-        {ms === null ? <span className="text-ink-faint">not known</span> : formatMs(ms)}
+        {ms === null ? <span className="text-ink-faint">unknown</span> : formatMs(ms)}
       </Cell>
       <Cell>
         <ul className="flex flex-col">
@@ -66,7 +66,7 @@ function AttemptRow({ attempt, tests }: { attempt: Attempt; tests: readonly Test
           {silent.map((server) => (
             <li key={server}>
               <Status tone="idle">
-                {server} {outcome === "under way" ? "not heard yet" : "not awaited"}
+                {server} {outcome === "under way" ? "no verdict yet" : "not needed"}
               </Status>
             </li>
           ))}

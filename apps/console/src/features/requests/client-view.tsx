@@ -16,10 +16,10 @@ export function ClientView({ request }: { request: RequestHistory }) {
     return (
       <p className="text-ink-soft">
         {log === "L3"
-          ? "Nothing yet: the reply is withheld until it is safe to release."
+          ? "No response yet: the reply is released once it is verified."
           : replyStatus === null
-            ? "Not known any more."
-            : `Status ${replyStatus}. When, and how often, is not known any more.`}
+            ? "No longer available."
+            : `Status ${replyStatus}. Times and retries are no longer available.`}
       </p>
     );
   return (
@@ -32,7 +32,7 @@ export function ClientView({ request }: { request: RequestHistory }) {
           <span className="min-w-0 text-ink-soft">
             {inert(why)}
             {exchanges > 1 && `; ${plural(exchanges, "exchange")} waited for it`}
-            {repeated > 0 && `; ${repeated === exchanges ? "a repetition" : `${repeated} of them repetitions`}`}
+            {repeated > 0 && `; ${repeated === exchanges ? "a retry" : `${repeated} of them retries`}`}
           </span>
           <span className="ml-auto whitespace-nowrap text-ink-faint text-xs">
             {ms !== null && `after ${formatMs(ms)} · `}

@@ -32,7 +32,7 @@ export function Fault({ request, fault }: { request: RequestHistory; fault: Foun
           {evidence.map(({ server, text, tone }) => (
             <li key={`${server} ${text}`} className="flex items-start gap-x-3">
               <Status tone={hopTones[tone]} className="w-40 shrink-0">
-                {server === "" ? "not known" : server}
+                {server === "" ? "unknown" : server}
               </Status>
               <span className="min-w-0 break-words text-ink-soft">{inert(text)}</span>
             </li>
@@ -43,7 +43,7 @@ export function Fault({ request, fault }: { request: RequestHistory; fault: Foun
         <p className="mt-3 flex flex-wrap gap-x-4 border-line border-t pt-3">
           {request.quarantine !== null && (
             <Link href={`/quarantine/${request.requestId}`} className="text-accent underline-offset-2 hover:underline">
-              All evidence in quarantine
+              View evidence in quarantine
             </Link>
           )}
           {incidents.map(({ incidentId, title }) => (

@@ -15,7 +15,7 @@ export function HopsTable({ hops }: { hops: RequestHistory["hops"] }) {
         {hops.map((hop) => (
           <Row key={`${hop.at} ${hop.ms} ${hop.event} ${hop.server}`}>
             <Cell data-label="After" numeric className="whitespace-nowrap">
-              {hop.ms === null ? <span className="text-ink-faint">not known</span> : formatMs(hop.ms)}
+              {hop.ms === null ? <span className="text-ink-faint">unknown</span> : formatMs(hop.ms)}
             </Cell>
             <RowHeader className="whitespace-nowrap">{inert(hop.server)}</RowHeader>
             <Cell className="whitespace-nowrap">

@@ -28,7 +28,7 @@ export interface Lane {
 /** `overMs`: where spans end that nothing ends. */
 export function lanesOf(hops: readonly RequestHop[], overMs: number, isUnderWay: boolean): Lane[] {
   const drawing = new Drawing(overMs);
-  drawing.start("client", "client", { fromMs: 0, look: "wait", title: "Waited for its answer" });
+  drawing.start("client", "client", { fromMs: 0, look: "wait", title: "Waiting for the response" });
   for (const hop of hops) drawing.take(hop);
   return drawing.finished(isUnderWay);
 }
@@ -74,7 +74,7 @@ class Drawing {
         this.#finish(`attempt ${hop.attempt}`, hop.ms, hop.judgement === "malformed");
         return;
       case "convicted":
-        this.#mark(hop.server, hop.ms, "bad", "Convicted");
+        this.#mark(hop.server, hop.ms, "bad", "Confirmed faulty");
         return;
       case "decided":
         this.#mark("state masters", hop.ms, hop.decision === "verified" ? "good" : "bad", `Decided: ${hop.decision}`);

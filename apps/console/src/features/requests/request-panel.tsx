@@ -45,7 +45,7 @@ export function RequestPanel({ requestId }: { requestId: string }) {
         sentence={
           <span className="flex items-center gap-1">
             <Hash value={requestId} digits={32} className="min-w-0 truncate" />
-            <CopyButton text={requestId} label="Copy request id" />
+            <CopyButton text={requestId} label="Copy request ID" />
           </span>
         }
         actions={
@@ -91,7 +91,7 @@ function History({ request }: { request: RequestHistory }) {
   return (
     <div className="flex flex-col gap-6">
       {unknown.length > 0 && (
-        <Banner tone="idle" title="Not all of it is known">
+        <Banner tone="idle" title="Some details are missing">
           {unknown.join(" ")}
         </Banner>
       )}
@@ -99,17 +99,17 @@ function History({ request }: { request: RequestHistory }) {
         <Section id="request" title="Request">
           <RequestFacts request={request} />
         </Section>
-        <Section id="client" title="What the client was told">
+        <Section id="client" title="Responses to the client">
           <ClientView request={request} />
         </Section>
       </div>
       {fault !== null && (
-        <Section id="fault" title="Who was at fault">
+        <Section id="fault" title="Fault attribution">
           <Fault request={request} fault={fault} />
         </Section>
       )}
       {timeline !== null && (
-        <Section id="time" title="Where the milliseconds went">
+        <Section id="time" title="Timeline">
           <TimelineChart timeline={timeline} />
           <TimelineLegend />
         </Section>
@@ -118,11 +118,11 @@ function History({ request }: { request: RequestHistory }) {
         <Section id="attempts" title="Attempts and verdicts">
           <AttemptsTable attempts={attempts} tests={request.tests} />
         </Section>
-        <Section id="versions" title="Versions it wrote">
+        <Section id="versions" title="Versions written">
           <VersionsWritten versions={versions} isPending={request.log === "L3"} />
         </Section>
       </div>
-      <Section id="hops" title="Every hop">
+      <Section id="hops" title="Hops">
         <HopsTable hops={hops} />
       </Section>
     </div>
@@ -138,11 +138,11 @@ function RequestFacts({ request }: { request: RequestHistory }) {
         [
           "Host",
           <span key="host" className="font-mono text-xs">
-            {host === "unknown" ? "not known any more" : inert(host)}
+            {host === "unknown" ? "no longer available" : inert(host)}
           </span>,
         ],
         ["Received", <Time key="at" iso={receivedAt} />],
-        ["Outcome", state === null ? inert(outcome) : `under way, ${phaseOfState[state] ?? state}`],
+        ["Outcome", state === null ? inert(outcome) : `pending, ${phaseOfState[state] ?? state}`],
         ...(quarantine === null
           ? []
           : ([
@@ -157,7 +157,7 @@ function RequestFacts({ request }: { request: RequestHistory }) {
                     href={`/quarantine/${request.requestId}`}
                     className="text-accent underline-offset-2 hover:underline"
                   >
-                    Its evidence
+                    View evidence
                   </Link>
                 </span>,
               ],

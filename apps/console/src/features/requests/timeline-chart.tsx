@@ -36,7 +36,7 @@ function Phases({ timeline: { phases, answeredMs } }: { timeline: Timeline }) {
       <p className="mb-2">
         <strong className="font-semibold text-base">{formatMs(total)}</strong>{" "}
         <span className="text-ink-soft">
-          {answeredMs === null ? "so far, and not answered yet" : "from admission to the answer"}
+          {answeredMs === null ? "so far, no response yet" : "from admission to response"}
         </span>
       </p>
       <div aria-hidden className="flex h-3 gap-px overflow-hidden rounded-sm bg-sunken">
@@ -191,7 +191,7 @@ export function TimelineLegend() {
           {word}
         </span>
       ))}
-      <span className="text-ink-faint">Times are when the regulator heard of it.</span>
+      <span className="text-ink-faint">Times are measured at the regulator.</span>
     </p>
   );
 }

@@ -35,7 +35,7 @@ const good: RequestHop[] = [
 ];
 
 describe("phases", () => {
-  test("follow each other without a gap from admission to the answer, whatever comes after it", () => {
+  test("follow each other without a gap from admission to response, whatever comes after it", () => {
     const { phases, answeredMs } = timelineOf(good, null);
     expect(phases).toEqual([
       { name: "waiting", fromMs: 0, toMs: 0.5 },

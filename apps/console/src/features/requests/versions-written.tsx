@@ -15,8 +15,8 @@ export function VersionsWritten({ versions, isPending }: Pick<RequestHistory, "v
     return isPending ? (
       <Empty title="None yet" />
     ) : (
-      <Empty title="It has left no version">
-        A request that only reads, is refused by the application, or was stopped at the door changes nothing.
+      <Empty title="No versions written">
+        A request writes nothing if it is read-only, refused by the application, or rejected at admission.
       </Empty>
     );
   return (
@@ -56,13 +56,13 @@ export function VersionsWritten({ versions, isPending }: Pick<RequestHistory, "v
 }
 
 function StoredBy({ c1, replicas }: { c1: string; replicas: RequestHistory["versions"][number]["replicas"] }) {
-  if (replicas === null) return <span className="text-ink-faint">not known</span>;
+  if (replicas === null) return <span className="text-ink-faint">unknown</span>;
   const same = replicas.filter((copy) => copy.c1 === c1).length;
   const title = replicas.map((copy) => `${copy.server}: ${copy.c1}`).join("\n");
   return (
     <span title={title}>
       {same === replicas.length ? (
-        `${formatCount(same)} replicas alike`
+        `${formatCount(same)} identical replicas`
       ) : (
         <Status tone="bad">{formatCount(replicas.length - same)} differ</Status>
       )}

@@ -5,7 +5,7 @@ export const logTones: Record<RequestHistory["log"], Tone> = { L1: "bad", L2: "g
 export const logWords: Record<RequestHistory["log"], string> = {
   L1: "L1, malformed",
   L2: "L2, verified",
-  L3: "L3, under way",
+  L3: "L3, pending",
 };
 
 export const hopTones: Record<RequestHistory["hops"][number]["tone"], Tone> = {
@@ -21,7 +21,7 @@ export const guiltWords: Record<NonNullable<RequestHistory["fault"]>["guilty"], 
   "state-replica": "A state replica",
   "acceptance-test-server": "An acceptance test server",
   "acceptance-test": "The acceptance test",
-  network: "The network, or nobody that can be told",
+  network: "The network, or unattributable",
   nobody: "Nobody",
   undecided: "Not decided yet",
 };

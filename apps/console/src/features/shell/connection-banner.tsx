@@ -20,18 +20,17 @@ export function ConnectionBanner() {
         tone="warn"
         urgent
         className="mx-4 mt-4 sm:mx-6"
-        title={`Your session has ended. What you see is of ${since}`}
+        title={`Your session has expired. This page shows data from ${since}`}
       >
         <a href="/login" target="_blank" rel="noopener" className="underline underline-offset-2">
-          Log in in another tab
-        </a>
-        , then go on here: what you typed is still there.
+          Log in again in another tab
+        </a>{" "}
+        and continue here; your input is kept.
       </Banner>
     );
   return (
     <Banner tone="warn" urgent className="mx-4 mt-4 sm:mx-6" title={`Disconnected since ${since}`}>
-      What you see is {formatDuration(goneMs)} old at least. Events that happen meanwhile will appear once the
-      connection is back.
+      This data is at least {formatDuration(goneMs)} old. Missed events appear after reconnecting.
     </Banner>
   );
 }

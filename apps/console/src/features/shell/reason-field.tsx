@@ -35,7 +35,7 @@ export function ReasonField({ reason }: { reason: Reason }) {
       value={reason.typed}
       maxLength={lengthMax}
       onChange={(event) => reason.type(event.target.value)}
-      hint="Kept with the decision in the audit log."
+      hint="Recorded in the audit log."
       error={reason.isMissing ? `Expected a reason of at least ${lengthMin} characters.` : undefined}
     />
   );

@@ -72,14 +72,14 @@ function CopyCell({ copy, isExpected }: { copy: Copy; isExpected: boolean }) {
   if (copy.state === "unread")
     return (
       <Cell>
-        <Status tone="warn">behind damage</Status>
+        <Status tone="warn">unreadable</Status>
       </Cell>
     );
   if (copy.c1 === null && copy.state === "absent")
     return (
       <Cell>
         {isExpected ? (
-          <Status tone="warn">not there yet</Status>
+          <Status tone="warn">not yet stored</Status>
         ) : (
           <span className="inline-flex items-center gap-1.5 text-ink-faint">
             <Minus aria-hidden className="size-3.5" />

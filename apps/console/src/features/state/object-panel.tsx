@@ -100,9 +100,7 @@ function History({ history, place }: HistoryProps) {
     isParentShown || older === null ? null : `${addressOfObject(object)}?before=${older}&version=${keyOf(parent)}`;
   if (chosen === undefined || first === undefined)
     return isCut ? (
-      <Empty title="Older than the retention window">
-        Neither masters nor replicas that answer can say more of the versions before these.
-      </Empty>
+      <Empty title="Older than the retention window">No reachable master or replica has older versions.</Empty>
     ) : (
       <Empty title="Nothing older">This is the beginning of the object's history.</Empty>
     );
@@ -111,14 +109,13 @@ function History({ history, place }: HistoryProps) {
       <Figures history={history} names={names} />
       {isCut && keptFrom !== null && (
         <Banner tone="idle" title="Older than the retention window">
-          The masters keep every version since <Time iso={keptFrom} />. Older ones are shown as the replicas have them:
-          who tested them, their C2 and when they were decided is not known any more.
+          The masters keep every version since <Time iso={keptFrom} />. Older ones are read from the replicas, without
+          testers, C2 or decision time.
         </Banner>
       )}
       {wrong.length > 0 && (
         <Banner tone="bad" title={`Copies of ${plural(wrong.length, "version")} differ between replicas`}>
-          What t+1 replicas hold alike is what is served. The odd copy is marked below, and is repaired from the others
-          by the next scrub.
+          The value that t+1 replicas agree on is served. The next scrub repairs the copy marked below.
         </Banner>
       )}
       <Section
@@ -172,7 +169,7 @@ function Figures({ history, names }: { history: StateHistory; names: readonly st
       <Figure title="Object cluster" note={placement === null ? undefined : `epoch ${formatCount(placement.epoch)}`}>
         {placement === null ? "–" : placement.cluster}
       </Figure>
-      <Figure title="Lease held by">
+      <Figure title="Lease holder">
         {placement === null ? (
           "–"
         ) : (
@@ -182,7 +179,7 @@ function Figures({ history, names }: { history: StateHistory; names: readonly st
         )}
       </Figure>
       <Figure
-        title="Kept by"
+        title="Replicas"
         note={placement === null ? undefined : `tolerates ${plural(placement.faultsTolerated, "fault")} by design`}
       >
         {names.length === 0 ? (

@@ -69,7 +69,7 @@ function Find({ search, onChange }: ListProps) {
   return (
     <form onSubmit={submit} className="mb-4 flex flex-wrap items-end gap-2">
       <TextField
-        label="Object name or its beginning"
+        label="Object name or prefix"
         className="w-full sm:w-80"
         value={typed}
         placeholder="account/1"
@@ -90,8 +90,8 @@ function Nothing({ search }: { search: Search }) {
   if (search.prefix === "")
     return <Empty title="No objects yet">The application's first objects appear here once they are verified.</Empty>;
   return (
-    <Empty title={`No object begins with “${inert(search.prefix)}”`}>
-      Names have the form type/key, such as account/1. Capitals and small letters differ.
+    <Empty title={`No object starts with “${inert(search.prefix)}”`}>
+      Names have the form type/key, such as account/1. Names are case-sensitive.
     </Empty>
   );
 }
@@ -100,7 +100,7 @@ function ObjectsTable({ objects }: { objects: Answers["state"]["list"] }) {
   return (
     <Table label="Objects" stacks>
       <Head
-        titles={["Object", { figures: "Versions" }, "Newest", { figures: "Epoch" }, "Made by request", "Decided"]}
+        titles={["Object", { figures: "Versions" }, "Newest", { figures: "Epoch" }, "Written by request", "Decided"]}
       />
       <tbody>
         {objects.map(({ object, versions, head }) => (
@@ -119,7 +119,7 @@ function ObjectsTable({ objects }: { objects: Answers["state"]["list"] }) {
             <Cell data-label="Epoch" numeric>
               {formatCount(head.epoch)}
             </Cell>
-            <Cell data-label="Made by request">
+            <Cell data-label="Written by request">
               <Link href={addressOfRequest(head.requestId)} className="underline-offset-2 hover:underline">
                 <Hash value={head.requestId} />
               </Link>

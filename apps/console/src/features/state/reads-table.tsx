@@ -20,15 +20,7 @@ export function ReadsTable({ reads, onPresence }: ReadsTableProps) {
   return (
     <Table label="Reads" stacks onPresence={onPresence}>
       <Head
-        titles={[
-          "Object",
-          { figures: "Version read" },
-          "Operation",
-          "Request",
-          "Its own versions",
-          "Executed by",
-          "At",
-        ]}
+        titles={["Object", { figures: "Version read" }, "Operation", "Request", "Its writes", "Executed by", "At"]}
       />
       <tbody>
         {reads.map((read) => (
@@ -49,7 +41,7 @@ export function ReadsTable({ reads, onPresence }: ReadsTableProps) {
                 <Hash value={read.requestId} />
               </Link>
             </Cell>
-            <Cell data-label="Its own versions">
+            <Cell data-label="Its writes">
               {read.status === "read" ? (
                 <span className="text-ink-faint">none</span>
               ) : (

@@ -21,7 +21,7 @@ export function RequestSummary({ requestId }: { requestId: string }) {
     <Section id="request" title="The request" className="mb-6">
       {data === undefined ? (
         <Unavailable error={error} what="the request">
-          The regulator keeps requests for a while only; what they changed is kept for ever.
+          The regulator keeps requests for a limited time; the versions they wrote are kept longer.
         </Unavailable>
       ) : (
         <Summary request={data} />
@@ -53,7 +53,7 @@ function Summary({ request }: { request: RequestHistory }) {
               "Request id",
               <span key="id" className="flex items-center gap-1">
                 <Hash value={request.requestId} digits={32} className="min-w-0 truncate" />
-                <CopyButton text={request.requestId} label="Copy request id" />
+                <CopyButton text={request.requestId} label="Copy request ID" />
               </span>,
             ],
           ]}
@@ -65,7 +65,7 @@ function Summary({ request }: { request: RequestHistory }) {
         </Link>
         {request.log === "L1" && (
           <Link href={`/quarantine/${request.requestId}`} className="text-accent underline-offset-2 hover:underline">
-            Its evidence in quarantine
+            View evidence in quarantine
           </Link>
         )}
       </div>

@@ -20,7 +20,7 @@ export function StatePanel() {
     <>
       <PageHeader
         title="State"
-        sentence="Every object of the application with all its versions: who asked, who executed, who tested, and which replicas agree."
+        sentence="Every object of the application with all its versions: the request, execution server and testers behind each, and which replicas agree."
       />
       <Kinds
         search={search}

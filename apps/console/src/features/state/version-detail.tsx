@@ -72,7 +72,7 @@ function Asked({ object, version }: { object: string; version: StateVersion }) {
     facts.push(["Received", <Time key="at" iso={data.receivedAt} />]);
   } else
     facts.push([
-      "Asked by",
+      "Client",
       <span key="none" className="text-ink-faint">
         no longer in the regulator's logs
       </span>,
@@ -137,7 +137,7 @@ function Made({ version, parentPage, onSelect }: Pick<VersionDetailProps, "versi
           "Decided",
           version.status === "invalid" ? (
             <span key="ended">
-              void since <Time iso={at} />
+              aborted <Time iso={at} />
             </span>
           ) : slot === null ? (
             <Unknown key="none" />
@@ -156,7 +156,7 @@ const nameOf = ({ number, epoch }: { number: number; epoch: number }): string =>
   `version ${formatCount(number)}, epoch ${formatCount(epoch)}`;
 
 const Unknown = ({ status }: { status?: StateVersion["status"] }) => (
-  <span className="text-ink-faint">{status === "invalid" ? "nobody passed it" : "not yet"}</span>
+  <span className="text-ink-faint">{status === "invalid" ? "no test passed" : "not yet"}</span>
 );
 
 function Stored({ version, copies }: { version: StateVersion; copies: readonly Copy[] }) {

@@ -85,7 +85,7 @@ const legend = [
   { look: "verified", word: "verified" },
   { look: "pending", word: "not decided yet" },
   { look: "invalid", word: "invalid" },
-  { look: "wrong", word: "a replica holds other bytes" },
+  { look: "wrong", word: "a replica differs" },
 ] as const;
 
 function Legend() {
@@ -97,7 +97,7 @@ function Legend() {
           {word}
         </span>
       ))}
-      <span className="text-ink-faint">Oldest left. Arrow keys walk along the line.</span>
+      <span className="text-ink-faint">Oldest on the left. Use the arrow keys to move.</span>
     </p>
   );
 }

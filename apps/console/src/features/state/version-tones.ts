@@ -11,7 +11,7 @@ export const versionTones: Record<StateVersion["status"], Tone> = {
 export const statusSentences: Record<StateVersion["status"], string> = {
   pending: "Stored by replicas, not decided by the masters yet.",
   verified: "Tested, stored by the replicas and decided by the masters.",
-  invalid: "Never verified and never will be: an acceptance test found its change wrong, or a settlement left it out.",
+  invalid: "Aborted: its change failed an acceptance test or was dropped in a settlement.",
 };
 
 export interface VersionName {

@@ -67,7 +67,7 @@ export function VersionsList({ search, onChange }: ListProps) {
             <VersionsTable versions={shown.versions} onPresence={hold} />
           )}
           <Pages
-            shown={`${plural(count, isOfReads ? "read" : "version")}, newest first.${frozen === null ? "" : " Held still while you are in the table."}`}
+            shown={`${plural(count, isOfReads ? "read" : "version")}, newest first.${frozen === null ? "" : " Updates pause while you are in the table."}`}
             first={search.before === "" ? null : addressOf({ ...search, before: "" })}
             firstTitle="Newest"
             next={data.next === null ? null : addressOf({ ...search, before: data.next })}
@@ -113,10 +113,10 @@ function Filters({ search, onChange }: ListProps) {
   return (
     <search className="mb-4 grid grid-cols-1 items-start gap-3 sm:grid-cols-2 lg:grid-cols-[minmax(0,2fr)_repeat(4,minmax(0,1fr))]">
       <TypedFilter
-        label="Request id"
+        label="Request ID"
         value={search.request}
         onSettle={(request) => filter({ request: request.toLowerCase() })}
-        faultOf={(typed) => (isRequestId(typed.toLowerCase()) ? null : "All 64 hex digits of the id, please.")}
+        faultOf={(typed) => (isRequestId(typed.toLowerCase()) ? null : "Enter all 64 hex digits of the ID.")}
       />
       <SelectField
         label="Execution server"
@@ -145,21 +145,21 @@ function Nothing({ search, keptFrom }: { search: ListProps["search"]; keptFrom: 
   const window = keptFrom !== null && <Window keptFrom={keptFrom} />;
   if (search.show === "reads")
     return (
-      <Empty title="Nothing was read that matches">
-        Of requests that change nothing, replicas remember the newest only, until they restart.
+      <Empty title="No matching reads">
+        Replicas keep only the newest read-only requests, in memory.
         {window}
       </Empty>
     );
   if (search.request !== "" && search.status === "")
     return (
-      <Empty title="This request has made no version">
+      <Empty title="This request wrote no versions">
         A request that only reads, or is refused by the application, changes nothing.
         {window}
       </Empty>
     );
   return (
     <Empty title="No version matches">
-      New versions that match appear here by themselves.
+      New versions that match appear here automatically.
       {window}
     </Empty>
   );
@@ -240,7 +240,7 @@ function VersionRow({ version }: { version: FoundVersion }) {
         <Row>
           <td colSpan={columns} className="px-2.5 pb-2 text-ink-soft text-xs">
             {inert(why)}
-            {toldBy.length === 1 && ` Only ${toldBy[0]} tells of it.`}
+            {toldBy.length === 1 && ` Only ${toldBy[0]} reports it.`}
           </td>
         </Row>
       )}
