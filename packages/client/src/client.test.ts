@@ -246,3 +246,19 @@ test("an operation or key that cannot travel is refused before anything is sent"
   await expect(client.call("balance", {}, { deadlineMs: Number.NaN })).rejects.toThrow("deadlineMs");
   expect(service.calls).toHaveLength(0);
 });
+
+test.each([401, 403, 408, 429])("a refusal with status %i is named and not repeated", async (status) => {
+  const { client, service } = await against((_call, response) =>
+    reply(response, status, { type: "urn:redoubt:shop:sold-out", status }),
+  );
+  expect(await client.call("buy", {}, { deadlineMs: 5_000 })).toMatchObject({ status, refusal: "sold-out" });
+  expect(service.calls).toHaveLength(1);
+});
+
+test("a client without a key sends no Authorization header", async () => {
+  const service = await startTestService((_call, response) => reply(response, 200, []));
+  const client = createClient({ url: service.url });
+  open.push(client, service);
+  expect(await client.call("list", {}, { deadlineMs: 5_000 })).toMatchObject({ reply: [] });
+  expect(service.calls[0]?.authorization).toBe(String(undefined));
+});

@@ -14,7 +14,8 @@ import { isRetried, pauseBefore } from "./retry.ts";
 export interface ClientOptions {
   /** `http://<address>:<port>` of the client API; nothing is ever sent anywhere else. */
   readonly url: string;
-  readonly key: string;
+  /** A client key or an end user's token; absent for anonymous calls. */
+  readonly key?: string;
   /** Source address, e.g. 127.9.0.7; absent = the system chooses. */
   readonly localAddress?: string;
   readonly connectionsMax?: number;
@@ -59,6 +60,8 @@ export interface Answer<Reply = unknown> {
   readonly status: number;
   /** What the operation replied; absent after a refusal and whatever else is no reply of it. */
   readonly reply?: Reply;
+  /** Name of the operation's refusal. It tells a refusal from an error of the cluster with the same status. */
+  readonly refusal?: string;
   /** Parsed JSON; the text itself when it is not JSON. */
   readonly body: unknown;
   readonly bodyText: string;
@@ -159,7 +162,9 @@ export function createClient<Known extends Service = Service>(options: ClientOpt
       const limitMs = Math.min(attemptLimitMs, deadlineMs - elapsed());
       const tried = await tryOnce(() => exchange(endpoint, path, bodyText, headers, limitMs));
       const done = { attempts, idempotencyKey, latencyMs: elapsed() };
-      if (tried.ok && !isRetried(tried.answer.status)) return { ...readAnswer(tried.answer), ...done };
+      const answer = tried.ok ? readAnswer(tried.answer) : undefined;
+      // A refusal is final whatever its status: the same key would get it again.
+      if (answer && (answer.refusal !== undefined || !isRetried(answer.status))) return { ...answer, ...done };
       const pauseMs = pauseBefore({
         attempts,
         leftMs: deadlineMs - elapsed(),
@@ -227,16 +232,23 @@ function readAnswer({
 }: HttpAnswer): Omit<Answer, "attempts" | "idempotencyKey" | "latencyMs"> {
   const requestId = headers["redoubt-request-id"];
   const body = parse(bodyText);
+  const refusal = status >= 400 ? refusalOf(body) : undefined;
   return {
     kind: "answer",
     status,
     headers,
     bodyText,
     body,
+    ...(refusal === undefined ? {} : { refusal }),
     ...(status === 202 ? { held: readHeld(headers, body) } : {}),
     requestId: typeof requestId === "string" ? requestId : undefined,
     replayed: headers["idempotent-replayed"] === "true",
   };
+}
+
+function refusalOf(body: unknown): string | undefined {
+  const { type } = (body ?? {}) as { readonly type?: unknown };
+  return typeof type === "string" ? /^urn:redoubt:[^:]+:([^:]+)$/.exec(type)?.[1] : undefined;
 }
 
 function readHeld({ location = "" }: IncomingHttpHeaders, body: unknown): Held {

@@ -7,7 +7,7 @@ import { LIMITS } from "@redoubt/shared";
 
 export interface Endpoint {
   readonly origin: URL;
-  readonly key: string;
+  readonly key: string | undefined;
   readonly localAddress: string | undefined;
   readonly agent: Agent;
 }
@@ -18,8 +18,8 @@ export interface HttpAnswer {
   readonly bodyText: string;
 }
 
-/** What the service takes as a key. */
-const KEY = /^[\x21-\x7e]{1,512}$/;
+/** What the service takes as a key or token. */
+const KEY = /^[\x21-\x7e]{1,8192}$/;
 /** The longest time a timer of Node can wait: a longer one would be over at once. */
 const TIMER_MS_MAX = 2 ** 31 - 1;
 
@@ -29,7 +29,7 @@ const ANSWER_BYTES_MAX = 2 * LIMITS.replyBytesMax;
 /** Throws RangeError naming the option at fault: `url` must be http, without path, query or credentials. */
 export function openEndpoint(options: {
   readonly url: string;
-  readonly key: string;
+  readonly key?: string | undefined;
   readonly localAddress?: string | undefined;
   readonly connectionsMax: number;
 }): Endpoint {
@@ -38,8 +38,8 @@ export function openEndpoint(options: {
   // Whatever else an address can have would make this differ.
   if (origin?.protocol !== "http:" || origin.href !== `${origin.origin}/`)
     throw new RangeError(`url is ${JSON.stringify(url)}, expected http://<address>:<port>`);
-  if (!KEY.test(key))
-    throw new RangeError("key is not 1 to 512 visible ASCII characters, expected the key of a client");
+  if (key !== undefined && !KEY.test(key))
+    throw new RangeError("key is not 1 to 8192 visible ASCII characters, expected a client key or a token");
   if (!Number.isInteger(connectionsMax) || connectionsMax < 1)
     throw new RangeError(`connectionsMax is ${connectionsMax}, expected 1 or more`);
   const agent = new Agent({ keepAlive: true, maxSockets: connectionsMax, scheduling: "lifo" });
@@ -70,7 +70,7 @@ export function exchange(
         agent,
         signal,
         headers: {
-          authorization: `Bearer ${key}`,
+          ...(key === undefined ? {} : { authorization: `Bearer ${key}` }),
           ...(body === undefined
             ? {}
             : { "content-type": "application/json", "content-length": Buffer.byteLength(body) }),

@@ -29,6 +29,7 @@ interface UpOptions extends CommonOptions {
   readonly tlsCert?: string;
   readonly tlsKey?: string;
   readonly trustProxy: readonly string[];
+  readonly publicUrl?: string;
   readonly database: Record<string, string>;
 }
 
@@ -37,7 +38,7 @@ interface Launched {
   /** With an earlier version, whose place this one has taken: clients were and are served. */
   readonly wasRunning: boolean;
   readonly clientUrl: string;
-  /** Null when there is no door for other machines with a certificate. */
+  /** Null without `--public-url` or a certificate. */
   readonly publicUrl: string | null;
   readonly consoleUrl: string;
   readonly administrator: { readonly email: string; readonly password: string } | null;
@@ -91,6 +92,7 @@ export function registerUp(program: Command): void {
         several,
         [],
       )
+      .option("--public-url <url>", "the URL by which clients know the service, for links in its replies")
       .option("--no-drills", "refuse drills in this cluster")
       .option("--production", "with --app: its first version is not on trial, and clients are not told of its faults")
       .option("--detach", "return when everything is ready; the cluster goes on", false)
@@ -163,6 +165,7 @@ export async function up(
           tlsCert: fileOrNone(options.tlsCert),
           tlsKey: fileOrNone(options.tlsKey),
           trustProxy: options.trustProxy,
+          publicUrl: options.publicUrl,
         },
       },
     },

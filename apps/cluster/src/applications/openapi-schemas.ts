@@ -20,6 +20,13 @@ export class ComponentSchemas {
     return Object.fromEntries(this.#components);
   }
 
+  /** The component that a placed schema refers to, or the schema itself. */
+  resolve(placed: JsonSchema): JsonSchema {
+    const { $ref } = placed;
+    const component = typeof $ref === "string" ? this.#components.get($ref.slice(COMPONENTS.length)) : undefined;
+    return component ? this.resolve(component) : placed;
+  }
+
   /** The schema for a place in the document; `name` is for what needs a name and has none. */
   place(schema: JsonSchema, name: string): JsonSchema {
     const { $schema: _, $defs, ...root } = schema;

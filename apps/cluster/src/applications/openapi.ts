@@ -1,6 +1,17 @@
 /** The client API of an application as OpenAPI 3.1, from the contract's own JSON Schemas (`GET /v1/openapi.json`). */
-import type { ContractJson, OperationContract } from "@redoubt/application";
+import type { ContractJson, JsonSchema, OperationContract, OperationRoute } from "@redoubt/application";
 import { refusalType } from "@redoubt/application";
+import {
+  anyOf,
+  clientInput,
+  clientOutput,
+  type Failure,
+  routeFailure,
+  routeRequest,
+  schemaOfBody,
+  securityOf,
+  securitySchemes,
+} from "./openapi-routes.ts";
 import { ComponentSchemas } from "./openapi-schemas.ts";
 
 type Json = Readonly<Record<string, unknown>>;
@@ -59,7 +70,7 @@ const requestPath: Json = {
 /** Problems that the infrastructure itself may answer with, whatever the operation. */
 const INFRASTRUCTURE_PROBLEMS: readonly (readonly [status: string, description: string])[] = [
   ["400", "The request is malformed; the problem names each field"],
-  ["401", "The client key is absent or wrong"],
+  ["401", "The client key or token is absent or wrong"],
   ["403", "The request was blocked or quarantined"],
   ["410", "The idempotency key is older than the window in which it is remembered"],
   ["413", "The request is too large"],
@@ -76,9 +87,26 @@ export function openApiOf(contract: ContractJson): Json {
   const paths: Record<string, Json> = { "/v1/requests/{id}": requestPath };
   const schemas = new ComponentSchemas({ RequestStatus: REQUEST_STATUS_SCHEMA, Problem: PROBLEM_SCHEMA });
   for (const operation of Object.values(contract.operations)) {
-    const post = operationJson(contract, operation, schemas);
-    paths[`/v1/operations/${operation.name}`] = { post };
-    if (operation.route) paths[operation.route.path] = { post: { ...post, operationId: `${operation.name}-route` } };
+    const { name, route } = operation;
+    // Built-in operations are not for clients.
+    if (name.startsWith("$")) continue;
+    const input = schemas.place(clientInput(operation), `${name}.input`);
+    const output = schemas.place(clientOutput(operation), `${name}.output`);
+    const post = operationJson(contract, operation, input, output);
+    paths[`/v1/operations/${name}`] = { post };
+    if (!route) continue;
+    const { requestBody: _, ...common } = post;
+    const request = routeRequest(route, input, schemas.resolve(input));
+    paths[route.path] = {
+      ...paths[route.path],
+      [route.method.toLowerCase()]: {
+        ...common,
+        ...request,
+        operationId: `${name}-route`,
+        parameters: [...request.parameters, ...(route.method === "GET" && operation.readOnly ? [] : [IDEMPOTENCY_KEY])],
+        responses: responsesOf(contract, operation, output, route),
+      },
+    };
   }
   return {
     openapi: "3.1.0",
@@ -87,41 +115,62 @@ export function openApiOf(contract: ContractJson): Json {
     security: [{ clientKey: [] }],
     paths,
     components: {
-      securitySchemes: { clientKey: { type: "http", scheme: "bearer" } },
+      securitySchemes: securitySchemes(contract),
       schemas: schemas.all,
     },
   };
 }
 
-function operationJson(contract: ContractJson, operation: OperationContract, schemas: ComponentSchemas): Json {
-  const input = schemas.place(operation.input, `${operation.name}.input`);
-  const output = schemas.place(operation.output, `${operation.name}.output`);
+const IDEMPOTENCY_KEY: Json = {
+  name: "Idempotency-Key",
+  in: "header",
+  required: false,
+  description: "Repeating a request with the same key takes effect once and gives the same reply",
+  schema: { type: "string", maxLength: 256 },
+};
+
+function operationJson(
+  contract: ContractJson,
+  operation: OperationContract,
+  input: JsonSchema,
+  output: JsonSchema,
+): Json {
   return {
     operationId: operation.name,
     summary: operation.title,
     ...(operation.description ? { description: operation.description } : {}),
-    parameters: [
-      {
-        name: "Idempotency-Key",
-        in: "header",
-        required: false,
-        description: "Repeating a request with the same key takes effect once and gives the same reply",
-        schema: { type: "string", maxLength: 256 },
-      },
-    ],
+    ...securityOf(contract, operation),
+    parameters: [IDEMPOTENCY_KEY],
     requestBody: { required: true, content: { "application/json": { schema: input } } },
     responses: responsesOf(contract, operation, output),
   };
 }
 
-function responsesOf(contract: ContractJson, operation: OperationContract, output: Json): Json {
-  const descriptions = new Map(INFRASTRUCTURE_PROBLEMS.map(([status, text]) => [status, [text]]));
-  for (const [name, { status, title }] of Object.entries(operation.refusals)) {
-    const texts = descriptions.get(String(status)) ?? [];
-    descriptions.set(String(status), [...texts, `${title} (${refusalType(contract, name)})`]);
-  }
+function failuresOf(contract: ContractJson, operation: OperationContract, isRoute: boolean): Failure[] {
+  const own = INFRASTRUCTURE_PROBLEMS.map(([status, description]) => ({ status: Number(status), description }));
+  const refusals = Object.entries(operation.refusals).map(([name, { status, title, body }]) =>
+    isRoute && body !== undefined
+      ? { status, description: title, body: { ...schemaOfBody(body), examples: [body] } }
+      : { status, description: `${title} (${refusalType(contract, name)})` },
+  );
+  return [...(isRoute ? own.map((failure) => routeFailure(contract, failure)) : own), ...refusals];
+}
+
+function failureResponse(failures: readonly Failure[]): Json {
+  const bodies = failures.map(({ body }) => body).filter((body) => body !== undefined);
+  return {
+    description: failures.map(({ description }) => description).join("; or: "),
+    content: {
+      ...(bodies.length > 0 && { "application/json": { schema: anyOf(bodies) } }),
+      ...(bodies.length < failures.length && { "application/problem+json": { schema: { $ref: PROBLEM } } }),
+    },
+  };
+}
+
+/** Without `route`: the responses of `POST /v1/operations/{name}`. */
+function responsesOf(contract: ContractJson, operation: OperationContract, output: Json, route?: OperationRoute): Json {
   const responses: Record<string, Json> = {
-    "200": {
+    [route?.status ?? 200]: {
       description: "Done",
       headers: {
         "Redoubt-Request-Id": { schema: { type: "string" } },
@@ -130,7 +179,7 @@ function responsesOf(contract: ContractJson, operation: OperationContract, outpu
           description: "The reply of an earlier request",
         },
       },
-      content: { "application/json": { schema: output } },
+      ...(route?.status !== 204 && { content: { "application/json": { schema: output } } }),
     },
   };
   if (operation.onQuarantine === "hold")
@@ -143,10 +192,8 @@ function responsesOf(contract: ContractJson, operation: OperationContract, outpu
       },
       content: { "application/json": { schema: { $ref: REQUEST_STATUS } } },
     };
-  for (const [status, texts] of descriptions)
-    responses[status] = {
-      description: texts.join("; or: "),
-      content: { "application/problem+json": { schema: { $ref: PROBLEM } } },
-    };
+  const failures = failuresOf(contract, operation, route !== undefined);
+  for (const { status } of failures)
+    responses[status] ??= failureResponse(failures.filter((each) => each.status === status));
   return responses;
 }

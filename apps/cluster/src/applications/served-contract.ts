@@ -5,6 +5,7 @@
 import type { ContractJson, ContractProblem, JsonSchema } from "@redoubt/application";
 import type { Hasher, RegulatedApplication, RegulatedOperation } from "@redoubt/protocol";
 import { LIMITS } from "@redoubt/shared";
+import { RouteTable } from "../client-api/route-table.ts";
 import { createApplicationPort } from "../components/application-port.ts";
 import { createHasher } from "../runtime/hasher.ts";
 import type { LoadedApplication } from "./load-application.ts";
@@ -18,7 +19,7 @@ type ValidateValue = (operation: string, input: unknown) => ReturnType<Regulated
 export interface ServedContract {
   readonly regulated: RegulatedApplication;
   readonly validateValue: ValidateValue;
-  readonly routes: ReadonlyMap<string, string>;
+  readonly routes: RouteTable;
   readonly openApi: unknown;
 }
 
@@ -47,8 +48,7 @@ export function serveContract(
     validate: (operation, inputText) => validateValue(operation, JSON.parse(inputText)),
     genesisObjects: contract.genesis.map(({ object }) => object),
   };
-  const routes = new Map<string, string>();
-  for (const [name, { route }] of Object.entries(contract.operations)) if (route) routes.set(route.path, name);
+  const routes = new RouteTable(contract);
   return { regulated, validateValue, routes, openApi: openApiOf(contract) };
 }
 
@@ -73,7 +73,7 @@ export function servingProblems(contract: ContractJson): ContractProblem[] {
 /** Schemas of inputs and replies as readers of the document find them. */
 function documentedSchemas(openApi: unknown): JsonSchema[] {
   const { paths, components } = openApi as {
-    paths: Readonly<Record<string, { post?: { requestBody: Body; responses: Readonly<Record<string, Body>> } }>>;
+    paths: Readonly<Record<string, { post?: { requestBody?: Body; responses: Readonly<Record<string, Body>> } }>>;
     components: unknown;
   };
   return Object.values(paths).flatMap(({ post }) =>

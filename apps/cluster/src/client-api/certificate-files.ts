@@ -87,3 +87,9 @@ export function watchCertificate(
   }, lookMs).unref();
   return () => clearInterval(timer);
 }
+
+/** The URL under which clients find the certificate valid; `address` stands in when it has only wildcard names. */
+export function certificateUrl({ names }: ClientCertificate, address: string, port: number): string {
+  const name = names.find((each) => !each.startsWith("*")) ?? address;
+  return `https://${name.includes(":") ? `[${name}]` : name}:${port}`;
+}

@@ -176,12 +176,6 @@ describe("an operation", () => {
     await ask(api, { headers: { authorization: "Basic abc" } });
     expect(admitted.map(({ credentialDigest }) => credentialDigest)).toEqual([undefined, undefined]);
   });
-
-  test("can be called by the contract's own route", async () => {
-    const { api, admitted } = await start({ ownRoutes: new Map([["/transfers", "transfer"]]) });
-    expect((await ask(api, { path: "/transfers?x=1" })).status).toBe(200);
-    expect(admitted[0]?.operation).toBe("transfer");
-  });
 });
 
 describe("what is not in order", () => {

@@ -6,15 +6,25 @@
 import { createHash } from "node:crypto";
 import { type AdmitRequest, problemResponse } from "@redoubt/protocol";
 import { LIMITS } from "@redoubt/shared";
-import type { ClientCertificate } from "./certificate-files.ts";
+import { type ClientCertificate, certificateUrl } from "./certificate-files.ts";
 import { AMBIGUOUS, clientAddress, TrustedProxies } from "./client-address.ts";
 import type { Connection } from "./connection.ts";
 import { type Answer, httpProblemResponse } from "./http-problems.ts";
 import { HttpServer, type HttpServerLimits } from "./http-server.ts";
-import { mediaTypeProblem, type RequestInput, readInput, tooLarge, type ValidateInput } from "./request-input.ts";
+import {
+  checkInput,
+  mediaTypeProblem,
+  parseBody,
+  type RequestInput,
+  tooLarge,
+  type ValidateInput,
+} from "./request-input.ts";
 import { METHODS } from "./request-line.ts";
 import type { HttpRequest } from "./request-parser.ts";
-import { findRoute } from "./routes.ts";
+import { errorAnswer, routeAnswer } from "./route-answer.ts";
+import { routeInput, withPublicUrl } from "./route-input.ts";
+import { type OwnRoute, RouteTable } from "./route-table.ts";
+import { findRoute, type Route } from "./routes.ts";
 
 export interface LookUpRequest {
   readonly exchange: string;
@@ -44,8 +54,10 @@ export interface ClientApiConfiguration {
   readonly certificate?: ClientCertificate | undefined;
   /** 0: any free one. */
   readonly port: number;
-  /** The contract's own paths → operation. Read for each request: versions change while it serves. */
-  readonly ownRoutes?: ReadonlyMap<string, string>;
+  /** The contract's routes, CORS and errors. Read for each request: versions change while it serves. */
+  readonly ownRoutes?: RouteTable;
+  /** Fills `publicUrl()` fields. Default: the certificate's name, otherwise the address on which it listens. */
+  readonly publicUrl?: string | undefined;
   /** OpenAPI document, served as it is. Read for each request. */
   readonly openApi: unknown;
   /** Addresses and networks of proxies whose word about a client's address is taken. */
@@ -90,14 +102,13 @@ export async function openClientApi(configuration: ClientApiConfiguration, ports
   const limits = { ...CLIENT_API_LIMITS, ...configuration.limits };
   const exchanges = new Exchanges(configuration, ports, limits);
   const server = new HttpServer(limits, exchanges, configuration.certificate);
-  const port = await listenAtAll(server, configuration).catch(async (error: unknown) => {
+  const port = await listenAtAll(server, configuration, exchanges).catch(async (error: unknown) => {
     // All of them or none: another process may be waiting for the first one.
     await server.close();
     throw error;
   });
-  const host = configuration.host.includes(":") ? `[${configuration.host}]` : configuration.host;
   return {
-    url: `http://${host}:${port}`,
+    url: plainUrl(configuration.host, port),
     port,
     respond: (exchange, answer) => exchanges.respond(exchange, answer),
     renewCertificate: (certificate) => server.renewCertificate(certificate),
@@ -109,11 +120,21 @@ export async function openClientApi(configuration: ClientApiConfiguration, ports
   };
 }
 
+const plainUrl = (host: string, port: number): string => `http://${host.includes(":") ? `[${host}]` : host}:${port}`;
+
+function publicUrlOf({ publicUrl, certificate, host }: ClientApiConfiguration, port: number): string {
+  const address = host === "0.0.0.0" || host === "::" ? "127.0.0.1" : host;
+  return publicUrl ?? (certificate ? certificateUrl(certificate, address, port) : plainUrl(address, port));
+}
+
 async function listenAtAll(
   server: HttpServer,
-  { host, port, otherHosts = [] }: ClientApiConfiguration,
+  configuration: ClientApiConfiguration,
+  exchanges: Exchanges,
 ): Promise<number> {
+  const { host, port, otherHosts = [] } = configuration;
   const chosen = await server.listen(host, port);
+  exchanges.publicUrl = publicUrlOf(configuration, chosen);
   for (const other of otherHosts) await server.listen(other, chosen);
   return chosen;
 }
@@ -127,12 +148,14 @@ const TWO_CLIENTS = httpProblemResponse({
   got: "another one, or none that can be read",
 });
 
-const NO_ROUTES: ReadonlyMap<string, string> = new Map();
+type OperationCall = Extract<Route, { kind: "operation" | "own" }>;
 
 interface Waiting {
   readonly connection: Connection;
   /** It may take effect whatever becomes of the connection. */
   readonly isOperation: boolean;
+  /** Gives the answer its form; undefined for the paths under /v1. */
+  readonly route: OwnRoute | undefined;
 }
 
 interface Sender {
@@ -142,6 +165,8 @@ interface Sender {
 }
 
 class Exchanges {
+  /** Known once the port is. */
+  publicUrl = "";
   readonly #ports: ClientApiPorts;
   readonly #limits: ClientApiLimits;
   readonly #configuration: ClientApiConfiguration;
@@ -163,6 +188,10 @@ class Exchanges {
     return plain.startsWith("127.") || plain === "::1" || this.#trustedProxies.has(plain);
   }
 
+  corsLines(origin: string | undefined): string {
+    return this.#configuration.ownRoutes?.cors?.headerLines(origin) ?? "";
+  }
+
   onRequest(request: HttpRequest, connection: Connection): void {
     const { method, target } = request.line;
     if (!METHODS.has(method)) {
@@ -176,16 +205,22 @@ class Exchanges {
       connection.answer(TWO_CLIENTS);
       return;
     }
-    const route = findRoute(method, target, this.#configuration.ownRoutes ?? NO_ROUTES);
-    if (route.kind === "operation") this.#operate(request, connection, sender, route.operation);
+    const routes = this.#configuration.ownRoutes ?? RouteTable.EMPTY;
+    const preflight = method === "OPTIONS" ? routes.cors?.preflight(request.fields) : undefined;
+    if (preflight) {
+      connection.answer(preflight);
+      return;
+    }
+    const route = findRoute(method, target, routes);
+    if (route.kind === "operation" || route.kind === "own") this.#operate(request, connection, sender, route, routes);
     else if (request.body === "too-large") {
       const expected = `at most ${this.#limits.bodyBytesMax} bytes`;
       connection.answer(httpProblemResponse({ name: "too-large", field: "body", expected }));
     } else if (route.kind === "request") this.#lookUp(connection, sender, route.requestId);
-    else connection.answer(this.#page(route));
+    else connection.answer(this.#page(route, method, routes));
   }
 
-  #page(route: Exclude<ReturnType<typeof findRoute>, { kind: "operation" | "request" }>): Answer {
+  #page(route: Exclude<Route, OperationCall | { kind: "request" }>, method: string, routes: RouteTable): Answer {
     switch (route.kind) {
       case "openapi":
         return json(200, this.#openApiText());
@@ -197,10 +232,13 @@ class Exchanges {
       }
       case "server":
         return { status: 200, headers: { allow: "GET, HEAD, POST" }, bodyText: "" };
-      case "method": {
-        const answer = problemResponse("method-not-allowed");
-        return { ...answer, headers: { ...answer.headers, allow: route.allow } };
-      }
+      case "method":
+        return methodNotAllowed(route.allow);
+      case "own-method":
+        if (method === "OPTIONS" && routes.cors) return { status: 204, headers: { allow: route.allow }, bodyText: "" };
+        return errorAnswer(routes.errors, methodNotAllowed(route.allow));
+      case "own-unknown":
+        return errorAnswer(routes.errors, problemResponse("not-found"));
       case "unknown":
         return problemResponse("not-found");
     }
@@ -216,7 +254,7 @@ class Exchanges {
     const waiting = this.#waiting.get(exchange);
     if (!waiting) return;
     this.#waiting.delete(exchange);
-    waiting.connection.answer(answer);
+    waiting.connection.answer(waiting.route ? routeAnswer(waiting.route, answer) : answer);
   }
 
   onClosed({ exchange }: Connection): void {
@@ -229,10 +267,17 @@ class Exchanges {
       this.respond(exchange, problemResponse(isOperation ? "outcome-unknown" : "not-ready", { retryAfterSeconds: 1 }));
   }
 
-  #operate(request: HttpRequest, connection: Connection, sender: Sender, operation: string): void {
-    const exchange = this.#begin(connection, true);
+  #operate(
+    request: HttpRequest,
+    connection: Connection,
+    sender: Sender,
+    call: OperationCall,
+    routes: RouteTable,
+  ): void {
+    const exchange = this.#begin(connection, true, call.kind === "own" ? call.route : undefined);
     if (exchange === undefined) return;
-    const input = this.#input(request, operation);
+    const { operation } = call.kind === "own" ? call.route : call;
+    const input = this.#input(request, call, operation, routes);
     const { idempotencyKey: key } = request.fields;
     this.#ports.onAdmit({
       exchange,
@@ -245,9 +290,12 @@ class Exchanges {
     });
   }
 
-  #input({ fields, body }: HttpRequest, operation: string): RequestInput {
+  #input({ fields, body }: HttpRequest, call: OperationCall, operation: string, routes: RouteTable): RequestInput {
     if (body === "too-large") return tooLarge(this.#limits.bodyBytesMax);
-    return mediaTypeProblem(fields) ?? readInput(body, operation, this.#ports.validateInput);
+    const parsed = call.kind === "own" ? routeInput(call, fields, body) : (mediaTypeProblem(fields) ?? parseBody(body));
+    if (!parsed.ok) return parsed;
+    const input = withPublicUrl(parsed.value, routes.publicUrlFieldsOf(operation), this.publicUrl);
+    return checkInput(input, operation, this.#ports.validateInput);
   }
 
   #lookUp(connection: Connection, sender: Sender, requestId: string): void {
@@ -267,16 +315,21 @@ class Exchanges {
       : { address, authorization, credentialDigest: createHash("sha256").update(key).digest("hex") };
   }
 
-  #begin(connection: Connection, isOperation: boolean): string | undefined {
+  #begin(connection: Connection, isOperation: boolean, route?: OwnRoute): string | undefined {
     if (this.#waiting.size >= this.#limits.exchangesMax) {
-      connection.answer(problemResponse("overloaded", { retryAfterSeconds: 1 }));
+      connection.answer(errorAnswer(route?.errors, problemResponse("overloaded", { retryAfterSeconds: 1 })));
       return undefined;
     }
     const exchange = `exchange-${++this.#last}`;
     connection.exchange = exchange;
-    this.#waiting.set(exchange, { connection, isOperation });
+    this.#waiting.set(exchange, { connection, isOperation, route });
     return exchange;
   }
+}
+
+function methodNotAllowed(allow: string): Answer {
+  const answer = problemResponse("method-not-allowed");
+  return { ...answer, headers: { ...answer.headers, allow } };
 }
 
 const json = (status: number, bodyText: string): Answer => ({

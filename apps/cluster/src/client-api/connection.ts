@@ -38,6 +38,8 @@ export interface ConnectionPorts {
   heldBytes: number;
   /** A whole request, to be answered by {@link Connection.answer}, at once or later. */
   onRequest(request: HttpRequest, connection: Connection): void;
+  /** CORS header lines for an answer to this origin; empty without CORS. */
+  corsLines(origin: string | undefined): string;
   /** It is closed, perhaps before it was answered. */
   onClosed(connection: Connection): void;
 }
@@ -224,7 +226,8 @@ export class Connection {
   }
 
   #say(answer: Answer, isKept: boolean, isHead = false): void {
-    this.#text += responseText(answer, { isHead, keptSeconds: isKept ? this.#keptSeconds : undefined });
+    const corsLines = this.#ports.corsLines(this.#parser.origin);
+    this.#text += responseText(answer, { isHead, keptSeconds: isKept ? this.#keptSeconds : undefined, corsLines });
     if (!isKept) this.#isOver = true;
   }
 

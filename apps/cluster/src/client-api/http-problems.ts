@@ -7,6 +7,7 @@ import { type FieldProblem, PROBLEM_TYPE_BASE, type RespondEffect } from "@redou
 const PROBLEMS = {
   "malformed-request": { status: 400, title: "The request is malformed" },
   "encryption-required": { status: 400, title: "This door speaks HTTPS" },
+  "origin-not-allowed": { status: 403, title: "Requests from this origin are not allowed" },
   "request-timeout": { status: 408, title: "The request did not arrive in time" },
   "too-large": { status: 413, title: "The request is too large" },
   "target-too-long": { status: 414, title: "The address of the request is too long" },

@@ -11,7 +11,7 @@ export interface HttpServerLimits extends ConnectionLimits {
   readonly connectionsMax: number;
 }
 
-export interface HttpServerPorts {
+export interface HttpServerPorts extends Partial<Pick<ConnectionPorts, "corsLines">> {
   /** To be answered by {@link Connection.answer}. */
   onRequest(request: HttpRequest, connection: Connection): void;
   /** The connection is closed. */
@@ -92,6 +92,10 @@ export class HttpServer implements ConnectionPorts {
 
   onRequest(request: HttpRequest, connection: Connection): void {
     this.#ports.onRequest(request, connection);
+  }
+
+  corsLines(origin: string | undefined): string {
+    return this.#ports.corsLines?.(origin) ?? "";
   }
 
   onClosed(connection: Connection): void {

@@ -13,6 +13,9 @@ export class RequestFields {
   idempotencyKey: string | undefined = undefined;
   forwardedFor: string | undefined = undefined;
   forwarded: string | undefined = undefined;
+  origin: string | undefined = undefined;
+  corsMethod: string | undefined = undefined;
+  corsHeaders: string | undefined = undefined;
 }
 
 export interface KnownField {
@@ -35,6 +38,10 @@ const KNOWN: readonly KnownField[] = [
   { key: "idempotencyKey", name: "Idempotency-Key", isList: false },
   { key: "forwardedFor", name: "X-Forwarded-For", isList: true },
   { key: "forwarded", name: "Forwarded", isList: true },
+  // Two origins are joined, and then match no allowed one.
+  { key: "origin", name: "Origin", isList: true },
+  { key: "corsMethod", name: "Access-Control-Request-Method", isList: true },
+  { key: "corsHeaders", name: "Access-Control-Request-Headers", isList: true },
 ];
 
 const BY_LENGTH: readonly (readonly KnownField[])[] = Array.from({ length: 32 }, (_, length) =>

@@ -8,9 +8,15 @@ import { canonicalJson } from "@redoubt/shared";
 import type { RequestFields } from "./request-fields.ts";
 import { parseStrictJson } from "./strict-json.ts";
 
-export type RequestInput =
-  | { readonly ok: true; readonly inputText: string; readonly validatedBy: string }
-  | { readonly ok: false; readonly problem: InputProblem };
+interface Refused {
+  readonly ok: false;
+  readonly problem: InputProblem;
+}
+
+export type RequestInput = { readonly ok: true; readonly inputText: string; readonly validatedBy: string } | Refused;
+
+/** An input that has not been validated yet. */
+export type ParsedInput = { readonly ok: true; readonly value: unknown } | Refused;
 
 export interface ValidatedInput {
   /** By field; empty when the contract allows it, or has no such operation. */
@@ -22,24 +28,19 @@ export interface ValidatedInput {
 /** What is wrong with an input. */
 export type ValidateInput = (operation: string, input: unknown) => ValidatedInput;
 
-const problem = (
-  status: InputProblem["status"],
-  detail: string,
-  errors: readonly FieldProblem[] = [],
-): RequestInput => ({
+const problem = (status: InputProblem["status"], detail: string, errors: readonly FieldProblem[] = []): Refused => ({
   ok: false,
   problem: { status, detail, errors },
 });
 
-export const tooLarge = (bytesMax: number): RequestInput =>
-  problem(413, `The body must have at most ${bytesMax} bytes.`);
+export const tooLarge = (bytesMax: number): Refused => problem(413, `The body must have at most ${bytesMax} bytes.`);
 
 const JSON_TYPE = /^application\/(?:[a-z0-9.+-]+\+)?json$/;
 /** RFC 9110 §8.3.2 has the quotation marks, everyday clients the name without its hyphen; ASCII is a part of it. */
 const UTF8_CHARSET = /^charset=("?)(?:utf-?8|us-ascii)\1$/;
 
 /** `undefined` when the media type is one that is read. */
-export function mediaTypeProblem({ contentType, contentEncoding }: RequestFields): RequestInput | undefined {
+export function mediaTypeProblem({ contentType, contentEncoding }: RequestFields): Refused | undefined {
   if (contentType !== "application/json") {
     const [type = "", ...parameters] = (contentType ?? "").toLowerCase().split(";");
     if (!JSON_TYPE.test(type.trim())) return problem(415, "Content-Type must be application/json.");
@@ -53,7 +54,7 @@ export function mediaTypeProblem({ contentType, contentEncoding }: RequestFields
 
 const BYTE_ORDER_MARK = "\ufeff";
 
-export function readInput(body: Buffer, operation: string, validate: ValidateInput): RequestInput {
+export function parseBody(body: Buffer): ParsedInput {
   if (!isUtf8(body)) return problem(400, "The body must be UTF-8.");
   const text = body.toString("utf8");
   // Some editors and platforms put a mark before all text they write; it says nothing (RFC 8259 §8.1).
@@ -63,10 +64,15 @@ export function readInput(body: Buffer, operation: string, validate: ValidateInp
     const where = `${field === "" ? "" : ` in ${field}`} at line ${line}, column ${column} (position ${position})`;
     return problem(400, `The body must be JSON: ${message}${where}.`, [{ field, expected: message }]);
   }
-  const { problems: errors, validatedBy } = validate(operation, parsed.value);
-  if (errors.length > 0) return problem(400, sentence(errors), errors);
-  return { ok: true, inputText: canonicalJson(parsed.value), validatedBy };
+  return parsed;
 }
+
+export function checkInput(input: unknown, operation: string, validate: ValidateInput): RequestInput {
+  const { problems, validatedBy } = validate(operation, input);
+  return problems.length > 0 ? invalidInput(problems) : { ok: true, inputText: canonicalJson(input), validatedBy };
+}
+
+export const invalidInput = (errors: readonly FieldProblem[]): Refused => problem(400, sentence(errors), errors);
 
 const SHOWN_MAX = 8;
 

@@ -88,6 +88,11 @@ export class RequestParser {
     return this.#line.method;
   }
 
+  /** The Origin field of the latest request, as far as its header has been read. */
+  get origin(): string | undefined {
+    return this.#fields.origin;
+  }
+
   get isInHead(): boolean {
     return this.#stage === "line" || this.#stage === "fields";
   }

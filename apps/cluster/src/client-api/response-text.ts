@@ -21,13 +21,20 @@ export interface ResponseManner {
   readonly isHead: boolean;
   /** How long the connection stays open for another request; undefined: it is closed now. */
   readonly keptSeconds: number | undefined;
+  /** CORS header lines, each with its line end. */
+  readonly corsLines: string;
 }
 
-/** Names and values of the headers are ours, never a client's text. */
-export function responseText({ status, headers, bodyText }: Answer, { isHead, keptSeconds }: ResponseManner): string {
-  let text = `HTTP/1.1 ${status} ${STATUS_CODES[status] ?? ""}\r\n`;
+/** Names and values of the headers are ours; the only client's text is the checked header names of a preflight. */
+export function responseText(
+  { status, headers, bodyText }: Answer,
+  { isHead, keptSeconds, corsLines }: ResponseManner,
+): string {
+  let text = `HTTP/1.1 ${status} ${STATUS_CODES[status] ?? ""}\r\n${corsLines}`;
   for (const name in headers) text += `${name}: ${headers[name]}\r\n`;
-  text += `content-length: ${Buffer.byteLength(bodyText)}\r\ncache-control: no-store\r\nx-content-type-options: nosniff\r\ndate: ${currentDate()}\r\n`;
+  // RFC 9110 §8.6 forbids a length in a 204.
+  if (status !== 204) text += `content-length: ${Buffer.byteLength(bodyText)}\r\n`;
+  text += `cache-control: no-store\r\nx-content-type-options: nosniff\r\ndate: ${currentDate()}\r\n`;
   text +=
     keptSeconds === undefined
       ? "connection: close\r\n\r\n"

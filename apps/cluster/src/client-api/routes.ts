@@ -1,5 +1,8 @@
 /** Which route a method and path name. Pure. */
+import type { RouteMatch, RouteTable } from "./route-table.ts";
+
 export type Route =
+  | RouteMatch
   | { readonly kind: "operation"; readonly operation: string }
   | { readonly kind: "request"; readonly requestId: string }
   | { readonly kind: "openapi" | "health" | "ready" | "server" | "unknown" }
@@ -14,13 +17,11 @@ const PLAIN: Readonly<Record<string, Route>> = {
   "/readyz": { kind: "ready" },
 };
 
-/** `ownRoutes`: the contract's own paths → operation. */
-export function findRoute(method: string, url: string, ownRoutes: ReadonlyMap<string, string>): Route {
+/** The API's own paths win over the contract's routes. */
+export function findRoute(method: string, url: string, ownRoutes: RouteTable): Route {
   const queryAt = url.indexOf("?");
   const path = queryAt < 0 ? url : url.slice(0, queryAt);
   if (path === "*") return { kind: "server" };
-  const own = ownRoutes.get(path);
-  if (own !== undefined) return method === "POST" ? { kind: "operation", operation: own } : only("POST");
   if (path.startsWith(OPERATIONS)) {
     const operation = lastSegment(path, OPERATIONS);
     if (operation === undefined) return { kind: "unknown" };
@@ -33,7 +34,7 @@ export function findRoute(method: string, url: string, ownRoutes: ReadonlyMap<st
     return isRead ? { kind: "request", requestId } : only("GET, HEAD");
   }
   const route = Object.hasOwn(PLAIN, path) ? PLAIN[path] : undefined;
-  if (!route) return { kind: "unknown" };
+  if (!route) return ownRoutes.match(method, path, url.slice(path.length + 1));
   return isRead ? route : only("GET, HEAD");
 }
 

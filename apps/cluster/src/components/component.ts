@@ -23,6 +23,7 @@ const commonSettings = z.object({
   clientCertificate: z.string().optional(),
   clientKey: z.string().optional(),
   trustedProxies: z.string().default(""),
+  publicUrl: z.string().optional(),
 });
 
 export interface CommonSettings {
@@ -35,6 +36,7 @@ export interface CommonSettings {
   readonly clientPort: number;
   readonly clientTls: { readonly certificate: string; readonly key: string } | undefined;
   readonly trustedProxies: readonly string[];
+  readonly publicUrl: string | undefined;
 }
 
 const list = (text: string): string[] => text.split(",").filter((item) => item.length > 0);
@@ -59,6 +61,7 @@ export function readCommonSettings(environment: ServerEnvironment): CommonSettin
     clientPort: clientApiPort,
     clientTls: certificate !== undefined && key !== undefined ? { certificate, key } : undefined,
     trustedProxies: list(parsed.data.trustedProxies),
+    publicUrl: parsed.data.publicUrl,
   };
 }
 

@@ -5,6 +5,7 @@ export const doorSchema = z.object({
   address: z.string(),
   tls: z.object({ certificate: z.string(), key: z.string() }).optional(),
   trustedProxies: z.array(z.string()),
+  publicUrl: z.string().optional(),
 });
 export type Door = z.infer<typeof doorSchema>;
 
@@ -14,5 +15,6 @@ export const doorOptionsSchema = z.object({
   tlsCert: z.string().optional(),
   tlsKey: z.string().optional(),
   trustProxy: z.array(z.string()).default([]),
+  publicUrl: z.string().optional(),
 });
 export type DoorOptions = z.infer<typeof doorOptionsSchema>;

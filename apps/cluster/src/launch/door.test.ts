@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { writeCertificate } from "../client-api/certificate.test-support.ts";
-import { doorAddresses, doorOf, publicUrl } from "./door.ts";
+import { doorAddresses, doorOf, doorSettings, publicUrl } from "./door.ts";
 import type { DoorOptions } from "./door-file.ts";
 import { UsageError } from "./options.ts";
 
@@ -27,7 +27,16 @@ describe("the door for clients from elsewhere", () => {
     expect(doorOf(first, back)).toBeUndefined();
   });
 
+  test("keeps the public URL without a trailing slash until it is taken back", () => {
+    const door = doorOf(undefined, given({ publicUrl: "https://API.example.com/todos/" }));
+    expect(doorSettings(doorOf(door, given({}))).publicUrl).toBe("https://api.example.com/todos");
+    expect(publicUrl(door, 7400)).toBe("https://api.example.com/todos");
+    expect(doorOf(door, given({ publicUrl: "none" }))).toBeUndefined();
+  });
+
   test.each([
+    [{ publicUrl: "api.example.com:80" }, "--public-url: an http or https URL"],
+    [{ publicUrl: "https://api.example.com/?a=1" }, "--public-url: an http or https URL"],
     [{ clientAddress: "service.example" }, "--client-address service.example: an address of this machine expected"],
     [{ clientAddress: "0.0.0.0" }, "--client-address 0.0.0.0: --tls-cert and --tls-key expected too"],
     [{ tlsCert: "/a" }, "--tls-key: expected too"],

@@ -3,7 +3,8 @@
  * clients. It is said with `redoubt up` and kept in the data folder; unlike what a cluster is, it may be said anew at every start.
  */
 import { isIP } from "node:net";
-import { type ClientCertificate, readCertificate } from "../client-api/certificate-files.ts";
+import { PUBLIC_URL_LENGTH_MAX } from "@redoubt/application";
+import { certificateUrl, readCertificate } from "../client-api/certificate-files.ts";
 import { TrustedProxies } from "../client-api/client-address.ts";
 import type { ClusterFile } from "./cluster-file.ts";
 import type { Door, DoorOptions } from "./door-file.ts";
@@ -28,13 +29,27 @@ export function doorOf(recorded: Door | undefined, given: DoorOptions): Door | u
   };
   const tls = tlsOf(before.tls, tlsCert, tlsKey);
   if (tls) door.tls = tls;
+  const url = given.publicUrl ?? before.publicUrl;
+  if (url !== undefined && url !== NONE) door.publicUrl = checkPublicUrl(url);
   named("--trust-proxy", () => new TrustedProxies(door.trustedProxies));
   if (!isLocal(door.address) && !door.tls && door.trustedProxies.length === 0)
     throw new UsageError(
       `--client-address ${door.address}: --tls-cert and --tls-key expected too, or --trust-proxy with the proxy that has them; clients' keys do not cross a network in clear`,
     );
   const isClosed = isLocal(door.address) && !door.tls && door.trustedProxies.length === 0;
-  return isClosed && door.address === LOCAL ? undefined : door;
+  return isClosed && door.address === LOCAL && !door.publicUrl ? undefined : door;
+}
+
+/** Returns it without a trailing slash, so that applications can append paths. */
+function checkPublicUrl(text: string): string {
+  const url = URL.canParse(text) ? new URL(text) : undefined;
+  if (!url || !/^https?:$/.test(url.protocol) || url.href !== url.origin + url.pathname)
+    throw new UsageError(
+      "--public-url: an http or https URL such as https://api.example.com expected, without credentials, query or fragment",
+    );
+  if (url.href.length > PUBLIC_URL_LENGTH_MAX)
+    throw new UsageError(`--public-url: at most ${PUBLIC_URL_LENGTH_MAX} characters expected`);
+  return url.href.replace(/\/+$/, "");
 }
 
 function tlsOf(before: Door["tls"], certificate: string | undefined, key: string | undefined): Door["tls"] {
@@ -56,10 +71,7 @@ function named<Result>(flag: string, check: () => Result): Result {
 
 /** Where clients on other machines find the service; undefined when they cannot. */
 export function publicUrl(door: Door | undefined, port: number): string | undefined {
-  if (!door?.tls) return undefined;
-  const { names }: ClientCertificate = readCertificate(door.tls);
-  const name = names.find((each) => !each.startsWith("*")) ?? door.address;
-  return `https://${name.includes(":") ? `[${name}]` : name}:${port}`;
+  return door?.publicUrl ?? (door?.tls && certificateUrl(readCertificate(door.tls), door.address, port));
 }
 
 const ANY = new Set(["0.0.0.0", "::"]);
@@ -69,9 +81,10 @@ export const doorAddresses = (address: string): string[] =>
   ANY.has(address) ? [address] : [...new Set([LOCAL, address])];
 
 /** Settings of the traffic regulator. */
-export const doorSettings = ({ address, tls, trustedProxies }: Door = CLOSED): Record<string, string> => ({
+export const doorSettings = ({ address, tls, trustedProxies, publicUrl }: Door = CLOSED): Record<string, string> => ({
   clientAddress: address,
   trustedProxies: trustedProxies.join(","),
+  ...(publicUrl && { publicUrl }),
   ...(tls && { clientCertificate: tls.certificate, clientKey: tls.key }),
 });
 

@@ -45,6 +45,20 @@ export interface ErrorsContract {
   readonly other?: Pick<ErrorContract, "body">;
 }
 
+const ERROR_KINDS: Readonly<Record<number, Exclude<keyof ErrorsContract, "other">>> = {
+  400: "invalidInput",
+  401: "unauthenticated",
+  403: "forbidden",
+  404: "notFound",
+};
+
+/** Status and body template on a route for an error of the regulator with this status. No body: the problem document. */
+export function errorShape(errors: ErrorsContract | undefined, status: number): { status: number; body: unknown } {
+  const kind = ERROR_KINDS[status];
+  const declared = kind && errors?.[kind];
+  return { status: declared?.status ?? status, body: declared?.body ?? errors?.other?.body };
+}
+
 export const PUBLIC_URL_LENGTH_MAX = 2_048;
 const PUBLIC_URL_KEYWORD = "x-redoubt-public-url";
 

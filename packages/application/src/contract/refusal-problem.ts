@@ -13,7 +13,7 @@ export interface RefusalProblem {
 }
 
 /** Stable `type` of a refusal: `urn:redoubt:<application>:<refusal>`. */
-export const refusalType = (contract: ContractJson, refusal: string): string =>
+export const refusalType = (contract: Pick<ContractJson, "name">, refusal: string): string =>
   `urn:redoubt:${contract.name}:${refusal}`;
 
 /** The problem document of a refusal that the operation declares, or undefined. */

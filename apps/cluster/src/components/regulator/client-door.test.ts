@@ -5,7 +5,7 @@ import type { ServedContract } from "../../applications/served-contract.ts";
 import type { CommonSettings } from "../component.ts";
 import { ClientDoor, type Desk } from "./client-door.ts";
 
-const CONTRACT = { routes: new Map(), openApi: {}, validateValue: () => [], regulated: { version: "1" } };
+const CONTRACT = { openApi: {}, validateValue: () => [], regulated: { version: "1" } };
 
 const doors: ClientDoor[] = [];
 afterEach(() => Promise.all(doors.splice(0).map((door) => door.close())));

@@ -80,6 +80,7 @@ export class ClientDoor {
       {
         ...{ host, otherHosts, trustedProxies, certificate },
         port: clientPort,
+        publicUrl: settings.publicUrl,
         get ownRoutes() {
           return current().routes;
         },
