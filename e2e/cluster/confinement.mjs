@@ -108,7 +108,7 @@ await runSession(["--app", APPLICATION], async ({ checks, place, caller }) => {
     const { value: incidents } = await redoubtJson(place, ["incidents"]);
     const titles = incidents.map((/** @type {any} */ { title }) => title);
     assert.ok(
-      titles.some((/** @type {string} */ title) => /tried what it may not/.test(title)),
+      titles.some((/** @type {string} */ title) => /^Sandbox violation/.test(title)),
       titles.join("; "),
     );
     return `${acts.length} attempts`;

@@ -1,10 +1,10 @@
 /**
  * What people are told: an attack is one message and one when it is decided; a server that is killed three times in a minute is one
- * message and one when it has stayed up; whoever is called only when nobody takes an incident on hears of that one. And who
+ * message and one when it has stayed up; whoever is called only when nobody takes an incident on hears only of one that stays open. And who
  * people are. Called with `--data <empty folder> --port-base <number> [--json]`; ends with one line of JSON.
  */
 import { strict as assert } from "node:assert";
-import { attack } from "../support/attack.mjs";
+import { attack, reworded } from "../support/attack.mjs";
 import { openWebhookReceiver } from "../support/webhook-receiver.mjs";
 import { Checks } from "./checks.mjs";
 import { killAndAwaitReplacement, start, stop } from "./cluster.mjs";
@@ -65,16 +65,22 @@ try {
         await killAndAwaitReplacement(place, ({ name }) => name === VICTIM, REPLACED_LIMIT_MS);
       await awaitTold("the end", "over", 2, OVER_LIMIT_MS);
       assert.equal(receiver.received.length, 5, receiver.received.map(({ subject }) => subject).join("\n"));
-      assert.match(told("over")[1]?.subject ?? "", new RegExp(`${VICTIM} works again`));
+      assert.match(told("over")[1]?.text ?? "", new RegExp(`Resolved after .+: ${VICTIM} is up again`));
     },
   );
   await checks.check(
     "whoever stands by is called after a minute in which nobody took it on, and not before",
     async () => {
       const subjects = () => stoodBy.received.flatMap(({ incident, subject }) => (incident ? [subject] : []));
-      await until("the end", TOLD_LIMIT_MS, async () => (subjects().length >= 2 ? true : undefined));
+      await attack(place, started.client.url, { client: "oscar", address: "127.9.0.8", body: reworded("oscar") });
+      await awaitTold("the message", "opened", 3, TOLD_LIMIT_MS);
+      assert.deepEqual(subjects(), [], "the incidents before were resolved within a minute");
+      await until("the escalation", OVER_LIMIT_MS, async () => subjects()[0]);
+      const { requestId } = (await quarantineList(place)).find((/** @type {any} */ { client }) => client === "oscar");
+      await decideQuarantined(place, requestId, "confirm");
+      await until("the end", TOLD_LIMIT_MS, async () => subjects()[1]);
       assert.equal(subjects().length, 2, subjects().join("\n"));
-      for (const subject of subjects()) assert.match(subject, new RegExp(VICTIM));
+      for (const subject of subjects()) assert.match(subject, /Quarantined: import-statement from oscar/);
     },
   );
   await checkPeople(checks, place);

@@ -18,6 +18,7 @@ export function readPlace() {
       json: { type: "boolean" },
       attempts: { type: "string" },
       requests: { type: "string" },
+      cases: { type: "string" },
     },
   });
   const data = values.data ?? process.env.REDOUBT_DATA;

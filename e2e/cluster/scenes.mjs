@@ -19,7 +19,7 @@ const tokenOf = ({ data }) => readFileSync(join(data, "secrets", "admin-token"),
  * @param {"GET" | "POST"} method
  * @returns {Promise<any>}
  */
-async function administer(place, procedure, input, method) {
+export async function administer(place, procedure, input, method) {
   const body = JSON.stringify({ json: input });
   const query = method === "GET" ? `?input=${encodeURIComponent(body)}` : "";
   const response = await fetch(`http://127.0.0.1:${place.portBase + 2}/trpc/${procedure}${query}`, {

@@ -10,13 +10,12 @@ async function expectOneMessage(page: Page, { received }: WebhookReceiver): Prom
   const stages = () => received.flatMap(({ incident }) => incident?.stage ?? []);
   await expect.poll(stages, { timeout: 5_000 }).toEqual(["opened"]);
   const { subject = "", text = "" } = received.find(({ incident }) => incident !== undefined) ?? {};
-  expect(subject).toMatch(
-    /^\[warning\] Quarantined: import-statement of wendy .+ (was|were) replaced\. .+ blocked\. Please /,
-  );
+  expect(subject).toBe("[warning] Quarantined: import-statement from wendy");
+  expect(text).toMatch(/ (was|were) replaced\. .+ blocked\. Review the request/);
   const [request = "", incident = ""] = text.match(/https?:\S+/g) ?? [];
   await page.goto(incident);
-  await page.getByRole("button", { name: "Take it on" }).click();
-  await expect(page.getByText(/^Taken on by/)).toBeVisible();
+  await page.getByRole("button", { name: "Acknowledge" }).click();
+  await expect(page.getByText(/^Acknowledged by/)).toBeVisible();
   await page.goto(request);
   const decision = page.getByRole("complementary", { name: "Decision" });
   await decision.getByLabel("Reason").fill("told by a message");

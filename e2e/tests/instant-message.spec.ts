@@ -79,7 +79,7 @@ test("@long an instant message leads to the console where people use it, and ans
     await expect(elsewhere.getByRole("complementary", { name: "Decision" })).toBeVisible();
     await expect(elsewhere).toHaveURL(link);
     await elsewhere.goto(incident);
-    await expect(elsewhere.getByText(`Taken on by ${run.console.email}`)).toBeVisible();
+    await expect(elsewhere.getByText(`Acknowledged by ${run.console.email}`)).toBeVisible();
     await elsewhere.close();
 
     await page.getByRole("button", { name: `Remove ${ADA}` }).click();

@@ -82,8 +82,8 @@ const aboutTrouble: Readonly<Record<string, Task>> = {
   },
   async "take on an incident"(operator) {
     await operator.open("Incidents");
-    await operator.press("Take it on", operator.incident("tessa"));
-    await expect(operator.incident("tessa")).toContainText("Taken on by");
+    await operator.press("Acknowledge", operator.incident("tessa"));
+    await expect(operator.incident("tessa")).toContainText("Acknowledged by");
   },
   async "silence a noisy alert for two hours"(operator) {
     await operator.open("Incidents");

@@ -180,6 +180,7 @@ export const furtherParts = [
   },
   { name: "torture", limitMs: 3 * minuteMs, run: tortureCycles(6) },
   { name: "degrees-more", limitMs: 8 * minuteMs, run: clusterProgram("e2e/cluster/degrees.mjs", "degrees") },
+  { name: "outages", limitMs: 20 * minuteMs, run: clusterProgram("e2e/cluster/outages.mjs", "outages") },
   { name: "incidents", limitMs: 6 * minuteMs, run: clusterProgram("e2e/cluster/incidents.mjs", "incidents") },
   {
     name: "containment-more",

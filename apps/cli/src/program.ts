@@ -11,6 +11,7 @@ import { registerDetectors } from "./commands/detectors.ts";
 import { registerDev } from "./commands/dev.ts";
 import { registerDrill } from "./commands/drill.ts";
 import { registerEffects } from "./commands/effects.ts";
+import { registerHeartbeat } from "./commands/heartbeat.ts";
 import { registerHosts } from "./commands/hosts.ts";
 import { registerIsolate } from "./commands/isolate.ts";
 import { registerMaintenance } from "./commands/maintenance.ts";
@@ -57,6 +58,7 @@ export function buildProgram(): Command {
     registerServer,
     registerIsolate,
     registerMaintenance,
+    registerHeartbeat,
     registerDetectors,
     registerRejuvenate,
     registerDrill,

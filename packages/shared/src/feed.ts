@@ -186,12 +186,18 @@ export const feedEventSchema = z.discriminatedUnion("kind", [
     subject: name,
     /** What kind of thing went wrong, such as `disk-full`. */
     about: name.optional(),
+    /** The node of the server that it is about. */
+    node: name.optional(),
+    detail: sentence.optional(),
   }),
   event("incident.closed", {
     incidentId: name,
     title: sentence,
     subject: name,
     durationMs: count,
+    about: name.optional(),
+    /** Why it was closed. */
+    resolution: sentence.optional(),
   }),
   event("epoch.opened", {
     objectClusters: count,

@@ -9,6 +9,7 @@ export * from "./components.ts";
 export * from "./control.ts";
 export * from "./decisions.ts";
 export * from "./detectors.ts";
+export * from "./duration.ts";
 export * from "./feed.ts";
 export * from "./hexadecimal.ts";
 export * from "./ids.ts";

@@ -1,6 +1,7 @@
 /** `redoubt status`, `nodes`: what runs where, and what it tolerates. */
 import type { Command } from "commander";
 import { administer } from "../administration.ts";
+import { CommandFailure } from "../failure.ts";
 import { print, printJson, printTable, state } from "../output.ts";
 import { type CommonOptions, withCommonOptions } from "./shared-options.ts";
 
@@ -22,10 +23,28 @@ function printConfinement(servers: readonly Confined[]): void {
 const roleOf = ({ role, lag }: { role: string; lag?: number }): string =>
   lag === undefined ? role : `${role}, ${lag} record${lag === 1 ? "" : "s"} behind`;
 
+const CHECK_RESULTS = {
+  ok: "the cluster serves and tolerates the faults it is designed for",
+  degraded: "the cluster serves, but tolerates fewer faults than it is designed for",
+  outage: "the cluster cannot serve",
+} as const;
+
+/** For monitoring systems. A manager that does not answer fails the command like any other, with exit code 1. */
+async function check({ data, json }: CommonOptions): Promise<void> {
+  const result = await administer(data, (administration) => administration.monitoring.check.query());
+  if (json) printJson(result);
+  else print([`${result.state.toUpperCase()}: ${CHECK_RESULTS[result.state]}`, ...result.problems].join("\n  "));
+  if (result.state !== "ok") throw new CommandFailure("the health check failed");
+}
+
 export function registerStatus(program: Command): void {
   withCommonOptions(
-    program.command("status").description("nodes, servers, replication degrees, logs and processes"),
-  ).action(async (options: CommonOptions) => {
+    program
+      .command("status")
+      .description("nodes, servers, replication degrees, logs and processes")
+      .option("--check", "exit 1 if the cluster cannot serve or has lost its designed fault tolerance", false),
+  ).action(async (options: CommonOptions & { readonly check: boolean }) => {
+    if (options.check) return check(options);
     const { asOf: _asOf, ...status } = await administer(options.data, (administration) =>
       administration.cluster.status.query(),
     );

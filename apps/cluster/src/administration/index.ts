@@ -12,6 +12,7 @@ export type * from "./data/health.ts";
 export type * from "./data/isolation.ts";
 export { isolationPolicies } from "./data/isolation.ts";
 export type * from "./data/masters.ts";
+export type * from "./data/monitoring.ts";
 export type * from "./data/people.ts";
 export type * from "./data/quarantine.ts";
 export type * from "./data/records.ts";

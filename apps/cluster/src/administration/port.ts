@@ -71,6 +71,8 @@ export function openAdministrationPort(manager: Manager, people: People) {
     senders: alerts.senders,
     consoleAddress,
     detectors,
+    monitor: manager.monitoring.service,
+    heartbeat: manager.monitoring.heartbeat,
     people,
     singleSignOn: new SingleSignOnDesk({ secretsFolder: layout.secrets, console: consoleAddress }),
     drills,

@@ -11,6 +11,7 @@ import { drillProcedures } from "./procedures/drills.ts";
 import { effectProcedures } from "./procedures/effects.ts";
 import { healthProcedures } from "./procedures/health.ts";
 import { isolationProcedures } from "./procedures/isolation.ts";
+import { monitoringProcedures } from "./procedures/monitoring.ts";
 import { peopleProcedures } from "./procedures/people.ts";
 import { quarantineProcedures } from "./procedures/quarantine.ts";
 import { requestProcedures } from "./procedures/records.ts";
@@ -41,6 +42,7 @@ export const administrationRouter = router({
   silences: silenceProcedures,
   maintenance: maintenanceProcedures,
   senders: senderProcedures,
+  monitoring: monitoringProcedures,
   detectors: detectorProcedures,
   people: peopleProcedures,
   audit: auditProcedures,

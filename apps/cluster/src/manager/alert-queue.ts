@@ -5,7 +5,14 @@
  */
 import { randomUUID } from "node:crypto";
 import type { AlertSubscription, NewDelivery } from "@redoubt/database";
-import { type GroupNotice, type IncidentGroup, IncidentGrouping, messageOf, type Silence } from "@redoubt/protocol";
+import {
+  type GroupNotice,
+  type IncidentGroup,
+  IncidentGrouping,
+  messageOf,
+  resolvedAtOf,
+  type Silence,
+} from "@redoubt/protocol";
 import { type FeedEvent, type FeedSeverity, feedSeverities } from "@redoubt/shared";
 import type { Logger } from "pino";
 import type { AlertContent } from "./alert-deliverer.ts";
@@ -118,7 +125,7 @@ export class AlertQueue {
   }
 
   async #readGrouping(): Promise<IncidentGrouping> {
-    const rows = await this.#parts.database.persistently((store) => store.incidentGroups.open());
+    const rows = await this.#parts.database.persistently((store) => store.incidentGroups.unfinished());
     return new IncidentGrouping(rows.map(({ state }) => state as unknown as IncidentGroup));
   }
 
@@ -153,7 +160,7 @@ export class AlertQueue {
     const { subject, text, path } = messageOf(notice);
     const { id, severity, headline, causes, event } = group;
     // A page with a button: links are opened by programs, too.
-    const takeOn = stage === "over" ? [] : [`To take it on: ${url}/incidents/${id}`];
+    const takeOn = stage === "over" ? [] : [`Acknowledge: ${url}/incidents/${id}`];
     const body = [text, `cluster: ${clusterName}`, `${url}${path}`, ...takeOn, ""].join("\n");
     const incident = { id, stage, severity, title: headline.title, asks: headline.asks, path, causes: [...causes] };
     const message = { purpose: "event", subject, text: body, event, incident } satisfies AlertContent;
@@ -194,12 +201,11 @@ export class AlertQueue {
   }
 }
 
-const toSaved = (group: IncidentGroup) => ({
-  id: group.id,
-  state: group,
-  openedAt: new Date(group.openedAtMs),
-  closedAt: group.closedAtMs === null ? null : new Date(group.closedAtMs),
-});
+function toSaved(group: IncidentGroup) {
+  const resolvedAtMs = resolvedAtOf(group);
+  const closedAt = resolvedAtMs === null ? null : new Date(resolvedAtMs);
+  return { id: group.id, state: group, openedAt: new Date(group.openedAtMs), closedAt };
+}
 
 const rank = (severity: string): number => feedSeverities.indexOf(severity as FeedSeverity);
 

@@ -1,12 +1,19 @@
-/** An event of the feed as a person reads it in a mail: a subject and a few lines. Metadata only, like the feed itself. */
-import { checkTitle, type FeedEvent } from "@redoubt/shared";
+/** A feed event as a message: a subject and a few lines. Metadata only, like the feed itself. */
+import { checkFailure, subjectLine } from "@redoubt/protocol";
+import { type FeedEvent, formatDuration } from "@redoubt/shared";
 
 export interface AlertText {
   readonly subject: string;
   readonly text: string;
 }
 
-/** One sentence per kind; what is not listed is told by its kind and fields. */
+const VERDICTS = {
+  suspected: "suspected of a fault",
+  convicted: "confirmed faulty",
+  exonerated: "exonerated",
+} as const;
+
+/** One sentence per kind; kinds that are not listed are shown by name, with their fields. */
 function headline(event: FeedEvent): string {
   switch (event.kind) {
     case "node.state":
@@ -14,15 +21,15 @@ function headline(event: FeedEvent): string {
     case "server.state":
       return `${event.server} is ${event.to} (was ${event.from}): ${event.cause}`;
     case "server.discarded":
-      return `${event.server} was discarded (${event.verdict}): ${event.cause}`;
+      return `${event.server} is ${VERDICTS[event.verdict]}: ${event.cause}`;
     case "server.misbehaved":
       return `${event.server}: ${event.act}, refused ${event.count} times so far: ${event.cause}`;
     case "worker.attempt":
       return `${event.server}: code of ${event.operation ?? "the application"} tried ${event.act} (${event.target})`;
     case "storage.damage":
-      return `${event.server}: damage of its journal ${event.state} at record ${event.record}${event.object === null ? "" : ` (${event.object}, version ${event.version})`}`;
+      return `${event.server}: journal corruption ${event.state} at record ${event.record}${event.object === null ? "" : ` (${event.object}, version ${event.version})`}`;
     case "quarantine.added":
-      return `Request quarantined: ${event.title} by ${event.client} from ${event.host} (${event.reason}: ${checkTitle(event.check)})`;
+      return `Request quarantined: ${event.title} from ${event.client} at ${event.host} ${checkFailure(event)}`;
     case "quarantine.changed":
       return `Quarantined request is ${event.to} (was ${event.from}), by ${event.by}`;
     case "host.blocked":
@@ -30,13 +37,13 @@ function headline(event: FeedEvent): string {
         ? `${event.host} is blocked`
         : `${event.host} and client ${event.client} are blocked`;
     case "host.unblocked":
-      return `${event.host} is no longer blocked, by ${event.by}`;
+      return `${event.host} was unblocked by ${event.by}`;
     case "incident.opened":
       return `Incident: ${event.title}`;
     case "incident.closed":
-      return `Incident closed: ${event.title}`;
+      return `Resolved after ${formatDuration(event.durationMs)}: ${event.title}`;
     case "degree.changed":
-      return `${event.decidedBy} wants ${event.wanted} of ${event.component} (were ${event.previous})`;
+      return `${event.decidedBy} scaled ${event.component} from ${event.previous} to ${event.wanted}`;
     default:
       return event.kind;
   }
@@ -48,7 +55,7 @@ export function alertText(event: FeedEvent, cluster: string, consoleUrl: string)
   const details = Object.entries(fields).map(([name, value]) => `${name}: ${String(value)}`);
   const link = kind === "quarantine.added" ? `${consoleUrl}/quarantine/${event.requestId}` : consoleUrl;
   return {
-    subject: `[${severity}] ${line}`.slice(0, 200),
+    subject: subjectLine(severity, line),
     text: [line, "", ...details, "", `cluster: ${cluster}`, `event ${number} (${kind}) at ${at}`, link, ""].join("\n"),
   };
 }

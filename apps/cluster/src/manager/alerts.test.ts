@@ -209,12 +209,12 @@ test("an attack is one message, and one when it is decided, also when the manage
   await waitUntil(() => receivedFor(subscriptionId).length === 3, "the end");
   const [, first, last] = receivedFor(subscriptionId);
   expect(first).toMatchObject({ event: { kind: "quarantine.added" }, incident: { stage: "opened" } });
-  expect(first?.subject).toContain("execution-server-1 and execution-server-2 were replaced.");
+  expect(first?.text).toContain("execution-server-1 and execution-server-2 were replaced.");
   expect(/https?:\S+/.exec(first?.text ?? "")?.[0], "its first link").toBe(
     `http://127.0.0.1:1/quarantine/${requestId}`,
   );
   expect(last).toMatchObject({ event: { kind: "quarantine.changed" }, incident: { stage: "over" } });
-  expect(last?.subject).toContain("released by ada@example.org");
+  expect(last?.text).toContain("released by ada@example.org");
   received = [];
 });
 
@@ -242,7 +242,7 @@ test("an address that takes nothing more is told of through another", async () =
   gone = "/dead";
   await alerts.testSend(dead);
   await waitUntil(() => receivedFor(other).length === 2, "the news");
-  expect(receivedFor(other)[1]?.subject).toMatch(/Alerts do not reach http:\S+dead \(webhook, ada@example\.org\): 410/);
+  expect(receivedFor(other)[1]?.text).toMatch(/Alerts do not reach http:\S+dead \(webhook, ada@example\.org\): 410/);
   gone = "";
   await alerts.remove(dead);
   await alerts.remove(other);

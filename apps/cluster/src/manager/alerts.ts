@@ -68,8 +68,8 @@ export class Alerts {
     this.maintenance = new Maintenance(parts.database, parts);
     this.#queue = new AlertQueue({
       ...parts,
-      // At the end of the one the other is asked.
-      silence: (group) => this.silences.until(group) ?? this.maintenance.until(group),
+      // When a silence ends, the finding is checked again and maintenance may still apply.
+      silence: (finding) => this.silences.until(finding) ?? this.maintenance.until(finding),
       onQueued: () => this.#deliverer.wake(),
     });
   }

@@ -19,7 +19,7 @@ test("certificates that have ended are one incident that names the cause, closed
   expect(ended.take("state-replica-2", [refused])).toEqual([]);
   vi.advanceTimersByTime(20_000);
   ended.look();
-  const TITLE = "Certificates have ended: a clock was set, or the machine slept";
+  const TITLE = "Certificates have expired: a clock changed or the machine slept";
   expect(told).toEqual([TITLE, TITLE]);
   vi.advanceTimersByTime(10_000);
   ended.look();

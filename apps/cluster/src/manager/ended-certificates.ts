@@ -32,7 +32,7 @@ export class EndedCertificates {
     void this.#incidents.report({
       key: KEY,
       kind: KEY,
-      title: `Certificates ${isEarly ? "have not begun" : "have ended"}: a clock was set, or the machine slept`,
+      title: `Certificates ${isEarly ? "are not yet valid" : "have expired"}: a clock changed or the machine slept`,
       severity: "warning",
       subject: "certificates",
       text: `${reporter} refuses connections for it. Agents and servers get new certificates within seconds; if this stays open, compare the clocks of the nodes.`,

@@ -17,6 +17,8 @@ export interface FailuresParts {
   readonly database: Pick<ManagerDatabase, "persistently">;
   readonly isExpected: () => boolean;
   readonly onCounted: () => void;
+  /** Called at once, before the failure is stored. */
+  readonly onFailure?: (subject: string, cause: string) => void;
 }
 
 type Failed = Pick<ServerView, "server" | "component" | "node">;
@@ -64,6 +66,7 @@ export class Failures {
     at = Date.now(),
   ): void {
     if (this.#parts.isExpected()) return;
+    this.#parts.onFailure?.(server, cause);
     const failure = { subject: server, component, node, cause, at: new Date(at) };
     this.#parts.database
       .persistently((store) => store.failures.count(failure))

@@ -48,7 +48,7 @@ function parts() {
 }
 
 const violation = { at: 1, peer: "execution-server-1", reason: "malformed frame: truncated" };
-const OPENED = "opened: execution-server-1 broke the rules of the link to state-replica-1";
+const OPENED = "opened: execution-server-1 violated the protocol on its link to state-replica-1";
 
 const view = (state: ServerView["state"]): ServerView =>
   ({

@@ -1,4 +1,5 @@
-/** What a change of state of a node or server means: an event, an incident where people should look, its end when it is over. */
+/** Turns state changes of nodes and servers into events, and opens and closes their incidents. */
+import { SERVER_REMOVED, STOPPED_BY_ORDER } from "@redoubt/protocol";
 import type { NodeState, ServerCondition, ServerName, ServerState } from "@redoubt/shared";
 import type { ManagerFeed } from "./feed.ts";
 import type { Incidents } from "./incidents.ts";
@@ -16,10 +17,10 @@ export function tellServerState(
   const { server, component, node, state: to, cause } = view;
   const severity = to === "down" ? "warning" : to === "suspect" ? "notice" : "info";
   void feed.record({ kind: "server.state", severity, server, component, node, from, to, cause: sentence(cause) });
-  // What the next process of that name does is another matter, and is to be heard of.
-  if (to === "down") void incidents.closeAbout(LINK_VIOLATION, server, "the process that did it has ended");
+  // A violation by the next process of that name is a new incident.
+  if (to === "down") void incidents.closeAbout(LINK_VIOLATION, server, "the process has exited");
   const key = `server-down:${server}`;
-  if (to === "down" && (from === "up" || from === "suspect"))
+  if (to === "down" && (from === "up" || from === "suspect") && cause !== STOPPED_BY_ORDER)
     void incidents.report({
       key,
       kind: "server-down",
@@ -29,7 +30,15 @@ export function tellServerState(
       text: cause,
       evidence: { node, cause },
     });
-  else if (to === "up") void incidents.close(key, "works again");
+  if (to !== "up") return;
+  void incidents.close(key, `${server} is up again`);
+  void incidents.close(`rejuvenation ${server}`, `${server} is up again`);
+}
+
+/** A removed server never comes up again, so nothing else would close its incidents. */
+export function closeIncidentsOfRemoved(incidents: Incidents, server: ServerName): void {
+  for (const key of [`server-down:${server}`, `disk-full:${server}`, `disk-damage:${server}`, `rejuvenation ${server}`])
+    void incidents.close(key, SERVER_REMOVED);
 }
 
 export function tellNodeState(
@@ -52,14 +61,19 @@ export function tellNodeState(
       text: cause,
       evidence: { cause },
     });
-  else if (to === "up") void incidents.close(key, "its agent reports again");
+  else if (to === "up") void incidents.close(key, `${node.name} is up again`);
 }
 
 /** A server that runs but cannot serve: its disk is full (docs/OPERATIONS.md). */
-export function tellCondition(incidents: Incidents, server: ServerName, condition: ServerCondition | undefined): void {
+export function tellCondition(
+  incidents: Incidents,
+  server: ServerName,
+  condition: ServerCondition | undefined,
+  node?: string,
+): void {
   const key = `disk-full:${server}`;
   if (condition !== "disk-full") {
-    void incidents.close(key, "there is room on the disk again");
+    void incidents.close(key, "the disk has free space again");
     return;
   }
   void incidents.report({
@@ -68,25 +82,26 @@ export function tellCondition(incidents: Incidents, server: ServerName, conditio
     title: `The disk of ${server} is full`,
     severity: "critical",
     subject: server,
-    text: "It acknowledges nothing until there is room again, and goes on by itself then. Nothing is lost.",
+    ...(node !== undefined && { node }),
+    text: "It acknowledges no writes until there is free space, then resumes automatically. No data is lost.",
     evidence: { condition },
   });
 }
 
-/** A peer that broke the rules of the links, as the server at the other end saw it. */
+/** Protocol violations on links, as reported by the receiving server. */
 export function tellViolations(
   incidents: Incidents,
   reporter: ServerName,
   violations: readonly { readonly at: number; readonly peer: string; readonly reason: string }[],
 ): void {
-  // What a revoked certificate still tries is what revocation is for, and no news.
+  // Rejecting a revoked certificate is expected.
   const news = violations.filter(({ reason }) => !reason.includes("is revoked"));
   const byPeer = new Map(news.map((violation) => [violation.peer, violation]));
   for (const { peer, reason } of byPeer.values())
     void incidents.report({
       key: `${LINK_VIOLATION}:${reporter}:${peer}`,
       kind: LINK_VIOLATION,
-      title: `${peer} broke the rules of the link to ${reporter}`,
+      title: `${peer} violated the protocol on its link to ${reporter}`,
       severity: "warning",
       subject: peer,
       text: sentence(reason),

@@ -1,7 +1,7 @@
 /** Incidents: opened once per key, further reports folded in, closed with a line that says why. Each opening and closing is an event. */
 import { randomUUID } from "node:crypto";
 import type { Incident } from "@redoubt/database";
-import type { IncidentFact } from "@redoubt/protocol";
+import { type IncidentFact, sentenceText } from "@redoubt/protocol";
 import type { Logger } from "pino";
 import type { ManagerDatabase } from "./database.ts";
 import type { ManagerFeed } from "./feed.ts";
@@ -32,8 +32,17 @@ export class Incidents {
         store.incidents.report({ ...fact, id, at }),
       );
       if (!opened) return;
-      const { title, severity, subject, kind: about } = fact;
-      void this.#feed.record({ kind: "incident.opened", severity, incidentId: incident.id, title, subject, about });
+      const { title, severity, subject, node, detail, kind: about } = fact;
+      void this.#feed.record({
+        kind: "incident.opened",
+        severity,
+        incidentId: incident.id,
+        title,
+        subject,
+        about,
+        ...(node !== undefined && { node }),
+        ...(detail !== undefined && { detail: sentenceText(detail) }),
+      });
     });
   }
 
@@ -44,7 +53,7 @@ export class Incidents {
   /** Closes every incident of this kind about this subject. */
   closeAbout(kind: string, subject: string, text: string): Promise<void> {
     return this.#inOrder(async () => {
-      for (const incident of await this.#open(kind))
+      for (const incident of await this.openOfKind(kind))
         if (incident.subject === subject) await this.#close(incident.key, text);
     });
   }
@@ -52,7 +61,7 @@ export class Incidents {
   /** Closes the incident of a server that was discarded over this request. Returns that server's name through `told`. */
   exonerate(requestId: string, text: string, told: (server: string) => void): Promise<void> {
     return this.#inOrder(async () => {
-      const open = await this.#open("server-discarded");
+      const open = await this.openOfKind("server-discarded");
       for (const incident of open) {
         if ((incident.evidence as { requestId?: unknown } | null)?.requestId !== requestId) continue;
         await this.#close(incident.key, text);
@@ -64,17 +73,17 @@ export class Incidents {
   /** Housekeeping: what waits for a verdict that does not come, and warnings that are not repeated. */
   closeUndecided(): Promise<void> {
     return this.#inOrder(async () => {
-      for (const incident of await this.#open("server-discarded")) {
+      for (const incident of await this.openOfKind("server-discarded")) {
         if (Date.now() - incident.openedAt.getTime() < VERDICT_LIMIT_MS) continue;
-        await this.#close(incident.key, "replaced; nothing further was found against server or request");
+        await this.#close(incident.key, "replaced; no fault was found in the server or the request");
       }
-      for (const { key, updatedAt } of await this.#open("near-limit"))
+      for (const { key, updatedAt } of await this.openOfKind("near-limit"))
         if (Date.now() - updatedAt.getTime() >= NEAR_LIMIT_QUIET_MS)
           await this.#close(key, "no request has come close to the limit for a day");
     });
   }
 
-  async #open(kind: string): Promise<Incident[]> {
+  async openOfKind(kind: string): Promise<Incident[]> {
     const open = await this.#database.persistently((store) =>
       store.incidents.list({ limit: OPEN_READ_MAX, openOnly: true }),
     );
@@ -84,9 +93,18 @@ export class Incidents {
   async #close(key: string, text: string): Promise<void> {
     const closed = await this.#database.persistently((store) => store.incidents.close(key, text, new Date()));
     if (closed === null) return;
-    const { id, title, subject, openedAt, closedAt } = closed;
+    const { id, kind, title, subject, openedAt, closedAt } = closed;
     const durationMs = Math.max(0, (closedAt ?? new Date()).getTime() - openedAt.getTime());
-    void this.#feed.record({ kind: "incident.closed", severity: "info", incidentId: id, title, subject, durationMs });
+    void this.#feed.record({
+      kind: "incident.closed",
+      severity: "info",
+      incidentId: id,
+      title,
+      subject,
+      durationMs,
+      about: kind,
+      resolution: sentenceText(text),
+    });
   }
 
   #inOrder(work: () => Promise<void>): Promise<void> {

@@ -113,11 +113,11 @@ export class Isolation {
     this.#underWay.delete(server);
     const kept = listArchives(this.#parts.folder).find(({ archiveId }) => archiveId === known.archiveId);
     const missing = kept ? [kept.failure ?? [], kept.leftOut].flat() : ["its agent ended meanwhile"];
-    if (missing.length === 0) return this.#parts.incidents.close(INCIDENT, "an archive is whole again");
+    if (missing.length === 0) return this.#parts.incidents.close(INCIDENT, "a later archive is complete");
     await this.#parts.incidents.report({
       key: INCIDENT,
       kind: INCIDENT,
-      title: `Not everything was kept of ${server}, which was isolated`,
+      title: `The forensic archive of ${server} is incomplete`,
       severity: "warning",
       subject: server,
       text: missing.join("; "),

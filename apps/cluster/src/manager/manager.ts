@@ -6,7 +6,6 @@
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { requestTitle } from "@redoubt/application";
 import type {
   AnyMessage,
   Component,
@@ -36,7 +35,8 @@ import type { DrillRuns } from "./drill-runs.ts";
 import { drillRunsOf } from "./drill-tools.ts";
 import { type Effects, effectsOf } from "./effects/effects.ts";
 import { EndedCertificates } from "./ended-certificates.ts";
-import { FactIntake } from "./facts.ts";
+import { factIntakeOf } from "./fact-intake-of.ts";
+import type { FactIntake } from "./facts.ts";
 import { Failures } from "./failures.ts";
 import { ManagerFeed } from "./feed.ts";
 import { tellCondition, tellNodeState, tellServerState, tellViolations } from "./health-events.ts";
@@ -49,6 +49,7 @@ import { LeaseHolders } from "./lease-holders.ts";
 import { LimitIncidents } from "./limit-incidents.ts";
 import { Membership } from "./membership.ts";
 import { MemoryFile } from "./memory.ts";
+import { Monitoring } from "./monitoring/monitoring.ts";
 import { ProcessControl } from "./process-control.ts";
 import { Registry } from "./registry.ts";
 import { RegulatorLink } from "./regulator-link.ts";
@@ -104,6 +105,7 @@ export class Manager {
   readonly facts: FactIntake;
   readonly storage: StorageEvents;
   readonly history: HealthHistory;
+  readonly monitoring: Monitoring;
   readonly #memory: MemoryFile;
   readonly #certificates: CertificateDesk;
   readonly #control: ProcessControl;
@@ -157,6 +159,7 @@ export class Manager {
       database,
       isExpected: () => this.drills.isRunning || existsSync(layout.ending),
       onCounted: () => this.advice.lookSoon(),
+      onFailure: (name, cause) => this.monitoring.service.failed(name, cause, performance.now()),
     });
     const periodMs = Number(cluster.settings.rejuvenationMs ?? REJUVENATION_PERIOD_MS);
     const agents = new AgentRenewal({ registry, periodMs, send: (node, order) => server.send(node, order) });
@@ -188,25 +191,13 @@ export class Manager {
     });
     this.drills = drillRunsOf(this);
     this.effects = effectsOf(this);
+    this.monitoring = new Monitoring(this, memory);
     this.isolation = new Isolation({
       ...{ folder: layout.isolated, database, registry, degrees, incidents },
       discard: (...order) => this.#control.discard(...order),
     });
     this.storage = new StorageEvents(feed, incidents, (name) => membership.nodeOf(name) ?? "");
-    this.facts = new FactIntake({
-      database,
-      feed,
-      incidents,
-      regulator,
-      nodeOf: (name) => membership.nodeOf(name),
-      titleOf: (operation, payload) => this.#titleOf(operation, payload),
-      severityOf: (reason) => (this.#twoPersons.has(reason) ? "high" : "low"),
-      discard: (name, incarnation, because) => {
-        this.isolation.discard(name, incarnation, because);
-        this.failures.discarded(registry.server(name), incarnation);
-      },
-      onFailure: (error) => log.error({ error: error instanceof Error ? error.stack : error }, "facts wait"),
-    });
+    this.facts = factIntakeOf(this, (reason) => this.#twoPersons.has(reason));
   }
 
   /**
@@ -235,6 +226,7 @@ export class Manager {
         this.rejuvenation,
         this.drills,
         this.effects,
+        this.monitoring,
       ])
         part.close();
       this.#memory.write();
@@ -260,6 +252,7 @@ export class Manager {
     this.detectors.open(opening);
     this.isolation.open(opening);
     await this.alerts.open(opening);
+    await this.monitoring.open();
     // A drill may end a manager, and be heard by the next.
     void this.drills.resume();
     // For a look at the state explorer only: nobody waits for it.
@@ -305,7 +298,7 @@ export class Manager {
       onLimitWarnings: (server, warnings) => limits.take(server, warnings),
       onViolations: (reporter, violations) =>
         tellViolations(incidents, reporter, this.#endedCertificates.take(reporter, violations)),
-      onCondition: (server, condition) => tellCondition(incidents, server, condition),
+      onCondition: (server, condition) => tellCondition(incidents, server, condition, this.membership.nodeOf(server)),
     });
   }
 
@@ -385,13 +378,5 @@ export class Manager {
     this.detectors.take(node, message.detectors);
     this.membership.bringUpToDate(node, message.membershipVersion);
     this.regulator.configureSoon();
-  }
-
-  #titleOf(operation: string, payload: string): string {
-    try {
-      return requestTitle(this.contract, operation, JSON.parse(payload));
-    } catch {
-      return requestTitle(this.contract, operation, undefined);
-    }
   }
 }

@@ -68,6 +68,15 @@ const memorySchema = z.object({
       ),
     })
     .optional(),
+  /** Since the last `redoubt up`: whether the cluster has served, and its primaries. */
+  run: z
+    .object({
+      startedAt: z.number(),
+      hasServed: z.boolean(),
+      manager: z.string().optional(),
+      regulator: z.string().optional(),
+    })
+    .optional(),
   nodes: z.record(z.string(), z.object({ state: nodeStateSchema, since: z.number() })),
   servers: z.record(
     z.string(),

@@ -124,6 +124,11 @@ export class Rejuvenation {
     return [...asked, ...ofAgents];
   }
 
+  /** The process of a server is being replaced. */
+  get isReplacing(): boolean {
+    return this.#renewal !== undefined;
+  }
+
   /** The agent of this node is being replaced by order. */
   isRenewing(node: string): boolean {
     return this.#parts.agents.isUnderWay(node);
@@ -277,10 +282,10 @@ export class Rejuvenation {
     await incidents.report({
       key: `rejuvenation ${server}`,
       kind: "rejuvenation",
-      title: `${server} does not work again after its process was replaced`,
+      title: `${server} did not come back after rejuvenation`,
       severity: "warning",
       subject: server,
-      text: `No other server gets a new process before ${server} works again.`,
+      text: `Rejuvenation is paused until ${server} is up.`,
       evidence: { server },
     });
   }

@@ -1,7 +1,7 @@
-/** Silences: of what people want to hear nothing for a while. Each has an end; what is still wrong then is told. */
+/** Silences suppress alerts about one subject, or about all, until they expire. What is still open then raises its alert. */
 import { randomUUID } from "node:crypto";
 import type { ManagerOpening } from "@redoubt/database";
-import type { IncidentGroup } from "@redoubt/protocol";
+import type { Finding } from "@redoubt/protocol";
 import { z } from "zod";
 import { type Actor, AdministrationError, type NewSilence, type Silence } from "../administration/index.ts";
 import type { ManagerDatabase } from "./database.ts";
@@ -31,8 +31,8 @@ export class Silences {
     return this.#kept.list();
   }
 
-  /** Until when this incident is not told (ms since 1970); null: it is. */
-  until({ subjects }: Pick<IncidentGroup, "subjects">): number | null {
+  /** Until when this finding is silenced (ms since 1970); null: it is not. */
+  until({ subjects }: Pick<Finding, "subjects">): number | null {
     const ends = this.list().flatMap(({ about, until }) =>
       about === null || subjects.includes(about) ? [Date.parse(until)] : [],
     );
@@ -55,6 +55,6 @@ export class Silences {
 
   async end(silenceId: string, actor: Actor): Promise<void> {
     if (!(await this.#kept.end((silence) => silence.silenceId === silenceId, actor)))
-      throw new AdministrationError("not-found", "There is no such silence, or it has ended.", "silenceId");
+      throw new AdministrationError("not-found", "There is no such silence, or it has expired.", "silenceId");
   }
 }

@@ -54,12 +54,13 @@ export class StorageEvents {
       void this.#incidents.report({
         key,
         kind: "disk-damage",
-        title: `${server} found damage on its disk`,
+        title: `${server} found corrupt data on its disk`,
         severity: "warning",
         subject: server,
         text: `record ${record} of its journal`,
         evidence: { record, object, version },
       });
-    } else if (open.size === 0) void this.#incidents.close(key, "everything found was repaired from other members");
+    } else if (open.size === 0)
+      void this.#incidents.close(key, "all corrupt records were repaired from other replicas");
   }
 }

@@ -73,7 +73,7 @@ export class WorkerAttempts {
     void this.#parts.incidents.report({
       key: `worker-attempt:${server}`,
       kind: "worker-attempt",
-      title: `Code in a worker of ${server} tried what it may not`,
+      title: `Sandbox violation in a worker of ${server}`,
       severity: "warning",
       subject: server,
       text: `${operation ?? "the application"} tried ${act}: ${target} (seen by the ${witness})`,

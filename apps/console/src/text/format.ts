@@ -1,4 +1,5 @@
 /** How numbers, durations and times read. Pure; the same on server and client for the same time zone. */
+import { formatDuration } from "@redoubt/shared";
 
 const plain = new Intl.NumberFormat("en-GB", { maximumFractionDigits: 0 });
 const oneDigit = new Intl.NumberFormat("en-GB", { maximumFractionDigits: 1, minimumFractionDigits: 1 });
@@ -14,23 +15,7 @@ export function formatRate(ratePerSecond: number): string {
   return ratePerSecond < 100 ? oneDigit.format(ratePerSecond) : plain.format(ratePerSecond);
 }
 
-/** 850 → "850 ms", 1500 → "1.5 s", 250000 → "4 m 10 s", 90000000 → "1 d 1 h". */
-export function formatDuration(durationMs: number): string {
-  if (durationMs < 1000) return `${Math.round(durationMs)} ms`;
-  if (durationMs < 10_000) return `${oneDigit.format(durationMs / 1000)} s`;
-  const seconds = Math.floor(durationMs / 1000);
-  if (seconds < 60) return `${seconds} s`;
-  if (seconds < 3600) return pair(seconds, 60, "m", 1, "s");
-  if (seconds < 86_400) return pair(seconds, 3600, "h", 60, "m");
-  return pair(seconds, 86_400, "d", 3600, "h");
-}
-
-function pair(seconds: number, large: number, largeUnit: string, small: number, smallUnit: string): string {
-  const rest = Math.floor((seconds % large) / small);
-  return rest === 0
-    ? `${Math.floor(seconds / large)} ${largeUnit}`
-    : `${Math.floor(seconds / large)} ${largeUnit} ${rest} ${smallUnit}`;
-}
+export { formatDuration };
 
 /** 1536 → "1.5 KiB". */
 export function formatBytes(bytes: number): string {

@@ -2,7 +2,7 @@
  * Incidents as people are told of them. What was read of the feed, what it made of them and what is to be sent are saved in one
  * transaction, so that a manager that is killed in between tells nobody twice and forgets nothing.
  */
-import type { IncidentGroup as GroupRow, Prisma, PrismaClient } from "../generated/manager/client.ts";
+import { type IncidentGroup as GroupRow, Prisma, type PrismaClient } from "../generated/manager/client.ts";
 import { deliveryRow, type NewDelivery } from "./outbox.ts";
 import { storableJson, storableText } from "./storable.ts";
 
@@ -91,6 +91,12 @@ export class IncidentGroupRepository {
         update: setting,
       }),
     ]);
+  }
+
+  /** Open incidents and resolved ones whose last message is still to come, oldest first. */
+  async unfinished(): Promise<GroupRow[]> {
+    const where = { OR: [{ closedAt: null }, { state: { path: ["closedAtMs"], equals: Prisma.JsonNull } }] };
+    return this.#client.incidentGroup.findMany({ where, orderBy: { id: "asc" }, take: keptMax });
   }
 
   /** Those that are not over, oldest first. */

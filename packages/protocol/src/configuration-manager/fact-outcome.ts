@@ -19,6 +19,10 @@ export interface IncidentFact {
   readonly title: string;
   readonly severity: FeedSeverity;
   readonly subject: string;
+  /** The subject's node, if the subject is a server. */
+  readonly node?: string;
+  /** Follows the title in alerts. */
+  readonly detail?: string;
   readonly text: string;
   readonly evidence: Readonly<Record<string, unknown>>;
 }
@@ -120,7 +124,7 @@ export function outcomeOfFact(fact: RegulatorFact, surroundings: FactSurrounding
     case "machineSlow":
       return { events: [], report: machineSlow(fact.operations) };
     case "machineSlowOver":
-      return { events: [], close: { key: MACHINE_SLOW, text: "requests are in time again" } };
+      return { events: [], close: { key: MACHINE_SLOW, text: "requests meet their deadlines again" } };
     case "epochOpened":
       return {
         events: [
@@ -184,7 +188,7 @@ function discarded(fact: Extract<RegulatorFact, { kind: "discardServer" }>, { no
     title: `${server} was discarded: ${what}`,
     severity: "warning",
     subject: server,
-    text: `${cause}; its certificate is revoked and its process ended`,
+    text: `${cause}; its certificate was revoked and its process killed`,
     evidence: { requestId, detector, check, detail: sentenceText(detail), incarnation },
   };
   return { events: [event], report };
@@ -194,10 +198,11 @@ function convicted(
   fact: Extract<RegulatorFact, { kind: "serverConvicted" }>,
   { nodeOf }: FactSurroundings,
 ): FactOutcome {
-  const { server, incarnation, requestId, evidence } = fact;
+  const { server, incarnation, requestId, evidence, detector } = fact;
   const event: FeedFact = {
     kind: "server.discarded",
-    severity: "critical",
+    // A process that hung or crashed has given no wrong result.
+    severity: detector === "deadline" || detector === "crash" ? "warning" : "critical",
     server: nameText(server),
     component: "execution-server",
     node: nameText(nodeOf(server)),
@@ -205,7 +210,7 @@ function convicted(
     verdict: "convicted",
     cause: sentenceText(evidence),
   };
-  const text = sentenceText(`convicted: ${evidence}; the process is gone and another one bears the name`);
+  const text = sentenceText(`confirmed faulty: ${evidence}; the process was replaced`);
   return { events: [event], close: { key: discardKey(server, incarnation), text } };
 }
 
@@ -249,7 +254,7 @@ function breakerTripped(fact: Extract<RegulatorFact, { kind: "breakerTripped" }>
   const wayBack =
     previousVersion === undefined
       ? "this version replaced no other: correct it, and redoubt app deploy FOLDER"
-      : `one step ends it: redoubt app rollback (to version ${previousVersion.slice(0, HASH_SHOWN)}), or the button of the console`;
+      : `run redoubt app rollback (to version ${previousVersion.slice(0, HASH_SHOWN)}), or roll back in the console`;
   const takenBack = retracted === 0 ? "" : `; ${retracted} requests that it had condemned are taken back`;
   const cause = sentenceText(
     fault
@@ -305,7 +310,7 @@ function machineSlow(operations: readonly string[]): IncidentFact {
     title: `This machine is too slow for ${sentenceText(names.join(", "))}`,
     severity: "warning",
     subject: nameText(names[0]),
-    text: "requests are late because servers wait for a processor: nobody is replaced or blamed for it, and fewer requests are admitted at a time (503 with Retry-After) until they are in time again; end other work on the machine, or give it more processors",
+    text: "requests are late because servers wait for a CPU. No server is replaced for it, and fewer requests are admitted at a time (503 with Retry-After). Stop other work on the machine, or add CPUs",
     evidence: { operations: names },
   };
 }

@@ -13,3 +13,4 @@ export * from "./failure-advice.ts";
 export * from "./incident-groups/index.ts";
 export * from "./placement.ts";
 export * from "./rejuvenation.ts";
+export * from "./service-health/index.ts";

@@ -67,6 +67,7 @@ export function publish(regulator: Common, fact: PublishedFact): void {
 
 export function respond(regulator: Common, exchange: string, answer: Omit<RespondEffect, "kind" | "exchange">): void {
   regulator.traffic.countEdge("traffic-regulator", "client");
+  if (answer.status >= 500) regulator.traffic.count("serverErrors");
   put(regulator.turn, {
     kind: "respond",
     exchange,

@@ -45,6 +45,7 @@ import {
   onPrimaryIs,
   onStream,
   onTesterAsked,
+  overdueMs,
   sendOutcomeQuestions,
   stir,
   takeDue,
@@ -94,6 +95,9 @@ export function createTrafficRegulator(
     },
     get isBelowQuorum() {
       return regulator.way.quorum.isMissing;
+    },
+    get stalledMs() {
+      return overdueMs(regulator);
     },
     get applicationVersion() {
       return regulator.application.version;

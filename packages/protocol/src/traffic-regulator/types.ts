@@ -27,6 +27,7 @@ import type {
   Random,
   RecordNumber,
 } from "../core.ts";
+import type { RegulatorStatus } from "./status.ts";
 
 export type { QuarantineReason };
 
@@ -381,18 +382,9 @@ export interface TrafficRegulatorConfiguration {
 
 export type LogName = "L1" | "L2" | "L3";
 
-export interface TrafficRegulator extends CheckpointedCore<TrafficRegulatorInput, TrafficRegulatorEffect> {
-  /** True while requests are admitted: primary, everything settled, first objects verified. */
-  readonly ready: boolean;
-  /** True while so few servers of the state farm are there that nothing can be decided: clients are answered 503. */
-  readonly isBelowQuorum: boolean;
-  /** The version of the application under which requests are admitted. */
-  readonly applicationVersion: string;
-  /** Of what the manager told it last. */
-  readonly configurationVersion: number;
-  /** Epoch of this regulator's primacy; 0 while it is none. */
-  readonly epoch: Epoch;
-  readonly logs: { readonly L1: number; readonly L2: number; readonly L3: number };
+export interface TrafficRegulator
+  extends CheckpointedCore<TrafficRegulatorInput, TrafficRegulatorEffect>,
+    RegulatorStatus {
   /** Which log holds the request, and the state of its attempt while in L3. */
   describe(requestId: RequestId): { readonly log: LogName; readonly state: string } | undefined;
   isBlocked(who: { readonly principal?: string; readonly address?: string }): boolean;

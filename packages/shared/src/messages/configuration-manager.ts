@@ -92,6 +92,8 @@ export type RegulatorFact =
       readonly incarnation: string;
       readonly requestId: RequestId;
       readonly evidence: string;
+      /** What found the failure, where a shadow run confirmed it. */
+      readonly detector?: string;
     }
   /** Where a failure's attribution ended, with everything that led there. */
   | ({ readonly kind: "attributed" } & Attribution)

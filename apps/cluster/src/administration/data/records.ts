@@ -97,8 +97,10 @@ export interface IncidentGroup {
   /** What is asked of people; null: nothing. */
   asks: string | null;
   severity: FeedSeverity;
-  /** Servers, nodes, clients, operations: by these it can be silenced. */
+  /** Servers, nodes, clients and operations. The first is one whose alerts are not silenced, if there is any. */
   subjects: string[];
+  /** Null unless every finding of it is silenced. */
+  silencedUntil: string | null;
   /** Page of the console where it is seen and decided. */
   path: string;
   openedAt: string;

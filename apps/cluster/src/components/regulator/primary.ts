@@ -134,6 +134,8 @@ export class PrimaryRegulator {
         steps: this.#driver.steps,
         epoch: this.#core.epoch,
         configurationVersion: this.#core.configurationVersion,
+        belowQuorum: Number(this.#core.isBelowQuorum),
+        stalledMs: this.#core.stalledMs,
         ...this.#core.logs,
         ...journalCounters(this.#journal),
         firstRecord: this.#journal.statistics.firstRecord,

@@ -1,14 +1,26 @@
-/** Incidents: single reports, what people were told of them, and who has taken them on. */
+/** Incidents: single reports, the groups that subscribers are notified of, and their acknowledgement. */
 import type { GroupFilter, IncidentGroupRow, Incident as IncidentRow } from "@redoubt/database";
-import { didSentence, type IncidentGroup as GroupState } from "@redoubt/protocol";
+import {
+  didSentence,
+  type IncidentGroup as GroupState,
+  mainFindings,
+  type Silence,
+  silencedUntil,
+} from "@redoubt/protocol";
 import { feedSeveritySchema } from "@redoubt/shared";
 import { type Actor, AdministrationError, type Incident, type IncidentGroup } from "../../administration/index.ts";
+import type { Alerts } from "../alerts.ts";
 import type { PortParts } from "./parts.ts";
 
-export class IncidentRecords {
-  readonly #parts: PortParts;
+interface IncidentParts extends Pick<PortParts, "database"> {
+  readonly alerts: Pick<Alerts, "silences">;
+}
 
-  constructor(parts: PortParts) {
+export class IncidentRecords {
+  readonly #parts: IncidentParts;
+  readonly #silence: Silence = (finding) => this.#parts.alerts.silences.until(finding);
+
+  constructor(parts: IncidentParts) {
     this.#parts = parts;
   }
 
@@ -21,16 +33,16 @@ export class IncidentRecords {
   /** What people were told of, newest first. */
   async groups(filter: GroupFilter): Promise<IncidentGroup[]> {
     const rows = await this.#parts.database.answering((store) => store.incidentGroups.list(filter));
-    return rows.map(toGroup);
+    return rows.map((row) => toGroup(row, this.#silence));
   }
 
   async group(incidentId: string): Promise<IncidentGroup> {
     const row = await this.#parts.database.answering((store) => store.incidentGroups.get(incidentId));
     if (!row) throw new AdministrationError("not-found", "There is no such incident.", "incidentId");
-    return toGroup(row);
+    return toGroup(row, this.#silence);
   }
 
-  /** Taken on by this person: nobody else is called. Refuses when somebody has it already or it is over. */
+  /** Stops escalation to other subscribers. Refused if the incident is already acknowledged or resolved. */
   async acknowledge(incidentId: string, actor: Actor): Promise<IncidentGroup> {
     const before = await this.group(incidentId);
     const isTaken = await this.#parts.database.answering((store) =>
@@ -40,7 +52,7 @@ export class IncidentRecords {
     const { acknowledgedBy } = before.acknowledgedBy === null ? await this.group(incidentId) : before;
     throw new AdministrationError(
       "conflict",
-      acknowledgedBy === null ? "It is over already." : `${acknowledgedBy} has taken it on already.`,
+      acknowledgedBy === null ? "This incident is already resolved." : `${acknowledgedBy} has already acknowledged it.`,
     );
   }
 }
@@ -59,20 +71,25 @@ function toIncident(row: IncidentRow): Incident {
   };
 }
 
-function toGroup({ id, state, openedAt, closedAt, acknowledgedBy, acknowledgedAt }: IncidentGroupRow): IncidentGroup {
+function toGroup(row: IncidentGroupRow, silence: Silence): IncidentGroup {
+  const { id, state, openedAt, closedAt, acknowledgedBy, acknowledgedAt } = row;
   const group = state as unknown as GroupState;
   const { headline, severity, subjects, causes, moreCauses, end } = group;
+  const findings = mainFindings(group);
+  const untilMs = silencedUntil(findings, silence);
+  const audible = findings.filter((finding) => silence(finding) === null);
   return {
     incidentId: String(id),
     title: headline.title,
     did: didSentence(group),
     asks: headline.asks,
     severity,
-    subjects,
+    subjects: [...new Set([...audible.flatMap((finding) => finding.subjects), ...subjects])],
+    silencedUntil: untilMs === null ? null : new Date(untilMs).toISOString(),
     path: headline.path,
     openedAt: openedAt.toISOString(),
     closedAt: closedAt?.toISOString() ?? null,
-    end: closedAt === null ? null : end || "no decision was taken",
+    end: closedAt === null ? null : end || "resolved",
     causes: [...causes],
     moreCauses,
     acknowledgedBy,

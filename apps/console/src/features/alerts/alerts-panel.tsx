@@ -7,6 +7,7 @@ import { Empty, PageHeader, Section } from "@/ui/page";
 import { Unavailable } from "@/ui/unavailable";
 import { Maintenance } from "../maintenance/maintenance";
 import { DeliveriesTable } from "./deliveries-table";
+import { Heartbeat } from "./heartbeat";
 import { deliveriesInput } from "./inputs";
 import { NewSubscription } from "./new-subscription";
 import { LocalLinks, SetUp } from "./set-up";
@@ -53,6 +54,7 @@ export function AlertsPanel() {
         <Silences />
         <Maintenance />
         <SetUp />
+        <Heartbeat />
         <Section id="deliveries" title="Deliveries" aside="newest first">
           {deliveries.data === undefined ? (
             <Unavailable error={deliveries.error} what="the deliveries" />

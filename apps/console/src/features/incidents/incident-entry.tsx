@@ -1,10 +1,9 @@
 "use client";
 /** What happened, what the system did and what is asked of people, then the causes in their order. */
-import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
+import { useMutation, useQueryClient } from "@tanstack/react-query";
 import Link from "next/link";
 import { useState } from "react";
 import { severityTones } from "@/features/overview/event-text";
-import { beatMs } from "@/live/freshness";
 import { problemOf } from "@/live/problem";
 import { useTRPC } from "@/live/trpc";
 import type { IncidentGroup } from "@/live/types";
@@ -23,7 +22,7 @@ export function IncidentEntry({ incident }: { incident: IncidentGroup }) {
   return (
     <li className="grid gap-x-6 gap-y-2 py-4 md:grid-cols-[200px_minmax(0,1fr)]">
       <div className="flex flex-col items-start gap-1">
-        {isOpen ? <Badge tone={severityTones[severity]}>Open</Badge> : <Status tone="good">Over</Status>}
+        {isOpen ? <Badge tone={severityTones[severity]}>Open</Badge> : <Status tone="good">Resolved</Status>}
         <Lasting incident={incident} />
       </div>
       <div className="min-w-0">
@@ -33,22 +32,17 @@ export function IncidentEntry({ incident }: { incident: IncidentGroup }) {
           </Link>
         </h2>
         <p className="mt-0.5 break-words text-ink-soft">
-          {inert(did)}{" "}
-          {isOpen ? (
-            <span className="text-ink">{asks ?? "Nothing is asked of you."}</span>
-          ) : (
-            sentenceOf(inert(end ?? ""))
-          )}
+          {inert(did)} {isOpen ? <span className="text-ink">{asks}</span> : sentenceOf(inert(end ?? ""))}
         </p>
         {isOpen && (
           <div className="mt-2 flex flex-wrap items-center gap-2">
             {asks !== null && (
               <Link href={path} className={buttonClasses("primary", "sm")}>
-                Look at it
+                Review
               </Link>
             )}
-            <TakeOn incident={incident} />
-            <Silence subjects={incident.subjects} />
+            <Acknowledge incident={incident} />
+            <Silence incident={incident} />
           </div>
         )}
         <ol aria-label="Causes" className="mt-2 flex flex-col gap-0.5 text-ink-soft">
@@ -81,21 +75,21 @@ function Lasting({ incident: { openedAt, closedAt } }: { incident: IncidentGroup
   );
 }
 
-function TakeOn({ incident: { incidentId, acknowledgedBy } }: { incident: IncidentGroup }) {
+function Acknowledge({ incident: { incidentId, acknowledgedBy } }: { incident: IncidentGroup }) {
   const trpc = useTRPC();
   const queryClient = useQueryClient();
-  const mayTakeOn = usePermission("incident.acknowledge");
+  const mayAcknowledge = usePermission("incident.acknowledge");
   const acknowledge = useMutation(
     trpc.incidents.acknowledge.mutationOptions({
       onSettled: () => queryClient.invalidateQueries({ queryKey: trpc.incidents.pathKey() }),
     }),
   );
-  if (acknowledgedBy !== null) return <span className="text-ink-soft">Taken on by {inert(acknowledgedBy)}</span>;
-  if (!mayTakeOn) return null;
+  if (acknowledgedBy !== null) return <span className="text-ink-soft">Acknowledged by {inert(acknowledgedBy)}</span>;
+  if (!mayAcknowledge) return null;
   return (
     <>
       <Button size="sm" disabled={acknowledge.isPending} onClick={() => acknowledge.mutate({ incidentId })}>
-        Take it on
+        Acknowledge
       </Button>
       {acknowledge.isError && (
         <span role="alert" className="text-bad text-xs">
@@ -106,18 +100,13 @@ function TakeOn({ incident: { incidentId, acknowledgedBy } }: { incident: Incide
   );
 }
 
-/** Nobody is told more of it for a while, nor of others about the same. */
-function Silence({ subjects }: { subjects: readonly string[] }) {
-  const trpc = useTRPC();
-  const silences = useQuery({ ...trpc.silences.list.queryOptions(), refetchInterval: beatMs }).data ?? [];
+function Silence({ incident: { subjects, silencedUntil } }: { incident: IncidentGroup }) {
   const maySilence = usePermission("alert.silence");
   const [isAsked, setAsked] = useState(false);
-  const ends = silences.flatMap(({ about, until }) => (about === null || subjects.includes(about) ? [until] : []));
-  const until = ends.toSorted().at(-1);
-  if (until !== undefined)
+  if (silencedUntil !== null)
     return (
       <span className="text-ink-soft">
-        Silenced until <Time iso={until} />
+        Silenced until <Time iso={silencedUntil} />
       </span>
     );
   if (!maySilence) return null;

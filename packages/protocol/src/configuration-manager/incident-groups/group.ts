@@ -1,23 +1,33 @@
 /**
- * What people are told of as one incident: everything that belongs together, with its causes in order. Plain data, kept as it is
- * in the manager's database, so a manager that starts again goes on from there.
+ * One incident: all events that belong together, with its causes in order. Plain data, stored as it is in the manager's database, so a
+ * restarted manager continues from there.
  */
 import type { FeedEvent, FeedSeverity } from "@redoubt/shared";
 
-/** The words of an incident: those of its weightiest cause. */
+/** The text of an incident, taken from its most important cause. */
 export interface Headline {
-  /** Of two causes the one with the greater weight gives the words. */
+  /** Of two causes, the one with the greater weight provides the text. */
   readonly weight: number;
   /** What happened to whom. */
   readonly title: string;
-  /** What the system did about it, where its causes do not say so. */
+  /** A shorter title for subject lines. */
+  readonly summary?: string;
+  /** What the system did about it, unless the causes show it. */
   readonly did: string;
-  /** What is asked of the reader; null: nothing. */
+  /** What the reader should do; null: nothing. */
   readonly asks: string | null;
-  /** Page of the console where it is seen and decided. */
+  /** The console page where it is reviewed. */
   readonly path: string;
-  /** The node that is away, or whose server is, where that is all: expected while somebody works on it. */
+  /** The node that is down, or whose server is. Maintenance of that node suppresses the alert. */
   readonly away?: string;
+}
+
+/** A reason to alert. Silences apply to each finding of an incident separately. */
+export interface Finding {
+  readonly headline: Headline;
+  readonly severity: FeedSeverity;
+  /** Servers, nodes, clients and operations that it is about. */
+  readonly subjects: readonly string[];
 }
 
 export interface GroupCause {
@@ -28,48 +38,57 @@ export interface GroupCause {
 }
 
 export interface IncidentGroup {
-  /** Made from the number of its first event: the same again when that is read again. */
+  /** The number of its first event, so replaying the feed gives the same id. */
   readonly id: string;
   headline: Headline;
   severity: FeedSeverity;
-  /** The one that the last message is about, for programs that read it. */
+  /** The event that the latest message is about, for programs that read it. */
   event: FeedEvent;
-  /** Names by which later events find it, each until a time (ms since 1970), or as long as it is open. */
+  /** Names by which later events find it, each until a time (ms since 1970) or for as long as it is open. */
   threads: Record<string, number | null>;
-  /** Servers and nodes whose fall belongs to it, each until a time (ms since 1970), or as long as it is open. */
+  /** Servers and nodes whose failure belongs to it, each until a time (ms since 1970) or for as long as it is open. */
   explained: Record<string, number | null>;
-  /** What must end before it is over. */
+  /** Conditions that must end before it is resolved. */
   holds: string[];
-  /** Servers, nodes, clients, operations: by these it can be silenced. */
+  /** The subjects of all its causes. */
   subjects: string[];
+  /** Absent in incidents stored by earlier releases. */
+  findings?: Finding[];
   replaced: string[];
   blocked: string[];
   causes: GroupCause[];
-  /** Causes beyond those that are kept. */
+  /** Number of causes beyond those that are kept. */
   moreCauses: number;
   readonly openedAtMs: number;
   lastAtMs: number;
   /** When the next message is due; null: none is. */
   tellAtMs: number | null;
-  /** The message waits for the end of a silence. */
+  /** The message waits for a silence to end. */
   isSilenced: boolean;
-  /** What readers were told last; null: nothing yet. */
+  /** What subscribers were last notified of; null: nothing yet. */
   told: { severity: FeedSeverity; asks: boolean } | null;
-  /** Over at this time unless something more happens. */
+  /** When the problem ended: the end of the incident on every page and in every message. Cleared if it recurs before `overAtMs`. */
+  resolvedAtMs?: number | null;
+  /** When the last message is sent, unless something more happens. The delay makes a flapping server one incident. */
   overAtMs: number;
-  /** How it ended, for the last message. */
+  /** How it ended. */
   end: string;
+  /** From then on no event joins it. */
   closedAtMs: number | null;
-  /** It went up into this one before anybody was told. */
+  /** The incident it was merged into before anybody was notified. */
   partOf: string | null;
 }
 
+/** When the problem ended (ms since 1970); null: it is open. */
+export const resolvedAtOf = ({ resolvedAtMs, closedAtMs }: IncidentGroup): number | null => resolvedAtMs ?? closedAtMs;
+
 export type NoticeStage = "opened" | "worse" | "over";
 
-/** A message that is to be sent. */
+/** A message to send. */
 export interface GroupNotice {
   readonly stage: NoticeStage;
+  /** With the headline and severity of the findings that are not silenced. */
   readonly group: IncidentGroup;
-  /** The same again when it is made again: nobody is told twice. */
+  /** The same when the feed is replayed, so nobody is notified twice. */
   readonly key: string;
 }

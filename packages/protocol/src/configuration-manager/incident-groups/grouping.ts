@@ -1,29 +1,28 @@
 /**
- * Puts events of the feed together into incidents, and says when people are told: once when one opens, again only when it gets
- * worse, and once when it is over or decided. An event joins the incident that has one of its threads; an incident of which nobody
- * was told yet goes up into the one it turns out to belong to.
+ * Groups feed events into incidents and decides when to notify: once when an incident opens, again only when it escalates, and once
+ * when it is resolved. An event joins the incident that has one of its threads. An incident that nobody was notified of yet is merged
+ * into the one it turns out to belong to.
  *
- * Pure: it has no clock. Time comes with events and with `pass`, and the same events in the same order make the same incidents.
+ * Pure: it has no clock. Time comes with events and with `pass`, and the same events in the same order give the same incidents.
  */
-import { type FeedEvent, feedSeverities } from "@redoubt/shared";
+import type { FeedEvent } from "@redoubt/shared";
+import { addFindings, highest, mainFindings, rank, type Silence, silencedUntil, unreported } from "./findings.ts";
 import type { GroupNotice, IncidentGroup, NoticeStage } from "./group.ts";
 import { SERVER_DOWN_WEIGHT, type Signal, signalOf } from "./signals.ts";
 
 const CAUSES_MAX = 50;
 const NAMES_MAX = 20;
 const BRIEF_MS = 10 * 60_000;
-/** Whatever nobody decides or mends is no news after this. */
+/** An incident that nobody resolves expires after this. */
 const OPEN_MAX_MS = 7 * 24 * 3_600_000;
+const EXPIRED_END = "expired after 7 days without being resolved";
 const WORSE_IN_MS = 500;
 
 export interface GroupingStep {
   readonly notices: GroupNotice[];
-  /** Those that are otherwise than before. */
+  /** Incidents that have to be stored again. */
   readonly changed: Set<IncidentGroup>;
 }
-
-/** Until when people want to hear nothing of this incident; null: they want to. */
-export type Silence = (group: IncidentGroup) => number | null;
 
 export class IncidentGrouping {
   #open: IncidentGroup[];
@@ -47,26 +46,22 @@ export class IncidentGrouping {
     const step: GroupingStep = { notices: [], changed: new Set() };
     for (const group of this.#open) {
       if (group.tellAtMs !== null && group.tellAtMs <= Math.min(nowMs, group.overAtMs)) {
-        const silentUntil = silence(group);
         step.changed.add(group);
-        if (silentUntil === null) step.notices.push(tell(group));
-        else {
-          group.tellAtMs = silentUntil;
-          group.isSilenced = true;
-        }
+        step.notices.push(...notify(group, silence));
       }
       if (group.overAtMs > nowMs) continue;
       step.changed.add(group);
       group.closedAtMs = group.overAtMs;
       group.tellAtMs = null;
-      // Whoever was never told that it began is not told that it is over.
-      if (group.told !== null) step.notices.push(noticeOf("over", group));
+      if (group.holds.length > 0) group.end = EXPIRED_END;
+      // Only those who were notified of the start are notified of the end.
+      if (group.told !== null) step.notices.push(noticeOf("over", { ...group, severity: group.told.severity }));
     }
     this.#open = this.#open.filter(({ closedAtMs }) => closedAtMs === null);
     return step;
   }
 
-  /** Somebody ended a silence: what waits for it is due, or waits for another one. */
+  /** A silence was ended early: silenced messages are checked again. */
   endSilences(nowMs: number): void {
     for (const group of this.#open) if (group.isSilenced && group.tellAtMs !== null) group.tellAtMs = nowMs;
   }
@@ -87,7 +82,7 @@ export class IncidentGrouping {
     return this.#open.some(({ explained }) => subjects.some((name) => holdsAt(explained, name, atMs)));
   }
 
-  /** Takes in what was about to be told by itself. */
+  /** Merges the pending server-down incidents that `main` explains. */
   #explain(
     main: IncidentGroup,
     { name, forMs }: NonNullable<Signal["explains"]>,
@@ -134,6 +129,7 @@ export class IncidentGrouping {
       explained: {},
       holds: [],
       subjects: [],
+      findings: [],
       replaced: [],
       blocked: [],
       causes: [],
@@ -143,6 +139,7 @@ export class IncidentGrouping {
       tellAtMs: null,
       isSilenced: false,
       told: null,
+      resolvedAtMs: null,
       overAtMs: atMs + OPEN_MAX_MS,
       end: "",
       closedAtMs: null,
@@ -157,21 +154,26 @@ export class IncidentGrouping {
 const holdsAt = (names: Readonly<Record<string, number | null>>, name: string, atMs: number): boolean =>
   Object.hasOwn(names, name) && (names[name] ?? Number.POSITIVE_INFINITY) > atMs;
 
-const rank = (severity: IncidentGroup["severity"]): number => feedSeverities.indexOf(severity);
-
 const noticeOf = (stage: NoticeStage, group: IncidentGroup): GroupNotice => ({
   stage,
   group,
-  key:
-    stage === "worse" ? `${group.id}:worse:${group.severity}:${group.headline.asks !== null}` : `${group.id}:${stage}`,
+  key: stage === "worse" ? `${group.id}:worse:${group.severity}:${group.told?.asks}` : `${group.id}:${stage}`,
 });
 
-function tell(group: IncidentGroup): GroupNotice {
-  const stage = group.told === null ? "opened" : "worse";
-  group.told = { severity: group.severity, asks: group.headline.asks !== null };
-  group.tellAtMs = null;
-  group.isSilenced = false;
-  return noticeOf(stage, group);
+/** The message about the findings that are not silenced, if any. The others wait for their silences to end. */
+function notify(group: IncidentGroup, silence: Silence): GroupNotice[] {
+  const { told } = group;
+  const audible = unreported(group).filter((finding) => silence(finding) === null);
+  const [first] = audible.sort(
+    (one, other) => other.headline.weight - one.headline.weight || rank(other.severity) - rank(one.severity),
+  );
+  const severity = highest([told?.severity ?? "info", ...audible.map((finding) => finding.severity)]);
+  if (first !== undefined)
+    group.told = { severity, asks: told?.asks === true || audible.some(({ headline }) => headline.asks !== null) };
+  group.tellAtMs = silencedUntil(unreported(group), silence);
+  group.isSilenced = group.tellAtMs !== null;
+  if (first === undefined) return [];
+  return [noticeOf(told === null ? "opened" : "worse", { ...group, headline: first.headline, severity })];
 }
 
 function joinNames(names: readonly string[], more: readonly string[]): string[] {
@@ -186,6 +188,11 @@ function takeCauses(main: IncidentGroup, other: IncidentGroup): void {
 
 function absorb(main: IncidentGroup, other: IncidentGroup): void {
   takeCauses(main, other);
+  addFindings(main, mainFindings(other));
+  if (other.headline.weight > main.headline.weight) main.headline = other.headline;
+  main.severity = highest([main.severity, other.severity]);
+  if (main.told === null && other.tellAtMs !== null)
+    main.tellAtMs = Math.min(main.tellAtMs ?? other.tellAtMs, other.tellAtMs);
   main.explained = { ...other.explained, ...main.explained };
   main.threads = { ...other.threads, ...main.threads };
   main.holds = [...new Set([...main.holds, ...other.holds])];
@@ -196,6 +203,8 @@ function absorb(main: IncidentGroup, other: IncidentGroup): void {
 
 function add(group: IncidentGroup, signal: Signal, event: FeedEvent, atMs: number): void {
   const { headline, severity, text, ends, holds, end, quietMs } = signal;
+  if (headline !== undefined)
+    addFindings(group, [{ headline, severity: severity ?? "notice", subjects: signal.subjects ?? [] }]);
   if (headline !== undefined && headline.weight > group.headline.weight) {
     group.headline = headline;
     group.event = event;
@@ -214,22 +223,26 @@ function add(group: IncidentGroup, signal: Signal, event: FeedEvent, atMs: numbe
   if (holds !== undefined) group.holds.push(holds);
   if (ends !== undefined && group.holds.length === 0) {
     group.event = event;
-    // Nobody heard of it, and it is no longer wrong: there is nothing to tell at the end of the silence.
+    // Resolved while silenced: there is nothing to send when the silence ends.
     if (group.isSilenced) group.tellAtMs = null;
   }
   if (end !== undefined) group.end = end;
   group.lastAtMs = atMs;
+  group.resolvedAtMs = resolvedAfter(group, signal, atMs);
   if (group.holds.length > 0) group.overAtMs = group.openedAtMs + OPEN_MAX_MS;
   else if (quietMs !== undefined) group.overAtMs = atMs + quietMs;
   planMessage(group, signal, atMs);
 }
 
+function resolvedAfter(group: IncidentGroup, { ends, isVerdict, headline }: Signal, atMs: number): number | null {
+  if (group.holds.length > 0) return null;
+  if (ends !== undefined || isVerdict) return group.resolvedAtMs ?? atMs;
+  return headline === undefined ? (group.resolvedAtMs ?? null) : null;
+}
+
+/** A new finding is checked against the silences soon, even if earlier findings wait for theirs to end. */
 function planMessage(group: IncidentGroup, { tellInMs }: Signal, atMs: number): void {
-  const { told, tellAtMs, headline, severity } = group;
-  if (told === null) {
-    if (tellInMs !== undefined) group.tellAtMs = Math.min(tellAtMs ?? Number.POSITIVE_INFINITY, atMs + tellInMs);
-    return;
-  }
-  const isWorse = rank(severity) > rank(told.severity) || (headline.asks !== null && !told.asks);
-  if (isWorse) group.tellAtMs ??= atMs + WORSE_IN_MS;
+  if (tellInMs === undefined || unreported(group).length === 0) return;
+  const dueAtMs = atMs + (group.told === null ? tellInMs : WORSE_IN_MS);
+  group.tellAtMs = Math.min(group.tellAtMs ?? dueAtMs, dueAtMs);
 }

@@ -1,10 +1,12 @@
 /**
- * Incidents as people are told of them: one message for what belongs together, however many events it makes.
+ * Groups events into incidents, so that subscribers get one message for what belongs together.
  *
- *   event ──▶ signal ──joins by its threads──▶ incident ──opened, worse, over──▶ notice ──▶ message
+ *   event ──▶ signal ──joins by its threads──▶ incident ──opened, escalated, resolved──▶ notice ──▶ message
  *
- * In: events of the feed in their order, and time. Out: incidents to keep, and when to tell people of them.
+ * In: feed events in order, and time. Out: incidents to store, and when to notify subscribers.
  */
-export type { GroupNotice, IncidentGroup } from "./group.ts";
-export { IncidentGrouping, type Silence } from "./grouping.ts";
-export { didSentence, messageOf } from "./messages.ts";
+export { mainFindings, type Silence, silencedUntil } from "./findings.ts";
+export { type Finding, type GroupNotice, type IncidentGroup, resolvedAtOf } from "./group.ts";
+export { IncidentGrouping } from "./grouping.ts";
+export { didSentence, messageOf, subjectLine } from "./messages.ts";
+export { checkFailure, SERVER_REMOVED, STOPPED_BY_ORDER } from "./signals.ts";

@@ -1,5 +1,7 @@
-/** An incident as a person reads it in a mail or a messenger. The first line is all that many will see. */
-import type { GroupNotice, IncidentGroup } from "./group.ts";
+/** An incident as a mail or chat message. Many readers see only the subject. */
+import { formatDuration } from "@redoubt/shared";
+import { type GroupNotice, type IncidentGroup, resolvedAtOf } from "./group.ts";
+import { plain } from "./signals.ts";
 
 export interface GroupMessage {
   readonly subject: string;
@@ -9,6 +11,7 @@ export interface GroupMessage {
 }
 
 const NAMES_SHOWN = 3;
+const SUBJECT_MAX = 79;
 
 function listed(names: readonly string[]): string {
   const shown = names.slice(0, NAMES_SHOWN);
@@ -30,24 +33,33 @@ export function didSentence({ headline, replaced, blocked }: IncidentGroup): str
     .join(" ");
 }
 
-/** 42_000 → "42 s", 250_000 → "4 min", 7_300_000 → "2 h 1 min". */
-export function lasted(durationMs: number): string {
-  const seconds = Math.max(0, Math.round(durationMs / 1000));
-  if (seconds < 120) return `${seconds} s`;
-  const minutes = Math.round(seconds / 60);
-  return minutes < 120 ? `${minutes} min` : `${Math.floor(minutes / 60)} h ${minutes % 60} min`;
+/** "[tag] text suffix" in under 80 characters; the text is shortened to fit. */
+export function subjectLine(tag: string, text: string, suffix = ""): string {
+  const prefix = `[${tag}] `;
+  return `${prefix}${plain(text, SUBJECT_MAX - prefix.length - suffix.length)}${suffix}`;
 }
 
-export function messageOf({ stage, group }: GroupNotice): GroupMessage {
-  const { headline, severity, causes, moreCauses } = group;
-  const asks = headline.asks ?? "Nothing is asked of you.";
-  const what = [headline.title, didSentence(group), asks].filter((part) => part !== "").join(" ");
-  const subject =
-    stage === "over"
-      ? `[over] ${headline.title} After ${lasted(group.lastAtMs - group.openedAtMs)}: ${group.end || "no decision was taken"}.`
-      : `[${severity}] ${stage === "worse" ? "Worse: " : ""}${what}`;
+function opening({ stage, group }: GroupNotice): { subject: string; details: string[] } {
+  const { headline, severity, holds, end, openedAtMs, lastAtMs } = group;
+  const summary = headline.summary ?? headline.title.replace(/\.$/, "");
+  if (stage !== "over") {
+    const escalation = stage === "worse" ? "This incident has escalated." : "";
+    const details = [escalation, headline.title, didSentence(group), headline.asks ?? ""];
+    return { subject: subjectLine(severity, summary), details };
+  }
+  if (holds.length > 0)
+    return { subject: subjectLine("expired", summary), details: [headline.title, `The incident ${end}.`] };
+  const duration = formatDuration(Math.max(0, (resolvedAtOf(group) ?? lastAtMs) - openedAtMs));
+  const details = [headline.title, `Resolved after ${duration}${end === "" ? "" : `: ${end}`}.`];
+  return { subject: subjectLine("resolved", summary, ` (lasted ${duration})`), details };
+}
+
+export function messageOf(notice: GroupNotice): GroupMessage {
+  const { headline, causes, moreCauses } = notice.group;
+  const { subject, details } = opening(notice);
   // UTC, as in every log of the cluster.
   const lines = causes.map(({ at, text }) => `${at.slice(11, 19)} ${text}`);
   if (moreCauses > 0) lines.push(`and ${moreCauses} more`);
-  return { subject, text: [subject, "", ...lines, ""].join("\n"), path: headline.path };
+  const text = [subject, "", details.filter((part) => part !== "").join(" "), "", ...lines, ""].join("\n");
+  return { subject, text, path: headline.path };
 }

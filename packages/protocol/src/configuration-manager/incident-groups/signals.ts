@@ -1,56 +1,52 @@
-/** What an event of the feed means for incidents. Total over the catalogue: a new kind of event must be decided here. */
-import {
-  checkTitle,
-  type FeedEvent,
-  type FeedEventKind,
-  type FeedEventOf,
-  type FeedSeverity,
-  type QuarantineState,
-} from "@redoubt/shared";
+/** What a feed event means for incidents. Covers the whole catalogue: a new kind of event must be handled here. */
+import type { FeedEvent, FeedEventKind, FeedEventOf, FeedSeverity, QuarantineState } from "@redoubt/shared";
+import { adviceFor } from "./advice.ts";
 import type { Headline } from "./group.ts";
 
 export interface Signal {
-  /** It belongs to the incident that has one of these. */
+  /** It joins the incident that has one of these. */
   readonly threads: readonly string[];
   /** Threads that lead to the incident for a limited time only. */
   readonly briefThreads?: readonly string[];
-  /** Line among the causes; null: it only changes what is there. */
+  /** Its line among the causes; null: none. */
   readonly text: string | null;
-  /** Opens an incident where none is; without it the event only joins one. */
+  /** Opens an incident if there is none; without it the event can only join one. */
   readonly headline?: Headline;
   readonly severity?: FeedSeverity;
   readonly subjects?: readonly string[];
   readonly replaced?: string;
   readonly blocked?: readonly string[];
-  /** A server or node: that it falls, just before or after, is part of this. */
+  /** A server or node whose failure, just before or after, is part of this. */
   readonly explains?: { readonly name: string; readonly forMs: number | null };
-  /** Something that has to end, and something that has ended. */
+  /** A condition that keeps the incident open, and one that has ended. */
   readonly holds?: string;
   readonly ends?: string;
+  /** A verdict: the incident is resolved unless a condition keeps it open. */
+  readonly isVerdict?: boolean;
   readonly end?: string;
-  /** People are told this much later, so that what follows at once is in the first message. */
+  /** Delay of the first message, so that it includes what follows at once. */
   readonly tellInMs?: number;
-  /** With nothing left to wait for, it is over when nothing more has happened for this long. */
+  /** With no open condition, the last message is sent after this long without another event. */
   readonly quietMs?: number;
 }
 
 const SECOND_MS = 1_000;
 const MINUTE_MS = 60 * SECOND_MS;
 const SOON_MS = 500;
-/** A server that comes and goes is one incident. */
-export const FLAP_QUIET_MS = MINUTE_MS;
-/** A server is discarded on suspicion; the verdict about the request follows, and is what people want to hear of. */
-const VERDICT_PATIENCE_MS = 15 * SECOND_MS;
+/** A flapping server is one incident. */
+const FLAP_QUIET_MS = MINUTE_MS;
+/** A server is replaced on suspicion; the first message waits this long for the verdict. */
+const VERDICT_WAIT_MS = 15 * SECOND_MS;
 const SUSPICION_QUIET_MS = 10 * MINUTE_MS;
-/** The process of a discarded server is ended, and another one starts. */
+/** Time to kill a discarded process and start another. */
 const REPLACEMENT_MS = 10 * SECOND_MS;
-const NO_VERDICT_END = "nothing further was found against server or request";
+const NO_VERDICT_END = "no fault was found in the server or the request";
 const TITLE_MAX = 80;
 
-/** Words of clients are in it: no line breaks, no invisible characters, no end without an end. */
+/** For text that may come from a client: one line, no invisible characters, limited length. */
 export const plain = (text: string, lengthMax = 500): string => {
   const shown = text.replace(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]+/gu, " ").trim();
-  return shown.length > lengthMax ? `${shown.slice(0, lengthMax - 1)}…` : shown;
+  return shown.length > lengthMax ? `${shown.slice(0, lengthMax - 1).replace(/\p{Cs}$/u, "")}…` : shown;
 };
 
 type Signals = { readonly [Kind in FeedEventKind]: (event: FeedEventOf<Kind>) => Signal | null };
@@ -79,7 +75,7 @@ const SIGNALS: Signals = {
       : { threads: [requestThread(requestId)], text: `${plain(client ?? host)} is not blocked: ${plain(cause)}` },
   "signature.learned": ({ requestId }) => ({
     threads: [requestThread(requestId)],
-    text: "the same input is refused from now on, whoever sends it",
+    text: "the same input is now rejected from all clients",
   }),
   "server.misbehaved": ({ requestId, server, act }) =>
     requestId === null
@@ -88,16 +84,7 @@ const SIGNALS: Signals = {
   "server.state": serverState,
   "node.state": nodeState,
   "incident.opened": incidentOpened,
-  "incident.closed": ({ incidentId, title }) => {
-    const thread = `incident:${incidentId}`;
-    return {
-      threads: [thread],
-      text: `over: ${plain(title)}`,
-      ends: thread,
-      end: "it has ended",
-      quietMs: 30 * SECOND_MS,
-    };
-  },
+  "incident.closed": incidentClosed,
   "worker.attempt": nothing,
   "storage.damage": nothing,
   "degree.changed": nothing,
@@ -117,28 +104,35 @@ export function signalOf(event: FeedEvent): Signal | null {
 }
 
 function decisionText(to: QuarantineState, by: string): string {
-  if (to === "expired") return "nobody decided in time: it is rejected for good";
-  return `${to === "claimed" ? "taken on" : to === "waiting-second" ? "release asked for" : to} by ${by}`;
+  if (to === "expired") return "not reviewed in time and rejected";
+  return `${to === "waiting-second" ? "release requested" : to} by ${by}`;
 }
 
 const requestThread = (requestId: string): string => `request:${requestId}`;
 const serverThread = (server: string): string => `server:${server}`;
 
+/** Names the check instead of quoting what it demands, which would read as good news. */
+export function checkFailure({ reason, check }: Pick<FeedEventOf<"quarantine.added">, "reason" | "check">): string {
+  if (reason === "signature") return "matched the signature of an earlier attack";
+  return `${reason === "rule" ? "matched the rule" : "failed the check"} "${plain(check, TITLE_MAX)}"`;
+}
+
 function quarantined(event: FeedEventOf<"quarantine.added">): Signal {
   const { requestId, operation, severity } = event;
   const [client, host] = [plain(event.client, TITLE_MAX), plain(event.host, TITLE_MAX)];
   const thread = requestThread(requestId);
-  const check = plain(checkTitle(event.check), TITLE_MAX);
+  const failure = checkFailure(event);
   return {
     // Several requests of one client at once are one attack.
     threads: [thread],
     briefThreads: [`client:${client}`],
-    text: `request of ${client} from ${host} quarantined: ${plain(event.title)} (${check})`,
+    text: `request from ${client} at ${host} quarantined: ${plain(event.title)} ${failure}`,
     headline: {
       weight: 4,
-      title: `Quarantined: ${operation} of ${client} from ${host} (${check}).`,
+      title: `Quarantined: ${operation} from ${client} at ${host} ${failure}.`,
+      summary: `Quarantined: ${operation} from ${client}`,
       did: "",
-      asks: "Please release or confirm it.",
+      asks: "Review the request: release it or confirm the attack.",
       path: `/quarantine/${requestId}`,
     },
     severity,
@@ -152,52 +146,58 @@ function discarded(event: FeedEventOf<"server.discarded">): Signal {
   const { server, node, requestId, verdict, severity } = event;
   const threads = requestId === null ? [serverThread(server)] : [requestThread(requestId)];
   const cause = plain(event.cause);
-  if (verdict === "exonerated") return { threads, text: `${server} exonerated: ${cause}` };
-  const isConvicted = verdict === "convicted";
-  const path = requestId === null ? "/nodes" : `/requests/${requestId}`;
+  if (verdict === "exonerated") {
+    const end = "the server was not at fault";
+    return { threads, text: `${server} exonerated: ${cause}`, isVerdict: true, end, quietMs: 0 };
+  }
+  const headline = { did: "", asks: null, path: requestId === null ? "/nodes" : `/requests/${requestId}` };
+  const explains = { name: server, forMs: REPLACEMENT_MS };
+  const replacement = { threads, explains, severity, subjects: [server, node], replaced: server };
+  if (verdict === "suspected")
+    return {
+      ...replacement,
+      text: `${server} discarded: ${cause}`,
+      headline: { ...headline, weight: 2, title: `${server} is suspected of a fault.` },
+      end: NO_VERDICT_END,
+      tellInMs: VERDICT_WAIT_MS,
+      quietMs: SUSPICION_QUIET_MS,
+    };
+  const summary = `${server} ${severity === "critical" ? "returned a wrong result" : "hung or crashed"}`;
   return {
-    threads,
-    explains: { name: server, forMs: REPLACEMENT_MS },
-    text: `${server} ${isConvicted ? "convicted" : "discarded"}: ${cause}`,
-    headline: {
-      weight: isConvicted ? 3 : 2,
-      title: isConvicted
-        ? `${server} gave wrong results: ${plain(cause, TITLE_MAX)}.`
-        : `${server} is under suspicion.`,
-      did: "",
-      asks: null,
-      path,
-    },
-    severity,
-    subjects: [server, node],
-    replaced: server,
-    end: NO_VERDICT_END,
-    ...(isConvicted
-      ? { tellInMs: SOON_MS, quietMs: FLAP_QUIET_MS, end: "it was replaced, and nothing more was found" }
-      : { tellInMs: VERDICT_PATIENCE_MS, quietMs: SUSPICION_QUIET_MS }),
+    ...replacement,
+    text: `${server} confirmed faulty: ${cause}`,
+    headline: { ...headline, weight: 3, title: `${summary}: ${plain(cause.split(";")[0] ?? "", TITLE_MAX)}.`, summary },
+    isVerdict: true,
+    end: "the faulty process was replaced",
+    tellInMs: SOON_MS,
+    quietMs: FLAP_QUIET_MS,
   };
 }
 
 /** Of an incident that may turn out to be part of another one. */
 export const SERVER_DOWN_WEIGHT = 1;
-/** Ended because somebody wanted it so: the manager's own word for it (judgeServer). */
-const BY_ORDER = "stopped by order of the configuration manager";
+/** The cause that `judgeServer` gives for a server that an administrator stopped. */
+export const STOPPED_BY_ORDER = "stopped by order of the configuration manager";
+export const SERVER_REMOVED = "the server was removed from the cluster";
 
 function serverState({ server, node, from, to, cause, severity }: FeedEventOf<"server.state">): Signal | null {
   const thread = serverThread(server);
   if (to === "up")
-    return { threads: [thread], text: null, ends: thread, end: `${server} works again`, quietMs: FLAP_QUIET_MS };
-  if (to !== "down" || cause === BY_ORDER) return null;
+    return { threads: [thread], text: null, ends: thread, end: `${server} is up again`, quietMs: FLAP_QUIET_MS };
+  if (to !== "down" || cause === STOPPED_BY_ORDER) return null;
   const text = `${server} is down: ${plain(cause)}`;
   const signal: Signal = { threads: [thread], text, holds: thread, subjects: [server, node] };
   if (from !== "up" && from !== "suspect") return signal;
+  const hasExited = cause.startsWith("its process ended");
+  const summary = `${server} on ${node} is down`;
   return {
     ...signal,
     headline: {
       weight: SERVER_DOWN_WEIGHT,
-      title: `${server} on ${node} is down: ${plain(cause, TITLE_MAX)}.`,
-      did: "It starts again by itself.",
-      asks: null,
+      title: `${summary}: ${plain(cause, TITLE_MAX)}.`,
+      summary,
+      did: hasExited ? "Its node agent restarts it. If it keeps crashing, this incident becomes critical." : "",
+      asks: hasExited ? null : "Check the process and its machine.",
       path: "/nodes",
       away: node,
     },
@@ -209,7 +209,7 @@ function serverState({ server, node, from, to, cause, severity }: FeedEventOf<"s
 function nodeState({ node, to, cause, severity }: FeedEventOf<"node.state">): Signal | null {
   const thread = `node:${node}`;
   if (to === "up")
-    return { threads: [thread], text: null, ends: thread, end: `${node} reports again`, quietMs: FLAP_QUIET_MS };
+    return { threads: [thread], text: null, ends: thread, end: `${node} is up again`, quietMs: FLAP_QUIET_MS };
   if (to !== "down") return null;
   return {
     threads: [thread],
@@ -217,8 +217,9 @@ function nodeState({ node, to, cause, severity }: FeedEventOf<"node.state">): Si
     headline: {
       weight: 3,
       title: `${node} is down: ${plain(cause, TITLE_MAX)}.`,
-      did: "Its servers count as lost; the others go on.",
-      asks: "Please look at the machine and its network.",
+      summary: `${node} is down`,
+      did: "",
+      asks: "Check the machine, its network and its node agent.",
       path: "/nodes",
       away: node,
     },
@@ -230,78 +231,41 @@ function nodeState({ node, to, cause, severity }: FeedEventOf<"node.state">): Si
   };
 }
 
-interface Known {
-  /** Several of them at once are one incident. */
-  readonly isShared?: boolean;
-  readonly did: string;
-  readonly asks: string | null;
-  readonly path: string;
-}
-
-/** Incidents that are told of by their own events, which say more. */
-const TOLD_OTHERWISE: ReadonlySet<string> = new Set(["server-down", "server-discarded", "node-down"]);
-
-const KNOWN: Readonly<Record<string, Known>> = {
-  "disk-full": {
-    isShared: true,
-    did: "Servers there acknowledge nothing until there is room, and go on by themselves then.",
-    asks: "Please make room.",
-    path: "/nodes",
-  },
-  "nodes-needed": { did: "The others go on.", asks: "Please add nodes or slots.", path: "/degrees" },
-  "acceptance-test-suspect": {
-    did: "Nobody is blamed for its failures.",
-    asks: "Please correct the application or roll it back.",
-    path: "/applications",
-  },
-  "machine-too-slow": {
-    did: "Fewer requests are admitted at a time.",
-    asks: "Please end other work on the machine, or give it more processors.",
-    path: "/nodes",
-  },
-  "near-limit": {
-    did: "Requests that exceed the limit will fail with 422.",
-    asks: "Please change the application so that it stays below the limit.",
-    path: "/incidents",
-  },
-  "disk-damage": { did: "It is repaired from the other members.", asks: null, path: "/state" },
-  "worker-attempt": { did: "It got nothing.", asks: "Please look at what the code tried.", path: "/incidents" },
-  "link-violation": { did: "It was refused.", asks: "Please look at why.", path: "/incidents" },
-  "alerts-undelivered": {
-    isShared: true,
-    did: "It is tried for a day, unless it was refused for good.",
-    asks: "Please look at the address and its server.",
-    path: "/alerts",
-  },
-  "effects-undelivered": {
-    isShared: true,
-    did: "They are kept until they succeed or are discarded.",
-    asks: "Check the destination, then retry the failed deliveries.",
-    path: "/effects",
-  },
-  "intrusion-suspected": {
-    isShared: true,
-    did: "Nothing was ended for it.",
-    asks: "Please look at what was found, then clear the suspicion.",
-    path: "/nodes",
-  },
-  "certificates-ended": { did: "New ones are made within seconds.", asks: null, path: "/incidents" },
-};
-const UNKNOWN: Known = { did: "", asks: "Please look at it.", path: "/incidents" };
+/** These have events of their own, which carry more detail. */
+const REPORTED_OTHERWISE: ReadonlySet<string> = new Set(["server-down", "server-discarded", "node-down"]);
 
 function incidentOpened(event: FeedEventOf<"incident.opened">): Signal | null {
-  const { incidentId, subject, severity, about = "" } = event;
-  if (TOLD_OTHERWISE.has(about)) return null;
-  const { isShared, did, asks, path } = KNOWN[about] ?? UNKNOWN;
+  const { incidentId, subject, severity, node, detail, about = "" } = event;
+  if (REPORTED_OTHERWISE.has(about)) return null;
+  const { did, asks, path, isPerSubject, isAboutServer, isDowntime, isDebounced } = adviceFor(about);
   const thread = `incident:${incidentId}`;
   const title = plain(event.title);
+  const line = detail === undefined ? title : `${title}: ${plain(detail)}`;
+  const away = isDowntime && node !== undefined ? { away: node } : {};
   return {
-    threads: isShared ? [thread, `kind:${about}`] : [thread],
-    text: title,
-    headline: { weight: 3, title: `${title}.`, did, asks, path },
+    threads: [
+      thread,
+      ...(isPerSubject ? [`${about}:${subject}`] : []),
+      ...(isAboutServer ? [serverThread(subject)] : []),
+    ],
+    text: line,
+    headline: { weight: 3, title: `${title}.`, did, asks, path, ...away },
     severity,
-    subjects: [subject],
+    subjects: node === undefined ? [subject] : [subject, node],
     holds: thread,
-    tellInMs: SOON_MS,
+    tellInMs: isDebounced ? 0 : SOON_MS,
   };
+}
+
+function incidentClosed(event: FeedEventOf<"incident.closed">): Signal {
+  const { incidentId, title, subject, about = "", resolution = "the problem has ended" } = event;
+  const end = plain(resolution);
+  // A server that is removed while it is down never reports "up".
+  if (about === "server-down" && resolution === SERVER_REMOVED) {
+    const thread = serverThread(subject);
+    return { threads: [thread], text: null, ends: thread, end, quietMs: FLAP_QUIET_MS };
+  }
+  const thread = `incident:${incidentId}`;
+  const quietMs = adviceFor(about).isDebounced ? 0 : 30 * SECOND_MS;
+  return { threads: [thread], text: `resolved: ${plain(title)}`, ends: thread, end, quietMs };
 }

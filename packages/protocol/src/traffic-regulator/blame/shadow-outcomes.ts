@@ -36,11 +36,11 @@ export function attribute(
   regulator.blame.shadows.drop(request);
   if (judgement.kind === "innocent") {
     if (blame?.direct && !blame.areReadsVoid) {
-      const { server, incarnation } = blame;
+      const { server, incarnation, detector } = blame;
       const evidence = `failed ${blame.check}; the shadow run passed with result ${judgement.resultDigest}`;
       // It is gone already, unless it had only reported a limit.
       discardServer(regulator, blame, requestId, blame);
-      addFact(regulator, { kind: "serverConvicted", server, incarnation, requestId, evidence });
+      addFact(regulator, { kind: "serverConvicted", server, incarnation, requestId, evidence, detector });
       note(regulator, request, { kind: "convicted", server, evidence });
       regulator.blame.suspects.convicted(record.clientId, `${server} ${incarnation}`, regulator.turn.now);
       // That attempt says nothing against the request any more; many servers may be captured.

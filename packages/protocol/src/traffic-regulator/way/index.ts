@@ -18,7 +18,7 @@ export { KeyQuota } from "./key-quota.ts";
 export { advance, enter } from "./lifecycle.ts";
 export { chooseHolder } from "./loads.ts";
 export { onOutcomes, sendOutcomeQuestions } from "./outcomes.ts";
-export { answerBelowQuorum, refuseBelowQuorum } from "./quorum.ts";
+export { answerBelowQuorum, overdueMs, refuseBelowQuorum } from "./quorum.ts";
 export { keepHouse, stir, takeDue } from "./retries.ts";
 export { openWay, type Regulator, schedule } from "./room.ts";
 export { isPastWindow, makePending, readmit, takeIn } from "./taking-in.ts";

@@ -46,6 +46,18 @@ export function watchQuorum(regulator: Regulator): void {
   if (quorum.isMissing && !wasMissing) for (const request of logs.inProgress()) answerBelowQuorum(regulator, request);
 }
 
+/**
+ * How long the oldest ordinary request has been past its deadline with nothing released since. Requests under attribution are left out:
+ * one that hangs its workers takes long by itself, and an attacker must not be able to fake an outage with it.
+ */
+export function overdueMs({ logs, way: { quorum }, turn: { now } }: Regulator): number {
+  for (const { suspect, internal, withheldFor, state, arrivedAt, deadlineMs } of logs.inProgress()) {
+    if (suspect || internal || withheldFor !== undefined || state === "shadowing") continue;
+    return Math.max(0, Math.round(now - Math.max(quorum.progressAt, arrivedAt) - deadlineMs));
+  }
+  return 0;
+}
+
 /** A change was released: whatever is missing, it is no quorum. */
 export function noteRelease({ way: { quorum }, turn: { now } }: Regulator): void {
   quorum.progressAt = now;

@@ -11,6 +11,7 @@ export default async function AlertsPage() {
   await Promise.all([
     queryClient.prefetchQuery(trpc.subscriptions.list.queryOptions()),
     queryClient.prefetchQuery(trpc.silences.list.queryOptions()),
+    queryClient.prefetchQuery(trpc.monitoring.heartbeat.queryOptions()),
     queryClient.prefetchQuery(trpc.maintenance.list.queryOptions()),
     queryClient.prefetchQuery(trpc.subscriptions.deliveries.queryOptions(deliveriesInput)),
   ]);

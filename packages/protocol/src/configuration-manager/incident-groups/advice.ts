@@ -1,0 +1,92 @@
+/** For each kind of reported incident: what the system did, what the reader should do, and on which page. */
+
+export interface Advice {
+  readonly did: string;
+  readonly asks: string | null;
+  readonly path: string;
+  /** Reports of this kind about the same subject are one incident. */
+  readonly isPerSubject?: boolean;
+  /** It escalates the incident of the server that is its subject. */
+  readonly isAboutServer?: boolean;
+  /** Expected while the node is under maintenance. */
+  readonly isDowntime?: boolean;
+  /** Its reporter already waits before it opens and closes it, so messages are not delayed again. */
+  readonly isDebounced?: boolean;
+}
+
+const ADVICE: Readonly<Record<string, Advice>> = {
+  outage: {
+    isDebounced: true,
+    did: "",
+    asks: "Run redoubt status --check, then start or repair what it lists.",
+    path: "/nodes",
+  },
+  "crash-loop": {
+    isDowntime: true,
+    isAboutServer: true,
+    did: "Restarting it has not helped.",
+    asks: "Check its log for the cause.",
+    path: "/nodes",
+  },
+  failover: {
+    isDowntime: true,
+    isDebounced: true,
+    did: "",
+    asks: "Check the log of the server that failed.",
+    path: "/nodes",
+  },
+  "disk-full": {
+    did: "The server acknowledges no writes until there is free space, then resumes automatically.",
+    asks: "Free disk space.",
+    path: "/nodes",
+  },
+  "nodes-needed": { did: "The other servers keep running.", asks: "Add nodes or slots.", path: "/degrees" },
+  "acceptance-test-suspect": {
+    did: "No client is blocked for these failures.",
+    asks: "Fix the application or roll it back.",
+    path: "/applications",
+  },
+  "machine-too-slow": {
+    did: "Fewer requests are admitted at a time.",
+    asks: "Stop other work on the machine, or add CPUs.",
+    path: "/nodes",
+  },
+  "near-limit": {
+    did: "Requests that exceed the limit will fail with 422.",
+    asks: "Change the application so that it stays below the limit.",
+    path: "/incidents",
+  },
+  "disk-damage": { did: "The data is being repaired from the other replicas.", asks: null, path: "/state" },
+  "worker-attempt": {
+    did: "The sandbox denied the access.",
+    asks: "Review it with redoubt attempts.",
+    path: "/incidents",
+  },
+  "link-violation": { did: "The connection was closed.", asks: "Check the logs of both servers.", path: "/incidents" },
+  "alerts-undelivered": {
+    did: "",
+    asks: "Check the address and its server.",
+    path: "/alerts",
+  },
+  "effects-undelivered": {
+    isPerSubject: true,
+    did: "They are kept until they succeed or are discarded.",
+    asks: "Check the destination, then retry the failed deliveries.",
+    path: "/effects",
+  },
+  "heartbeat-failed": {
+    did: "The outside monitor may report this cluster as down.",
+    asks: "Check the heartbeat URL and the network.",
+    path: "/alerts",
+  },
+  "intrusion-suspected": {
+    isPerSubject: true,
+    did: "No server was stopped.",
+    asks: "Review the findings, then clear the suspicion.",
+    path: "/nodes",
+  },
+  "certificates-ended": { did: "New certificates are issued automatically.", asks: null, path: "/incidents" },
+};
+const GENERAL: Advice = { did: "", asks: "Review the incident.", path: "/incidents" };
+
+export const adviceFor = (kind: string): Advice => (Object.hasOwn(ADVICE, kind) && ADVICE[kind]) || GENERAL;

@@ -1,0 +1,18 @@
+/** What the regulator's process reads from its core for health reports and readiness probes. */
+import type { Epoch } from "@redoubt/shared";
+
+export interface RegulatorStatus {
+  /** True while requests are admitted: primary, everything settled, first objects verified. */
+  readonly ready: boolean;
+  /** True while too few replicas or masters are reachable to decide requests: clients get 503. */
+  readonly isBelowQuorum: boolean;
+  /** How long clients' requests have been overdue without any being released. */
+  readonly stalledMs: number;
+  /** The version of the application under which requests are admitted. */
+  readonly applicationVersion: string;
+  /** Of the latest configuration from the manager. */
+  readonly configurationVersion: number;
+  /** Epoch of this regulator's primacy; 0 while it is not the primary. */
+  readonly epoch: Epoch;
+  readonly logs: { readonly L1: number; readonly L2: number; readonly L3: number };
+}
