@@ -10,6 +10,7 @@ export * from "./control.ts";
 export * from "./decisions.ts";
 export * from "./detectors.ts";
 export * from "./duration.ts";
+export * from "./end-users.ts";
 export * from "./feed.ts";
 export * from "./hexadecimal.ts";
 export * from "./ids.ts";

@@ -30,6 +30,7 @@ interface UpOptions extends CommonOptions {
   readonly tlsKey?: string;
   readonly trustProxy: readonly string[];
   readonly publicUrl?: string;
+  readonly userIssuer?: readonly string[];
   readonly database: Record<string, string>;
 }
 
@@ -93,6 +94,12 @@ export function registerUp(program: Command): void {
         [],
       )
       .option("--public-url <url>", "the URL by which clients know the service, for links in its replies")
+      .option(
+        "--user-issuer <issuer=audience>",
+        "accept end users' tokens from this OpenID Connect issuer (repeatable; none: no issuer)",
+        several,
+        [],
+      )
       .option("--no-drills", "refuse drills in this cluster")
       .option("--production", "with --app: its first version is not on trial, and clients are not told of its faults")
       .option("--detach", "return when everything is ready; the cluster goes on", false)
@@ -161,6 +168,7 @@ export async function up(
         degrees: options.degree,
         settings: options.setting,
         door: {
+          userIssuer: options.userIssuer,
           clientAddress: options.clientAddress,
           tlsCert: fileOrNone(options.tlsCert),
           tlsKey: fileOrNone(options.tlsKey),

@@ -2,7 +2,7 @@
  * What a regulator makes of a contract when it starts: validators, access, routes, the OpenAPI document. It is made once when an
  * application is bundled, too, so that a contract that no server could start with is refused there.
  */
-import type { ContractJson, ContractProblem, JsonSchema } from "@redoubt/application";
+import { type ContractJson, type ContractProblem, type JsonSchema, sealedInputProblems } from "@redoubt/application";
 import type { Hasher, RegulatedApplication, RegulatedOperation } from "@redoubt/protocol";
 import { LIMITS } from "@redoubt/shared";
 import { RouteTable } from "../client-api/route-table.ts";
@@ -17,6 +17,7 @@ type ValidateValue = (operation: string, input: unknown) => ReturnType<Regulated
 
 /** One version as the regulator's core and its client API need it. */
 export interface ServedContract {
+  readonly contract: ContractJson;
   readonly regulated: RegulatedApplication;
   readonly validateValue: ValidateValue;
   readonly routes: RouteTable;
@@ -32,7 +33,10 @@ export function serveContract(
     Object.entries(contract.operations).map(([name, operation]): [string, RegulatedOperation] => {
       const { allow, onQuarantine, holdMs, cpuMs } = operation;
       const hold = onQuarantine === "hold" ? { holdMs: holdMs ?? LIMITS.defaultHoldMs } : {};
-      return [name, { allow, ...hold, ...(cpuMs === undefined ? {} : { cpuMs }) }];
+      return [
+        name,
+        { allow, hasSecrets: operation.secrets !== undefined, ...hold, ...(cpuMs === undefined ? {} : { cpuMs }) },
+      ];
     }),
   );
   const operationOf = (name: string) => operations.get(name);
@@ -45,11 +49,15 @@ export function serveContract(
   const regulated: RegulatedApplication = {
     ...createApplicationPort({ contract, hash }, hasher),
     operationOf,
-    validate: (operation, inputText) => validateValue(operation, JSON.parse(inputText)),
+    hasUsers: contract.users !== undefined,
+    validate: (operation, inputText) =>
+      operationOf(operation)?.hasSecrets
+        ? sealedInputProblems(contract, operation, JSON.parse(inputText))
+        : validateValue(operation, JSON.parse(inputText)),
     genesisObjects: contract.genesis.map(({ object }) => object),
   };
   const routes = new RouteTable(contract);
-  return { regulated, validateValue, routes, openApi: openApiOf(contract) };
+  return { contract, regulated, validateValue, routes, openApi: openApiOf(contract) };
 }
 
 /** What would keep a server from starting with this contract, by operation. */

@@ -6,11 +6,13 @@
 import { createTrafficRegulator, type TrafficRegulator } from "@redoubt/protocol";
 import { openEvidenceVerifier } from "../adapters/certificates/index.ts";
 import type { ServerEnvironment } from "../env.ts";
+import { userIssuersSchema } from "../launch/user-issuers.ts";
 import { randomKeys } from "../runtime/random-keys.ts";
 import type { ServerProcessHandlers } from "../runtime/server-process.ts";
 import { type ComponentBasis, openComponent, secureRandom } from "./component.ts";
 import { RegulatorBackup, type Turn } from "./regulator/backup.ts";
 import { ClientDoor } from "./regulator/client-door.ts";
+import { readUserKeys } from "./regulator/end-users/user-keys.ts";
 import { hasOthers, PrimaryRegulator } from "./regulator/primary.ts";
 import { ServedVersions } from "./regulator/served-versions.ts";
 
@@ -25,6 +27,8 @@ export async function runTrafficRegulator(environment: ServerEnvironment): Promi
     ...{ server, settings },
     current: () => versions.of(role?.applicationVersion),
     versions: () => versions.all,
+    readUserKeys: () => readUserKeys(server.layout.userKey),
+    userIssuers: userIssuersSchema.parse(JSON.parse(environment.settings.userIssuers ?? "[]")),
   });
   const dependencies = dependenciesOf(basis.hasher);
   const createCore = (): TrafficRegulator => {

@@ -1,8 +1,10 @@
 /** The door for clients from other machines, as it is recorded and as it is said. */
 import { z } from "zod";
+import { userIssuersSchema } from "./user-issuers.ts";
 
 export const doorSchema = z.object({
   address: z.string(),
+  userIssuers: userIssuersSchema.optional(),
   tls: z.object({ certificate: z.string(), key: z.string() }).optional(),
   trustedProxies: z.array(z.string()),
   publicUrl: z.string().optional(),
@@ -12,6 +14,7 @@ export type Door = z.infer<typeof doorSchema>;
 /** Flags as they were given. */
 export const doorOptionsSchema = z.object({
   clientAddress: z.string().optional(),
+  userIssuer: z.array(z.string()).optional(),
   tlsCert: z.string().optional(),
   tlsKey: z.string().optional(),
   trustProxy: z.array(z.string()).default([]),

@@ -9,6 +9,7 @@ import { TrustedProxies } from "../client-api/client-address.ts";
 import type { ClusterFile } from "./cluster-file.ts";
 import type { Door, DoorOptions } from "./door-file.ts";
 import { UsageError } from "./options.ts";
+import { parseUserIssuers } from "./user-issuers.ts";
 
 /** Takes back what an earlier start has said. */
 const NONE = "none";
@@ -31,13 +32,15 @@ export function doorOf(recorded: Door | undefined, given: DoorOptions): Door | u
   if (tls) door.tls = tls;
   const url = given.publicUrl ?? before.publicUrl;
   if (url !== undefined && url !== NONE) door.publicUrl = checkPublicUrl(url);
+  const userIssuers = issuersOf(before.userIssuers, given.userIssuer);
+  if (userIssuers.length > 0) door.userIssuers = userIssuers;
   named("--trust-proxy", () => new TrustedProxies(door.trustedProxies));
   if (!isLocal(door.address) && !door.tls && door.trustedProxies.length === 0)
     throw new UsageError(
       `--client-address ${door.address}: --tls-cert and --tls-key expected too, or --trust-proxy with the proxy that has them; clients' keys do not cross a network in clear`,
     );
   const isClosed = isLocal(door.address) && !door.tls && door.trustedProxies.length === 0;
-  return isClosed && door.address === LOCAL && !door.publicUrl ? undefined : door;
+  return isClosed && door.address === LOCAL && !door.publicUrl && !door.userIssuers ? undefined : door;
 }
 
 /** Returns it without a trailing slash, so that applications can append paths. */
@@ -50,6 +53,11 @@ function checkPublicUrl(text: string): string {
   if (url.href.length > PUBLIC_URL_LENGTH_MAX)
     throw new UsageError(`--public-url: at most ${PUBLIC_URL_LENGTH_MAX} characters expected`);
   return url.href.replace(/\/+$/, "");
+}
+
+function issuersOf(before: Door["userIssuers"], flags: readonly string[] = []): NonNullable<Door["userIssuers"]> {
+  if (flags.length === 0) return before ?? [];
+  return named("--user-issuer", () => parseUserIssuers(flags.filter((flag) => flag !== NONE)));
 }
 
 function tlsOf(before: Door["tls"], certificate: string | undefined, key: string | undefined): Door["tls"] {

@@ -162,6 +162,7 @@ export function writeSecret(file: string, text: string): void {
 async function makeSecrets(data: string): Promise<void> {
   const layout = dataLayout(data);
   if (!existsSync(layout.adminToken)) writeSecret(layout.adminToken, randomBytes(32).toString("base64url"));
+  if (!existsSync(layout.userKey)) writeSecret(layout.userKey, randomBytes(32).toString("base64url"));
   const authSecret = join(layout.secrets, "auth-secret");
   if (!existsSync(authSecret)) writeSecret(authSecret, randomBytes(32).toString("base64url"));
   const signing = join(layout.authority, MEMBERSHIP_KEY);

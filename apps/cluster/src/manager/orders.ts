@@ -61,6 +61,7 @@ function settingsOf({ server, component }: PlacedServer, cluster: ClusterFile): 
       ...common,
       strictPaper: String(cluster.strictPaper),
       ...doorSettings(cluster.door),
+      ...(cluster.door?.userIssuers && { userIssuers: JSON.stringify(cluster.door.userIssuers) }),
       clientApiPort: String(ports.clientApi),
       nodeAddresses: cluster.nodes.map(({ address }) => address).join(","),
     };

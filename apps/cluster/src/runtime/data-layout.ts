@@ -6,6 +6,8 @@ export const dataLayout = (data: string) => ({
   authority: join(data, "ca"),
   secrets: join(data, "secrets"),
   adminToken: join(data, "secrets", "admin-token"),
+  /** Regulators derive from it the keys for end users' tokens, passwords and other secrets. */
+  userKey: join(data, "secrets", "user-key"),
   /** Where databases are that somebody else keeps: runtime/databases.ts. */
   databases: join(data, "secrets", "databases.json"),
   run: join(data, "run"),

@@ -3,12 +3,32 @@
  * by this, and the test kit does the same.
  */
 import { readersOf } from "../rules/contract-readers.ts";
+import { readSentInput, replaceSecrets } from "../users/sealing.ts";
 import { evaluateAccess } from "./access.ts";
-import type { ContractJson } from "./contract-json.ts";
+import { type ContractJson, operationOf } from "./contract-json.ts";
 import type { FieldProblem } from "./template.ts";
 
 /** Empty when it is in order. An operation that the contract does not have is a problem of the whole input. */
 export function inputProblems(contract: ContractJson, operation: string, input: unknown): readonly FieldProblem[] {
+  const secrets = operationOf(contract, operation)?.secrets;
+  if (!secrets) return sealedInputProblems(contract, operation, input);
+  const sent = readSentInput(secrets, input);
+  if (!sent.ok) return sent.problems;
+  return sealedInputProblems(
+    contract,
+    operation,
+    replaceSecrets(secrets, sent.value, () => ANY_DIGEST),
+  );
+}
+
+const ANY_DIGEST = "0".repeat(64);
+
+/** The same for an input whose secrets have been replaced. */
+export function sealedInputProblems(
+  contract: ContractJson,
+  operation: string,
+  input: unknown,
+): readonly FieldProblem[] {
   const read = readersOf(contract).input(operation)?.read(input);
   if (read && !read.ok) return read.problems;
   // What the schema lets through may still name no object: keys are plain text.

@@ -29,6 +29,6 @@ export { decideSuccession, LogCopy, LogFeed, type LogSource, type Succession } f
 export { BREAKER_OPEN_MS, BREAKER_PRINCIPALS } from "./blame/index.ts";
 export { isSameState as isSameRegulatorState } from "./checkpoint.ts";
 export { RERUN_KEY_PREFIX } from "./orders.ts";
-export { PROBLEM_TYPE_BASE, problemResponse } from "./problems.ts";
+export { describeProblems, PROBLEM_TYPE_BASE, problemResponse } from "./problems.ts";
 export { createTrafficRegulator } from "./regulator.ts";
 export * from "./types.ts";

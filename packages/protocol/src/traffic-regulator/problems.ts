@@ -21,6 +21,7 @@ const PROBLEMS = {
   "limit-exceeded": { status: 422, title: "The request exceeds a limit of the service" },
   "quota-used-up": { status: 429, title: "This client has made too many requests within the window" },
   "too-many-requests": { status: 429, title: "Too many requests of this client are undecided" },
+  "rate-limited": { status: 429, title: "Too many attempts" },
   "application-fault": { status: 500, title: "The application failed on this request" },
   "unreadable-reply": { status: 500, title: "The application's reply cannot be shown" },
   "not-ready": { status: 503, title: "The cluster is not ready" },

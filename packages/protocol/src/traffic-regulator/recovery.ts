@@ -3,6 +3,7 @@
  * facts. Whatever a record changes here must be in the checkpoint too (checkpoint.ts). Nothing
  * pending is dispatched before every domain has an epoch of this regulator's own time and the masters said what they know of it.
  */
+import { isEndUser } from "@redoubt/shared";
 import { GENESIS_OPERATION } from "../application-port.ts";
 import type { DamagedRecord } from "../core.ts";
 import { applicationOf, noteRecovered, restoreVersions } from "./blame/index.ts";
@@ -56,7 +57,8 @@ export function takeRecord(regulator: Regulator, record: RegulatorRecord): void 
     case "verified": {
       const request = logs.pending(record.requestId);
       if (!request) return;
-      if (!request.internal) regulator.blame.inGoodStanding.add(request.record.clientId);
+      if (!request.internal && !isEndUser(request.record.clientId))
+        regulator.blame.inGoodStanding.add(request.record.clientId);
       regulator.blame.versions.done.add(request.record, record.status);
       logs.verify(record);
       return;

@@ -46,6 +46,12 @@ export interface InputProblem {
   readonly errors: readonly FieldProblem[];
 }
 
+/** An end user whom the driver has authenticated. */
+export interface EndUser {
+  /** Null: anonymous. */
+  readonly id: string | null;
+}
+
 /** A request of a client at the door. */
 export interface AdmitRequest {
   /** Names the HTTP exchange (or the simulator's) that waits for the answer; unique while it waits. */
@@ -66,6 +72,9 @@ export interface AdmitRequest {
   readonly inputProblem?: InputProblem;
   /** The version by whose contract the driver has validated the input already. */
   readonly validatedBy?: string;
+  readonly endUser?: EndUser;
+  /** The version by whose contract the driver authenticated the end user and replaced secrets. No other version admits it. */
+  readonly sealedFor?: string;
 }
 
 export type TrafficRegulatorInput =
@@ -93,6 +102,7 @@ export type TrafficRegulatorInput =
       readonly exchange: string;
       readonly credentialDigest?: string;
       readonly clientId?: string;
+      readonly endUser?: EndUser;
       readonly address: string;
       readonly requestId: string;
     });
@@ -322,6 +332,8 @@ export interface RegulatedOperation {
   readonly holdMs?: number;
   /** CPU time it may use; absent: what its deadline allows. */
   readonly cpuMs?: number;
+  /** Its input has secret fields, which the driver replaces. */
+  readonly hasSecrets?: boolean;
 }
 
 /** The application as the regulator sees it. */
@@ -330,6 +342,8 @@ export interface RegulatedApplication extends ApplicationPort {
   operationOf(name: string): RegulatedOperation | undefined;
   /** What is wrong with an input (canonical JSON text); empty when it is as the contract wants it. */
   validate(operation: string, inputText: string): readonly FieldProblem[];
+  /** The roles "user" and "anonymous" are those of end users. */
+  readonly hasUsers?: boolean;
   /** Names of the contract's first objects. */
   readonly genesisObjects: readonly string[];
 }

@@ -4,8 +4,14 @@ import { afterEach, describe, expect, test } from "vitest";
 import type { ServedContract } from "../../applications/served-contract.ts";
 import type { CommonSettings } from "../component.ts";
 import { ClientDoor, type Desk } from "./client-door.ts";
+import { deriveUserKeys } from "./end-users/user-keys.ts";
 
-const CONTRACT = { openApi: {}, validateValue: () => [], regulated: { version: "1" } };
+const CONTRACT = {
+  contract: { operations: {} },
+  openApi: {},
+  validateValue: () => [],
+  regulated: { version: "1" },
+};
 
 const doors: ClientDoor[] = [];
 afterEach(() => Promise.all(doors.splice(0).map((door) => door.close())));
@@ -14,7 +20,14 @@ function doorAt(clientPort: number, clientAddress = "127.0.0.1"): ClientDoor {
   const settings = { clientAddress, clientPort, trustedProxies: [], clientTls: undefined } as unknown as CommonSettings;
   const current = (): ServedContract => CONTRACT as unknown as ServedContract;
   const server = { log: undefined as never, onStop: () => undefined };
-  const door = new ClientDoor({ server, settings, current, versions: () => [current()] });
+  const door = new ClientDoor({
+    server,
+    settings,
+    current,
+    versions: () => [current()],
+    readUserKeys: () => deriveUserKeys("test"),
+    userIssuers: [],
+  });
   doors.push(door);
   return door;
 }

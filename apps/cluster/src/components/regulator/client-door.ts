@@ -13,9 +13,12 @@ import {
   type ValidatedInput,
 } from "../../client-api/index.ts";
 import { doorAddresses } from "../../launch/door.ts";
+import type { UserIssuer } from "../../launch/user-issuers.ts";
 import type { ServerProcess } from "../../runtime/server-process.ts";
 import type { CommonSettings } from "../component.ts";
 import { ResponseCounts } from "./response-counts.ts";
+import { EndUserGate } from "./end-users/gate.ts";
+import type { UserKeys } from "./end-users/user-keys.ts";
 
 /** Then they are told to try again. */
 const EARLY_MS = 3_000;
@@ -27,6 +30,8 @@ export interface DoorParts {
   /** The version by which requests are admitted, as far as it is known here. */
   readonly current: () => ServedContract;
   readonly versions: () => readonly ServedContract[];
+  readonly readUserKeys: () => UserKeys;
+  readonly userIssuers: readonly UserIssuer[];
 }
 
 /** Who works on what comes in. */
@@ -37,6 +42,7 @@ export interface Desk extends Pick<ClientApiPorts, "onLookUp" | "onAbandoned" | 
 export class ClientDoor {
   readonly responses = new ResponseCounts();
   readonly #parts: DoorParts;
+  readonly #gate: EndUserGate;
   #api: ClientApi | undefined;
   #desk: Desk | undefined;
   /** Undefined: nobody waits here (any more). */
@@ -45,6 +51,21 @@ export class ClientDoor {
 
   constructor(parts: DoorParts) {
     this.#parts = parts;
+    this.#gate = new EndUserGate({
+      current: () => {
+        const { contract, regulated } = parts.current();
+        return { contract, version: regulated.version };
+      },
+      readKeys: parts.readUserKeys,
+      issuers: parts.userIssuers,
+      admit: (request) => this.#desk?.onAdmit(request, (answer) => this.respond(request.exchange, answer)),
+      lookUp: (request) => this.#desk?.onLookUp(request),
+      respond: (exchange, answer) => {
+        this.responses.count(answer);
+        this.#api?.respond(exchange, answer);
+      },
+      logError: (fields, message) => parts.server.log.error(fields, message),
+    });
   }
 
   get isOpen(): boolean {
@@ -89,9 +110,9 @@ export class ClientDoor {
         },
       },
       {
-        onAdmit: ({ authorization: _, ...request }) => this.#admit(request),
+        onAdmit: (request) => this.#admit(request),
         onLookUp: (request) =>
-          this.#desk ? this.#desk.onLookUp(request) : this.respond(request.exchange, problemResponse("not-ready")),
+          this.#desk ? this.#gate.lookUp(request) : this.respond(request.exchange, problemResponse("not-ready")),
         onAbandoned: (exchange) => this.#desk?.onAbandoned(exchange),
         isReady: () => this.#desk?.isReady() ?? false,
         validateInput: (operation, input) => validateBySome(current(), versions(), operation, input),
@@ -101,8 +122,7 @@ export class ClientDoor {
   }
 
   respond(exchange: string, answer: Answer): void {
-    this.responses.count(answer);
-    this.#api?.respond(exchange, answer);
+    this.#gate.onAnswer(exchange, answer);
   }
 
   /** To be called when the core may have become ready. */
@@ -120,7 +140,7 @@ export class ClientDoor {
 
   #admit(request: AdmitRequest): void {
     if (this.#early && this.#early.length < EARLY_MAX) this.#early.push(request);
-    else if (this.#desk) this.#desk.onAdmit(request, (answer) => this.respond(request.exchange, answer));
+    else if (this.#desk) this.#gate.admit(request);
     else this.respond(request.exchange, problemResponse("not-ready", { retryAfterSeconds: 1 }));
   }
 

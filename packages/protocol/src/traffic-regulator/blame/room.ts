@@ -34,7 +34,7 @@ export interface Findings {
   readonly suspects: Suspects;
   readonly shadows: ShadowRuns;
   readonly recentFailures: RecentFailures;
-  /** Principals with a verified request. */
+  /** Clients with a verified request. End users are never among them: anybody could open a circuit with three accounts. */
   readonly inGoodStanding: Set<string>;
   /** Principals that have sent what a signature names. */
   readonly recognised: Set<string>;

@@ -10,6 +10,10 @@
  * nothing, and each return takes twice as many, without forgetting while convictions go on. After few rounds no principal can
  * make so many requests there before ten minutes without a conviction are over, which end the suspicion of anybody.
  */
+import { trimOldest } from "@redoubt/shared";
+
+/** There may be any number of end users. */
+const PRINCIPALS_MAX = 10_000;
 const CONVICTIONS = 3;
 const WINDOW_MS = 10 * 60_000;
 /** Requests that must pass in the lane before it is left, the first time. */
@@ -53,7 +57,9 @@ export class Suspects {
     const recent = this.#recent(principal, now);
     const others = recent.filter((conviction) => conviction.process !== process);
     const all = [...others, { process, at: now }].slice(-CONVICTIONS);
+    this.#convictions.delete(principal);
     this.#convictions.set(principal, all);
+    trimOldest(this.#convictions, PRINCIPALS_MAX);
     const last = this.#remembered(principal, now);
     if (last) last.convictedAt = now;
     if (all.length < CONVICTIONS) return;
@@ -63,6 +69,7 @@ export class Suspects {
     }
     const length = last ? Math.min(PROBATION_MAX, 2 * last.length) : PROBATION;
     this.#probations.set(principal, { left: length, length, convictedAt: now });
+    trimOldest(this.#probations, PRINCIPALS_MAX);
   }
 
   /** A request of this principal that ran in a worker of its own ended well. */

@@ -2,7 +2,7 @@
  * The door: a client's request is screened, recognised as a repeat, or taken into L3. L3 is journalled before
  * anything is dispatched.
  */
-import type { RequestId } from "@redoubt/shared";
+import { isEndUser, type RequestId } from "@redoubt/shared";
 import { computeRequestId, digestInput } from "../../digests.ts";
 import { normaliseAddress } from "../addresses.ts";
 import { answerWithheld, type MalformedSignature, noteAdmitted } from "../blame/index.ts";
@@ -25,6 +25,7 @@ import {
   schedule,
   takeIn,
 } from "../way/index.ts";
+import { screenEndUserLoad } from "./end-users.ts";
 import type { Regulator } from "./room.ts";
 import { type Client, isKeyReused, screenContent, screenLoad, screenSender } from "./screening.ts";
 
@@ -65,7 +66,7 @@ function isAnsweredBefore(regulator: Regulator, request: AdmitRequest, { counted
 }
 
 function admitScreened(regulator: Regulator, request: AdmitRequest, client: Client, address: string): void {
-  const { dependencies, logs, settings } = regulator;
+  const { dependencies, logs } = regulator;
   const { exchange, operation, inputText } = request;
   const key = request.key ?? `made-${dependencies.makeKey()}`;
   const inputDigest = digestInput(dependencies.hasher, inputText);
@@ -88,7 +89,8 @@ function admitScreened(regulator: Regulator, request: AdmitRequest, client: Clie
     admittedAt: Math.trunc(regulator.turn.wall),
     seed: dependencies.makeKey() as AdmittedRecord["seed"],
   };
-  const signature = screenContent(regulator.blame.quarantine, record);
+  // The same input means something else for each end user: one of them must not get it refused for all.
+  const signature = isEndUser(client.id) ? undefined : screenContent(regulator.blame.quarantine, record);
   const condemnedAs = signature && isOfEarlierVersion(regulator, signature) ? signature.requestId : undefined;
   if (signature && condemnedAs === undefined) {
     quarantineBySignature(regulator, exchange, record, signature);
@@ -98,12 +100,7 @@ function admitScreened(regulator: Regulator, request: AdmitRequest, client: Clie
     refuseBelowQuorum(regulator, exchange);
     return;
   }
-  const refusal = screenLoad({
-    pending: logs.counts.L3,
-    pendingMax: Math.min(settings.pendingRequestsMax, regulator.blame.lateness.strain.room),
-    pendingOfClient: logs.pendingOf(client.id),
-    pendingOfClientMax: settings.pendingRequestsPerClientMax,
-  });
+  const refusal = screenRoom(regulator, client.id, address);
   const used = regulator.way.quota.isUsedUp(client.id, regulator.turn.wall);
   const access = refusal ?? (used ? overQuota(regulator) : findAccess(regulator.application, operation, inputText));
   if ("problem" in access) {
@@ -116,6 +113,20 @@ function admitScreened(regulator: Regulator, request: AdmitRequest, client: Clie
   pending.state = request.key !== undefined && logs.seen.mayHave(requestId) ? "checking" : "waiting";
   attach(regulator, pending, exchange, false);
   takeIn(regulator, pending);
+}
+
+function screenRoom({ logs, settings, blame }: Regulator, principal: string, address: string): Refusal | undefined {
+  const pendingMax = Math.min(settings.pendingRequestsMax, blame.lateness.strain.room);
+  const ofEndUser = isEndUser(principal) ? screenEndUserLoad(logs, principal, address, pendingMax) : undefined;
+  return (
+    ofEndUser ??
+    screenLoad({
+      pending: logs.counts.L3,
+      pendingMax,
+      pendingOfClient: logs.pendingOf(principal),
+      pendingOfClientMax: settings.pendingRequestsPerClientMax,
+    })
+  );
 }
 
 const overQuota = ({ way: { quota }, turn: { wall } }: Regulator): Refusal => ({
@@ -226,7 +237,9 @@ function refuse(regulator: Regulator, request: AdmitRequest, refusal: Refusal): 
     ...(errors === undefined ? {} : { errors }),
     ...(retryAfterSeconds === undefined ? {} : { retryAfterSeconds }),
   });
-  if (UNQUALIFIED.has(counted)) logUnqualified(regulator, request, clientId ?? "", response.status, counted, detail);
+  // What is wrong with an input can quote it, as the name of an unknown field does.
+  const logged = regulator.application.operationOf(request.operation)?.hasSecrets ? "" : detail;
+  if (UNQUALIFIED.has(counted)) logUnqualified(regulator, request, clientId ?? "", response.status, counted, logged);
   respond(regulator, request.exchange, response);
 }
 

@@ -3,6 +3,7 @@ import { isRequestId, type RequestId } from "@redoubt/shared";
 import { normaliseAddress } from "../addresses.ts";
 import { respond } from "../context.ts";
 import { type ProblemName, problemResponse } from "../problems.ts";
+import type { EndUser } from "../types.ts";
 import { heldView, isAdmitting } from "../way/index.ts";
 import type { Regulator } from "./room.ts";
 
@@ -10,6 +11,7 @@ export interface LookUp {
   readonly exchange: string;
   readonly credentialDigest?: string;
   readonly clientId?: string;
+  readonly endUser?: EndUser;
   readonly address: string;
   readonly requestId: string;
 }
@@ -30,7 +32,8 @@ function findAnswer(regulator: Regulator, question: LookUp): ProblemName | { rea
   const { quarantine } = regulator.blame;
   const { wall } = regulator.turn;
   if (!isAdmitting(regulator)) return "not-ready";
-  const client = regulator.door.clients.find(question);
+  // Anonymous callers behind one address cannot be told apart, so none of them owns a request.
+  const client = question.endUser?.id === null ? undefined : regulator.door.clients.find(question);
   // Holding a request blocks its sender, who may still ask about it, and about nothing else.
   const held = client && isRequestId(question.requestId) ? regulator.logs.held.get(question.requestId) : undefined;
   if (held && held.clientId === client?.id) return { bodyText: JSON.stringify(heldView(held)) };

@@ -2,12 +2,13 @@
  * Preliminary screening: is this request fit to be looked at, in the order in which a refusal gives least away. Each rule
  * is a pure function with a stable outcome; the first that refuses wins. Nothing here remembers anything.
  */
-import { type Digest, isOutboxOperation, isSystemPrincipal, LIMITS, type RequestId } from "@redoubt/shared";
+import { anonymousAddressOf, type Digest, isEndUser, isOutboxOperation, isSystemPrincipal, LIMITS, type RequestId, SESSION_OPERATION } from "@redoubt/shared";
 import { GENESIS_OPERATION } from "../../application-port.ts";
 import { normaliseAddress } from "../addresses.ts";
 import type { MalformedSignature, Quarantine } from "../blame/index.ts";
 import { describeProblems, type Refusal } from "../problems.ts";
 import type { AdmitRequest, RegulatedApplication } from "../types.ts";
+import { endUserClient, hasRole } from "./end-users.ts";
 import type { Regulator } from "./room.ts";
 import { systemClient } from "./system-senders.ts";
 
@@ -28,7 +29,8 @@ export class ClientDirectory {
     this.#byKeyHash = new Map(clients.map((client) => [client.keyHash, client]));
   }
 
-  find(who: { readonly clientId?: string; readonly credentialDigest?: string }): Client | undefined {
+  find(who: Pick<AdmitRequest, "clientId" | "credentialDigest" | "endUser" | "address">): Client | undefined {
+    if (who.endUser) return endUserClient(who.endUser, who.address);
     if (who.clientId !== undefined) return this.#byId.get(who.clientId);
     return who.credentialDigest === undefined ? undefined : this.#byKeyHash.get(who.credentialDigest);
   }
@@ -42,13 +44,17 @@ const refused = (refusal: Refusal): Screened => ({ kind: "refused", refusal });
 
 /** Who is it, is it blocked, may it call this, is the text of the request in order? */
 export function screenSender({ turn, application, blame, door }: Regulator, request: AdmitRequest): Screened {
+  if (!isSealedFor(application, request))
+    return refused({ problem: "not-ready", counted: "not-ready", retryAfterSeconds: 1 });
   if (isSystemPrincipal(request.clientId)) return screenSystem(application, request);
   const address = normaliseAddress(request.address);
-  if (blame.quarantine.isAddressBlocked(address, turn.wall))
+  // The driver checks a blocked user's token too, since that user may still ask about a held request.
+  const mayBeBlocked = request.operation !== SESSION_OPERATION || !request.endUser;
+  if (mayBeBlocked && blame.quarantine.isAddressBlocked(address, turn.wall))
     return refused({ problem: "rejected", counted: "blocked" });
   const client = door.clients.find(request);
   if (!client) return refused({ problem: "unauthenticated", counted: "credential" });
-  if (blame.quarantine.isPrincipalBlocked(client.id, turn.wall))
+  if (mayBeBlocked && blame.quarantine.isPrincipalBlocked(client.id, turn.wall))
     return refused({ problem: "rejected", counted: "blocked", clientId: client.id });
   const text = screenOperation(application, request, client) ?? screenText(application, request);
   return text ? refused({ ...text, clientId: client.id }) : { kind: "passed", client, address };
@@ -62,6 +68,16 @@ function screenSystem(application: RegulatedApplication, request: AdmitRequest):
   return text ? refused({ ...text, clientId }) : { kind: "passed", client, address };
 }
 
+/** False when the version changed while the driver was working: its secrets may be other fields. */
+const isSealedFor = (application: RegulatedApplication, { operation, sealedFor }: AdmitRequest): boolean =>
+  sealedFor === undefined ? !application.operationOf(operation)?.hasSecrets : sealedFor === application.version;
+
+const SIGN_IN: Refusal = {
+  problem: "unauthenticated",
+  counted: "credential",
+  detail: "This operation needs an Authorization header.",
+};
+
 export function screenOperation(
   application: RegulatedApplication,
   request: Pick<AdmitRequest, "operation">,
@@ -69,9 +85,11 @@ export function screenOperation(
 ): Refusal | undefined {
   const operation = request.operation === GENESIS_OPERATION ? undefined : application.operationOf(request.operation);
   if (!operation || isOutboxOperation(request.operation)) return { problem: "unknown-operation", counted: "operation" };
-  if (operation.allow.length > 0 && !operation.allow.some((role) => client.roles.includes(role)))
-    return { problem: "forbidden", counted: "role" };
-  return undefined;
+  const { allow } = operation;
+  const hasUsers = application.hasUsers === true;
+  if (allow.length === 0 ? !isEndUser(client.id) : allow.some((role) => hasRole(client, role, hasUsers)))
+    return undefined;
+  return anonymousAddressOf(client.id) === undefined ? { problem: "forbidden", counted: "role" } : SIGN_IN;
 }
 
 /** Visible ASCII: a key travels in a header and is shown to people. */

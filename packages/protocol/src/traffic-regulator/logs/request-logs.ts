@@ -3,7 +3,7 @@
  * one at any time. Everything is journalled by the caller; this is the part held in memory, bounded in entries and
  * bytes: what leaves it is remembered as "seen", so its outcome is asked of the masters again.
  */
-import { assert, type ByteReader, type ByteWriter, type RequestId } from "@redoubt/shared";
+import { assert, type ByteReader, type ByteWriter, isEndUser, type RequestId } from "@redoubt/shared";
 import type { Hasher } from "../../core.ts";
 import type { Hold, LogName, QuarantinedRecord, UnqualifiedRecord, VerifiedRecord } from "../types.ts";
 import { FactLedger } from "./facts.ts";
@@ -115,6 +115,8 @@ export class RequestLogs {
   /** Client and idempotency key → request id, of L1 and L3: the same key with another body is told apart from a repeat. */
   readonly #keys = new Map<string, RequestId>();
   readonly #pendingOfClient = new Map<string, number>();
+  readonly #pendingOfAddress = new Map<string, number>();
+  #pendingOfEndUsers = 0;
   #malformedBytes = 0;
   #unqualifiedCount = 0;
 
@@ -155,12 +157,26 @@ export class RequestLogs {
     return this.#pendingOfClient.get(clientId) ?? 0;
   }
 
+  /** Requests in L3 of all end users, and of those at one address. */
+  pendingOfEndUsers(address: string): { readonly total: number; readonly ofAddress: number } {
+    return { total: this.#pendingOfEndUsers, ofAddress: this.#pendingOfAddress.get(address) ?? 0 };
+  }
+
+  #countEndUser({ record: { clientId, address } }: PendingRequest, change: number): void {
+    if (!isEndUser(clientId)) return;
+    this.#pendingOfEndUsers += change;
+    const count = (this.#pendingOfAddress.get(address) ?? 0) + change;
+    if (count > 0) this.#pendingOfAddress.set(address, count);
+    else this.#pendingOfAddress.delete(address);
+  }
+
   /** → L3. */
   admit(request: PendingRequest): void {
     const { requestId, clientId, key } = request.record;
     assert(this.which(requestId) === undefined, "a request id is in one log only");
     this.#pending.set(requestId, request);
     this.#pendingOfClient.set(clientId, this.pendingOf(clientId) + 1);
+    this.#countEndUser(request, 1);
     this.#keys.set(nameOfKey(clientId, key), requestId);
   }
 
@@ -237,6 +253,7 @@ export class RequestLogs {
     const left = this.pendingOf(clientId) - 1;
     if (left > 0) this.#pendingOfClient.set(clientId, left);
     else this.#pendingOfClient.delete(clientId);
+    this.#countEndUser(pending, -1);
     return pending;
   }
 

@@ -2,7 +2,7 @@
  * Out of L3: with a reply into L2, or, closed by the masters, into L1 with everything that follows from blame:
  * blocks, the learned signature, facts for the manager. The record is journalled before the answer leaves.
  */
-import { isOutboxOperation, isSystemPrincipal, type RequestTraceSeen } from "@redoubt/shared";
+import { isEndUser, isOutboxOperation, isSystemPrincipal, type RequestTraceSeen } from "@redoubt/shared";
 import { digestText } from "../../digests.ts";
 import { isExempt } from "../addresses.ts";
 import {
@@ -58,7 +58,7 @@ function endVerified(regulator: Regulator, request: PendingRequest, ending: Extr
   };
   append(regulator, verified);
   regulator.logs.verify(verified);
-  if (!request.internal) regulator.blame.inGoodStanding.add(record.clientId);
+  if (!request.internal && !isEndUser(record.clientId)) regulator.blame.inGoodStanding.add(record.clientId);
   regulator.blame.versions.done.add(record, status);
   regulator.traffic.count("released");
   considerAudit(regulator, request, ending.changeDigest);

@@ -2,7 +2,12 @@
  * Requests each client has had admitted within the window of exactly once, in twenty-four steps. Every one leaves an id that the
  * cluster keeps on disk for seven windows, so their number is a client's use of the cluster's disks (docs/PROTOCOL.md §7).
  */
+import { isEndUser, trimOldest } from "@redoubt/shared";
+
 const STEPS = 24;
+const REQUESTS_PER_END_USER_MAX = 1_000_000;
+/** End users are counted in memory only, and the earliest are forgotten: there may be any number of them. */
+const END_USERS_MAX = 50_000;
 
 interface Use {
   /** Requests by step of the window, the step's number modulo {@link STEPS}. */
@@ -15,6 +20,7 @@ export class KeyQuota {
   readonly #stepMs: number;
   readonly #max: number;
   readonly #byClient = new Map<string, Use>();
+  readonly #byEndUser = new Map<string, Use>();
 
   constructor(windowMs: number, max: number) {
     this.#stepMs = windowMs / STEPS;
@@ -32,7 +38,8 @@ export class KeyQuota {
   }
 
   isUsedUp(clientId: string, at: number): boolean {
-    return this.#useAt(clientId, at).total >= this.#max;
+    const max = isEndUser(clientId) ? Math.min(this.#max, REQUESTS_PER_END_USER_MAX) : this.#max;
+    return this.#useAt(clientId, at).total >= max;
   }
 
   /** Seconds until the oldest step leaves the window. */
@@ -62,10 +69,12 @@ export class KeyQuota {
   /** Steps that have left the window are taken off; a clock that goes back takes nothing off. */
   #useAt(clientId: string, at: number): Use {
     const step = Math.floor(at / this.#stepMs);
-    let use = this.#byClient.get(clientId);
+    const uses = isEndUser(clientId) ? this.#byEndUser : this.#byClient;
+    let use = uses.get(clientId);
     if (!use) {
       use = { counts: new Array<number>(STEPS).fill(0), lastStep: step, total: 0 };
-      this.#byClient.set(clientId, use);
+      uses.set(clientId, use);
+      trimOldest(this.#byEndUser, END_USERS_MAX);
     }
     const passed = Math.min(STEPS, step - use.lastStep);
     for (let next = 1; next <= passed; next++) {

@@ -1,0 +1,116 @@
+/** Limits on password work: how much hashing an address gets, and how many guesses an account gets. */
+import { trimOldest } from "@redoubt/shared";
+import { rateLimited, unavailable } from "./rejection.ts";
+
+const NAMES_MAX = 100_000;
+
+/** A token bucket for each name, kept as the time at which it is full again. */
+class Buckets {
+  readonly #fullAt = new Map<string, number>();
+  readonly #capacity: number;
+  readonly #refillMs: number;
+
+  constructor(capacity: number, refillMs: number) {
+    this.#capacity = capacity;
+    this.#refillMs = refillMs;
+  }
+
+  /** Zero when a token is available. */
+  waitMs(name: string, now: number): number {
+    return Math.max(0, (this.#fullAt.get(name) ?? now) - now - (this.#capacity - 1) * this.#refillMs);
+  }
+
+  take(name: string, now: number): void {
+    const fullAt = Math.max(this.#fullAt.get(name) ?? now, now) + this.#refillMs;
+    this.#fullAt.delete(name);
+    this.#fullAt.set(name, Math.min(fullAt, now + this.#capacity * this.#refillMs));
+    trimOldest(this.#fullAt, NAMES_MAX);
+  }
+
+  reset(name: string): void {
+    this.#fullAt.delete(name);
+  }
+}
+
+const MINUTE_MS = 60_000;
+
+/**
+ * Failed logins. An account that is being guessed from many addresses allows each of them one failure in 15 minutes. An
+ * address without a recent failure may always try, so nobody can lock the owner out from elsewhere.
+ */
+export class LoginThrottle {
+  readonly #byAddress = new Buckets(10, MINUTE_MS);
+  readonly #byAccount = new Buckets(50, MINUTE_MS);
+  readonly #recentFailures = new Buckets(1, 15 * MINUTE_MS);
+
+  /** Throws when this attempt must wait. */
+  check(account: string, address: string, now: number): void {
+    const pair = `${address} ${account}`;
+    const isGuessed = this.#byAccount.waitMs(account, now) > 0;
+    const waitMs = Math.max(this.#byAddress.waitMs(pair, now), isGuessed ? this.#recentFailures.waitMs(pair, now) : 0);
+    if (waitMs > 0) throw rateLimited("Too many logins to this account from this address have failed.", waitMs);
+  }
+
+  failed(account: string, address: string, now: number): void {
+    this.#byAccount.take(account, now);
+    for (const buckets of [this.#byAddress, this.#recentFailures]) buckets.take(`${address} ${account}`, now);
+  }
+
+  succeeded(account: string, address: string): void {
+    for (const buckets of [this.#byAddress, this.#recentFailures]) buckets.reset(`${address} ${account}`);
+  }
+}
+
+/** Node.js has four threads for such work, and the journal needs them too. */
+const RUNNING_MAX = 2;
+const WAITING_MAX = 512;
+const WAITING_PER_ADDRESS_MAX = 64;
+
+/** Runs password hashes a few at a time. Addresses take turns, so one that sends many delays mostly itself. */
+export class HashQueue {
+  readonly #rates = new Buckets(200, 500);
+  readonly #waiting = new Map<string, (() => void)[]>();
+  #waitingCount = 0;
+  #running = 0;
+
+  /** Counts one hash against the address, or throws when it has used up its rate. */
+  charge(address: string, now: number): void {
+    const waitMs = this.#rates.waitMs(address, now);
+    if (waitMs > 0) throw rateLimited("This address has sent too many passwords.", waitMs);
+    this.#rates.take(address, now);
+  }
+
+  async run<Value>(address: string, work: () => Promise<Value>): Promise<Value> {
+    if (this.#running < RUNNING_MAX) this.#running++;
+    else await this.#wait(address);
+    try {
+      return await work();
+    } finally {
+      this.#startNext();
+    }
+  }
+
+  #wait(address: string): Promise<void> {
+    const queue = this.#waiting.get(address) ?? [];
+    // The second half of the queue is kept for addresses that have nothing in it.
+    const addressMax = this.#waitingCount < WAITING_MAX / 2 ? WAITING_PER_ADDRESS_MAX : 1;
+    if (queue.length >= addressMax) throw rateLimited("Too many passwords from this address are being checked.", 1000);
+    if (this.#waitingCount >= WAITING_MAX) throw unavailable("Too many passwords are being checked.");
+    this.#waiting.set(address, queue);
+    this.#waitingCount++;
+    return new Promise((resolve) => queue.push(resolve));
+  }
+
+  #startNext(): void {
+    const [next] = this.#waiting;
+    if (!next) {
+      this.#running--;
+      return;
+    }
+    const [address, queue] = next;
+    this.#waiting.delete(address);
+    this.#waitingCount--;
+    queue.shift()?.();
+    if (queue.length > 0) this.#waiting.set(address, queue);
+  }
+}

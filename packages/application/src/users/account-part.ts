@@ -1,0 +1,34 @@
+/** The part of a reply that is meant for the regulator: testers derive it, and no client gets it. */
+import { isUserId } from "@redoubt/shared";
+
+/** Its name in the body of the reply. */
+export const ACCOUNT_PART = "$account";
+
+export interface AccountPart {
+  /** Null when a login's template names nobody. */
+  readonly user: string | null;
+  /** Null when the user has no password. */
+  readonly verifier: string | null;
+}
+
+export interface SplitBody {
+  readonly body: unknown;
+  /** Undefined when the body has none, or a malformed one. */
+  readonly account: AccountPart | undefined;
+}
+
+export function splitAccountPart(body: unknown): SplitBody {
+  if (typeof body !== "object" || body === null || !Object.hasOwn(body, ACCOUNT_PART))
+    return { body, account: undefined };
+  const { [ACCOUNT_PART]: part, ...rest } = body as Readonly<Record<string, unknown>>;
+  const { user, verifier } = Object(part) as Readonly<Record<string, unknown>>;
+  const isValid = (user === null || isUserId(user)) && (verifier === null || typeof verifier === "string");
+  return { body: rest, account: isValid ? { user, verifier } : undefined };
+}
+
+/** A copy of the body with the token at a path such as `user.token`. */
+export function withToken(body: unknown, path: string, token: string): unknown {
+  const [name = "", ...rest] = path.split(".");
+  const fields = Object(body) as Readonly<Record<string, unknown>>;
+  return { ...fields, [name]: rest.length === 0 ? token : withToken(fields[name], rest.join("."), token) };
+}

@@ -1,0 +1,49 @@
+/** Admission of end users: their principals and roles, and the share of L3 that they may take. */
+import { anonymousPrincipal, type Digest, isUserId, isUserPrincipal, userPrincipal } from "@redoubt/shared";
+import { normaliseAddress } from "../addresses.ts";
+import type { RequestLogs } from "../logs/index.ts";
+import type { Refusal } from "../problems.ts";
+import type { EndUser } from "../types.ts";
+import type { Client } from "./screening.ts";
+
+const PENDING_PER_USER_MAX = 64;
+/** All end users of one address together. */
+const PENDING_PER_ADDRESS_MAX = 256;
+/** The rest of L3 is kept for clients with a key. */
+const SHARE_OF_L3 = 0.75;
+/** Once end users hold half of their share, only addresses with fewer pending requests than this are admitted. */
+const PENDING_WHEN_CROWDED_MAX = 8;
+
+const NO_KEY = "" as Digest;
+const USER_ROLES = ["user", "anonymous"];
+const ANONYMOUS_ROLES = ["anonymous"];
+
+/** Undefined for an id that cannot be a user's. */
+export function endUserClient({ id }: EndUser, address: string): Client | undefined {
+  if (id !== null && !isUserId(id)) return undefined;
+  const principal = id === null ? anonymousPrincipal(normaliseAddress(address)) : userPrincipal(id);
+  return { id: principal, name: principal, keyHash: NO_KEY, roles: id === null ? ANONYMOUS_ROLES : USER_ROLES };
+}
+
+/** In an application with end users everybody is "anonymous", and a client's role cannot make it a "user". */
+export function hasRole({ id, roles }: Client, role: string, hasUsers: boolean): boolean {
+  if (!hasUsers) return roles.includes(role);
+  if (role === "user") return isUserPrincipal(id);
+  return role === "anonymous" || roles.includes(role);
+}
+
+/** Accounts cost nothing, so the limits count addresses as well as users. */
+export function screenEndUserLoad(
+  logs: RequestLogs,
+  principal: string,
+  address: string,
+  pendingMax: number,
+): Refusal | undefined {
+  const share = pendingMax * SHARE_OF_L3;
+  const { total, ofAddress } = logs.pendingOfEndUsers(address);
+  const addressMax = total >= share / 2 ? PENDING_WHEN_CROWDED_MAX : PENDING_PER_ADDRESS_MAX;
+  const isUserFull = isUserPrincipal(principal) && logs.pendingOf(principal) >= PENDING_PER_USER_MAX;
+  if (isUserFull || ofAddress >= addressMax)
+    return { problem: "too-many-requests", counted: "client-limit", retryAfterSeconds: 1 };
+  return total >= share ? { problem: "overloaded", counted: "overload", retryAfterSeconds: 1 } : undefined;
+}

@@ -1,0 +1,24 @@
+/** Principals of end users. A client's id has no colon, so it cannot be mistaken for one of them. */
+const USER = "user:";
+const ANONYMOUS = "anonymous:";
+const USER_ID = /^[A-Za-z0-9_~-][A-Za-z0-9._~-]{0,127}$/;
+
+/** The built-in operation by which the regulator reads the credential of a token's user. */
+export const SESSION_OPERATION = "$session";
+
+export const isUserId = (id: unknown): id is string => typeof id === "string" && USER_ID.test(id);
+
+export const userPrincipal = (id: string): string => USER + id;
+
+/** @param address normalised, so that one host is one principal */
+export const anonymousPrincipal = (address: string): string => ANONYMOUS + address;
+
+export const isUserPrincipal = (principal: string): boolean =>
+  principal.startsWith(USER) && isUserId(principal.slice(USER.length));
+
+/** The address of an anonymous principal; undefined for any other. */
+export const anonymousAddressOf = (principal: string): string | undefined =>
+  principal.startsWith(ANONYMOUS) ? principal.slice(ANONYMOUS.length) : undefined;
+
+/** Signed in or anonymous: anybody can become such a principal, and there may be any number of them. */
+export const isEndUser = (principal: string): boolean => principal.startsWith(USER) || principal.startsWith(ANONYMOUS);
