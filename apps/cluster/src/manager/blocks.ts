@@ -7,7 +7,7 @@ import { randomUUID } from "node:crypto";
 import { isIP } from "node:net";
 import type { BlockedHost as BlockRow, ManagerOpening } from "@redoubt/database";
 import { isExempt, isWithinAny, normaliseAddress } from "@redoubt/protocol";
-import type { RegulatorFact } from "@redoubt/shared";
+import { anonymousAddressOf, anonymousPrincipal, isUserPrincipal, type RegulatorFact } from "@redoubt/shared";
 import { z } from "zod";
 import {
   type Actor,
@@ -185,7 +185,7 @@ export class Blocks {
     await regulator.readLog("L3", 0).catch(() => undefined);
   }
 
-  /** Somebody who need not be known yet: an address by its form, else a client that exists. */
+  /** Somebody who need not be known yet: an address by its form, an end user by its prefix, else a client that exists. */
   async #senderFor({ host, kind }: Named, mayBeNetwork = false): Promise<SenderName> {
     const [address = "", bits] = host.split("/");
     const isNetwork = mayBeNetwork && bits !== undefined && isIP(address) === 4 && /^([89]|[12]\d|3[0-2])$/.test(bits);
@@ -195,6 +195,10 @@ export class Blocks {
       const expected = mayBeNetwork ? "an IP address, or an IPv4 network such as 192.0.2.0/24," : "an IP address";
       throw new AdministrationError("invalid", `host: ${expected} expected.`, "host");
     }
+    if (isUserPrincipal(host)) return { kind: "client", name: host };
+    const anonymous = anonymousAddressOf(host);
+    if (anonymous !== undefined && isIP(anonymous.replace(/\/64$/, "")) !== 0)
+      return { kind: "client", name: anonymousPrincipal(normaliseAddress(anonymous)) };
     const clients = await this.#parts.database.answering((store) => store.clients.list());
     if (clients.some(({ name, revokedAt }) => name === host && revokedAt === null))
       return { kind: "client", name: host };

@@ -3,6 +3,7 @@
  * against it is told at once, by operation or object and field. It compares contracts, which are data; whether the new
  * acceptance tests are right is for the trial to show.
  */
+import { compareUsers } from "../users/compare-users.ts";
 import type { ContractProblem } from "./compile-contract.ts";
 import type { ContractJson, ObjectContract, OperationContract } from "./contract-json.ts";
 import { compareHttp, compareRoutes } from "./http-compatibility.ts";
@@ -50,6 +51,7 @@ export function compareContracts(
     else problem(`object ${object.type}`, "", "is missing, and objects of it exist");
   }
   compareHttp(before, after, isInUse, note);
+  compareUsers(before, after, problem, note);
   const known = new Set(before.genesis.map(({ object }) => object));
   const added = after.genesis.filter(({ object }) => !known.has(object));
   if (added.length > 0)

@@ -32,6 +32,12 @@ export function compileUsers(
     if (account && operation.rules) checkAccount(operation, account, report);
     operations[name] = account ? { ...operation, account } : operation;
   }
+  for (const [name, effect] of Object.entries(definition.effects ?? {})) {
+    const target = effect?.kind === "operation" ? operations[effect.operation] : undefined;
+    // A handler writes the input of a scheduled operation, and no regulator seals it.
+    if (target?.account || target?.secrets)
+      reportIn(`effect ${name}`)("operation", `"${target.name}" has an account or secrets and cannot be scheduled`);
+  }
   if (!definition.users) return { ...contract, operations };
   const { scheme = "Bearer", tokenLifetimeSeconds = TOKEN_LIFETIME_SECONDS } = definition.users;
   return { ...contract, operations, users: { scheme, tokenLifetimeSeconds } };

@@ -27,6 +27,7 @@ export {
   onServerGone,
   RefusalTally,
 } from "./failures.ts";
+export { endUserBlock } from "./end-user-blocks.ts";
 export { failureResponse } from "./handler-failures.ts";
 export type { Lateness } from "./lateness/index.ts";
 export { judgeLate, keepLateness, lookAt, noteInTime, noteStarved } from "./lateness/index.ts";

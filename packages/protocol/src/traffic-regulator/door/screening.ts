@@ -2,7 +2,16 @@
  * Preliminary screening: is this request fit to be looked at, in the order in which a refusal gives least away. Each rule
  * is a pure function with a stable outcome; the first that refuses wins. Nothing here remembers anything.
  */
-import { anonymousAddressOf, type Digest, isEndUser, isOutboxOperation, isSystemPrincipal, LIMITS, type RequestId, SESSION_OPERATION } from "@redoubt/shared";
+import {
+  anonymousAddressOf,
+  type Digest,
+  isEndUser,
+  isOutboxOperation,
+  isSystemPrincipal,
+  LIMITS,
+  type RequestId,
+  SESSION_OPERATION,
+} from "@redoubt/shared";
 import { GENESIS_OPERATION } from "../../application-port.ts";
 import { normaliseAddress } from "../addresses.ts";
 import type { MalformedSignature, Quarantine } from "../blame/index.ts";

@@ -8,6 +8,7 @@ import { isExempt } from "../addresses.ts";
 import {
   clearSuspicion,
   considerAudit,
+  endUserBlock,
   failureResponse,
   faultResponse,
   isByTimeAlone,
@@ -222,6 +223,17 @@ function blockSender(regulator: Regulator, entry: QuarantinedRecord): void {
   if (isSystemPrincipal(principal)) return;
   const { exemptAddresses = [], allowed, blockMs = BLOCK_MS } = regulator.wanted ?? {};
   const at = Math.trunc(regulator.turn.wall);
+  if (isEndUser(principal)) {
+    const what = endUserBlock(regulator, entry, blockMs);
+    if (what.principal === undefined)
+      addFact(regulator, { kind: "blockWithheld", address, principal, requestId, reason });
+    else {
+      append(regulator, { kind: "blocked", ...what, at });
+      regulator.blame.quarantine.block(what);
+      addFact(regulator, { kind: "hostBlocked", ...what });
+    }
+    return;
+  }
   const isHostExempt = isExempt(address, [...exemptAddresses, ...(allowed?.addresses ?? [])]);
   const isClientExempt = allowed?.principals.includes(principal) === true;
   const who = { ...(isClientExempt ? {} : { principal }), ...(isHostExempt ? {} : { address }) };
@@ -237,6 +249,7 @@ function blockSender(regulator: Regulator, entry: QuarantinedRecord): void {
 
 function learnExactSignature(regulator: Regulator, entry: QuarantinedRecord): void {
   const { operation, inputDigest, requestId } = entry;
+  if (isEndUser(entry.clientId)) return;
   if (isOutboxOperation(operation) || regulator.blame.quarantine.match({ operation, inputDigest })) return;
   const name = digestText(regulator.dependencies.hasher, "signature", `${operation} ${inputDigest}`);
   const signature = `exact-${name.slice(0, 16)}`;

@@ -1,0 +1,134 @@
+import { describe, expect, test } from "vitest";
+import { application, credentialOf, type Dispatched, fails, Stage } from "../stage.test-support.ts";
+import type { RegulatedApplication, RegulatedOperation } from "../types.ts";
+
+const OPERATIONS: Readonly<Record<string, RegulatedOperation>> = {
+  put: { allow: ["anonymous"] },
+  get: { allow: ["user"] },
+  keyed: { allow: [] },
+  sealed: { allow: ["anonymous"], hasSecrets: true },
+};
+const site: RegulatedApplication = { ...application, hasUsers: true, operationOf: (name) => OPERATIONS[name] };
+const SHARED = "198.51.100.7";
+const OBJECT = { object: "account/1" };
+
+const as = (id: string | null, more: Record<string, unknown> = {}) => ({ endUser: { id }, address: SHARED, ...more });
+/** Each attack costs a server. */
+const executionServers = Array.from({ length: 12 }, (_, index) => `execution-server-${index + 1}`).map((server) => ({
+  server,
+  incarnation: "1",
+  publicKey: `key of ${server}`,
+}));
+const open = (pendingRequestsMax = 4096): Stage =>
+  new Stage({ executionServers }, { application: site, pendingRequestsMax });
+const statusOf = (stage: Stage, options: Record<string, unknown>): number | undefined =>
+  stage.responses.get(stage.admit("alice", OBJECT, options))?.status;
+
+function attack(stage: Stage, options: Record<string, unknown>): number | undefined {
+  const request = stage.dispatch("", OBJECT, options);
+  stage.answerAll(request, { verdict: fails() });
+  for (let done: Dispatched | undefined; ; ) {
+    stage.pass(50);
+    const run = stage.shadowRuns.findLast(({ requestId }) => requestId === request.requestId);
+    if (!run || run === done) break;
+    stage.shadowVerdicts(run, fails());
+    done = run;
+  }
+  stage.decide({ kind: "closed", requestId: request.requestId, home: request.ticket.body.home });
+  return stage.status(request.exchange);
+}
+
+describe("roles", () => {
+  test("the ticket names the user, or the address of an anonymous caller", () => {
+    const stage = open();
+    expect(stage.dispatch("alice", OBJECT, as("ann")).ticket.body.principal).toBe("user:ann");
+    const anonymous = stage.dispatch("alice", OBJECT, as(null, { address: "2001:db8::7" }));
+    expect(anonymous.ticket.body.principal).toBe("anonymous:2001:db8:0:0::/64");
+    expect(statusOf(stage, as("a/../b"))).toBe(401);
+  });
+
+  test("end users cannot call what is for every client with a key, and no client is a user", () => {
+    const clients = [{ id: "alice", name: "alice", keyHash: credentialOf("alice"), roles: ["user"] }];
+    const stage = new Stage({ clients }, { application: site });
+    expect(statusOf(stage, as(null, { operation: "get" }))).toBe(401);
+    expect(statusOf(stage, as(null, { operation: "keyed" }))).toBe(401);
+    expect(statusOf(stage, as("ann", { operation: "keyed" }))).toBe(403);
+    expect(statusOf(stage, { operation: "get" })).toBe(403);
+    expect(stage.dispatch("alice", OBJECT).ticket.body.principal).toBe("alice");
+  });
+
+  test("a request belongs to its user, and an anonymous one to nobody", () => {
+    const stage = open();
+    const [ann, anonymous] = [as("ann", { key: "k" }), as(null)].map((who) => stage.dispatch("", OBJECT, who));
+    expect(stage.dispatch("", OBJECT, as("bob", { key: "k" })).requestId).not.toBe(ann?.requestId);
+    const lookUp = (id: string | null, request: Dispatched | undefined): number | undefined => {
+      stage.input({ kind: "lookUp", exchange: "look", ...as(id), requestId: request?.requestId });
+      return stage.responses.get("look")?.status;
+    };
+    expect([lookUp("ann", ann), lookUp("bob", ann), lookUp(null, anonymous)]).toEqual([200, 404, 401]);
+  });
+});
+
+describe("secrets", () => {
+  test("an input that was not sealed for this version is not logged", () => {
+    const stage = open();
+    expect(statusOf(stage, as(null, { operation: "sealed" }))).toBe(503);
+    expect(statusOf(stage, as(null, { operation: "sealed", sealedFor: "another" }))).toBe(503);
+    const inputProblem = { status: 400, detail: "/hunter2: expected no such field", errors: [] };
+    expect(statusOf(stage, as(null, { operation: "sealed", sealedFor: site.version, inputProblem }))).toBe(400);
+    expect(stage.core.logs).toMatchObject({ L1: 1, L3: 0 });
+    expect(JSON.stringify(stage.journal)).not.toMatch(/hunter2|account\/1/);
+  });
+});
+
+describe("an attack", () => {
+  test("by a user blocks that user, and neither the address nor the same input from others", () => {
+    const stage = open();
+    expect(attack(stage, as("mallory"))).toBe(403);
+    expect(statusOf(stage, as("mallory", { address: "203.0.113.1" }))).toBe(403);
+    expect(stage.factsOf("signatureLearned")).toEqual([]);
+    expect(stage.factsOf("blockWithheld")).toEqual([]);
+    for (const other of ["ann", null]) stage.dispatch("", OBJECT, as(other));
+  });
+
+  test("by an anonymous caller blocks anonymous calls from its address for an hour, and no user", () => {
+    const stage = open();
+    expect(attack(stage, as(null))).toBe(403);
+    expect(statusOf(stage, as(null))).toBe(403);
+    stage.dispatch("", OBJECT, as("ann"));
+    stage.dispatch("", OBJECT, as(null, { address: "203.0.113.1" }));
+    const block = stage.journal.find((record) => record.kind === "blocked");
+    expect(block).toMatchObject({ principal: `anonymous:${SHARED}`, until: (block?.at ?? 0) + 3_600_000 });
+  });
+
+  test("by an anonymous caller behind an exempt address blocks nobody", () => {
+    const stage = open();
+    expect(attack(stage, as(null, { address: "127.0.0.1" }))).toBe(403);
+    stage.dispatch("", OBJECT, as(null, { address: "127.0.0.1" }));
+  });
+
+  test("by many users does not open the circuit breaker", () => {
+    const stage = open();
+    const users = ["u1", "u2", "u3", "u4"];
+    for (const id of users) stage.answerAll(stage.dispatch("", { object: `account/${id}` }, as(id)));
+    expect(users.map((id) => attack(stage, as(id)))).toEqual([403, 403, 403, 403]);
+    expect(stage.factsOf("breakerTripped")).toEqual([]);
+  });
+});
+
+describe("L3", () => {
+  test("takes 64 requests of a user", () => {
+    const stage = open();
+    for (let count = 0; count < 64; count++) expect(statusOf(stage, as("ann"))).toBeUndefined();
+    expect([statusOf(stage, as("ann")), statusOf(stage, as("bob"))]).toEqual([429, undefined]);
+  });
+
+  test("is not filled by the users of one address, and keeps room for clients", () => {
+    const stage = open(64);
+    for (let user = 0; user < 64; user++) statusOf(stage, as(`u${user}`));
+    expect(stage.core.logs.L3).toBe(24);
+    for (let host = 0; host < 64; host++) statusOf(stage, as(null, { address: `203.0.113.${host}` }));
+    expect(stage.core.logs.L3).toBe(48);
+    expect(statusOf(stage, {})).toBeUndefined();
+  });
+});

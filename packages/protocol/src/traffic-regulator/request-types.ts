@@ -1,0 +1,47 @@
+/** A request as the driver hands it to the traffic regulator's core. Types only. */
+
+/** One field of an input that is not as the contract wants it. `field` is a JSON pointer ("" = the whole body). */
+export interface FieldProblem {
+  readonly field: string;
+  readonly expected: string;
+  readonly got?: string;
+}
+
+/** Something is wrong with the text of the request itself: not JSON, too large, not as the contract wants it. */
+export interface InputProblem {
+  readonly status: 400 | 413 | 415;
+  /** Sentence for the client; names the field and what was expected. */
+  readonly detail: string;
+  readonly errors: readonly FieldProblem[];
+}
+
+/** An end user whom the driver has authenticated. */
+export interface EndUser {
+  /** Null: anonymous. */
+  readonly id: string | null;
+}
+
+/** A request of a client at the door. */
+export interface AdmitRequest {
+  /** Names the HTTP exchange (or the simulator's) that waits for the answer; unique while it waits. */
+  readonly exchange: string;
+  /** SHA-256 of the bearer key, 64 hexadecimal digits; absent when the request carried none. */
+  readonly credentialDigest?: string;
+  /** The `Authorization` header as it came. The driver reads and removes it; the core never gets it. */
+  readonly authorization?: string;
+  /** Already authenticated client, where the driver knows it (simulator, multiplexed connections). */
+  readonly clientId?: string;
+  /** Socket address of the client, or what a trusted proxy says it is. */
+  readonly address: string;
+  readonly operation: string;
+  /** Chosen by the client; without one the regulator makes it. */
+  readonly key?: string;
+  /** Canonical JSON text of the input: what is hashed. */
+  readonly inputText: string;
+  readonly inputProblem?: InputProblem;
+  /** The version by whose contract the driver has validated the input already. */
+  readonly validatedBy?: string;
+  readonly endUser?: EndUser;
+  /** The version by whose contract the driver authenticated the end user and replaced secrets. No other version admits it. */
+  readonly sealedFor?: string;
+}
