@@ -14,14 +14,14 @@
 /** @type {Boundary[]} */
 export const boundaries = [
   { folder: "packages/shared/", ours: [], external: ["zod"], node: false },
-  // Only the test kit needs compiler, bundler and generator: what an application imports at run time needs zod alone.
+  // Only the test kit needs compiler, bundler and generator: what an application imports at run time needs zod and hashes alone.
   {
     folder: "packages/application/src/test-kit/",
     ours: ["@redoubt/shared"],
     external: ["zod", "fast-check", "esbuild", "typescript"],
     node: true,
   },
-  { folder: "packages/application/", ours: ["@redoubt/shared"], external: ["zod"], node: true },
+  { folder: "packages/application/", ours: ["@redoubt/shared"], external: ["zod", "@noble/hashes"], node: true },
   {
     folder: "packages/protocol/",
     ours: ["@redoubt/shared"],

@@ -87,7 +87,7 @@ const DISFIGURED: readonly Disfigure[] = [
   (record) => ({ ...record, links: record.links.map((link) => ({ ...link, cluster: HUGE })) }),
   (record) => ({
     ...record,
-    reads: Array.from({ length: LIMITS.objectsPerRequestMax + 1 }, (_, index) => ({
+    reads: Array.from({ length: LIMITS.versionsPerChangeMax + 1 }, (_, index) => ({
       object: `account/${index}`,
       number: 0,
       epoch: 0,

@@ -3,7 +3,15 @@
  * contract's package nor any code of the developer. The driver builds it from the contract's JSON; every component
  * builds its own and believes nobody else's answers (docs/PROTOCOL.md §3). It never runs the application.
  */
-import type { LoggedAccess, ObjectClusterNumber, RequestId, Result, ServerName, Verdict } from "@redoubt/shared";
+import type {
+  LoggedAccess,
+  ObjectClusterNumber,
+  RequestId,
+  Result,
+  ServerName,
+  TicketBody,
+  Verdict,
+} from "@redoubt/shared";
 
 /** `write` replaces an object, `create` makes an absent one; both include reading it. */
 export type AccessMode = "read" | "write" | "create";
@@ -11,6 +19,49 @@ export type AccessMode = "read" | "write" | "create";
 export interface DeclaredAccess {
   readonly object: string;
   readonly mode: AccessMode;
+  /**
+   * `object` is only the beginning of names, and stored data decides which of them the request touches. `query`: those that
+   * {@link DataPort.resolve} gives. `index`: any, because index maintenance depends on what the handler writes.
+   */
+  readonly prefix?: "query" | "index";
+}
+
+/** What a ticket says about a request, from which `$user`, `$new` and `$now` follow. */
+export type TicketFacts = Pick<TicketBody, "principal" | "now"> & { readonly seed: string };
+
+/** An object's bytes; null: it does not exist; undefined: the caller does not have it. */
+export type ReadBytes = (object: string) => string | null | undefined;
+
+export interface ObjectWrite {
+  readonly object: string;
+  /** Stored bytes. */
+  readonly value: string;
+}
+
+export interface DataFailure {
+  readonly kind: "failed";
+  readonly reason: "oversize" | "thrown";
+  readonly detail: string;
+}
+
+/**
+ * Queries, references and indexes (ADR 0029). Both methods are pure and total. Their results are complete once `read` has every
+ * object that they name; until then the caller loads what it lacks and asks again.
+ */
+export interface DataPort {
+  /** Every object that the request reads, including index pages, and what it may do to each. */
+  resolve(
+    ticket: TicketFacts & Pick<TicketBody, "operation">,
+    inputText: string,
+    read: ReadBytes,
+  ): DataFailure | { readonly kind: "resolved"; readonly access: readonly DeclaredAccess[] };
+  /** The writes to index objects that follow from a handler's writes, and the index objects that they depend on. */
+  deriveIndexWrites(
+    writes: readonly ObjectWrite[],
+    read: ReadBytes,
+  ):
+    | DataFailure
+    | { readonly kind: "derived"; readonly reads: readonly string[]; readonly writes: readonly ObjectWrite[] };
 }
 
 /**
@@ -23,7 +74,9 @@ export interface ApplicationPort {
   /** Content address of the bundle: what tickets name. */
   readonly version: string;
   /** Objects an operation with this input (canonical JSON text) may touch, each once. The error says which field is wrong. */
-  evaluateAccess(operation: string, inputText: string): Result<readonly DeclaredAccess[], string>;
+  evaluateAccess(operation: string, inputText: string, ticket?: TicketFacts): Result<readonly DeclaredAccess[], string>;
+  /** Needed by operations that declare a prefix. */
+  readonly data?: DataPort;
   /** Object cluster of an object by its correlation key; undefined when no object type of the contract has such names. */
   clusterOf(object: string): ObjectClusterNumber | undefined;
   isReadOnly(operation: string): boolean;
@@ -74,6 +127,7 @@ export interface AcceptanceTestEffect {
   readonly principal: string;
   /** Admission time of the request, milliseconds since 1970. */
   readonly now: number;
+  readonly seed: string;
   readonly reads: readonly TestedRead[];
   readonly writes: readonly TestedWrite[];
   /** Everything this server saw accessed under the ticket: one outside the access templates fails the test. */

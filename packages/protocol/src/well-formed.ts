@@ -35,6 +35,9 @@ const isParent = (parent: ParentReference): boolean =>
 const isReference = (reference: VersionReference): boolean =>
   isWithin(reference.object, LIMITS.objectNameBytesMax) && isParent(reference);
 
+export const namesLength = (objects: readonly { readonly object: string }[]): number =>
+  objects.reduce((sum, { object }) => sum + object.length, 0);
+
 /** What is wrong with a ticket's shape, or undefined. */
 export function findTicketFlaw({ body, mastersEntry }: Pick<Ticket, "body" | "mastersEntry">): string | undefined {
   if (!isDigest(mastersEntry)) return "ticket: masters' entry";
@@ -79,9 +82,10 @@ export function findRecordFlaw(record: ChangeRecord): string | undefined {
   if (!isWithin(record.input, LIMITS.inputBytesMax)) return "input: size";
   if (!isWithin(record.reply, LIMITS.replyBytesMax)) return "reply: size";
   if (!isNestedWithin(record.reply, LIMITS.valueDepthMax)) return "reply: nesting";
-  if (reads.length > LIMITS.objectsPerRequestMax) return "reads: count";
-  if (writes.length > LIMITS.objectsPerRequestMax) return "writes: count";
+  if (reads.length > LIMITS.versionsPerChangeMax) return "reads: count";
+  if (writes.length > LIMITS.versionsPerChangeMax) return "writes: count";
   if (record.ticket.body.readOnly && writes.length > 0) return "writes: a read-only request has none";
+  if (namesLength(reads) + namesLength(writes) > LIMITS.namesPerChangeBytesMax) return "names: size";
   let bytes = record.input.length + record.reply.length;
   for (const read of reads) if (!isReference(read)) return "reads: reference";
   for (const write of writes) {
@@ -103,8 +107,8 @@ export function findSummaryFlaw(summary: ChangeSummary): string | undefined {
   const flaw = findTicketFlaw({ body: ticket, mastersEntry }) ?? findLinksFlaw(ticket, links, serial);
   if (flaw) return flaw;
   if (!isDigest(replyDigest)) return "reply digest";
-  if (reads.length > LIMITS.objectsPerRequestMax || !reads.every(isReference)) return "reads";
-  if (writes.length > LIMITS.objectsPerRequestMax) return "writes";
+  if (reads.length > LIMITS.versionsPerChangeMax || !reads.every(isReference)) return "reads";
+  if (writes.length > LIMITS.versionsPerChangeMax) return "writes";
   return writes.every((write) => isReference(write) && isParent(write.parent)) ? undefined : "writes";
 }
 

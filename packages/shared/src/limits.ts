@@ -11,8 +11,20 @@ export const LIMITS = {
   objectBytesMax: 256 * 1024,
   /** Levels of arrays and objects in a reply or stored object; an input may have 64. */
   valueDepthMax: 128,
-  /** Objects one request may read or write. */
+  /** Objects that one request may name through its input, and through one reference. */
   objectsPerRequestMax: 512,
+  /** Objects and index pages that one state change may read, and may write. */
+  versionsPerChangeMax: 2048,
+  /** All their names together. */
+  namesPerChangeBytesMax: 512 * 1024,
+  /** Everything that a request with queries or references reads. */
+  scopeBytesMax: 3 * 1024 * 1024,
+  /** Rows on one page of a query, and values in one of its filters. */
+  queryRowsMax: 500,
+  /** Rows on a page where the query gives no limit. */
+  queryRowsDefault: 100,
+  /** Rows that a query may skip; cursors have no such limit. A count between bounds stops here too. */
+  queryOffsetMax: 10_000,
   /** One state change on the wire. */
   changeBytesMax: 3 * 1024 * 1024,
   /** One frame between servers. */

@@ -8,7 +8,7 @@ import { rm, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import type { ContractJson, ContractProblem } from "@redoubt/application";
-import { upgradeProblems } from "@redoubt/application";
+import { needsHandler, upgradeProblems } from "@redoubt/application";
 import type { Result } from "@redoubt/shared";
 import { fail, ok } from "@redoubt/shared";
 import { nodePermissionFlags } from "../workers/sandbox.ts";
@@ -68,9 +68,9 @@ export async function evaluateExecution(work: string, contract: ContractJson): P
     readonly handlers: readonly string[];
     readonly upgrades: Readonly<Record<string, readonly string[]>>;
   };
-  const missing = Object.keys(contract.operations)
-    .filter((name) => !handlers.includes(name))
-    .map((name) => ({ where: `operation ${name}`, field: "execution", message: "has no handler in execution.ts" }));
+  const missing = Object.values(contract.operations)
+    .filter((operation) => needsHandler(operation) && !handlers.includes(operation.name))
+    .map(({ name }) => ({ where: `operation ${name}`, field: "execution", message: "has no handler in execution.ts" }));
   const steps = Object.entries(upgrades).map(([type, versions]) => [
     type,
     Object.fromEntries(versions.map((version) => [version, () => undefined])),

@@ -7,7 +7,7 @@
 import {
   type AcceptanceRecord,
   type ContractJson,
-  evaluateAccess,
+  namedObjects,
   type ObjectContract,
   type PartedLeak,
   ReplyWatch,
@@ -119,12 +119,10 @@ function watchReply(
   contract: ContractJson,
   replies: ReplyWatch,
   { executionServer: server }: AcceptanceTestEffect,
-  { operation, input, reads, writes, reply }: AcceptanceRecord,
+  record: AcceptanceRecord,
 ): PartedLeak | undefined {
-  const named = (): string[] => {
-    const access = evaluateAccess(contract, operation, input);
-    return access.ok ? access.value.map(({ object }) => object) : [];
-  };
+  const { operation, input, reads, writes, reply } = record;
+  const named = (): string[] => namedObjects(contract, record).map(({ object }) => object);
   const known = [input, ...reads.map(({ value }) => value), ...writes.map(({ before }) => before)];
   return replies.seen({ server, operation, body: reply.body, named, known });
 }

@@ -1,5 +1,5 @@
 /** The application as the cores see it, from the contract's JSON. No code of the developer runs here. */
-import { type ContractJson, correlationOf, evaluateAccess, evaluateHome, objectContractOf } from "@redoubt/application";
+import { type ContractJson, correlationOf, evaluateHome, objectContractOf, StoredData } from "@redoubt/application";
 import { type ApplicationPort, GENESIS_OPERATION, type Hasher, objectClusterOf } from "@redoubt/protocol";
 import { canonicalJson, composeStored, FIRST_SCHEMA_VERSION, fail, LIMITS, ok } from "@redoubt/shared";
 
@@ -14,25 +14,28 @@ export function createApplicationPort(
     }),
   );
   const clusters = new Map<string, number>();
+  /** All linked objects have one correlation key. */
+  let last = { correlation: "", cluster: 0 };
   const clusterOf = (object: string): number | undefined => {
     const known = clusters.get(object);
     if (known !== undefined) return known;
     const correlation = correlationOf(contract, object);
     if (correlation === undefined) return undefined;
-    const cluster = objectClusterOf(hasher, correlation);
+    const cluster = correlation === last.correlation ? last.cluster : objectClusterOf(hasher, correlation);
+    last = { correlation, cluster };
     if (clusters.size >= CLUSTERS_REMEMBERED_MAX) clusters.clear();
     clusters.set(object, cluster);
     return cluster;
   };
+  const data = new StoredData(contract);
   return {
     version: hash,
-    evaluateAccess(operation, inputText) {
+    data,
+    evaluateAccess(operation, inputText, ticket) {
       const input = parse(inputText);
       if (input === undefined) return fail("the input is not JSON");
       if (operation === GENESIS_OPERATION) return genesisAccess(genesis, input);
-      const access = evaluateAccess(contract, operation, input);
-      if (!access.ok) return fail(`${access.error.field}: ${access.error.expected} expected`);
-      return ok(access.value);
+      return data.declare(operation, input, ticket);
     },
     clusterOf,
     isReadOnly: (operation) => own(contract, operation)?.readOnly ?? false,

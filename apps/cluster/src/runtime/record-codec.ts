@@ -71,7 +71,7 @@ export const recordCodec: RecordCodec = {
     const kind = CHANGE_KINDS[reader.u8()];
     if (kind === undefined) throw new RangeError("change record of an unknown kind");
     const record = readRecord(reader);
-    const parents = reader.list(() => readParent(reader), LIMITS.objectsPerRequestMax);
+    const parents = reader.list(() => readParent(reader), LIMITS.versionsPerChangeMax);
     reader.end();
     return { kind, record, parents };
   },

@@ -6,7 +6,7 @@
 import { realpathSync } from "node:fs";
 import { Worker } from "node:worker_threads";
 import type { AcceptanceOutcome, AcceptanceRecord, FindConfidential } from "@redoubt/application";
-import { checkConfidentiality, evaluateAccess } from "@redoubt/application";
+import { checkConfidentiality, namedObjects } from "@redoubt/application";
 import type { Verdict } from "@redoubt/shared";
 import { threadWaitedMs } from "../adapters/supervisor/index.ts";
 import type { LoadedApplication } from "../applications/load-application.ts";
@@ -161,8 +161,7 @@ class AcceptanceThread implements AcceptanceWorker {
   #leakVerdict(record: AcceptanceRecord): Verdict {
     const { application, findConfidential } = this.#options;
     if (!findConfidential) return { kind: "pass" };
-    const access = evaluateAccess(application.contract, record.operation, record.input);
-    const failure = access.ok ? checkConfidentiality(access.value, record, findConfidential) : undefined;
+    const failure = checkConfidentiality(namedObjects(application.contract, record), record, findConfidential);
     return failure ? { kind: "fail", ...failure } : { kind: "pass" };
   }
 

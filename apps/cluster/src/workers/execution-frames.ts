@@ -96,7 +96,7 @@ function parseOutput(value: unknown): ExecutionOutput | undefined {
   const reply = fieldsOf(output?.reply);
   if (!output || !reply || !Number.isInteger(reply.status) || !Object.hasOwn(reply, "body")) return undefined;
   if (!Array.isArray(output.reads) || !output.reads.every(isText) || !Array.isArray(output.writes)) return undefined;
-  if (output.reads.length > LIMITS.objectsPerRequestMax || output.writes.length > LIMITS.objectsPerRequestMax)
+  if (output.reads.length > LIMITS.versionsPerChangeMax || output.writes.length > LIMITS.versionsPerChangeMax)
     return undefined;
   const writes: { object: string; value: unknown }[] = [];
   for (const entry of output.writes) {

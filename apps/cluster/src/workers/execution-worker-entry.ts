@@ -45,6 +45,10 @@ const application = (await import(pathToFileURL(`${directory}/execution.mjs`).hr
   default: unknown;
   upgrades?: unknown;
 };
+/** Derived replies are computed with a copy of the acceptance tests. Testers load their own and trust nothing of this one. */
+const acceptance = Object.values(contract.operations).some(({ derived }) => derived)
+  ? ((await import(pathToFileURL(`${directory}/acceptance.mjs`).href)) as { default: unknown })
+  : undefined;
 
 let outgoing: string[] = [];
 function send(frame: WorkerFrame): void {
@@ -108,6 +112,7 @@ async function start(frame: Extract<ShellFrame, { kind: "start" }>): Promise<voi
       runOperation({
         contract,
         handlers: application.default,
+        routines: acceptance?.default,
         operation,
         input,
         principal: context.principal,
@@ -115,6 +120,7 @@ async function start(frame: Extract<ShellFrame, { kind: "start" }>): Promise<voi
         requestId: context.requestId,
         deriveId: (label) => derivedId(sha256, context.seed, label),
         read: async (object) => inThisSchema(state, object, await read(execution, state, object)),
+        readStored: (object) => state.values.get(object),
       }),
     );
     if (Math.max(output.reads.length, output.writes.length) > Number(objectsMax))

@@ -60,7 +60,7 @@ export function startExecutionWorker(options: ExecutionWorkerOptions): Execution
     script: `${directory}/execution-worker.mjs`,
     preload: `${directory}/execution-watch.cjs`,
     threads: true,
-    arguments: [directory, String(options.outputBytesMax), String(LIMITS.objectsPerRequestMax)],
+    arguments: [directory, String(options.outputBytesMax), String(LIMITS.versionsPerChangeMax)],
     memoryMegabytes: options.memoryMegabytes,
   });
   const stdin = input ? "pipe" : "ignore";

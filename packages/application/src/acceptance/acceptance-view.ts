@@ -3,6 +3,10 @@
  * execution neither read nor wrote is no "absent" but missing evidence, and fails the test.
  */
 import type { ContractDefinition, ObjectType, ValueOf } from "../contract/define-contract.ts";
+import { NO_DATA, namedData } from "../data/named-data.ts";
+import { isReserved, userOf } from "../data/names.ts";
+import { factsOfTicket, newIdOf, newNumberOf, type RequestValues } from "../data/request-facts.ts";
+import type { StepResult } from "../data/scope.ts";
 import type { ObjectName } from "../execution/define-execution.ts";
 import type { AcceptanceRecord } from "./record.ts";
 
@@ -16,14 +20,13 @@ export interface AcceptanceView<
   Contract extends ContractDefinition = ContractDefinition,
   Input = unknown,
   Output = unknown,
-> {
+  Data = unknown,
+> extends RequestValues<Data> {
   readonly operation: string;
   readonly input: Input;
-  readonly principal: string;
-  readonly now: number;
   readonly before: ObjectsView<Contract>;
   readonly after: ObjectsView<Contract>;
-  /** Names of the objects read, and of those read or written. */
+  /** Names of the objects read, and of the application's objects that were read or written. */
   readonly reads: ReadonlySet<string>;
   readonly touched: readonly string[];
   readonly reply: { readonly status: number; readonly body: Output };
@@ -38,8 +41,12 @@ export class MissingEvidence extends Error {
   }
 }
 
-/** The view of a record. Values are the record's own: routines must not change them (frozen by nobody, for speed). */
-export function viewOf(record: AcceptanceRecord): AcceptanceView {
+/** Values are the record's own: routines must not change them (frozen by nobody, for speed). */
+export function viewOf(
+  record: AcceptanceRecord,
+  results?: ReadonlyMap<string, StepResult>,
+  id = factsOfTicket(record).id,
+): AcceptanceView {
   const before = new Map<string, unknown>();
   for (const { object, value } of record.reads) before.set(object, value);
   const reads = new Set(before.keys());
@@ -47,14 +54,21 @@ export function viewOf(record: AcceptanceRecord): AcceptanceView {
   const after = new Map(before);
   for (const write of record.writes) after.set(write.object, write.after);
   const { operation, input, principal, now, reply } = record;
+  const { data, nameOf } = results ? namedData(results, (object) => before.get(object) ?? null) : NO_DATA;
   return {
     operation,
     input,
     principal,
+    user: userOf(principal) ?? null,
     now,
+    id,
+    newId: () => newIdOf({ id }),
+    newNumber: () => newNumberOf({ id }),
+    data,
+    nameOf,
     reply,
     reads,
-    touched: [...after.keys()],
+    touched: [...after.keys()].filter((object) => !isReserved(object)),
     before: objectsView(before),
     after: objectsView(after),
   };

@@ -3,9 +3,11 @@
  * holds, or the stable name of what failed with a sentence that names object and field. Sums are exact (bigint), because
  * amounts may be as large as 2^53 − 1.
  */
-import { LIMITS } from "@redoubt/shared";
+import { canonicalJson, LIMITS } from "@redoubt/shared";
 import type { Template } from "../contract/template.ts";
 import { evaluateTemplate, parseTemplate } from "../contract/template.ts";
+import { fieldsOf, namesFrom, valuesAt } from "../data/paths.ts";
+import { ticketValues } from "../data/scope.ts";
 import type { AcceptanceView } from "./acceptance-view.ts";
 import type { Check, CheckFailure } from "./define-acceptance.ts";
 import { changedFields, jsonEqual } from "./json-values.ts";
@@ -87,12 +89,11 @@ export function onlyChanges<View extends AcceptanceView>(
 ): Check<View> {
   const rules = Object.entries(allowed).map(([source, fields]) => ({ template: parsed(source), fields }));
   const check: Check<View> = (view) => {
-    const fieldsOf = new Map<string, ChangeableFields[]>();
+    const allowedFor = new Map<string, ChangeableFields[]>();
     for (const { template, fields } of rules)
-      for (const object of namesOf(template, view.input))
-        fieldsOf.set(object, [...(fieldsOf.get(object) ?? []), fields]);
+      for (const object of namesOf(template, view)) allowedFor.set(object, [...(allowedFor.get(object) ?? []), fields]);
     for (const object of view.touched) {
-      const failure = unexpectedChange(view, object, fieldsOf.get(object) ?? []);
+      const failure = unexpectedChange(view, object, allowedFor.get(object) ?? []);
       if (failure) return failure;
     }
     return undefined;
@@ -123,7 +124,7 @@ function unexpectedChange(
 export function unchanged<View extends AcceptanceView>(source?: string, fields?: readonly string[]): Check<View> {
   const template = source === undefined ? undefined : parsed(source);
   const check: Check<View> = (view) => {
-    for (const object of template ? namesOf(template, view.input) : view.touched) {
+    for (const object of template ? namesOf(template, view) : view.touched) {
       const before: unknown = view.before.get(object as `${string}/${string}`);
       const after: unknown = view.after.get(object as `${string}/${string}`);
       if (jsonEqual(before, after)) continue;
@@ -137,6 +138,28 @@ export function unchanged<View extends AcceptanceView>(source?: string, fields?:
   return marked("unchanged", check);
 }
 
+/**
+ * The objects named have exactly the given values afterwards (null: deleted or absent), and no other object changes.
+ * Failed check: `results-in`.
+ */
+export function resultsIn<View extends AcceptanceView>(
+  expected: (view: View) => Readonly<Record<string, unknown>>,
+): Check<View> {
+  const check: Check<View> = (view) => {
+    const values = new Map(Object.entries(expected(view)));
+    for (const object of new Set([...values.keys(), ...view.touched])) {
+      const name = object as `${string}/${string}`;
+      const wanted: unknown = values.has(object) ? values.get(object) : view.before.get(name);
+      const after: unknown = view.after.get(name);
+      if (wanted === after || canonicalJson(wanted) === canonicalJson(after)) continue;
+      const what = changedFields(wanted, after)?.map((field) => `field ${field} of `)[0] ?? "";
+      return { check: "results-in", detail: `${what}${object} is not as the request should leave it` };
+    }
+    return undefined;
+  };
+  return marked("results-in", check);
+}
+
 /** A routine's templates are parsed when it is loaded; the bundler loads it once, so a wrong one never reaches a cluster. */
 function parsed(source: string): Template {
   const template = parseTemplate(source);
@@ -144,8 +167,18 @@ function parsed(source: string): Template {
   return template.value;
 }
 
-function namesOf(template: Template, input: unknown): readonly string[] {
-  const names = evaluateTemplate(template, input, LIMITS.objectsPerRequestMax);
-  if (!names.ok) throw new Error(`${template.source}: ${names.error.field} must be ${names.error.expected}`);
-  return names.value;
+/** Templates may use what access templates may: the input, named results, `{$user}` and `{$new}`. */
+function namesOf(template: Template, view: AcceptanceView): readonly string[] {
+  const plain = evaluateTemplate(template, view.input, LIMITS.objectsPerRequestMax);
+  if (plain.ok) return plain.value;
+  const values = fieldsOf(template).map((steps) => {
+    const root = steps[0]?.name ?? "";
+    if (root.startsWith("$")) return ticketValues(root, view);
+    return valuesAt(view.data, [{ name: root, each: false }])
+      ? (valuesAt(view.data, steps) ?? [])
+      : valuesAt(view.input, steps);
+  });
+  const names = values.every((each) => each !== undefined) && namesFrom(template, values, LIMITS.objectsPerRequestMax);
+  if (!names) throw new Error(`${template.source}: ${plain.error.field} must be ${plain.error.expected}`);
+  return names;
 }

@@ -5,7 +5,9 @@
  * case, blanks and punctuation, split over fields, backwards, percent-, hex- or base64-encoded, or as a list of character
  * codes. Other encodings get through: the residual risk of every such check.
  */
-import type { ObjectAccess } from "../contract/access.ts";
+import { evaluateAccess, type ObjectAccess } from "../contract/access.ts";
+import { type ContractJson, operationOf } from "../contract/contract-json.ts";
+import { isIndexObject } from "../data/names.ts";
 import { decodedForms } from "./decoded-forms.ts";
 import type { CheckFailure } from "./define-acceptance.ts";
 import { changedFields, collectText } from "./json-values.ts";
@@ -30,16 +32,27 @@ export type FindConfidential = (
   isLeak: (hit: ConfidentialHit) => boolean,
 ) => ConfidentialHit | undefined;
 
+/** The objects that a request may see. A scoped request that passed its test has read or written exactly those. */
+export function namedObjects(
+  contract: ContractJson,
+  record: AcceptanceRecord,
+): readonly Pick<ObjectAccess, "object">[] {
+  if (operationOf(contract, record.operation)?.scoped) return [...record.reads, ...record.writes];
+  const access = evaluateAccess(contract, record.operation, record.input);
+  return access.ok ? access.value : [];
+}
+
 /** The failed check `confidentiality`, or undefined. The detail names object and field, never the text. */
 export function checkConfidentiality(
-  access: readonly ObjectAccess[],
+  access: readonly Pick<ObjectAccess, "object">[],
   record: AcceptanceRecord,
   find: FindConfidential,
 ): CheckFailure | undefined {
   const values: string[] = [];
   const keys: string[] = [];
   collectText(record.reply.body, values, keys);
-  for (const { before, after } of record.writes) collectText(changedPart(before, after), values, keys);
+  for (const { object, before, after } of record.writes)
+    if (!isIndexObject(object)) collectText(changedPart(before, after), values, keys);
   const named = new Set(access.map(({ object }) => object));
   let known: string | undefined;
   const isLeak = (hit: ConfidentialHit): boolean => {

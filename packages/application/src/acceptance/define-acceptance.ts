@@ -3,6 +3,7 @@
  * justified. Written with the combinators of this folder; pure and synchronous.
  */
 import type { ContractDefinition, InputOf, OperationName, OutputOf, RefusalName } from "../contract/define-contract.ts";
+import type { DataOf, IsDerived } from "../data/data-types.ts";
 import type { AcceptanceView } from "./acceptance-view.ts";
 
 /** A failed check: its stable name and a sentence for administrators. */
@@ -17,20 +18,42 @@ export type Check<View> = (view: View) => CheckFailure | undefined;
 export type ViewOf<Contract extends ContractDefinition, Name extends OperationName<Contract>> = AcceptanceView<
   Contract,
   InputOf<Contract, Name>,
-  OutputOf<Contract, Name>
+  OutputOf<Contract, Name>,
+  DataOf<Contract, Name>
 >;
 
-export type OperationAcceptance<Contract extends ContractDefinition, Name extends OperationName<Contract>> = {
+/** The view from which a reply is derived. */
+export type StateViewOf<Contract extends ContractDefinition, Name extends OperationName<Contract>> = Omit<
+  ViewOf<Contract, Name>,
+  "reply"
+>;
+
+interface Accepts<Contract extends ContractDefinition, Name extends OperationName<Contract>> {
   /** Checks a change whose reply was not a refusal. */
   readonly accept: Check<ViewOf<Contract, Name>>;
-} & ([RefusalName<Contract, Name>] extends [never]
-  ? { readonly refusals?: undefined }
-  : {
-      /** For each refusal of the contract: true when the versions read justify it. */
-      readonly refusals: {
-        readonly [Refusal in RefusalName<Contract, Name>]: (view: ViewOf<Contract, Name>) => boolean;
-      };
-    });
+}
+
+type Derives<Contract extends ContractDefinition, Name extends OperationName<Contract>> = {
+  /** The one right reply. Fields that the output schema does not name are dropped, if it is a `z.object`. */
+  readonly reply: (view: StateViewOf<Contract, Name>) => OutputOf<Contract, Name>;
+} & (Contract["operations"][Name] extends { readonly readOnly: true }
+  ? Partial<Accepts<Contract, Name>>
+  : Accepts<Contract, Name>);
+
+export type OperationAcceptance<Contract extends ContractDefinition, Name extends OperationName<Contract>> = (IsDerived<
+  Contract,
+  Name
+> extends true
+  ? Derives<Contract, Name>
+  : Accepts<Contract, Name>) &
+  ([RefusalName<Contract, Name>] extends [never]
+    ? { readonly refusals?: undefined }
+    : {
+        /** For each refusal of the contract: true when the versions read justify it. In a derived operation the first true one is the answer. */
+        readonly refusals: {
+          readonly [Refusal in RefusalName<Contract, Name>]: (view: ViewOf<Contract, Name>) => boolean;
+        };
+      });
 
 export type AcceptanceDefinition<Contract extends ContractDefinition> = {
   readonly [Name in OperationName<Contract>]: OperationAcceptance<Contract, Name>;
@@ -38,7 +61,9 @@ export type AcceptanceDefinition<Contract extends ContractDefinition> = {
 
 /** An acceptance test as the infrastructure holds it, whatever its contract. */
 export interface AcceptanceRoutine {
-  readonly accept: (view: AcceptanceView) => CheckFailure | undefined;
+  /** Absent only in a derived read-only operation. */
+  readonly accept?: (view: AcceptanceView) => CheckFailure | undefined;
+  readonly reply?: (view: AcceptanceView) => unknown;
   readonly refusals?: Readonly<Record<string, (view: AcceptanceView) => boolean>> | undefined;
 }
 

@@ -7,6 +7,7 @@ import { fail, ok } from "@redoubt/shared";
 import type { ContractProblem } from "../contract/compile-contract.ts";
 import type { ContractJson } from "../contract/contract-json.ts";
 import { upgradeProblems } from "../contract/upgrades.ts";
+import { builtInRoutine } from "../data/built-ins.ts";
 import { readersOf } from "../rules/contract-readers.ts";
 import type { AcceptanceRoutine } from "./define-acceptance.ts";
 
@@ -21,6 +22,11 @@ export interface AcceptanceApplication {
 const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === "object" && value !== null;
 
+/** The routine of an operation, built in or from the default export of acceptance.ts. */
+export const routineOf = (routines: unknown, operation: string): AcceptanceRoutine | undefined =>
+  builtInRoutine(operation) ??
+  (isRecord(routines) && Object.hasOwn(routines, operation) ? (routines[operation] as AcceptanceRoutine) : undefined);
+
 /** `routines` is the default export of acceptance.ts, `upgrades` the one of that name, both still unchecked. */
 export function prepareAcceptance(
   contract: ContractJson,
@@ -31,12 +37,16 @@ export function prepareAcceptance(
   const found = new Map<string, AcceptanceRoutine>();
   for (const operation of Object.values(contract.operations)) {
     const where = `operation ${operation.name}`;
-    const routine =
-      isRecord(routines) && Object.hasOwn(routines, operation.name) ? routines[operation.name] : undefined;
-    if (!isRecord(routine) || typeof routine.accept !== "function") {
+    const routine: unknown = routineOf(routines, operation.name);
+    const needsAccept = !(operation.derived && operation.readOnly);
+    if (!isRecord(routine) || (needsAccept && typeof routine.accept !== "function")) {
       problems.push({ where, field: "accept", message: "the operation has no acceptance test" });
       continue;
     }
+    if (operation.derived && typeof routine.reply !== "function")
+      problems.push({ where, field: "reply", message: "the operation is derived but has no reply function" });
+    if (!operation.derived && typeof routine.reply === "function")
+      problems.push({ where, field: "reply", message: "a reply function needs derived: true in the contract" });
     for (const refusal of Object.keys(operation.refusals)) {
       const predicates = routine.refusals;
       if (!isRecord(predicates) || !Object.hasOwn(predicates, refusal) || typeof predicates[refusal] !== "function")

@@ -36,6 +36,8 @@ export interface AcceptanceRecord {
   readonly principal: string;
   /** Admission time, milliseconds since 1970. */
   readonly now: number;
+  /** The ticket's seed, from which `$new` and `id(label)` are derived. */
+  readonly seed?: string;
   readonly reads: readonly RecordedRead[];
   readonly writes: readonly RecordedWrite[];
   /** Absent when the log is lost: no failure. */

@@ -9,12 +9,17 @@ import { evaluateAccess } from "../contract/access.ts";
 import type { OperationContract } from "../contract/contract-json.ts";
 import { objectContractOf, operationOf } from "../contract/contract-json.ts";
 import { refusalProblem } from "../contract/refusal-problem.ts";
+import { BUILT_INS } from "../data/built-ins.ts";
+import { checkScope } from "../data/check-scope.ts";
+import { isIndexObject } from "../data/names.ts";
+import type { Scope } from "../data/scope.ts";
 import { meantInput, readersOf, valueProblem } from "../rules/contract-readers.ts";
 import { MissingEvidence, viewOf } from "./acceptance-view.ts";
 import type { FindConfidential } from "./confidentiality.ts";
 import { checkConfidentiality } from "./confidentiality.ts";
 import { inCurrentSchemas, schemaFailure } from "./current-schemas.ts";
 import type { CheckFailure } from "./define-acceptance.ts";
+import { derivedRefusal, derivedReply } from "./derived.ts";
 import { jsonEqual } from "./json-values.ts";
 import type { AcceptanceApplication } from "./prepare-acceptance.ts";
 import type { AcceptanceOutcome, AcceptanceRecord } from "./record.ts";
@@ -27,7 +32,8 @@ export interface AcceptanceHelpers {
 /**
  * Decides whether a change is accepted. Stable names of the built-in checks: `operation`, `access-template`, `access-log`, `read-only`,
  * `reply-status`, `reply-schema`, `object-schema`, `completeness`, `refusal-unknown`, `refusal-with-writes`,
- * `refusal-unproved`, `missing-evidence`, `acceptance-error`, `confidentiality`; of the combinators `conserves`,
+ * `refusal-unproved`, `missing-evidence`, `acceptance-error`, `confidentiality`, `index`, `unique`, `limit`,
+ * `reply-derived`, `refusal-missed`; of the combinators `conserves`,
  * `only-changes`, `unchanged`; `must` gives its own.
  */
 export function runAcceptance(
@@ -50,20 +56,56 @@ function firstFailure(
     const record = meantRecord(application, given);
     const operation = operationOf(application.contract, record.operation);
     if (!operation) return { check: "operation", detail: `"${record.operation}" is no operation of the contract` };
-    const access = evaluateAccess(application.contract, operation.name, record.input);
-    if (!access.ok)
-      return { check: "access-template", detail: `field ${access.error.field} of the input: ${access.error.expected}` };
-    const failure =
-      checkAccess(operation, access.value, record) ??
-      (record.reply.status === 200
-        ? checkSuccess(application, operation, access.value, record)
-        : checkRefusal(application, operation, record));
+    const change = operation.scoped
+      ? checkedScope(application, operation, given, record)
+      : checkedTemplates(application, operation, record);
+    if ("check" in change) return change;
+    const failure = record.reply.status === 200 ? checkSuccess(application, change) : checkRefusal(application, change);
     if (failure) return failure;
-    return helpers.findConfidential ? checkConfidentiality(access.value, record, helpers.findConfidential) : undefined;
+    return helpers.findConfidential ? checkConfidentiality(change.access, record, helpers.findConfidential) : undefined;
   } catch (error) {
     if (error instanceof MissingEvidence) return { check: "missing-evidence", detail: error.message };
     return { check: "acceptance-error", detail: error instanceof Error ? error.message : "the routine threw" };
   }
+}
+
+/** A change whose reads and writes are within what its operation may touch. */
+interface Change {
+  readonly operation: OperationContract;
+  readonly access: readonly ObjectAccess[];
+  /** Without index objects. */
+  readonly record: AcceptanceRecord;
+  readonly results?: Scope["results"];
+}
+
+function checkedTemplates(
+  { contract }: AcceptanceApplication,
+  operation: OperationContract,
+  record: AcceptanceRecord,
+): Change | CheckFailure {
+  const access = evaluateAccess(contract, operation.name, record.input);
+  if (!access.ok)
+    return { check: "access-template", detail: `field ${access.error.field} of the input: ${access.error.expected}` };
+  return checkAccess(operation, access.value, record) ?? { operation, access: access.value, record };
+}
+
+function checkedScope(
+  { contract }: AcceptanceApplication,
+  operation: OperationContract,
+  stored: AcceptanceRecord,
+  meant: AcceptanceRecord,
+): Change | CheckFailure {
+  const scope = checkScope({ contract, operation, input: meant.input }, stored);
+  if ("check" in scope) return scope;
+  const isOwn = ({ object }: { readonly object: string }): boolean => !isIndexObject(object);
+  const record = { ...meant, reads: meant.reads.filter(isOwn), writes: meant.writes.filter(isOwn) };
+  return { operation, access: [...scope.access.values()], record, results: scope.results };
+}
+
+/** The refusal that the state before the change calls for, in a derived operation. */
+function dueRefusal({ routines }: AcceptanceApplication, { operation, record, results }: Change): string | undefined {
+  const reads = [...record.reads, ...record.writes.map(({ object, before }) => ({ object, value: before }))];
+  return derivedRefusal(operation, routines.get(operation.name), viewOf({ ...record, reads, writes: [] }, results));
 }
 
 /** Every value as this version's contract has it. */
@@ -104,17 +146,15 @@ function checkAccess(
   return undefined;
 }
 
-function checkSuccess(
-  application: AcceptanceApplication,
-  operation: OperationContract,
-  access: readonly ObjectAccess[],
-  record: AcceptanceRecord,
-): CheckFailure | undefined {
-  const readers = readersOf(application.contract);
+function checkSuccess(application: AcceptanceApplication, change: Change): CheckFailure | undefined {
+  const { operation, access, record, results } = change;
+  const { contract } = application;
+  const readers = readersOf(contract);
   const wrongReply = valueProblem(readers.output(operation.name), record.reply.body);
   if (wrongReply !== undefined) return { check: "reply-schema", detail: `reply: ${wrongReply}` };
   for (const { object, after } of record.writes) {
-    const type = objectContractOf(application.contract, object)?.type ?? "";
+    if (after === null && operation.scoped) continue;
+    const type = objectContractOf(contract, object)?.type ?? "";
     const wrong = valueProblem(readers.object(type), after);
     if (wrong !== undefined) return { check: "object-schema", detail: `${object}: ${wrong}` };
   }
@@ -123,15 +163,23 @@ function checkSuccess(
   for (const { object, mode, complete } of access)
     if (complete && !(mode === "read" ? read : written).has(object))
       return { check: "completeness", detail: `${operation.name} must ${mode} ${object}, and did not` };
-  return application.routines.get(operation.name)?.accept(viewOf(record));
+  const due = operation.derived ? dueRefusal(application, change) : undefined;
+  if (due !== undefined) return { check: "refusal-missed", detail: `${operation.name} must be refused as ${due}` };
+  const routine = application.routines.get(operation.name);
+  const view = viewOf(record, results);
+  for (const { check } of BUILT_INS) {
+    const failure = check?.({ contract, operation, record, view });
+    if (failure) return failure;
+  }
+  const failure = routine?.accept?.(view);
+  if (failure || !operation.derived || jsonEqual(derivedReply(contract, routine, view), record.reply.body))
+    return failure;
+  return { check: "reply-derived", detail: "the reply is not the one that follows from the state" };
 }
 
 /** A refusal changes nothing, reads as the contract says, and its predicate holds on the versions read (A37). */
-function checkRefusal(
-  application: AcceptanceApplication,
-  operation: OperationContract,
-  record: AcceptanceRecord,
-): CheckFailure | undefined {
+function checkRefusal(application: AcceptanceApplication, change: Change): CheckFailure | undefined {
+  const { operation, record, results } = change;
   const refusal = Object.keys(operation.refusals).find((name) =>
     jsonEqual(refusalProblem(application.contract, operation, name), record.reply.body),
   );
@@ -144,6 +192,7 @@ function checkRefusal(
   if (record.writes.length > 0)
     return { check: "refusal-with-writes", detail: `refused as ${refusal} but wrote ${record.writes[0]?.object}` };
   const predicate = application.routines.get(operation.name)?.refusals?.[refusal];
-  if (predicate?.(viewOf(record)) === true) return undefined;
+  if (operation.derived ? dueRefusal(application, change) === refusal : predicate?.(viewOf(record, results)) === true)
+    return undefined;
   return { check: "refusal-unproved", detail: `${refusal} is not justified by the versions read` };
 }

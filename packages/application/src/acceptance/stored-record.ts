@@ -14,6 +14,7 @@ export interface StoredRecord {
   readonly input: string;
   readonly principal: string;
   readonly now: number;
+  readonly seed?: string;
   readonly reads: readonly { readonly object: string; readonly bytes: string | null }[];
   readonly writes: readonly { readonly object: string; readonly before: string | null; readonly after: string }[];
   readonly accesses?: readonly RecordedAccess[];
@@ -85,6 +86,7 @@ export function recordOfStored(contract: ContractJson, stored: StoredRecord): Ac
     writes,
     reply: { status, body },
   };
+  if (stored.seed !== undefined) record.seed = stored.seed;
   if (accesses) record.accesses = accesses;
   return record;
 }

@@ -37,7 +37,9 @@ export function countCombinators(check: unknown): Record<string, number> {
 /** The contract with the strength of each operation's acceptance test noted in it. */
 export function withStrength({ contract, routines }: AcceptanceApplication): ContractJson {
   const strength: Record<string, OperationStrength> = {};
-  for (const [operation, { accept, refusals }] of routines)
-    strength[operation] = { combinators: countCombinators(accept), refusals: Object.keys(refusals ?? {}).length };
+  for (const [operation, { accept, reply, refusals }] of routines) {
+    const combinators = { ...(accept ? countCombinators(accept) : {}), ...(reply ? { "derived-reply": 1 } : {}) };
+    strength[operation] = { combinators, refusals: Object.keys(refusals ?? {}).length };
+  }
   return { ...contract, strength };
 }

@@ -5,6 +5,9 @@
  */
 import type { Result } from "@redoubt/shared";
 import { fail, LIMITS, ok } from "@redoubt/shared";
+import { isReserved, LINKED_CORRELATION } from "../data/names.ts";
+import type { RequestFacts } from "../data/request-facts.ts";
+import { staticScope } from "../data/scope.ts";
 import { meantInput } from "../rules/contract-readers.ts";
 import type { AccessMode, ContractJson, ObjectContract, OperationContract } from "./contract-json.ts";
 import { objectContractOf, operationOf } from "./contract-json.ts";
@@ -28,23 +31,32 @@ interface ParsedAccess {
   readonly home: Template | undefined;
 }
 
+/** Also matches the prefixes by which linked objects are declared. */
+const LINKED_NAME = /^[\w$%.~+/-]+$/;
+
 const parsed = new WeakMap<ContractJson, Map<string, ParsedAccess>>();
 const keyPatterns = new WeakMap<ObjectContract, { readonly parts: number; readonly correlated: number }>();
 
 /**
  * The objects that an operation with this input may touch, without repetition, in the order of the templates. An object
  * named by several templates gets the strongest mode (read < write, read < create).
- * Errors name operation and field (JSON pointer into the input); an unknown operation has field "".
+ * Errors name operation and field (JSON pointer into the input); an unknown operation has field "". Of a scoped operation
+ * these are only the objects that need no stored data, and without `facts` only those that need no ticket.
  */
 export function evaluateAccess(
   contract: ContractJson,
   operation: string,
   input: unknown,
+  facts?: RequestFacts,
 ): Result<readonly ObjectAccess[], AccessProblem> {
   const access = accessOf(contract, operation);
   if (!access)
     return fail({ operation, field: "", expected: "an operation of the contract", got: "unknown operation" });
   const meant = meantInput(contract, operation, input);
+  if (access.operation.scoped) {
+    const scope = staticScope({ contract, operation: access.operation, input: meant }, facts);
+    return scope.ok ? scope : fail({ operation, ...scope.error });
+  }
   const byObject = new Map<string, ObjectAccess>();
   for (const { template, mode, complete } of access.templates) {
     const names = evaluateTemplate(template, meant, LIMITS.objectsPerRequestMax);
@@ -92,6 +104,7 @@ export function evaluateHome(
  */
 export function correlationOf(contract: ContractJson, object: string): string | undefined {
   const type = objectContractOf(contract, object);
+  if (type?.linked || isReserved(object)) return LINKED_NAME.test(object) ? LINKED_CORRELATION : undefined;
   if (!type) return undefined;
   const { parts, correlated } = keyPatternOf(type);
   let correlation: string | undefined;
@@ -130,9 +143,9 @@ function accessOf(contract: ContractJson, name: string): ParsedAccess | undefine
   if (!access) {
     access = {
       operation,
-      templates: operation.access.map(({ object, mode, complete }) => ({
+      templates: (operation.scoped ? [] : operation.access).map(({ object, mode, complete }) => ({
         template: mustParse(object),
-        mode,
+        mode: mode as AccessMode,
         complete,
       })),
       home: operation.home === null ? undefined : mustParse(operation.home),

@@ -4,6 +4,7 @@
  * acceptance tests are right is for the trial to show.
  */
 import { compareUsers } from "../users/compare-users.ts";
+import { compareIndexes, isAllLinked } from "../data/compare-data.ts";
 import type { ContractProblem } from "./compile-contract.ts";
 import type { ContractJson, ObjectContract, OperationContract } from "./contract-json.ts";
 import { compareHttp, compareRoutes } from "./http-compatibility.ts";
@@ -41,8 +42,12 @@ export function compareContracts(
   for (const operation of Object.values(before.operations)) {
     const next = Object.hasOwn(after.operations, operation.name) ? after.operations[operation.name] : undefined;
     const where = `operation ${operation.name}`;
-    if (next) compareOperation(operation, next, where, problem, note);
-    else if (isInUse(operation.name)) problem(where, "", "is missing, and clients have called it within the last day");
+    if (next) {
+      compareOperation(operation, next, where, problem, note);
+      if (!isAllLinked(before, operation) || !isAllLinked(after, next))
+        compareHome(operation, next, where, problem, note);
+    } else if (isInUse(operation.name))
+      problem(where, "", "is missing, and clients have called it within the last day");
     else note(where, "", "is missing; nobody has called it within the last day");
   }
   for (const object of Object.values(before.objects)) {
@@ -73,12 +78,21 @@ function compareOperation(
     after.allow.length > 0 && (before.allow.length === 0 || before.allow.some((role) => !after.allow.includes(role)));
   if (closed) problem(where, "allow", "clients that may call it now would be refused");
   compareRoutes(before, after, where, problem, note);
+  if (before.readOnly !== after.readOnly)
+    note(where, "readOnly", `it is ${after.readOnly ? "now" : "no longer"} read-only`);
+}
+
+function compareHome(
+  before: OperationContract,
+  after: OperationContract,
+  where: string,
+  problem: Report,
+  note: Report,
+): void {
   if (before.home !== after.home) problem(where, "home", "the home of an operation's requests may not change");
   else if (before.home === null && !before.readOnly && templatesOf(before) !== templatesOf(after))
     problem(where, "access", "other objects, and so perhaps another home, which may not change: give it a new name");
   else if (templatesOf(before) !== templatesOf(after)) note(where, "access", "it may touch other objects than before");
-  if (before.readOnly !== after.readOnly)
-    note(where, "readOnly", `it is ${after.readOnly ? "now" : "no longer"} read-only`);
 }
 
 const at = (path: string, message: string): string => (path === "" ? message : `${path.slice(1)}: ${message}`);
@@ -99,6 +113,7 @@ function compareObject(
   if (before.key !== after.key) problem(where, "key", `"${before.key}" expected: names of objects do not change`);
   if (before.correlation !== after.correlation)
     problem(where, "correlation", `"${before.correlation}" expected: objects do not move to other object clusters`);
+  compareIndexes(before, after, (field, message) => problem(where, field, message));
   if (after.version < before.version) problem(where, "version", `at least ${before.version} expected`);
   const isSame = isSameSchema(before.schema, after.schema);
   if (!isSame && after.version === before.version)

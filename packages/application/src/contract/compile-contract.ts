@@ -5,6 +5,10 @@
  */
 import type { Result } from "@redoubt/shared";
 import { fail, isNestedWithin, LIMITS, ok } from "@redoubt/shared";
+import { withBuiltIns } from "../data/built-ins.ts";
+import { compileIndexes, withIndexObjects } from "../data/compile-indexes.ts";
+import { compileScope, isScoped } from "../data/compile-scope.ts";
+import { isReserved, typeOfObject } from "../data/names.ts";
 import { compileAllowances, compileEffects } from "../effects/compile-effects.ts";
 import { readersOf } from "../rules/contract-readers.ts";
 import { problemSentence } from "../rules/expected.ts";
@@ -48,17 +52,22 @@ interface KnownObjects {
   /** Those that are in order. */
   readonly objects: Readonly<Record<string, ObjectContract>>;
   readonly types: ReadonlySet<string>;
+  /** The contract's default of an operation's `derived`. */
+  readonly derived: boolean;
 }
 
 /** The contract as JSON, or every problem it has. */
-export function compileContract(definition: ContractDefinition): Result<ContractJson, readonly ContractProblem[]> {
+export function compileContract(written: ContractDefinition): Result<ContractJson, readonly ContractProblem[]> {
   const problems: ContractProblem[] = [];
   const reportIn =
     (where: string): Report =>
     (field, message) =>
       problems.push({ where, field, message });
   const report = reportIn("contract");
-  if (!checkShape("contract", definition, report)) return fail(problems);
+  if (!checkShape("contract", written, report)) return fail(problems);
+  checkReservedNames(written, reportIn);
+  if (problems.length > 0) return fail(problems);
+  const definition = withBuiltIns(written);
   if (!NAME.test(definition.name)) report("name", "must be lower-case letters, digits and dashes");
   if (!Number.isSafeInteger(definition.version) || definition.version < 1)
     report("version", "must be an integer from 1");
@@ -67,24 +76,46 @@ export function compileContract(definition: ContractDefinition): Result<Contract
   for (const [type, object] of Object.entries(definition.objects))
     if (checkShape("object", object, reportIn(`object ${type}`)))
       objects[type] = compileObject(type, object, reportIn(`object ${type}`));
-  const known: KnownObjects = { objects, types: new Set(Object.keys(definition.objects)) };
+  const known: KnownObjects = {
+    objects,
+    types: new Set(Object.keys(definition.objects)),
+    derived: definition.derived ?? false,
+  };
   const operations: Record<string, OperationContract> = {};
   for (const [name, operation] of Object.entries(definition.operations))
     if (checkShape("operation", operation, reportIn(`operation ${name}`)))
       operations[name] = compileOperation(name, operation, known, reportIn(`operation ${name}`));
   if (Object.keys(definition.operations).length === 0) report("operations", "must hold at least one operation");
+  for (const { access } of Object.values(operations))
+    for (const { object, mode } of access) {
+      const type = objects[typeOfObject(object)];
+      if (type && mode === "delete") objects[type.type] = { ...type, deletable: true };
+    }
   const http = compileHttp(definition, operations, reportIn);
 
   const { name, title, version } = definition;
   const contract: ContractJson = { format: 1, name, title, version, objects, operations, genesis: [] };
   const effects = compileEffects(definition, operations, reportIn);
-  const genesis = compileGenesis(definition, contract, reportIn("genesis"));
+  const first = compileGenesis(definition, contract, reportIn("genesis"));
+  const genesis = withIndexObjects(contract, first, reportIn("genesis"));
   const withUsers = compileUsers(definition, contract, reportIn);
   return problems.length > 0 ? fail(problems) : ok({ ...withUsers, ...http, ...effects, genesis });
 }
 
+/** Only built-in features may define or access what begins with `$`. */
+function checkReservedNames(definition: ContractDefinition, reportIn: (where: string) => Report): void {
+  const message = "names that begin with $ are reserved";
+  for (const type of Object.keys(definition.objects)) if (isReserved(type)) reportIn(`object ${type}`)("", message);
+  for (const [name, operation] of Object.entries(definition.operations)) {
+    if (isReserved(name)) reportIn(`operation ${name}`)("", message);
+    const entries: readonly (AccessDefinition | undefined)[] = Array.isArray(operation?.access) ? operation.access : [];
+    const named = entries.flatMap((entry) => [entry?.object, entry?.find, entry?.query, entry?.distinct]);
+    if (named.some((each) => isReserved(String(each)))) reportIn(`operation ${name}`)("access", message);
+  }
+}
+
 function compileObject(type: string, object: ObjectDefinition, report: Report): ObjectContract {
-  if (!NAME.test(type)) report("", "an object type must be lower-case letters, digits and dashes");
+  if (!NAME.test(type) && !isReserved(type)) report("", "an object type must be lower-case letters, digits and dashes");
   const parts = object.key.split("/");
   if (parts.length === 0 || parts.some((part) => !KEY_PART.test(part)))
     report("key", `"${object.key}" must be parts in braces such as {customer} or {branch}/{teller}`);
@@ -107,6 +138,8 @@ function compileObject(type: string, object: ObjectDefinition, report: Report): 
     schema: schema?.json ?? {},
     ...(schema ? { rules: schema.rules } : {}),
     confidential: object.confidential ?? [],
+    ...compileIndexes(type, object, schema?.json, report),
+    ...(object.deletable ? { deletable: true } : {}),
   };
 }
 
@@ -116,12 +149,17 @@ function compileOperation(
   known: KnownObjects,
   report: Report,
 ): OperationContract {
-  if (!NAME.test(name)) report("", "an operation's name must be lower-case letters, digits and dashes");
+  if (!NAME.test(name) && !isReserved(name))
+    report("", "an operation's name must be lower-case letters, digits and dashes");
   const input = compileSchema(operation.input, "input", report);
   if (input && input.json.type !== "object") report("input", "must be an object");
   const output = compileSchema(operation.output, "output", report);
   const readOnly = operation.readOnly ?? false;
-  const access = operation.access.map((entry) => compileAccess(entry, input?.json, known, readOnly, report));
+  const derived = operation.derived ?? (known.derived && !isReserved(name));
+  const scoped = derived || isScoped(operation, known.objects);
+  const access = scoped
+    ? compileScope(operation, input?.json, known.objects, report)
+    : operation.access.map((entry) => compileAccess(entry, input?.json, known, readOnly, report));
   if (input) checkTitle(operation.title, input.json, report);
   const deadlineMs = operation.deadlineMs ?? LIMITS.defaultDeadlineMs;
   if (!Number.isSafeInteger(deadlineMs) || deadlineMs < 1 || deadlineMs > DEADLINE_MS_MAX)
@@ -144,6 +182,8 @@ function compileOperation(
     output: output?.json ?? {},
     ...(input && output ? { rules: { input: input.rules, output: output.rules } } : {}),
     access,
+    ...(scoped ? { scoped } : {}),
+    ...(derived ? { derived } : {}),
     readOnly,
     deadlineMs,
     ...(cpuMs === undefined ? {} : { cpuMs }),
@@ -173,27 +213,26 @@ function compileQuarantine(
 }
 
 function compileAccess(
-  entry: AccessDefinition,
+  { object: source = "", mode = "read", complete = false }: AccessDefinition,
   /** Undefined when it is not in order itself. */
   input: JsonSchema | undefined,
   { objects, types }: KnownObjects,
   readOnly: boolean,
   report: Report,
 ): AccessTemplate {
-  const template = parseTemplate(entry.object);
+  const template = parseTemplate(source);
   if (!template.ok) report("access", template.error);
   else {
     const { type } = template.value;
     const object = Object.hasOwn(objects, type) ? objects[type] : undefined;
-    if (!types.has(type)) report("access", `"${entry.object}" names no object type of the contract`);
-    else if (object && object.key.split("/").length !== entry.object.split("/").length - 1)
-      report("access", `"${entry.object}" must have the key ${object.key}`);
+    if (!types.has(type)) report("access", `"${source}" names no object type of the contract`);
+    else if (object && object.key.split("/").length !== source.split("/").length - 1)
+      report("access", `"${source}" must have the key ${object.key}`);
     for (const part of template.value.parts)
-      if (part.kind === "field" && input) checkField(entry.object, part, input, report);
+      if (part.kind === "field" && input) checkField(source, part, input, report);
   }
-  if (readOnly && entry.mode !== "read")
-    report("access", `"${entry.object}" is for ${entry.mode}, but the operation is read-only`);
-  return { object: entry.object, mode: entry.mode, complete: entry.complete ?? false };
+  if (readOnly && mode !== "read") report("access", `"${source}" is for ${mode}, but the operation is read-only`);
+  return { object: source, mode, complete };
 }
 
 function checkField(
@@ -223,7 +262,9 @@ function compileGenesis(definition: ContractDefinition, contract: ContractJson, 
   return first.map(({ object, value }) => {
     if (seen.has(object)) report(object, "is listed twice");
     seen.add(object);
-    if (correlationOf(contract, object) === undefined) report(object, "is no object name of the contract");
+    const keyParts = objectContractOf(contract, object)?.key.split("/").length;
+    if (correlationOf(contract, object) === undefined || keyParts !== object.split("/").length - 1)
+      report(object, "is no object name of the contract");
     return { object, value: firstValue(contract, object, value, (message) => report(object, message)) };
   });
 }

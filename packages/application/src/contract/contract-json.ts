@@ -17,13 +17,43 @@ export type JsonSchema = Readonly<Record<string, unknown>>;
 /** What an operation may do with an object it names: `write` replaces an existing one, `create` makes an absent one. */
 export type AccessMode = "read" | "write" | "create";
 
+/** In an access list there is also `upsert`, which creates or replaces, and `delete`. */
+export type DeclaredMode = AccessMode | "upsert" | "delete";
+
+/** A constant, or a path in braces: into the input, into an earlier result, or `{$user}`, `{$new}`, `{$now}`. */
+export type FilterValue = string | number | boolean | null;
+
+export interface QueryContract {
+  readonly where: Readonly<Record<string, FilterValue>>;
+  readonly order: readonly string[];
+  readonly limit?: number | string;
+  readonly offset?: number | string;
+  readonly after?: string;
+  readonly min?: FilterValue;
+  readonly max?: FilterValue;
+  readonly count?: boolean;
+}
+
+/** Objects with equal `by` fields form a group, sorted by the `order` fields (`-field`: descending) and then by key. */
+export interface IndexContract {
+  readonly by: readonly string[];
+  readonly order: readonly string[];
+}
+
 /** One line of an operation's access list. */
 export interface AccessTemplate {
-  /** Object name with fields of the input in braces: `account/{from}`, `account/{lines[].account}`. */
+  /** Object name with fields of the input in braces: `account/{from}`, `account/{lines[].account}`. For a lookup or query: `type/*`. */
   readonly object: string;
-  readonly mode: AccessMode;
+  readonly mode: DeclaredMode;
   /** A successful request must really read (mode read) or write (write, create) every object named (drills A15, A38). */
   readonly complete: boolean;
+  /** The name of its result. This and what follows occur in scoped operations only. */
+  readonly as?: string;
+  readonly when?: string;
+  readonly unless?: string;
+  readonly find?: Pick<QueryContract, "where">;
+  readonly query?: QueryContract;
+  readonly distinct?: { readonly index: string; readonly limit: number };
 }
 
 /** A business refusal: a normal reply, always the same problem document, proved by the acceptance test. */
@@ -46,6 +76,10 @@ export interface OperationContract {
   /** By which inputs and replies are judged; absent in bundles of before they were written down. */
   readonly rules?: { readonly input: ValueRules; readonly output: ValueRules };
   readonly access: readonly AccessTemplate[];
+  /** Its access list is more than templates over the input: data/scope.ts evaluates it, and all of it is read. */
+  readonly scoped?: true;
+  /** Its refusals and its reply are computed by acceptance.ts. */
+  readonly derived?: true;
   readonly readOnly: boolean;
   readonly deadlineMs: number;
   /** CPU time of one request with all its threads; absent: one and a half times its deadline. */
@@ -85,6 +119,14 @@ export interface ObjectContract {
   /** By which values are judged; absent in bundles of before they were written down. */
   readonly rules?: ValueRules;
   readonly confidential: readonly ConfidentialField[];
+  readonly indexes?: Readonly<Record<string, IndexContract>>;
+  /** Lists of fields whose values no two objects may share. */
+  readonly unique?: readonly (readonly string[])[];
+  /** Its objects are in the one object cluster that queries and references can reach. */
+  readonly linked?: true;
+  /** Its keys may hold any text, escaped. Linked types always may. */
+  readonly anyKey?: true;
+  readonly deletable?: true;
 }
 
 /** One object of the first state. */

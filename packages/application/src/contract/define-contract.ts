@@ -5,7 +5,14 @@
 import type { z } from "zod";
 import type { EffectAllowances, EffectDefinition } from "../effects/effect-contract.ts";
 import type { AccountContract, UsersDefinition } from "../users/types.ts";
-import type { AccessMode, ConfidentialField, GenesisObject, OperationRoute, RefusalContract } from "./contract-json.ts";
+import type {
+  DeclaredMode,
+  FilterValue,
+  ConfidentialField,
+  GenesisObject,
+  OperationRoute,
+  RefusalContract,
+} from "./contract-json.ts";
 import type { CorsContract, ErrorsContract } from "./http-contract.ts";
 
 export interface ObjectDefinition {
@@ -18,11 +25,48 @@ export interface ObjectDefinition {
   readonly confidential?: readonly ConfidentialField[];
   /** Version of the schema, from 1. */
   readonly version?: number;
+  /** By name. Objects are grouped by the `by` fields and sorted by the `order` fields (`-field`: descending). */
+  readonly indexes?: Readonly<Record<string, { readonly by?: readonly string[]; readonly order?: readonly string[] }>>;
+  /** Lists of fields whose values no two objects may share: `[["email"], ["team", "name"]]`. */
+  readonly unique?: readonly (readonly string[])[];
+  /** Lets references and `{$new}` name its objects. A type with indexes or unique fields is always linked. */
+  readonly linked?: boolean;
+  /** Lets its keys hold any text; build names with `objectName()`. Keys of linked types always may. */
+  readonly anyKey?: boolean;
+  /** Needed only when an earlier version deleted objects of this type and no operation of this version does. */
+  readonly deletable?: boolean;
 }
 
+/** Has exactly one of `object`, `find`, `query` and `distinct`. */
 export interface AccessDefinition {
-  readonly object: string;
-  readonly mode: AccessMode;
+  /** A name template: `account/{from}`, `user/{$user}`, `user/{page[].author}`. */
+  readonly object?: string;
+  /** An object type: the object whose unique fields are as `where` says. */
+  readonly find?: string;
+  /** An object type: one page of an index. */
+  readonly query?: string;
+  /** An object type: the different values of `field`. */
+  readonly distinct?: string;
+  /** Required with `object`; otherwise the default is `read`. */
+  readonly mode?: DeclaredMode;
+  /** Names the result for later entries, `context.data` and `view.data`. */
+  readonly as?: string;
+  /** The entry applies only when, or unless, this optional input field is present: `"{author}"`. */
+  readonly when?: string;
+  readonly unless?: string;
+  readonly where?: Readonly<Record<string, FilterValue>>;
+  /** Chooses between indexes with the same `by` fields. */
+  readonly order?: readonly string[];
+  readonly limit?: number | string;
+  readonly offset?: number | string;
+  /** The `next` cursor of the page before. */
+  readonly after?: string;
+  /** Inclusive bounds of the first `order` field. */
+  readonly min?: FilterValue;
+  readonly max?: FilterValue;
+  /** Also count all rows that match. */
+  readonly count?: boolean;
+  readonly field?: string;
   /** Default false. */
   readonly complete?: boolean;
 }
@@ -35,6 +79,8 @@ export interface OperationDefinition {
   readonly access: readonly AccessDefinition[];
   /** Default false. */
   readonly readOnly?: boolean;
+  /** Its refusals and its reply are computed by acceptance.ts, and its handler only writes. Default: the contract's. */
+  readonly derived?: boolean;
   readonly deadlineMs?: number;
   /** CPU time of one request with all its threads; default: one and a half times its deadline. */
   readonly cpuMs?: number;
@@ -61,6 +107,8 @@ export interface ContractDefinition {
   /** Origins whose pages may call the service from a browser. */
   readonly cors?: CorsContract;
   readonly errors?: ErrorsContract;
+  /** The default of every operation's `derived`. */
+  readonly derived?: boolean;
   readonly objects: Readonly<Record<string, ObjectDefinition>>;
   readonly operations: Readonly<Record<string, OperationDefinition>>;
   /** Mail, webhooks and scheduled operations, by name. */

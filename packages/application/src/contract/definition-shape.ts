@@ -16,6 +16,30 @@ const schema = z.custom<z.ZodType>((value) => typeof value === "object" && value
 const unchecked = z.unknown().optional();
 const named = z.record(text, z.unknown());
 const error = z.strictObject({ status: unchecked, body: unchecked }).optional();
+const filterValue = z.union([text, z.number(), z.boolean(), z.null()], "a path in braces or a constant");
+const pagingValue = z.union([text, z.number()], "a path in braces or a number");
+const accessEntry = z
+  .strictObject({
+    object: text,
+    find: text,
+    query: text,
+    distinct: text,
+    mode: z.enum(["read", "write", "create", "upsert", "delete"]),
+    complete: z.boolean(),
+    as: text,
+    when: text,
+    unless: text,
+    where: z.record(text, filterValue),
+    order: z.array(text),
+    limit: pagingValue,
+    offset: pagingValue,
+    after: text,
+    min: filterValue,
+    max: filterValue,
+    count: z.boolean(),
+    field: text,
+  })
+  .partial();
 
 /** The parts of a contract, each looked at by itself so that a problem can name it. */
 export const SHAPES = {
@@ -34,6 +58,7 @@ export const SHAPES = {
         other: z.strictObject({ body: unchecked }).optional(),
       })
       .optional(),
+    derived: z.boolean().optional(),
     objects: named,
     operations: named,
     effects: named.optional(),
@@ -46,19 +71,21 @@ export const SHAPES = {
     correlation: text.optional(),
     confidential: z.array(z.strictObject({ field: text, visibleTo: z.enum(["naming-operations"]) })).optional(),
     version: z.int().min(1).max(999_999).optional(),
+    indexes: z
+      .record(text, z.strictObject({ by: z.array(text).optional(), order: z.array(text).optional() }))
+      .optional(),
+    unique: z.array(z.array(text)).optional(),
+    linked: z.boolean().optional(),
+    anyKey: z.boolean().optional(),
+    deletable: z.boolean().optional(),
   }),
   operation: z.strictObject({
     title: text,
     description: text.optional(),
     input: schema,
     output: schema,
-    access: z.array(
-      z.strictObject({
-        object: text,
-        mode: z.enum(["read", "write", "create"]),
-        complete: z.boolean().optional(),
-      }),
-    ),
+    access: z.array(accessEntry),
+    derived: z.boolean().optional(),
     readOnly: z.boolean().optional(),
     deadlineMs: unchecked,
     cpuMs: unchecked,

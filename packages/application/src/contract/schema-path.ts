@@ -35,3 +35,49 @@ export function isKeySchema(schema: JsonSchema): boolean {
   if (schema.type === "string" || schema.type === "integer") return true;
   return typeof schema.const === "string" || Number.isSafeInteger(schema.const);
 }
+
+/** Of a nullable schema, the part that is not null. */
+function withoutNull(schema: JsonSchema): JsonSchema {
+  const choices = Array.isArray(schema.anyOf) ? schema.anyOf.filter(isSchema) : [];
+  const others = choices.filter(({ type }) => type !== "null");
+  return others.length === 1 && others[0] ? others[0] : schema;
+}
+
+/** The schema of an array's items; undefined for anything else. */
+export const itemsOf = ({ type, items }: JsonSchema): JsonSchema | undefined =>
+  type === "array" && isSchema(items) ? items : undefined;
+
+/** Like {@link schemaAt}, but fields may be optional or nullable. */
+export function fieldAt(
+  schema: JsonSchema,
+  steps: readonly PathStep[],
+): Result<{ readonly schema: JsonSchema; readonly isOptional: boolean }, string> {
+  let current = schema;
+  let isOptional = false;
+  for (const { name, each } of steps) {
+    const { properties, required } = withoutNull(current);
+    const field = isSchema(properties) && Object.hasOwn(properties, name) ? properties[name] : undefined;
+    if (!isSchema(field)) return fail(`there is no field "${name}"`);
+    const isRequired = Array.isArray(required) && required.includes(name) && withoutNull(current) === current;
+    isOptional ||= !isRequired && !("default" in field);
+    const next = each ? itemsOf(withoutNull(field)) : field;
+    if (!next) return fail(`field "${name}" is no array`);
+    current = next;
+  }
+  return ok({ schema: withoutNull(current), isOptional });
+}
+
+/** The one JavaScript type that all values of the schema have, where there is one. */
+export function typeNameOf(schema: JsonSchema): string | undefined {
+  if ("const" in schema) return schema.const === null ? "null" : typeof schema.const;
+  if (typeof schema.type !== "string") return undefined;
+  return schema.type === "integer" ? "number" : schema.type;
+}
+
+export function isScalarSchema(schema: JsonSchema): boolean {
+  if (Array.isArray(schema.anyOf)) return schema.anyOf.every((choice) => isSchema(choice) && isScalarSchema(choice));
+  const types: unknown[] = Array.isArray(schema.type) ? schema.type : [typeNameOf(schema)];
+  return Array.isArray(schema.enum) || types.every((type) => SCALAR_TYPES.has(type));
+}
+
+const SCALAR_TYPES: ReadonlySet<unknown> = new Set(["string", "number", "integer", "boolean", "null"]);

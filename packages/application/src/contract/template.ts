@@ -1,10 +1,11 @@
 /**
  * Object name templates: literal text with fields of the input in braces. A template is parsed once and evaluated for
  * each request. It reads only own properties and lets only plain key text through, so that no input can name an object
- * outside the template's type (`{"from": "1/../2"}`). It does not know objects' values: no hop through an object read.
+ * outside the template's type (`{"from": "1/../2"}`). Templates over stored values are evaluated in data/scope.ts.
  */
 import type { Result } from "@redoubt/shared";
 import { fail, ok } from "@redoubt/shared";
+import { PLAIN_KEY } from "../data/names.ts";
 
 /** One step of a field path; `each` walks the items of the array found there. */
 export interface PathStep {
@@ -31,10 +32,9 @@ export interface FieldProblem {
 }
 
 const FIELD_PATH = /^[A-Za-z_][A-Za-z0-9_-]*(\[\])?(\.[A-Za-z_][A-Za-z0-9_-]*(\[\])?)*$/;
-const TYPE = /^[a-z][a-z0-9-]{0,63}$/;
+const TICKET_FIELD = /^\$(user|new|newNumber|now)$/;
+const TYPE = /^\$?[a-z][a-z0-9-]{0,63}$/;
 const LITERAL = /^[A-Za-z0-9._~/-]*$/;
-/** Text a field may put into an object name. */
-const KEY_TEXT = /^[A-Za-z0-9_~-][A-Za-z0-9._~-]{0,127}$/;
 
 /** Parses an object name template. The error says what is wrong, in words for the developer. */
 export function parseTemplate(source: string): Result<Template, string> {
@@ -46,21 +46,24 @@ export function parseTemplate(source: string): Result<Template, string> {
   while (at < source.length) {
     const open = source.indexOf("{", at);
     const text = source.slice(at, open < 0 ? source.length : open);
-    if (!LITERAL.test(text)) return fail(`"${source}" has unexpected text "${text}"`);
+    if (!LITERAL.test(at === 0 ? text.slice(type.length) : text))
+      return fail(`"${source}" has unexpected text "${text}"`);
     if (text !== "") parts.push({ kind: "text", text });
     if (open < 0) break;
     const close = source.indexOf("}", open);
     if (close < 0) return fail(`"${source}" has a { without a }`);
     const path = source.slice(open + 1, close);
-    if (!FIELD_PATH.test(path))
-      return fail(`"${source}": {${path}} is no field of the input such as {from} or {lines[].account}`);
-    parts.push({ kind: "field", steps: pathSteps(path), path });
+    const steps = parseFieldPath(path);
+    if (!steps) return fail(`"${source}": {${path}} is no field of the input such as {from} or {lines[].account}`);
+    parts.push({ kind: "field", steps, path });
     at = close + 1;
   }
   return ok({ source, type, parts });
 }
 
-function pathSteps(path: string): PathStep[] {
+/** The steps of what stands between braces; undefined when it is no path. */
+export function parseFieldPath(path: string): PathStep[] | undefined {
+  if (!FIELD_PATH.test(path) && !TICKET_FIELD.test(path)) return undefined;
   return path.split(".").map((step) => {
     const each = step.endsWith("[]");
     return { name: each ? step.slice(0, -2) : step, each };
@@ -119,7 +122,7 @@ function collect(
 
 function collectLeaf(value: unknown, field: string, found: string[]): FieldProblem | undefined {
   if (typeof value === "number" && Number.isSafeInteger(value) && value >= 0) found.push(String(value));
-  else if (typeof value === "string" && KEY_TEXT.test(value)) found.push(value);
+  else if (typeof value === "string" && PLAIN_KEY.test(value)) found.push(value);
   else
     return {
       field,

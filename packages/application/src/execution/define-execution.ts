@@ -11,6 +11,8 @@ import type {
   RefusalName,
   ValueOf,
 } from "../contract/define-contract.ts";
+import type { DataOf, IsDerived } from "../data/data-types.ts";
+import type { RequestValues } from "../data/request-facts.ts";
 
 /** Name of an object of the given type. */
 export type ObjectName<Type extends string> = `${Type}/${string}`;
@@ -19,10 +21,12 @@ export type ObjectName<Type extends string> = `${Type}/${string}`;
 export interface Transaction<Contract extends ContractDefinition> {
   /** The object's value as this transaction sees it, null when it does not exist. The value is a copy. */
   get<Type extends ObjectType<Contract>>(object: ObjectName<Type>): Promise<ValueOf<Contract, Type> | null>;
-  /** Replaces the value of an object. */
+  /** Replaces the value of an object; with the mode `upsert` it also creates one. */
   set<Type extends ObjectType<Contract>>(object: ObjectName<Type>, value: ValueOf<Contract, Type>): void;
   /** Makes an object that must not exist yet; throws if it does. */
   create<Type extends ObjectType<Contract>>(object: ObjectName<Type>, value: ValueOf<Contract, Type>): Promise<void>;
+  /** Deletes an object if it exists. Its earlier versions stay stored. */
+  delete<Type extends ObjectType<Contract>>(object: ObjectName<Type>): Promise<void>;
   /** Adds an item to an object whose value is an array; an absent object begins empty. */
   append<Type extends ObjectType<Contract>>(
     object: ObjectName<Type>,
@@ -31,14 +35,8 @@ export interface Transaction<Contract extends ContractDefinition> {
 }
 
 /** What the request is about besides its input; the same on every attempt. */
-export interface ExecutionContext<Refusals extends string = string> {
-  /** Client id. */
-  readonly principal: string;
-  /** Admission time, milliseconds since 1970. */
-  readonly now: number;
+export interface ExecutionContext<Refusals extends string = string, Data = unknown> extends RequestValues<Data> {
   readonly requestId: string;
-  /** An identifier of 32 hexadecimal digits derived from the ticket's seed; different for each label. */
-  id(label: string): string;
   /** Ends the request with a refusal of its contract. */
   refuse(refusal: Refusals): never;
 }
@@ -46,11 +44,19 @@ export interface ExecutionContext<Refusals extends string = string> {
 export type Handler<Contract extends ContractDefinition, Name extends OperationName<Contract>> = (
   transaction: Transaction<Contract>,
   input: InputOf<Contract, Name>,
-  context: ExecutionContext<RefusalName<Contract, Name>>,
-) => OutputOf<Contract, Name> | Promise<OutputOf<Contract, Name>>;
+  context: ExecutionContext<RefusalName<Contract, Name>, DataOf<Contract, Name>>,
+) => IsDerived<Contract, Name> extends true ? unknown : OutputOf<Contract, Name> | Promise<OutputOf<Contract, Name>>;
+
+/** A derived read-only operation has no handler. */
+type HandledName<Contract extends ContractDefinition, Name extends OperationName<Contract>> = [
+  IsDerived<Contract, Name>,
+  Contract["operations"][Name],
+] extends [true, { readonly readOnly: true }]
+  ? never
+  : Name;
 
 export type ExecutionDefinition<Contract extends ContractDefinition> = {
-  readonly [Name in OperationName<Contract>]: Handler<Contract, Name>;
+  readonly [Name in OperationName<Contract> as HandledName<Contract, Name>]: Handler<Contract, Name>;
 };
 
 /** Returns the handlers as they are, typed by the contract: `defineExecution<typeof contract>({ … })`. */

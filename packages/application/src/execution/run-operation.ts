@@ -3,17 +3,31 @@
  * with the reply. Used by the sandboxed worker process and by the test kit. It enforces no access rights: whoever receives
  * the change does (docs/PROTOCOL.md §3), because code running here shares its memory with the application and proves nothing.
  */
+import { inCanonicalOrder } from "@redoubt/shared";
+import { type AcceptanceView, viewOf } from "../acceptance/acceptance-view.ts";
+import { derivedRefusal, derivedReply } from "../acceptance/derived.ts";
+import { routineOf } from "../acceptance/prepare-acceptance.ts";
 import type { ContractJson, OperationContract } from "../contract/contract-json.ts";
-import { operationOf } from "../contract/contract-json.ts";
+import { objectContractOf, operationOf } from "../contract/contract-json.ts";
 import type { ContractDefinition } from "../contract/define-contract.ts";
 import { refusalProblem } from "../contract/refusal-problem.ts";
+import { builtInHandler } from "../data/built-ins.ts";
+import { NO_DATA, namedData } from "../data/named-data.ts";
+import { userOf } from "../data/names.ts";
+import { newIdOf, newNumberOf } from "../data/request-facts.ts";
+import { resolveScope, type Scope } from "../data/scope.ts";
+import { meantValue, readersOf } from "../rules/contract-readers.ts";
 import type { ExecutionContext, Transaction } from "./define-execution.ts";
+import { plainJson } from "./plain-json.ts";
 import { Refusal, refusalNameOf } from "./refusal.ts";
+import { TransactionBuffer } from "./transaction-buffer.ts";
 
 export interface OperationRun {
   readonly contract: ContractJson;
   /** Default export of execution.ts. */
   readonly handlers: unknown;
+  /** Default export of acceptance.ts; needed for derived operations. */
+  readonly routines?: unknown;
   readonly operation: string;
   readonly input: unknown;
   readonly principal: string;
@@ -21,8 +35,10 @@ export interface OperationRun {
   readonly requestId: string;
   /** Derives `context.id(label)`: 32 hexadecimal digits. */
   readonly deriveId: (label: string) => string;
-  /** Value of an object, null when absent. Called at most once for each object. */
+  /** Value of an object, null when absent. */
   readonly read: (object: string) => unknown;
+  /** For a scoped operation: the value as it is stored, at once and without upgrades. Default: `read`. */
+  readonly readStored?: (object: string) => unknown;
 }
 
 export interface OperationResult {
@@ -38,19 +54,89 @@ type AnyHandler = (transaction: Transaction<ContractDefinition>, input: unknown,
 /** The change and reply of an operation. Rejects with whatever the handler threw, unless it is a declared refusal. */
 export async function runOperation(run: OperationRun): Promise<OperationResult> {
   const operation = operationOf(run.contract, run.operation);
-  const handler = handlerOf(run.handlers, run.operation);
-  if (!operation || !handler) throw new Error(`the application has no operation "${run.operation}"`);
+  const handler = (builtInHandler(run.operation) as AnyHandler | undefined) ?? handlerOf(run.handlers, run.operation);
+  if (!operation || (!handler && needsHandler(operation)))
+    throw new Error(`the application has no operation "${run.operation}"`);
   const buffer = new TransactionBuffer(run.read);
+  const loaded = operation.scoped ? await loadScope(run, operation, buffer) : undefined;
+  const reads = (): string[] => (loaded ? [...new Set([...loaded.scope.reads, ...buffer.reads()])] : buffer.reads());
+  const derived = operation.derived ? loaded : undefined;
+  const routine = derived && routineOf(run.routines, operation.name);
   try {
-    const given = await handler(buffer.transaction, run.input, contextOf(run));
+    const refusal = derived && derivedRefusal(operation, routine, viewOfRun(run, derived, []));
+    if (refusal !== undefined) throw new Refusal(refusal);
+    const given = await handler?.(
+      buffer.transaction,
+      derived ? plainJson(run.input, "the input") : run.input,
+      contextOf(run, loaded),
+    );
     await buffer.finished();
-    const body = plainJson(given, "the reply");
-    return { reply: { status: 200, body }, reads: buffer.reads(), writes: buffer.writes() };
+    const writes = buffer.writes();
+    const body = derived
+      ? derivedReply(run.contract, routine, viewOfRun(run, derived, writes))
+      : plainJson(given, "the reply");
+    return { reply: { status: 200, body }, reads: reads(), writes };
   } catch (thrown) {
     const reply = refusalReply(run.contract, operation, thrown);
     if (!reply) throw thrown;
-    return { reply, reads: buffer.reads(), writes: [] };
+    return { reply, reads: reads(), writes: [] };
   }
+}
+
+/** Whether execution.ts must have a handler for it. */
+export const needsHandler = ({ name, derived, readOnly }: OperationContract): boolean =>
+  !(derived && readOnly) && builtInHandler(name) === undefined;
+
+interface LoadedScope {
+  readonly scope: Scope;
+  /** The values of its objects before the request, in the current schema. */
+  readonly before: ReadonlyMap<string, unknown>;
+}
+
+async function loadScope(
+  run: OperationRun,
+  operation: OperationContract,
+  buffer: TransactionBuffer,
+): Promise<LoadedScope> {
+  const { contract, input, principal, now, deriveId } = run;
+  const scope = resolveScope(
+    { contract, operation, input },
+    { principal, now, id: deriveId },
+    run.readStored ?? run.read,
+  );
+  if (scope.kind === "failed") throw new Error(scope.detail);
+  if (scope.missing.length > 0) throw new Error(`${scope.missing[0]} was not provided`);
+  const objects = [...scope.access.keys()];
+  const values = await Promise.all(objects.map((object) => buffer.before(object)));
+  return { scope, before: new Map(objects.map((object, at) => [object, values[at]])) };
+}
+
+/** The view that a tester will have of this run. */
+function viewOfRun(
+  run: OperationRun,
+  { scope, before }: LoadedScope,
+  writes: OperationResult["writes"],
+): AcceptanceView {
+  const { contract, operation, input, principal, now } = run;
+  const stored = (object: string, value: unknown): unknown => {
+    const reader = readersOf(contract).object(objectContractOf(contract, object)?.type ?? "");
+    return value === null ? null : inCanonicalOrder(meantValue(reader, value));
+  };
+  const record = {
+    operation,
+    applicationVersion: "",
+    input,
+    principal,
+    now,
+    reads: [...before].map(([object, value]) => ({ object, value })),
+    writes: writes.map(({ object, value }) => ({
+      object,
+      before: before.get(object) ?? null,
+      after: stored(object, value),
+    })),
+    reply: { status: 200, body: undefined },
+  };
+  return viewOf(record, scope.results, run.deriveId);
 }
 
 function handlerOf(handlers: unknown, name: string): AnyHandler | undefined {
@@ -59,12 +145,21 @@ function handlerOf(handlers: unknown, name: string): AnyHandler | undefined {
   return typeof handler === "function" ? (handler as AnyHandler) : undefined;
 }
 
-function contextOf(run: OperationRun): ExecutionContext {
+function contextOf(run: OperationRun, loaded: LoadedScope | undefined): ExecutionContext {
+  const id = (label: string): string => run.deriveId(label);
+  const { data, nameOf } = loaded
+    ? namedData(loaded.scope.results, (object) => plainJson(loaded.before.get(object) ?? null, object))
+    : NO_DATA;
   return {
     principal: run.principal,
+    user: userOf(run.principal) ?? null,
     now: run.now,
     requestId: run.requestId,
-    id: (label) => run.deriveId(label),
+    id,
+    newId: () => newIdOf({ id }),
+    newNumber: () => newNumberOf({ id }),
+    data,
+    nameOf,
     refuse(refusal) {
       throw new Refusal(refusal);
     },
@@ -80,88 +175,4 @@ function refusalReply(
   if (name === undefined) return undefined;
   const body = refusalProblem(contract, operation, name);
   return body && { status: body.status, body };
-}
-
-/** `context.id(label)`: the same on every attempt of a request, since they have one seed. */
-export const derivedId = (sha256: (text: string) => string, seed: string, label: string): string =>
-  sha256(`${seed}\n${label}`).slice(0, 32);
-
-/** Copy of a value as JSON would carry it; throws for what JSON cannot carry at all. */
-function plainJson(value: unknown, what: string): unknown {
-  let text: string | undefined;
-  try {
-    text = JSON.stringify(value);
-  } catch (error) {
-    throw new TypeError(`${what} must be a JSON value: ${error instanceof Error ? error.message : String(error)}`);
-  }
-  if (text === undefined) throw new TypeError(`${what} must be a JSON value, but is ${typeof value}`);
-  return JSON.parse(text) as unknown;
-}
-
-/** Values seen and written by one request; every value handed out is a copy. */
-class TransactionBuffer {
-  readonly #read: (object: string) => unknown;
-  readonly #seen = new Map<string, Promise<unknown>>();
-  readonly #written = new Map<string, unknown>();
-  /** Calls that nobody may have awaited. */
-  readonly #open = new Set<Promise<unknown>>();
-  readonly transaction: Transaction<ContractDefinition>;
-
-  constructor(read: (object: string) => unknown) {
-    this.#read = read;
-    this.transaction = {
-      get: (object) => this.#opened(this.#get(object)),
-      set: (object, value) => this.#set(object, value),
-      create: (object, value) => this.#opened(this.#create(object, value)),
-      append: (object, item) => this.#opened(this.#append(object, item)),
-    };
-  }
-
-  /**
-   * Whatever the handler began is done: a call without `await` counts, or fails the operation, instead of being lost or not as
-   * the moment wills.
-   */
-  async finished(): Promise<void> {
-    while (this.#open.size > 0) await Promise.all(this.#open);
-  }
-
-  #opened<Value>(call: Promise<Value>): Promise<Value> {
-    this.#open.add(call);
-    const close = () => this.#open.delete(call);
-    call.then(close, close);
-    return call;
-  }
-
-  async #create(object: string, value: unknown): Promise<void> {
-    if ((await this.#get(object)) !== null) throw new Error(`${object} exists already`);
-    this.#set(object, value);
-  }
-
-  async #append(object: string, item: unknown): Promise<void> {
-    const items = (await this.#get(object)) ?? [];
-    if (!Array.isArray(items)) throw new TypeError(`${object} is no list to append to`);
-    this.#set(object, [...items, item]);
-  }
-
-  reads(): string[] {
-    return [...this.#seen.keys()];
-  }
-
-  writes(): { object: string; value: unknown }[] {
-    return [...this.#written].map(([object, value]) => ({ object, value }));
-  }
-
-  async #get(object: string): Promise<unknown> {
-    if (this.#written.has(object)) return plainJson(this.#written.get(object), object);
-    let seen = this.#seen.get(object);
-    if (!seen) {
-      seen = Promise.resolve(this.#read(object));
-      this.#seen.set(object, seen);
-    }
-    return plainJson((await seen) ?? null, object);
-  }
-
-  #set(object: string, value: unknown): void {
-    this.#written.set(object, plainJson(value, object));
-  }
 }

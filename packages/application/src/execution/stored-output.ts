@@ -28,7 +28,7 @@ export function storedOutput(
     reads,
     writes: writes.map(({ object, value }) => {
       const type = objectContractOf(contract, object);
-      const meant = meantValue(type && readers.object(type.type), value);
+      const meant = value === null ? null : meantValue(type && readers.object(type.type), value);
       return { object, value: composeStored(type?.version ?? FIRST_SCHEMA_VERSION, canonicalJson(meant)) };
     }),
   };

@@ -8,8 +8,9 @@ import type { AcceptanceRecord } from "../acceptance/record.ts";
 import { recordOfStored } from "../acceptance/stored-record.ts";
 import type { ContractJson } from "../contract/contract-json.ts";
 import { objectContractOf } from "../contract/contract-json.ts";
+import { StoredData } from "../data/stored-data.ts";
 import type { OperationResult } from "../execution/run-operation.ts";
-import { storedOutput } from "../execution/stored-output.ts";
+import { type StoredOutput, storedOutput } from "../execution/stored-output.ts";
 import { meantInput } from "../rules/contract-readers.ts";
 
 export const sha256 = (text: string): string => createHash("sha256").update(text).digest("hex");
@@ -31,22 +32,39 @@ export interface RequestFacts {
   readonly input: unknown;
   readonly principal: string;
   readonly now: number;
+  readonly seed?: string;
+}
+
+/** The index writes that an execution server adds when it commits. Throws where it would fail the request. */
+export function indexWritesOf(
+  contract: ContractJson,
+  writes: StoredOutput["writes"],
+  storedOf: (object: string) => string | null,
+): Pick<StoredOutput, "reads" | "writes"> {
+  const derived = new StoredData(contract).deriveIndexWrites(writes, storedOf);
+  if (derived.kind === "failed") throw new Error(derived.detail);
+  return derived;
 }
 
 /** The record that members make of a result. */
 export function recordOfResult(
   contract: ContractJson,
-  { operation, applicationVersion, input, principal, now }: RequestFacts,
+  { operation, applicationVersion, input, principal, now, seed }: RequestFacts,
   result: OperationResult,
   storedOf: (object: string) => string | null,
 ): AcceptanceRecord {
-  const { reply, reads, writes } = storedOutput(contract, operation, result);
+  const own = storedOutput(contract, operation, result);
+  const index = indexWritesOf(contract, own.writes, storedOf);
+  const { reply } = own;
+  const reads = [...new Set([...own.reads, ...index.reads])];
+  const writes = [...own.writes, ...index.writes];
   const record = recordOfStored(contract, {
     operation,
     applicationVersion,
     input: canonicalJson(input),
     principal,
     now,
+    seed,
     reads: reads.map((object) => ({ object, bytes: storedOf(object) })),
     writes: writes.map(({ object, value }) => ({ object, before: storedOf(object), after: value })),
     reply: `{"body":${reply.body},"status":${reply.status}}`,

@@ -13,9 +13,10 @@ import { compileContract } from "../contract/compile-contract.ts";
 import { type ContractJson, operationOf } from "../contract/contract-json.ts";
 import type { ContractDefinition } from "../contract/define-contract.ts";
 import { inputProblems } from "../contract/input-problems.ts";
-import { derivedId, runOperation } from "../execution/run-operation.ts";
+import { derivedId } from "../execution/derived-id.ts";
+import { runOperation } from "../execution/run-operation.ts";
 import { problemSentence } from "../rules/expected.ts";
-import { inputAsExecuted, recordOfResult, sha256, storedBytes } from "./stored-state.ts";
+import { indexWritesOf, inputAsExecuted, recordOfResult, sha256, storedBytes } from "./stored-state.ts";
 
 /** The default exports of the application's three files. */
 export interface ApplicationFiles {
@@ -28,6 +29,8 @@ export interface ApplicationFiles {
 
 export interface TrialRequest {
   readonly principal?: string;
+  /** Runs it as the end user with this id. */
+  readonly user?: string;
   /** Milliseconds since 1970. */
   readonly now?: number;
 }
@@ -62,7 +65,7 @@ export class TestKit {
     this.#application = application.value;
     this.#files = files;
     this.#confidential = new ConfidentialIndex(contract.value);
-    for (const { object, value } of contract.value.genesis) this.put(object, value);
+    for (const { object, value } of contract.value.genesis) this.#store(object, value);
   }
 
   /** Value of an object, null when it does not exist. */
@@ -75,8 +78,15 @@ export class TestKit {
     return [...this.#state.keys()];
   }
 
-  /** Sets an object without any operation. */
+  /** Sets an object without any operation, or deletes it with null. Its indexes follow. */
   put(object: string, value: unknown): void {
+    const write = { object, value: storedBytes(this.contract, object, value) ?? "null" };
+    const { writes } = indexWritesOf(this.contract, [write], (name) => this.#state.get(name) ?? null);
+    for (const each of writes) this.#store(each.object, JSON.parse(each.value));
+    this.#store(object, value);
+  }
+
+  #store(object: string, value: unknown): void {
     const bytes = storedBytes(this.contract, object, value);
     if (bytes === null) this.#state.delete(object);
     else this.#state.set(object, bytes);
@@ -90,7 +100,7 @@ export class TestKit {
     if (problems.length > 0) return this.#refused(operation, input, request, problems);
     const record = await this.execute(operation, input, request);
     const outcome = this.#excess(record) ?? this.judge(record);
-    if (outcome.pass) for (const { object, after } of record.writes) this.put(object, after);
+    if (outcome.pass) for (const { object, after } of record.writes) this.#store(object, after);
     return { record, reply: record.reply, outcome };
   }
 
@@ -102,6 +112,7 @@ export class TestKit {
     const result = await runOperation({
       contract,
       handlers: this.#files.execution,
+      routines: this.#files.acceptance,
       operation,
       input: inputAsExecuted(contract, operation, input),
       principal: facts.principal,
@@ -110,7 +121,7 @@ export class TestKit {
       deriveId: (label) => derivedId(sha256, requestId, label),
       read: (object) => this.value(object),
     });
-    return recordOfResult(contract, facts, result, (object) => this.#state.get(object) ?? null);
+    return recordOfResult(contract, { ...facts, seed: requestId }, result, (object) => this.#state.get(object) ?? null);
   }
 
   /** Judges a change without applying it: what a captured server might have sent. */
@@ -139,11 +150,11 @@ export class TestKit {
   }
 }
 
-const factsOf = (operation: string, input: unknown, { principal = "tester", now = 0 }: TrialRequest) => ({
+const factsOf = (operation: string, input: unknown, { principal = "tester", user, now = 0 }: TrialRequest) => ({
   operation,
   applicationVersion: "test",
   input,
-  principal,
+  principal: user === undefined ? principal : `user:${user}`,
   now,
 });
 

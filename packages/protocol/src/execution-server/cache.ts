@@ -13,8 +13,14 @@ import type {
   TicketCluster,
 } from "@redoubt/shared";
 
-/** Characters of values kept; beyond, clusters nobody waits for are forgotten. */
+/** Characters kept; beyond that, the older half of the objects is evicted. */
 const CHARACTERS_MAX = 128 * 1024 * 1024;
+
+/** Name, checksums and map entry of one object. An object that is known to be absent takes room too. */
+const ENTRY_CHARACTERS = 256;
+
+const weightOf = (version: StoredVersion | null | undefined): number =>
+  version === undefined ? 0 : ENTRY_CHARACTERS + (version?.bytes.length ?? 0);
 
 export interface CachedCluster {
   readonly cluster: ObjectClusterNumber;
@@ -52,7 +58,7 @@ export class ClusterCache {
   }
 
   #forget(cached: CachedCluster | undefined): void {
-    for (const version of cached?.objects.values() ?? []) this.#characters -= version?.bytes.length ?? 0;
+    for (const version of cached?.objects.values() ?? []) this.#characters -= weightOf(version);
     cached?.objects.clear();
   }
 
@@ -63,7 +69,8 @@ export class ClusterCache {
   }
 
   put(cached: CachedCluster, object: string, version: StoredVersion | null): void {
-    this.#characters += (version?.bytes.length ?? 0) - (cached.objects.get(object)?.bytes.length ?? 0);
+    this.#characters += weightOf(version) - weightOf(cached.objects.get(object));
+    cached.objects.delete(object);
     cached.objects.set(object, version);
   }
 
@@ -77,12 +84,18 @@ export class ClusterCache {
     }
   }
 
-  /** Keeps within the limit; `isBusy` clusters have changes on their way that members may not have yet. */
-  shrink(isBusy: (cluster: ObjectClusterNumber) => boolean): void {
+  /** Keeps within the limit by evicting the objects that were fetched or written longest ago, except `unacknowledged` ones. */
+  shrink(unacknowledged: () => ReadonlySet<string>): void {
     if (this.#characters <= CHARACTERS_MAX) return;
-    for (const cached of this.#clusters.values()) {
-      if (this.#characters <= CHARACTERS_MAX / 2) return;
-      if (!isBusy(cached.cluster)) this.#forget(cached);
+    const kept = unacknowledged();
+    for (const { objects } of this.#clusters.values()) {
+      let left = Math.ceil(objects.size / 2);
+      for (const [object, version] of objects) {
+        if (left-- === 0) break;
+        if (kept.has(object)) continue;
+        this.#characters -= weightOf(version);
+        objects.delete(object);
+      }
     }
   }
 }

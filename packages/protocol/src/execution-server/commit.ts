@@ -9,6 +9,7 @@ import {
   type ChangeSummary,
   type Digest,
   excessOf,
+  LIMITS,
   type StoredVersion,
   trimOldest,
   type VersionReference,
@@ -18,20 +19,16 @@ import {
 import { composeReply } from "../application-port.ts";
 import { put, send } from "../core.ts";
 import { absent, digestChange, summarize } from "../digests.ts";
+import { namesLength } from "../well-formed.ts";
 import { failExecution, leave, lineUp, setHandled } from "./dispatching.ts";
-import type { Engine, Execution, Turn } from "./engine.ts";
-import { proceed } from "./starting.ts";
+import type { Effects, Engine, Execution, Turn } from "./engine.ts";
+import { withIndexWrites } from "./resolving.ts";
+import { fetchMissing, proceed } from "./starting.ts";
 import type { ExecutionServerInput } from "./types.ts";
 
 const CONFLICTS_MAX = 16;
 
 export type Outcome = Pick<Extract<ExecutionServerInput, { kind: "finished" }>, "reply" | "reads" | "writes">;
-
-export interface Effects {
-  readonly reply: string;
-  readonly reads: readonly string[];
-  readonly writes: Outcome["writes"];
-}
 
 /** What is wrong with what a run produced, or undefined: a fault of the application, which this server does not send. */
 function findFlaw(
@@ -69,36 +66,63 @@ export function finish(engine: Engine, turn: Turn, execution: Execution, outcome
     return;
   }
   const effects = { reply, reads: [...new Set(kept.reads)], writes: kept.writes };
-  if (execution.shadow) finishShadow(engine, turn, execution, effects);
+  if (execution.running !== undefined) engine.running.delete(execution.running);
+  execution.running = undefined;
+  conclude(engine, turn, execution, effects);
+}
+
+/** Validates a finished run, adds its index writes and sends it. Called again when index objects have been fetched for it. */
+export function conclude(engine: Engine, turn: Turn, execution: Execution, own: Effects, isAnswer = false): void {
+  execution.outcome = undefined;
+  const validity = execution.shadow ? "valid" : validate(engine, execution, own);
+  if (validity === "stale") failExecution(engine, turn, execution, "stale", "a newer epoch has begun");
+  if (validity === "conflict") runAgain(engine, turn, execution);
+  if (validity !== "valid") return;
+  const { data } = execution;
+  const indexed = data && own.writes.length > 0 ? withIndexWrites(engine, execution, data, own) : undefined;
+  if (indexed?.kind === "failed") {
+    failExecution(engine, turn, execution, indexed.reason, indexed.detail);
+    return;
+  }
+  if (indexed?.kind === "incomplete") {
+    execution.outcome = own;
+    fetchMissing(engine, turn, execution, isAnswer);
+    return;
+  }
+  const effects = indexed?.effects ?? own;
+  const excess = data && excessWithIndexes(execution, effects);
+  if (excess !== undefined) failExecution(engine, turn, execution, "oversize", excess);
+  else if (execution.shadow) finishShadow(engine, turn, execution, effects);
   else commit(engine, turn, execution, effects);
 }
 
+function excessWithIndexes({ input }: Execution, { reply, reads, writes }: Effects): string | undefined {
+  const { versionsPerChangeMax, namesPerChangeBytesMax } = LIMITS;
+  if (reads.length > versionsPerChangeMax)
+    return `the request touches ${reads.length} objects and index pages; at most ${versionsPerChangeMax} expected`;
+  if (reads.join("").length + namesLength(writes) > namesPerChangeBytesMax)
+    return `the names of the objects that the request touches have more than ${namesPerChangeBytesMax} bytes`;
+  return writes.length > 0 ? excessOf({ input, reply, writes }) : undefined;
+}
+
 function commit(engine: Engine, turn: Turn, execution: Execution, effects: Effects): void {
-  const validity = validate(engine, execution, effects);
-  if (validity === "stale") {
-    failExecution(engine, turn, execution, "stale", "a newer epoch has begun");
-  } else if (validity === "conflict") {
-    runAgain(engine, turn, execution);
-  } else {
-    const record = composeRecord(engine, execution, effects);
-    const summary = summarize(engine.dependencies.hasher, record);
-    const digest = digestChange(engine.dependencies.hasher, summary);
-    adopt(engine, record, summary, digest);
-    setHandled(engine, execution, { kind: "sent" });
-    engine.outgoing.multicast(engine, turn, record, digest);
-    leave(engine, turn, execution);
-    engine.cache.shrink((cluster) => engine.outgoing.isBusy(cluster));
-  }
+  const record = composeRecord(engine, execution, effects);
+  const summary = summarize(engine.dependencies.hasher, record);
+  const digest = digestChange(engine.dependencies.hasher, summary);
+  adopt(engine, record, summary, digest);
+  setHandled(engine, execution, { kind: "sent" });
+  engine.outgoing.multicast(engine, turn, record, digest);
+  engine.cache.shrink(() => engine.outgoing.writtenObjects());
+  leave(engine, turn, execution);
 }
 
 function runAgain(engine: Engine, turn: Turn, execution: Execution): void {
-  if (execution.running !== undefined) engine.running.delete(execution.running);
-  execution.running = undefined;
   if (++execution.conflicts > CONFLICTS_MAX) {
     failExecution(engine, turn, execution, "stale", "the objects kept changing under the transaction");
     return;
   }
-  lineUp(engine, execution);
+  // One line holds up all requests on linked objects, so these get a second optimistic run first.
+  if (!execution.data || execution.conflicts > 1) lineUp(engine, execution);
   proceed(engine, turn, execution);
 }
 
@@ -200,7 +224,7 @@ const RESULTS_MAX = 64;
  * Shadow runs (docs/PROTOCOL.md §6): a request once more, on the state another server's failing attempt started from. The result
  * goes to the testers and is thrown away; it touches neither cache nor chains.
  */
-export function finishShadow(engine: Engine, turn: Turn, execution: Execution, effects: Effects): void {
+function finishShadow(engine: Engine, turn: Turn, execution: Execution, effects: Effects): void {
   const { ticket, input, snapshot, shadow } = execution;
   if (!shadow) return;
   const record: ChangeRecord = {

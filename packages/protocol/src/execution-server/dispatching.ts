@@ -21,6 +21,8 @@ import { proceed } from "./starting.ts";
 const HANDLED_MAX = 32_768;
 const ACTIVE_MAX = 8_192;
 const DETAIL_MAX = 2_000;
+/** What a query touches is not known beforehand, so all requests on linked objects share one line. */
+const LINKED_LINE = "$linked";
 /**
  * Clocks of two hosts may be apart by so much. A ticket's time is the regulator's: judged by a clock that is ahead of it, every
  * ticket would have expired, and the regulator would take one honest server after the other for a bad one.
@@ -62,7 +64,8 @@ export function receiveDispatch(engine: Engine, turn: Turn, from: ServerName, me
 export function receiveShadowRun(engine: Engine, turn: Turn, from: ServerName, message: ShadowRunMessage): void {
   if (isOfFormer(engine, turn, from, message)) return;
   const { run, ticket, input, reads } = message;
-  const shadow = { run, at: new Map(reads.filter((read) => read.number > 0).map((read) => [read.object, read])) };
+  const at = new Map(reads.filter((read) => read.number > 0).map((read) => [read.object, read]));
+  const shadow = { run, at, absent: reads.filter((read) => read.number === 0).map((read) => read.object) };
   const known = engine.handled.get(handledKey({ ticket, shadow }));
   const result = engine.shadowResults.get(run);
   if (result) sendShadowResult(turn, run, result);
@@ -76,21 +79,28 @@ function take(engine: Engine, turn: Turn, order: Order): void {
   const { body } = order.ticket;
   const application = engine.applications.of(body.applicationVersion);
   const access: Result<readonly DeclaredAccess[], string> = application
-    ? application.evaluateAccess(body.operation, order.input)
+    ? application.evaluateAccess(body.operation, order.input, body)
     : ok([]);
-  const declared = access.ok ? access.value : [];
+  const declared = access.ok ? access.value.filter(({ prefix }) => !prefix) : [];
+  const objects = declared.map((entry) => entry.object);
+  const data = access.ok && access.value.length > declared.length ? application?.data : undefined;
   const execution: Execution = {
     ticket: order.ticket,
     input: order.input,
     disposable: order.disposable,
     shadow: order.shadow,
+    data,
     declared,
-    objects: declared.map((entry) => entry.object),
+    objects,
+    lineKeys: data ? [...objects, LINKED_LINE] : objects,
+    isShared: data !== undefined && body.readOnly,
+    outcome: undefined,
     running: undefined,
-    snapshot: new Map(),
+    snapshot: new Map(data && order.shadow?.absent.map((object) => [object, null])),
     conflicts: 0,
     isLined: false,
     fetch: undefined,
+    fetches: 0,
     arrivedAt: turn.now,
   };
   const hopeless = findHindrance(engine, turn, order, access.ok ? undefined : access.error);
@@ -100,7 +110,7 @@ function take(engine: Engine, turn: Turn, order: Order): void {
     failExecution(engine, turn, execution, hopeless.reason, hopeless.detail);
     return;
   }
-  if (!order.shadow && execution.objects.some((object) => engine.lines.isLined(object))) lineUp(engine, execution);
+  if (!order.shadow && execution.lineKeys.some((object) => engine.lines.isLined(object))) lineUp(engine, execution);
   proceed(engine, turn, execution);
 }
 
@@ -132,7 +142,7 @@ function findHindrance(
 export function lineUp(engine: Engine, execution: Execution): void {
   if (execution.isLined) return;
   execution.isLined = true;
-  engine.lines.join(execution, execution.objects);
+  engine.lines.join(execution, execution.lineKeys);
 }
 
 export function setHandled(
@@ -153,7 +163,7 @@ export function leave(engine: Engine, turn: Turn, execution: Execution): void {
   execution.fetch = undefined;
   if (!execution.isLined) return;
   execution.isLined = false;
-  for (const next of engine.lines.leave(execution, execution.objects)) proceed(engine, turn, next);
+  for (const next of engine.lines.leave(execution, execution.lineKeys)) proceed(engine, turn, next);
 }
 
 export function failExecution(

@@ -9,7 +9,7 @@ import type {
   Ticket,
   VersionReference,
 } from "@redoubt/shared";
-import type { DeclaredAccess } from "../application-port.ts";
+import type { DataPort, DeclaredAccess, ObjectWrite } from "../application-port.ts";
 import type { Applications } from "../applications.ts";
 import { attemptKey } from "../attempt-key.ts";
 import type { Turn as TurnOf } from "../core.ts";
@@ -26,10 +26,20 @@ export interface Execution {
   readonly ticket: Ticket;
   readonly input: string;
   readonly disposable: boolean;
-  readonly declared: readonly DeclaredAccess[];
-  readonly objects: readonly string[];
+  /** Present when stored data decides what it touches. `declared` and `objects` then follow what has been fetched. */
+  readonly data: DataPort | undefined;
+  declared: readonly DeclaredAccess[];
+  objects: readonly string[];
+  /** The lines that it joins after a conflict. */
+  readonly lineKeys: readonly string[];
+  /** It only reads, so it can run beside other readers at the head of its lines. */
+  readonly isShared: boolean;
+  /** The handler's result, while index pages are fetched for it. */
+  outcome: Effects | undefined;
   /** Shadow runs only: the run's name and the versions to start from. */
-  readonly shadow: { readonly run: string; readonly at: ReadonlyMap<string, VersionReference> } | undefined;
+  readonly shadow:
+    | { readonly run: string; readonly at: ReadonlyMap<string, VersionReference>; readonly absent: readonly string[] }
+    | undefined;
   /** Name of the run going on in a worker; undefined while it waits or fetches. */
   running: string | undefined;
   /** What the run was given. */
@@ -38,7 +48,25 @@ export interface Execution {
   isLined: boolean;
   /** Monotonic. */
   readonly arrivedAt: number;
-  fetch: { readonly name: string; readonly tally: FetchTally; againAt: number; refusals: Set<ServerName> } | undefined;
+  fetch: Fetch | undefined;
+  /** Fetches that were sent for it. */
+  fetches: number;
+}
+
+export interface Fetch {
+  readonly name: string;
+  readonly tally: FetchTally;
+  againAt: number;
+  readonly refusals: Set<ServerName>;
+  /** The objects of its latest round. */
+  asked: ReadonlySet<string>;
+}
+
+/** What a run did. */
+export interface Effects {
+  readonly reply: string;
+  readonly reads: readonly string[];
+  readonly writes: readonly ObjectWrite[];
 }
 
 /** What became of a dispatch, for when it comes again. */
@@ -76,9 +104,9 @@ export const handledKey = ({ ticket, shadow }: Pick<Execution, "ticket" | "shado
 /**
  * Lines of executions for objects. Transactions run optimistically; one that lost a conflict queues up for all objects it
  * declares and runs when it is first everywhere, so that a hot object costs each request two runs at most. All places
- * are taken at once and in the same order, so lines cannot block each other.
+ * are taken at once and in the same order, so lines cannot block each other. Shared members at the head of a line run together.
  */
-export class ObjectLines<Member extends object> {
+export class ObjectLines<Member extends { readonly isShared: boolean }> {
   readonly #lines = new Map<string, Set<Member>>();
 
   isLined(object: string): boolean {
@@ -93,12 +121,17 @@ export class ObjectLines<Member extends object> {
   }
 
   isFirst(member: Member, objects: readonly string[]): boolean {
-    return objects.every((object) => this.#first(object) === member);
+    return objects.every((object) => this.#head(object).includes(member));
   }
 
-  #first(object: string): Member | undefined {
-    for (const first of this.#lines.get(object) ?? []) return first;
-    return undefined;
+  /** The first member, and the shared ones that follow a shared one. */
+  #head(object: string): Member[] {
+    const head: Member[] = [];
+    for (const member of this.#lines.get(object) ?? []) {
+      if (member.isShared || head.length === 0) head.push(member);
+      if (!member.isShared) break;
+    }
+    return head;
   }
 
   /** Returns those that may have become first. */
@@ -108,8 +141,7 @@ export class ObjectLines<Member extends object> {
       const line = this.#lines.get(object);
       if (!line?.delete(member)) continue;
       if (line.size === 0) this.#lines.delete(object);
-      const first = this.#first(object);
-      if (first) next.add(first);
+      for (const first of this.#head(object)) if (!(member.isShared && first.isShared)) next.add(first);
     }
     return next;
   }

@@ -2,7 +2,7 @@
  * Changes on their way to the members: kept and sent again until every member has acknowledged or refused them, their
  * epoch is over, or they are too old or too many. Also the signed evidence over their digests.
  */
-import type { ChangeRecord, Digest, Epoch, ObjectClusterNumber, ServerName } from "@redoubt/shared";
+import type { ChangeRecord, Digest, Epoch, ServerName } from "@redoubt/shared";
 import { attemptKey } from "../attempt-key.ts";
 import { put, send } from "../core.ts";
 import { digestEvidence } from "../digests.ts";
@@ -44,7 +44,6 @@ export class Outgoing {
   readonly #byDigest = new Map<Digest, SentChange>();
   readonly #byTicket = new Map<string, SentChange>();
   readonly #byMember = new Map<ServerName, Map<Digest, SentChange>>();
-  readonly #busy = new Map<ObjectClusterNumber, number>();
   readonly #resentAt = new Map<ServerName, number>();
   /** Rounds of repetition since a member acknowledged something. */
   readonly #silence = new Map<ServerName, number>();
@@ -65,7 +64,6 @@ export class Outgoing {
     this.#weight += paceWeight(record);
     const { requestId, attempt } = record.ticket.body;
     this.#byTicket.set(attemptKey({ requestId, attempt }), sent);
-    for (const { cluster } of record.links) this.#busy.set(cluster, (this.#busy.get(cluster) ?? 0) + 1);
     const message = { kind: "change", record } as const;
     for (const member of members) {
       put(turn, send("state-replica", member, message));
@@ -98,11 +96,6 @@ export class Outgoing {
     const { requestId, attempt } = sent.record.ticket.body;
     this.#byTicket.delete(attemptKey({ requestId, attempt }));
     for (const member of sent.members) this.#byMember.get(member)?.delete(sent.digest);
-    for (const { cluster } of sent.record.links) {
-      const count = (this.#busy.get(cluster) ?? 0) - 1;
-      if (count > 0) this.#busy.set(cluster, count);
-      else this.#busy.delete(cluster);
-    }
   }
 
   #settle(sent: SentChange, member: ServerName): void {
@@ -156,8 +149,9 @@ export class Outgoing {
     for (const sent of [...this.#byDigest.values()]) if (epochs.includes(sent.epoch)) this.#forget(sent);
   }
 
-  isBusy(cluster: ObjectClusterNumber): boolean {
-    return this.#busy.has(cluster);
+  /** Objects whose newest version some replica may not have yet. */
+  writtenObjects(): Set<string> {
+    return new Set([...this.#byDigest.values()].flatMap(({ record }) => record.writes.map(({ object }) => object)));
   }
 
   runTimers(engine: Engine, turn: Turn): void {

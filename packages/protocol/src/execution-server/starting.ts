@@ -16,14 +16,17 @@ import {
 import { GENESIS_OPERATION } from "../application-port.ts";
 import { attemptKey } from "../attempt-key.ts";
 import { put, send } from "../core.ts";
-import { finishGenesis } from "./commit.ts";
+import { conclude, finishGenesis, referenceOf } from "./commit.ts";
 import { failExecution } from "./dispatching.ts";
 import type { Engine, Execution, Turn } from "./engine.ts";
+import { resolveScope } from "./resolving.ts";
 import { FetchTally } from "./tally.ts";
 
 /** Longer than a worker of its own takes to start. */
 const FETCH_PATIENCE_MS = 5_000;
 const FETCH_RETRY_MS = 100;
+/** Rounds of one execution that follow an answer at once. Later ones wait for the retry, within the replicas' message budget. */
+const PROMPT_FETCHES_MAX = 48;
 const NOTHING: ReadonlyMap<string, VersionReference> = new Map();
 
 interface Needs {
@@ -32,19 +35,39 @@ interface Needs {
   readonly clusters: ReadonlySet<ObjectClusterNumber>;
 }
 
-/** Goes as far as possible: waits in line, fetches, or runs. */
-export function proceed(engine: Engine, turn: Turn, execution: Execution): void {
-  if (execution.running !== undefined) return;
-  if (execution.isLined && !engine.lines.isFirst(execution, execution.objects)) return;
+/** Goes as far as possible: waits in line, fetches, runs, or concludes. `isAnswer`: a replica has just answered its fetch. */
+export function proceed(engine: Engine, turn: Turn, execution: Execution, isAnswer = false): void {
+  const { data, outcome } = execution;
+  if (execution.running !== undefined || !engine.active.has(execution)) return;
+  if (outcome) {
+    conclude(engine, turn, execution, outcome, isAnswer);
+    return;
+  }
+  const isWaiting = execution.isLined && !engine.lines.isFirst(execution, execution.lineKeys);
+  // A request on linked objects fetches while it waits, so that it holds the line briefly.
+  if (isWaiting && !data) return;
+  const failure = data && resolveScope(engine, execution, data);
+  if (failure) failExecution(engine, turn, execution, failure.reason, failure.detail);
+  else if (!fetchMissing(engine, turn, execution, isAnswer) && !isWaiting) run(engine, turn, execution);
+}
+
+/** False when nothing is missing. After an answer it asks only if there is something new to ask for. */
+export function fetchMissing(engine: Engine, turn: Turn, execution: Execution, isAnswer: boolean): boolean {
   const needs = execution.shadow ? shadowNeeds(execution) : cacheNeeds(engine, execution);
   if (needs === "stale") {
     failExecution(engine, turn, execution, "stale", "a newer epoch has begun");
-  } else if (needs.objects.size + needs.at.size + needs.clusters.size > 0) {
-    fetch(engine, turn, execution, needs);
-  } else {
-    if (execution.fetch) engine.fetching.delete(execution.fetch.name);
-    run(engine, turn, execution);
+    return true;
   }
+  if (needs.objects.size + needs.at.size + needs.clusters.size === 0) {
+    if (execution.fetch) engine.fetching.delete(execution.fetch.name);
+    execution.fetch = undefined;
+    return false;
+  }
+  const isNew = (object: string): boolean => !execution.fetch?.asked.has(object);
+  const isDue =
+    execution.data && execution.fetches < PROMPT_FETCHES_MAX && [...needs.objects, ...needs.at.keys()].some(isNew);
+  if (!isAnswer || isDue) fetch(engine, turn, execution, needs);
+  return true;
 }
 
 function cacheNeeds(engine: Engine, { ticket, objects }: Execution): Needs | "stale" {
@@ -84,10 +107,12 @@ function fetch(engine: Engine, turn: Turn, execution: Execution, needs: Needs): 
   if (!execution.fetch) {
     const name = `fetch-${engine.names++}`;
     const tally = new FetchTally(engine.dependencies.hasher, body.faultsTolerated + 1);
-    execution.fetch = { name, tally, againAt: 0, refusals: new Set() };
+    execution.fetch = { name, tally, againAt: 0, refusals: new Set(), asked: new Set() };
   }
   const { name } = execution.fetch;
   execution.fetch.againAt = turn.now + FETCH_RETRY_MS;
+  execution.fetch.asked = new Set([...needs.objects, ...needs.at.keys()]);
+  execution.fetches++;
   // To the end of the queue: the map stays in the order of the next repetition.
   engine.fetching.delete(name);
   engine.fetching.set(name, execution);
@@ -101,9 +126,15 @@ function fetch(engine: Engine, turn: Turn, execution: Execution, needs: Needs): 
     const wantsTips = [...needs.clusters].some((cluster) => clusters.has(cluster));
     if (objects.length === 0 && at.length === 0 && !wantsTips) continue;
     const { ticket, input } = execution;
-    const message = { kind: "fetch", fetch: name, ticket, input, objects, at } as const;
+    const message = { kind: "fetch", fetch: name, ticket, input, objects, at: [...at, ...basisOf(execution)] } as const;
     put(turn, send("state-replica", member, message));
   }
+}
+
+/** The versions that a shadow run's scope rests on so far. Replicas work the scope out from the same ones. */
+function basisOf({ data, shadow, outcome, objects, snapshot }: Execution): VersionReference[] {
+  if (!data || !shadow || outcome) return [];
+  return objects.filter((object) => snapshot.has(object)).map((object) => referenceOf(object, snapshot.get(object)));
 }
 
 function clustersOfMembers({ ticket }: Execution): Map<ServerName, Set<ObjectClusterNumber>> {
@@ -118,7 +149,7 @@ export function receiveFetched(engine: Engine, turn: Turn, from: ServerName, mes
   const execution = engine.fetching.get(message.fetch);
   const clusters = execution && clustersOfMembers(execution).get(from);
   if (!execution?.fetch || !clusters) return;
-  if (message.objects.length > 2 * LIMITS.objectsPerRequestMax) return;
+  if (message.objects.length > 2 * LIMITS.versionsPerChangeMax) return;
   const { applications } = engine;
   const at = execution.shadow?.at ?? NOTHING;
   const wanted = new Set(
@@ -135,14 +166,7 @@ export function receiveFetched(engine: Engine, turn: Turn, from: ServerName, mes
   if (execution.shadow) adoptForShadow(execution);
   else adoptIntoCache(engine, execution);
   const isComplete = message.objects.length > 0 || message.tips.length > 0;
-  if (isComplete) proceedIfComplete(engine, turn, execution);
-}
-
-/** Starts the execution when nothing is missing any more; otherwise the retry asks again for what is. */
-function proceedIfComplete(engine: Engine, turn: Turn, execution: Execution): void {
-  const needs = execution.shadow ? shadowNeeds(execution) : cacheNeeds(engine, execution);
-  if (needs === "stale" || needs.objects.size + needs.at.size + needs.clusters.size === 0)
-    proceed(engine, turn, execution);
+  if (isComplete) proceed(engine, turn, execution, true);
 }
 
 function adoptIntoCache(engine: Engine, { ticket, objects, fetch: state }: Execution): void {
@@ -211,7 +235,6 @@ export function fetchAnew(engine: Engine, turn: Turn, clusters: ReadonlySet<Obje
 
 function run(engine: Engine, turn: Turn, execution: Execution): void {
   if (!execution.shadow) execution.snapshot = takeSnapshot(engine, execution);
-  execution.fetch = undefined;
   const name = `execution-${engine.names++}`;
   execution.running = name;
   engine.running.set(name, execution);

@@ -54,7 +54,7 @@ export function isWellFormed(summary: ChangeSummary): boolean {
   const { ticket, reads, writes } = summary;
   if (!isTicketWellFormed(summary) || !areLinksWellFormed(summary)) return false;
   if (!isDigest(summary.mastersEntry) || !isDigest(summary.replyDigest) || !isCount(summary.serial)) return false;
-  if (reads.length > LIMITS.objectsPerRequestMax || writes.length > LIMITS.objectsPerRequestMax) return false;
+  if (reads.length > LIMITS.versionsPerChangeMax || writes.length > LIMITS.versionsPerChangeMax) return false;
   if (ticket.readOnly && writes.length > 0) return false;
   if (new Set(writes.map(({ object }) => object)).size !== writes.length) return false;
   if (!reads.every((read) => isText(read.object) && isParent(read))) return false;

@@ -56,7 +56,7 @@ export function composeTest(
     else writes.push({ object, before, after: bytes });
   }
   if (!isComplete) return undefined;
-  const { executionServer, requestId, attempt, applicationVersion, operation, principal, now } = body;
+  const { executionServer, requestId, attempt, applicationVersion, operation, principal, now, seed } = body;
   const { input, reply } = record;
   const accesses = logs.allOf(record);
   return {
@@ -70,6 +70,7 @@ export function composeTest(
     input,
     principal,
     now,
+    seed,
     reads,
     writes,
     accesses,

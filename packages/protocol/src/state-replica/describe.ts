@@ -161,7 +161,7 @@ export function sendRecord(replica: Replica, turn: Turn, to: ServerName, message
     const record = (store.get(digest) ?? confirmations.get(digest))?.record ?? null;
     const wanted = record
       ? [...record.reads, ...record.writes.map(({ object, parent }) => ({ object, ...parent }))]
-      : (versions ?? []).slice(0, LIMITS.objectsPerRequestMax);
+      : (versions ?? []).slice(0, LIMITS.versionsPerChangeMax);
     const before = new Map<string, StoredVersion>();
     for (const reference of wanted) {
       const stored = findVersion(store, reference, needs)?.version;

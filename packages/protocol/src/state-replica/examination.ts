@@ -8,6 +8,7 @@ import type { ChangeRecord, ChangeSummary, Digest, Epoch, MisbehaviourAct, Serve
 import type { ApplicationPort } from "../application-port.ts";
 import type { Applications } from "../applications.ts";
 import type { Hasher } from "../core.ts";
+import { DeclaredScope } from "../declared-scope.ts";
 import { digestChange, digestTicket, memberEntry, summarize } from "../digests.ts";
 import { findRecordFlaw, findTicketFlaw, hasRightInput } from "../well-formed.ts";
 
@@ -124,22 +125,22 @@ function findOutsideScope(
   record: ChangeRecord,
 ): Refusal | undefined {
   const { body } = record.ticket;
-  const access = application.evaluateAccess(body.operation, record.input);
+  const access = application.evaluateAccess(body.operation, record.input, body);
   if (!access.ok) return refuse("scope", access.error, "malformed");
   const read = (detail: string) => refuse("scope", detail, "read-outside-scope");
   const written = (detail: string) => refuse("scope", detail, "write-outside-scope");
-  const modes = new Map(access.value.map(({ object, mode }) => [object, mode]));
+  const scope = new DeclaredScope(access.value);
   const epochs = new Map(body.clusters.map(({ cluster, epoch }) => [cluster, epoch]));
   const epochOf = (object: string): Epoch | undefined => {
     const cluster = applications.clusterOf(object);
     return cluster === undefined ? undefined : epochs.get(cluster);
   };
   for (const { object } of record.reads) {
-    if (!modes.has(object)) return read(`read of ${object}`);
+    if (scope.modeOf(object) === undefined) return read(`read of ${object}`);
     if (epochOf(object) === undefined) return read(`${object} is in no object cluster of the ticket`);
   }
   for (const write of record.writes) {
-    const mode = modes.get(write.object);
+    const mode = scope.modeOf(write.object);
     if (mode === undefined || mode === "read") return written(`write of ${write.object}`);
     if (mode === "create" && write.parent.number !== 0) return written(`${write.object} may be created, not replaced`);
     const epoch = epochOf(write.object);

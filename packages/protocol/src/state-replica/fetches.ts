@@ -4,6 +4,7 @@
  */
 import { type Digest, type FetchedMessage, type FetchMessage, LIMITS, type ServerName } from "@redoubt/shared";
 import { put, send } from "../core.ts";
+import { DeclaredScope } from "../declared-scope.ts";
 import { hasRightInput } from "../well-formed.ts";
 import { tipOf } from "./clusters.ts";
 import type { Replica, Turn } from "./context.ts";
@@ -11,7 +12,7 @@ import { examineTicket, type Refusal, refuse } from "./examination.ts";
 import type { Needs } from "./object-store.ts";
 import { withRecords } from "./record-reads.ts";
 import { sendRefusal } from "./refusals.ts";
-import { findVersion } from "./versions.ts";
+import { bytesOfVersion, findVersion } from "./versions.ts";
 
 const WAIT_MS = 1_000;
 const WAITING_PER_SENDER_MAX = 1_024;
@@ -79,7 +80,7 @@ function answerFetch(
   needs: Needs,
 ): void {
   const { ticket, objects, at } = message;
-  if (objects.length > LIMITS.objectsPerRequestMax || at.length > LIMITS.objectsPerRequestMax) return;
+  if (objects.length > LIMITS.versionsPerChangeMax || at.length > LIMITS.versionsPerChangeMax) return;
   const examined = examineTicket(replica.examiner, from, ticket);
   if (examined.kind === "refuse") {
     sendRefusal(replica, turn, from, ticket.body, examined);
@@ -91,7 +92,13 @@ function answerFetch(
     return;
   }
   replica.budgets.grant(from, ticket.body, turn);
-  const denied = logAccesses(replica, message, examined.ticketDigest);
+  if (!hasRightInput(replica.hasher, message)) {
+    const refusal = refuse("malformed", "the input is not the ticket's", "malformed");
+    sendRefusal(replica, turn, from, ticket.body, refusal, () => ({ ticketDigest: examined.ticketDigest }));
+    return;
+  }
+  const scope = declaredScope(replica, message);
+  const denied = logAccesses(replica, message, scope, examined.ticketDigest);
   if (denied) {
     sendRefusal(replica, turn, from, ticket.body, denied, () => ({ ticketDigest: examined.ticketDigest }));
     return;
@@ -108,35 +115,78 @@ function answerFetch(
       return;
     }
   }
-  const fetched = composeFetched(replica, message, needs);
+  const fetched = composeFetched(replica, message, inScope(replica, message, scope, needs), needs);
   if (needs.size === 0) put(turn, send("execution-server", from, fetched));
+}
+
+function declaredScope({ applications }: Replica, { ticket: { body }, input }: FetchMessage): DeclaredScope {
+  const access = applications.of(body.applicationVersion)?.evaluateAccess(body.operation, input, body);
+  return new DeclaredScope(access?.ok ? access.value : []);
+}
+
+/**
+ * Objects that stored data chooses are served only if this replica's own versions lead to them: the newest ones, or those
+ * that a shadow run names. Others are left out without blame, because a change may have moved the scope since the fetch was sent.
+ */
+function inScope(
+  replica: Replica,
+  message: FetchMessage,
+  scope: DeclaredScope,
+  needs: Needs,
+): (object: string) => boolean {
+  const { store, applications } = replica;
+  const { ticket, input, objects, at } = message;
+  const data = applications.of(ticket.body.applicationVersion)?.data;
+  const asked = [...objects, ...at.map(({ object }) => object)];
+  if (!asked.some((object) => scope.needsResolving(object))) return () => true;
+  const named = new Map(at.map((reference) => [reference.object, reference]));
+  const reached = new Set<string>();
+  data?.resolve(ticket.body, input, (object) => {
+    reached.add(object);
+    const reference = named.get(object);
+    if (reference) return bytesOfVersion(store, reference, needs)?.bytes;
+    const newest = store.objects.newest(object, needs);
+    return newest && (newest.version?.bytes ?? null);
+  });
+  return (object) => reached.has(object) || !scope.needsResolving(object);
 }
 
 /**
  * Every object asked for is logged. One that the operation may not touch with the ticket's input denies the whole fetch: no
  * right server asks for it (drill A10).
  */
-function logAccesses(replica: Replica, message: FetchMessage, ticketDigest: Digest): Refusal | undefined {
-  const { hasher, applications, accesses } = replica;
-  const { ticket, input, objects, at } = message;
-  if (!hasRightInput(hasher, message)) return refuse("malformed", "the input is not the ticket's", "malformed");
-  const access = applications.of(ticket.body.applicationVersion)?.evaluateAccess(ticket.body.operation, input);
-  const allowed = new Set(access?.ok ? access.value.map(({ object }) => object) : []);
+function logAccesses(
+  replica: Replica,
+  message: FetchMessage,
+  scope: DeclaredScope,
+  ticketDigest: Digest,
+): Refusal | undefined {
+  const { hasher, accesses } = replica;
+  const { ticket, objects, at } = message;
   const asked = [...objects, ...at.map(({ object }) => object)].map(
     (object) =>
-      ({ object: object.slice(0, LIMITS.objectNameBytesMax), mode: "fetch", granted: allowed.has(object) }) as const,
+      ({
+        object: object.slice(0, LIMITS.objectNameBytesMax),
+        mode: "fetch",
+        granted: scope.modeOf(object) !== undefined,
+      }) as const,
   );
   accesses.add(hasher, ticket.body, ticketDigest, asked);
   const denied = asked.find(({ granted }) => !granted);
   return denied && refuse("scope", `fetch of ${denied.object}`, "read-outside-scope");
 }
 
-function composeFetched(replica: Replica, { fetch, ticket, objects, at }: FetchMessage, needs: Needs): FetchedMessage {
+function composeFetched(
+  replica: Replica,
+  { fetch, ticket, objects, at }: FetchMessage,
+  isInScope: (object: string) => boolean,
+  needs: Needs,
+): FetchedMessage {
   const { store, applications } = replica;
   const inTicket = new Set(ticket.body.clusters.map((entry) => entry.cluster));
   const isServed = (object: string): boolean => {
     const cluster = applications.clusterOf(object);
-    return cluster !== undefined && inTicket.has(cluster) && store.clusters.isMine(cluster);
+    return cluster !== undefined && inTicket.has(cluster) && store.clusters.isMine(cluster) && isInScope(object);
   };
   const answer: FetchedMessage["objects"][number][] = [];
   let characters = 0;

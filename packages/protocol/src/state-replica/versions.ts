@@ -9,6 +9,8 @@ import type { ReplicaStore } from "./store.ts";
 
 /** Versions a walk goes back; what lies further back is asked for by nobody honest. */
 const WALK_MAX = 64;
+/** Index objects are rewritten by many requests, also while a shadow run's worker starts. */
+const INDEX_WALK_MAX = 512;
 
 const isVersion = (stored: StoredVersion, reference: VersionReference): boolean =>
   stored.number === reference.number && stored.epoch === reference.epoch && stored.c1 === reference.c1;
@@ -26,7 +28,7 @@ export function findVersion(store: ReplicaStore, reference: VersionReference, ne
   if (!head) return undefined;
   let version = head.version;
   for (let step = 0; version && version.number > number; step++) {
-    if (step === WALK_MAX) return { version: undefined };
+    if (step === (object.startsWith("$") ? INDEX_WALK_MAX : WALK_MAX)) return { version: undefined };
     const entry = store.byRequest(version.requestId, needs);
     const before: Newest = entry && versionBefore(store, entry, object, needs);
     if (!before) return needs.size > 0 ? undefined : { version: undefined };

@@ -129,7 +129,7 @@ function rerun(regulator: Regulator, entry: MalformedEntry): void {
   const { clientId, operation, inputText, inputDigest, address } = entry;
   const key = RERUN_KEY_PREFIX + entry.requestId;
   const requestId = computeRequestId(dependencies.hasher, clientId, key, operation, inputDigest);
-  const access = findAccess(regulator.application, operation, inputText);
+  const access = findAccess(regulator.application, operation, inputText, clientId);
   if (logs.which(requestId) !== undefined || "problem" in access) return;
   const record = {
     kind: "admitted",

@@ -154,7 +154,7 @@ function takeQuarantine(
 }
 
 export function recoverRequest(regulator: Regulator, record: AdmittedRecord): PendingRequest {
-  const access = findAccess(applicationOf(regulator, record), record.operation, record.inputText);
+  const access = findAccess(applicationOf(regulator, record), record.operation, record.inputText, record.clientId);
   // An operation that a new contract no longer has: members will refuse it, and it ends by the ordinary rules.
   const known = "problem" in access ? { clusters: [0], home: 0 } : access;
   const internal = internalKind(record);

@@ -205,7 +205,7 @@ describe("limits hold while reading", () => {
         fetch: "f",
         ticket,
         input: "",
-        objects: Array.from({ length: LIMITS.objectsPerRequestMax + 1 }, () => "o"),
+        objects: Array.from({ length: LIMITS.versionsPerChangeMax + 1 }, () => "o"),
         at: [],
       },
     ],

@@ -81,8 +81,8 @@ const fetch: Layout<FetchMessage> = {
     fetch: readText(reader, 256),
     ticket: readTicket(reader),
     input: readText(reader, LIMITS.inputBytesMax),
-    objects: reader.list(() => readText(reader, LIMITS.objectNameBytesMax), LIMITS.objectsPerRequestMax),
-    at: reader.list(() => readReference(reader), LIMITS.objectsPerRequestMax),
+    objects: reader.list(() => readText(reader, LIMITS.objectNameBytesMax), LIMITS.versionsPerChangeMax),
+    at: reader.list(() => readReference(reader), LIMITS.versionsPerChangeMax),
   }),
 };
 
@@ -169,7 +169,7 @@ const answer: Layout<AnswerMessage> = {
     if (about === EARLIER) message.isEarlier = true;
     if (reader.u8() === 1) message.verdict = readVerdict(reader);
     if (reader.u8() === 1) message.reply = readText(reader, LIMITS.replyBytesMax);
-    if (reader.u8() === 1) message.reads = reader.list(() => readReference(reader), LIMITS.objectsPerRequestMax);
+    if (reader.u8() === 1) message.reads = reader.list(() => readReference(reader), LIMITS.versionsPerChangeMax);
     return message;
   },
 };

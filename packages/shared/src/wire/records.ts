@@ -153,8 +153,8 @@ export function readRecord(reader: ByteReader): ChangeRecord {
     ticket: readTicket(reader),
     input: readText(reader, LIMITS.inputBytesMax),
     reply: readText(reader, LIMITS.replyBytesMax),
-    reads: reader.list(() => readReference(reader), LIMITS.objectsPerRequestMax),
-    writes: reader.list(() => readVersion(reader), LIMITS.objectsPerRequestMax),
+    reads: reader.list(() => readReference(reader), LIMITS.versionsPerChangeMax),
+    writes: reader.list(() => readVersion(reader), LIMITS.versionsPerChangeMax),
     serial: reader.integer(),
     links: reader.list(() => readLink(reader), LIMITS.objectsPerRequestMax),
   };
@@ -178,8 +178,8 @@ export function readSummary(reader: ByteReader): ChangeSummary {
     ticket: readTicketBody(reader),
     mastersEntry: readDigest(reader),
     replyDigest: readDigest(reader),
-    reads: reader.list(() => readReference(reader), LIMITS.objectsPerRequestMax),
-    writes: reader.list(() => readWritten(reader), LIMITS.objectsPerRequestMax),
+    reads: reader.list(() => readReference(reader), LIMITS.versionsPerChangeMax),
+    writes: reader.list(() => readWritten(reader), LIMITS.versionsPerChangeMax),
     serial: reader.integer(),
     links: reader.list(() => readLink(reader), LIMITS.objectsPerRequestMax),
   };

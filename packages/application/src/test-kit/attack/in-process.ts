@@ -1,7 +1,8 @@
 /** Runs handlers where they are, without a thread: enough for forged results, not for mutants that may never return. */
 import { inCanonicalOrder } from "@redoubt/shared";
 import type { ContractJson } from "../../contract/contract-json.ts";
-import { derivedId, runOperation } from "../../execution/run-operation.ts";
+import { derivedId } from "../../execution/derived-id.ts";
+import { runOperation } from "../../execution/run-operation.ts";
 import { inputAsExecuted, sha256 } from "../stored-state.ts";
 import type { Execute } from "./cases.ts";
 import type { Execution, ExecutionJob } from "./threads.ts";

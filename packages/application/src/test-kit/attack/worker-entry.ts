@@ -5,7 +5,8 @@
 import { parentPort, workerData } from "node:worker_threads";
 import { inCanonicalOrder } from "@redoubt/shared";
 import type { ContractJson } from "../../contract/contract-json.ts";
-import { derivedId, runOperation } from "../../execution/run-operation.ts";
+import { derivedId } from "../../execution/derived-id.ts";
+import { runOperation } from "../../execution/run-operation.ts";
 import { inputAsExecuted, sha256 } from "../stored-state.ts";
 import type { Execution, ExecutionJob } from "./threads.ts";
 

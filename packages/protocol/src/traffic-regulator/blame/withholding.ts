@@ -151,7 +151,7 @@ function passOn(regulator: Regulator, request: PendingRequest): void {
   const { operation, inputText } = record;
   const isKnown = application.operationOf(operation) !== undefined;
   const isValid = isKnown && application.validate(operation, inputText).length === 0;
-  const access = isValid ? findAccess(application, operation, inputText) : undefined;
+  const access = isValid ? findAccess(application, operation, inputText, record.clientId) : undefined;
   const isSame = access && !("problem" in access) && isSameWay(request, access);
   if (!isSame || application.isReadOnly(operation) !== request.readOnly) {
     giveUp(regulator, request);

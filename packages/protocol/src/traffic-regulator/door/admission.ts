@@ -102,7 +102,8 @@ function admitScreened(regulator: Regulator, request: AdmitRequest, client: Clie
   }
   const refusal = screenRoom(regulator, client.id, address);
   const used = regulator.way.quota.isUsedUp(client.id, regulator.turn.wall);
-  const access = refusal ?? (used ? overQuota(regulator) : findAccess(regulator.application, operation, inputText));
+  const access =
+    refusal ?? (used ? overQuota(regulator) : findAccess(regulator.application, operation, inputText, client.id));
   if ("problem" in access) {
     refuse(regulator, request, { ...access, clientId: client.id });
     return;
@@ -289,6 +290,6 @@ export function answerHeld(regulator: Regulator, request: AdmitRequest): boolean
 
 /** Of one that a signature stops at the door. */
 export function holdAtDoor(regulator: Regulator, record: AdmittedRecord): Hold | undefined {
-  const access = findAccess(regulator.application, record.operation, record.inputText);
+  const access = findAccess(regulator.application, record.operation, record.inputText, record.clientId);
   return "problem" in access ? undefined : holdTerms(regulator, record, { home: access.home, attempts: 0 });
 }

@@ -9,8 +9,14 @@ export interface Access {
   readonly home: ObjectClusterNumber;
 }
 
-export function findAccess(application: RegulatedApplication, operation: string, inputText: string): Access | Refusal {
-  const access = application.evaluateAccess(operation, inputText);
+/** Seed and time cannot change the object clusters: the contract allows `$new` only where it does not choose one. */
+export function findAccess(
+  application: RegulatedApplication,
+  operation: string,
+  inputText: string,
+  principal: string,
+): Access | Refusal {
+  const access = application.evaluateAccess(operation, inputText, { principal, now: 0, seed: "" });
   if (!access.ok) return { problem: "malformed-request", counted: "access", detail: access.error };
   const clusters = new Set<ObjectClusterNumber>();
   for (const { object } of access.value) {

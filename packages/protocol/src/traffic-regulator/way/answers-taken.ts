@@ -35,7 +35,7 @@ import { type Regulator, retryAfter } from "./room.ts";
 export const DIVERGENCE_MS = 150;
 /** A member's hint makes the regulator ask the masters at most this often. */
 const HINT_REPEAT_MS = 300;
-const READS_MAX = 1_024;
+const READS_MAX = 2_048;
 /** A member that has said nothing for this long, while others have, is taken for silent. */
 const SILENT_MS = 200;
 /** Members that are told once that a client waits for the masters report all changes at once for a second. */

@@ -118,7 +118,7 @@ function begin(regulator: Regulator, { key, inputText }: GenesisRequest): void {
   const inputDigest = digestInput(hasher, inputText);
   const requestId = computeRequestId(hasher, GENESIS_PRINCIPAL, key, GENESIS_OPERATION, inputDigest);
   if (logs.which(requestId) !== undefined) return;
-  const access = findAccess(regulator.applications.first, GENESIS_OPERATION, inputText);
+  const access = findAccess(regulator.applications.first, GENESIS_OPERATION, inputText, GENESIS_PRINCIPAL);
   if ("problem" in access) throw new Error(`the contract's first objects are not in order: ${access.detail}`);
   const record: AdmittedRecord = {
     kind: "admitted",

@@ -103,7 +103,7 @@ export function readmit(regulator: Regulator, entry: HeldEntry): PendingRequest 
     seed,
     released: true,
   };
-  const found = findAccess(applicationOf(regulator, record), operation, inputText);
+  const found = findAccess(applicationOf(regulator, record), operation, inputText, record.clientId);
   // A contract that no longer has the operation: members refuse it, and it ends by the ordinary rules.
   const access = "problem" in found ? { clusters: [hold.home], home: hold.home } : found;
   const pending: PendingRequest = {

@@ -1,0 +1,29 @@
+/**
+ * The outcome of a derived operation, as a function of the view. The execution server's worker computes it to answer, and
+ * each tester computes it again to compare.
+ */
+import type { ContractJson, OperationContract } from "../contract/contract-json.ts";
+import { plainJson } from "../execution/plain-json.ts";
+import { meantValue, readersOf } from "../rules/contract-readers.ts";
+import type { AcceptanceView } from "./acceptance-view.ts";
+import type { AcceptanceRoutine } from "./define-acceptance.ts";
+
+/** The first refusal whose predicate holds, in the order of acceptance.ts. `unchanged` is the view without any write. */
+export const derivedRefusal = (
+  operation: OperationContract,
+  routine: AcceptanceRoutine | undefined,
+  unchanged: AcceptanceView,
+): string | undefined =>
+  Object.entries(routine?.refusals ?? {}).find(
+    ([name, holds]) => Object.hasOwn(operation.refusals, name) && holds(unchanged),
+  )?.[0];
+
+export function derivedReply(
+  contract: ContractJson,
+  routine: AcceptanceRoutine | undefined,
+  view: AcceptanceView,
+): unknown {
+  // A tester has the server's reply in its view. The function must not be able to copy it.
+  const body = routine?.reply?.({ ...view, reply: { status: 200, body: undefined } });
+  return meantValue(readersOf(contract).output(view.operation), plainJson(body, "the reply"));
+}

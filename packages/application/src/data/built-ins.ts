@@ -1,0 +1,38 @@
+/**
+ * Features that Redoubt builds out of ordinary objects and operations. Their names begin with `$`, which an application's own
+ * cannot, so no access template of an application reaches them.
+ */
+import type { AcceptanceView } from "../acceptance/acceptance-view.ts";
+import type { AcceptanceRoutine, CheckFailure } from "../acceptance/define-acceptance.ts";
+import type { AcceptanceRecord } from "../acceptance/record.ts";
+import type { ContractJson, OperationContract } from "../contract/contract-json.ts";
+import type { ContractDefinition } from "../contract/define-contract.ts";
+
+export interface BuiltIn {
+  /** Adds its object types, operations and access entries to a contract that uses the feature, before that is compiled. */
+  readonly extend?: (definition: ContractDefinition) => ContractDefinition;
+  /** Handlers of its operations, by name. They run in the execution server's worker and are not trusted. */
+  readonly handlers?: Readonly<Record<string, unknown>>;
+  /** Acceptance tests of its operations, by name. */
+  readonly routines?: Readonly<Record<string, AcceptanceRoutine>>;
+  /** A trusted check of every change that is not a refusal. `record.writes` includes the writes to its own objects. */
+  readonly check?: (change: JudgedChange) => CheckFailure | undefined;
+}
+
+export interface JudgedChange {
+  readonly contract: ContractJson;
+  readonly operation: OperationContract;
+  readonly record: AcceptanceRecord;
+  readonly view: AcceptanceView;
+}
+
+export const BUILT_INS: readonly BuiltIn[] = [];
+
+export const withBuiltIns = (definition: ContractDefinition): ContractDefinition =>
+  BUILT_INS.reduce((extended, { extend }) => extend?.(extended) ?? extended, definition);
+
+export const builtInHandler = (operation: string): unknown =>
+  BUILT_INS.find(({ handlers = {} }) => Object.hasOwn(handlers, operation))?.handlers?.[operation];
+
+export const builtInRoutine = (operation: string): AcceptanceRoutine | undefined =>
+  BUILT_INS.find(({ routines = {} }) => Object.hasOwn(routines, operation))?.routines?.[operation];

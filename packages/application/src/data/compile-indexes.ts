@@ -1,0 +1,102 @@
+/** Checks the indexes and unique fields of an object type, and adds the index objects of the first state. */
+import type {
+  ContractJson,
+  GenesisObject,
+  IndexContract,
+  JsonSchema,
+  ObjectContract,
+} from "../contract/contract-json.ts";
+import type { ObjectDefinition } from "../contract/define-contract.ts";
+import { fieldAt, isScalarSchema, itemsOf } from "../contract/schema-path.ts";
+import { orderPath } from "./index-entries.ts";
+import { deriveIndexWrites } from "./index-writes.ts";
+import { isReserved } from "./names.ts";
+
+type Report = (field: string, message: string) => void;
+
+const INDEX_NAME = /^[A-Za-z][A-Za-z0-9-]{0,63}$/;
+const FIELD = /^(?=.{1,64}$)[A-Za-z_]\w*(\.[A-Za-z_]\w*)*$/;
+const INDEXES_MAX = 16;
+/** With more, a full page could be larger than an object may be. */
+const FIELDS_MAX = 4;
+/** With more, a name of escaped parts could be longer than a name may be. */
+const KEY_PARTS_MAX = 3;
+
+/** The schema of a field of an object type, by its dotted path. */
+export const objectField = (schema: JsonSchema, path: string): ReturnType<typeof fieldAt> =>
+  fieldAt(
+    schema,
+    path.split(".").map((name) => ({ name, each: false })),
+  );
+
+export function compileIndexes(
+  type: string,
+  object: ObjectDefinition,
+  schema: JsonSchema | undefined,
+  report: Report,
+): Pick<ObjectContract, "indexes" | "unique" | "linked" | "anyKey"> {
+  const indexes: Record<string, IndexContract> = {};
+  for (const [name, { by = [], order = [] }] of Object.entries(object.indexes ?? {})) {
+    indexes[name] = { by, order };
+    const reportIndex = (message: string): void => report("indexes", `${name}: ${message}`);
+    if (!INDEX_NAME.test(name)) reportIndex("the name must be letters, digits and dashes");
+    const fields = [...by, ...order.map(orderPath)];
+    if (schema) checkFields(schema, fields, by, reportIndex);
+    for (const { field } of object.confidential ?? [])
+      if (fields.includes(field)) reportIndex(`"${field}" is confidential, but index pages hold their values in clear`);
+  }
+  const unique = object.unique ?? [];
+  for (const fields of unique) {
+    if (fields.length === 0) report("unique", "each entry must name at least one field");
+    if (schema) checkFields(schema, fields, [], (message) => report("unique", message));
+  }
+  const indexCount = Object.keys(indexes).length;
+  if (indexCount + unique.length > INDEXES_MAX)
+    report("indexes", `at most ${INDEXES_MAX} indexes and unique entries are allowed`);
+  const linked = indexCount + unique.length > 0 || object.linked === true || isReserved(type);
+  if ((linked || object.anyKey) && object.key.split("/").length > KEY_PARTS_MAX)
+    report("key", `a key that may hold any text has at most ${KEY_PARTS_MAX} parts`);
+  return {
+    ...(indexCount > 0 ? { indexes } : {}),
+    ...(unique.length > 0 ? { unique } : {}),
+    ...(linked ? { linked } : {}),
+    ...(object.anyKey ? { anyKey: true } : {}),
+  };
+}
+
+function checkFields(
+  schema: JsonSchema,
+  fields: readonly string[],
+  mayBeArrays: readonly string[],
+  report: (message: string) => void,
+): void {
+  if (fields.length > FIELDS_MAX) report(`at most ${FIELDS_MAX} fields are allowed`);
+  if (new Set(fields).size < fields.length) report("a field is listed twice");
+  let arrays = 0;
+  for (const field of fields) {
+    const found = objectField(schema, field);
+    if (!FIELD.test(field)) report(`"${field}" is not a field name such as title or author.name`);
+    else if (!found.ok) report(`${found.error} in the schema`);
+    else {
+      const items = mayBeArrays.includes(field) ? itemsOf(found.value.schema) : undefined;
+      if (items && ++arrays > 1) report("at most one field may be an array");
+      if (!isScalarSchema(items ?? found.value.schema)) report(`"${field}" must be a string, a number or a boolean`);
+    }
+  }
+}
+
+/** The first objects, followed by the index objects that they need. */
+export function withIndexObjects(
+  contract: ContractJson,
+  genesis: readonly GenesisObject[],
+  report: Report,
+): GenesisObject[] {
+  const indexObjects = new Map<string, unknown>();
+  for (const { object, value } of genesis) {
+    const change = { object, before: null, after: value };
+    const derived = deriveIndexWrites(contract, [change], (name) => indexObjects.get(name) ?? null);
+    if (derived.kind === "failed") report(object, derived.detail);
+    else for (const write of derived.writes) indexObjects.set(write.object, write.value);
+  }
+  return [...genesis, ...[...indexObjects].map(([object, value]) => ({ object, value }))];
+}

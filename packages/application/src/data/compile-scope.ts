@@ -1,0 +1,259 @@
+/**
+ * Checks an access list that uses lookups, queries, references, `$user`, `$new`, upsert or delete. Whatever could fail for
+ * every request is reported here, with the entry and the remedy.
+ */
+import { fail, LIMITS, ok, type Result } from "@redoubt/shared";
+import type { AccessTemplate, JsonSchema, ObjectContract } from "../contract/contract-json.ts";
+import type { AccessDefinition, OperationDefinition } from "../contract/define-contract.ts";
+import { fieldAt, isKeySchema, isScalarSchema, itemsOf, typeNameOf } from "../contract/schema-path.ts";
+import { type PathStep, parseTemplate } from "../contract/template.ts";
+import { objectField } from "./compile-indexes.ts";
+import { typeOfObject } from "./names.ts";
+import { parseExpression } from "./plan.ts";
+import { findIndex } from "./query.ts";
+
+type Objects = Readonly<Record<string, ObjectContract>>;
+
+const PLAIN_KEYS: ReadonlySet<string> = new Set(["object", "mode", "complete"]);
+const COMMON_KEYS = ["as", "when", "unless"] as const;
+const KEYS_BY_KIND = {
+  object: ["mode", "complete"],
+  find: ["where", "mode", "complete"],
+  query: ["where", "order", "limit", "offset", "after", "min", "max", "count", "mode", "complete"],
+  distinct: ["field", "limit"],
+} as const;
+type Kind = keyof typeof KEYS_BY_KIND;
+
+const RESULT_NAME = /^[A-Za-z][A-Za-z0-9]{0,63}$/;
+const TICKET_SCHEMAS: Readonly<Record<string, JsonSchema>> = {
+  $user: { type: "string" },
+  $new: { type: "string" },
+  $newNumber: { type: "integer" },
+  $now: { type: "integer" },
+};
+
+/** False for an access list of plain templates over the input, which needs none of this. */
+export function isScoped({ access }: OperationDefinition, objects: Objects): boolean {
+  return access.some(({ object, mode }, at) => {
+    if (object === undefined || mode === undefined || Object.keys(access[at] ?? {}).some((key) => !PLAIN_KEYS.has(key)))
+      return true;
+    const type = Object.hasOwn(objects, typeOfObject(object)) ? objects[typeOfObject(object)] : undefined;
+    const isUpsert = mode === "create" && access.some((other) => other.object === object && other.mode === "write");
+    const isNew = mode === "upsert" || mode === "delete" || object.includes("{$");
+    return isNew || isUpsert || type?.linked === true || type?.anyKey === true;
+  });
+}
+
+export function compileScope(
+  operation: OperationDefinition,
+  input: JsonSchema | undefined,
+  objects: Objects,
+  report: (field: string, message: string) => void,
+): AccessTemplate[] {
+  const results = new Map<string, Source>();
+  return operation.access.flatMap((entry, at) => {
+    const reportEntry = (message: string): void => report("access", `entry ${at + 1}: ${message}`);
+    const compiled = input && new EntryCompiler({ input, results, objects, report: reportEntry }).compile(entry);
+    if (compiled && operation.readOnly && compiled.mode !== "read")
+      reportEntry(`its mode is ${compiled.mode}, but the operation is read-only`);
+    return compiled ?? [];
+  });
+}
+
+/** What a path leads to. */
+interface Source {
+  readonly schema: JsonSchema;
+  /** It depends on an input that may be absent. */
+  readonly isOptional: boolean;
+  readonly isMany?: boolean;
+  /** It comes from stored objects. */
+  readonly isStored?: boolean;
+}
+
+interface Surroundings {
+  readonly input: JsonSchema;
+  readonly results: Map<string, Source>;
+  readonly objects: Objects;
+  readonly report: (message: string) => void;
+}
+
+class EntryCompiler {
+  readonly #around: Surroundings;
+  readonly #report: (message: string) => void;
+  #isOptional = false;
+
+  constructor(around: Surroundings) {
+    this.#around = around;
+    this.#report = around.report;
+  }
+
+  compile(entry: AccessDefinition): AccessTemplate | undefined {
+    const kinds = (Object.keys(KEYS_BY_KIND) as Kind[]).filter((each) => entry[each] !== undefined);
+    const [kind] = kinds;
+    if (kind === undefined || kinds.length > 1)
+      return this.#refuse("it needs exactly one of object, find, query and distinct");
+    const allowed: readonly string[] = [kind, ...KEYS_BY_KIND[kind], ...COMMON_KEYS];
+    for (const key of Object.keys(entry))
+      if (!allowed.includes(key)) this.#report(`"${key}" does not go with "${kind}"`);
+    const name = kind === "object" ? typeOfObject(entry.object ?? "") : (entry[kind] ?? "");
+    const type = Object.hasOwn(this.#around.objects, name) ? this.#around.objects[name] : undefined;
+    if (!type) return this.#refuse(`"${entry[kind]}" names no object type of the contract`);
+    for (const key of ["when", "unless"] as const) this.#fromInput(key, entry[key]);
+    this.#isOptional = entry.when !== undefined || entry.unless !== undefined;
+    const [own, schema] = this[kind](entry, type);
+    if (entry.as !== undefined) this.#name(entry.as, schema);
+    const { mode = "read", complete = false, as, when, unless } = entry;
+    const compiled = { object: entry.object ?? `${type.type}/*`, mode, complete, as, when, unless, ...own };
+    return JSON.parse(JSON.stringify(compiled)) as AccessTemplate;
+  }
+
+  object({ object = "", mode }: AccessDefinition, type: ObjectContract): [Partial<AccessTemplate>, JsonSchema] {
+    const template = parseTemplate(object);
+    const keyParts = object.split("/").slice(1);
+    if (mode === undefined) this.#report(`"${object}" has no mode`);
+    if (!template.ok) this.#report(template.error);
+    else if (type.key.split("/").length !== keyParts.length) this.#report(`"${object}" must have the key ${type.key}`);
+    const needsLink = `needs linked: true on the object type ${type.type}, unless that has an index or a unique field`;
+    for (const part of template.ok ? template.value.parts : []) {
+      const source = part.kind === "field" ? this.#source(`"${object}": {${part.path}}`, part.steps) : undefined;
+      if (!source || part.kind !== "field") continue;
+      this.#isOptional ||= source.isOptional;
+      if (!isKeySchema(source.schema) || part.path === "$now")
+        this.#report(`"${object}": {${part.path}} must be a string or an integer that names an object`);
+      if (source.isStored && !type.linked) this.#report(`"${object}" is a reference and ${needsLink}`);
+    }
+    const correlated = keyParts[type.key.split("/").indexOf(`{${type.correlation}}`)];
+    if (!type.linked && correlated?.includes("{$new"))
+      this.#report(`"${object}" has a server-chosen id and ${needsLink}`);
+    return [{}, object.includes("[]") ? listOf(type.schema) : type.schema];
+  }
+
+  find({ where = {}, mode }: AccessDefinition, type: ObjectContract): [Partial<AccessTemplate>, JsonSchema] {
+    const fields = Object.keys(where);
+    if (!type.unique?.some((each) => each.length === fields.length && each.every((field) => fields.includes(field))))
+      this.#report(`find needs unique: [${JSON.stringify(fields)}] on the object type ${type.type}`);
+    for (const [field, source] of this.#filters(where, type)) {
+      this.#isOptional ||= source.isOptional;
+      if (source.isMany) this.#report(`where.${field}: find takes one value; use query for several`);
+    }
+    this.#requireExisting(mode);
+    return [{ find: { where } }, type.schema];
+  }
+
+  query(entry: AccessDefinition, type: ObjectContract): [Partial<AccessTemplate>, JsonSchema] {
+    const { where = {}, limit, offset, after, min, max, count } = entry;
+    const filters = this.#filters(where, type);
+    const order = entry.order ?? findIndex(type, Object.keys(where), undefined)?.[1].order;
+    let combinations: string[][] = [[]];
+    for (const [field, { isOptional }] of filters.slice(0, 8))
+      combinations = combinations.flatMap((fields) =>
+        isOptional ? [fields, [...fields, field]] : [[...fields, field]],
+      );
+    if (filters.length === Object.keys(where).length)
+      for (const by of combinations.filter((fields) => !findIndex(type, fields, order)))
+        this.#report(`the query needs an index ${JSON.stringify({ by, order })} on the object type ${type.type}`);
+    this.#paging("limit", limit, LIMITS.queryRowsMax);
+    this.#paging("offset", offset, LIMITS.queryOffsetMax);
+    this.#fromInput("after", after);
+    const [first] = order ?? [];
+    for (const [key, bound] of Object.entries({ min, max })) {
+      if (bound === undefined) continue;
+      if (first === undefined) this.#report(`${key} needs an index with an order`);
+      else if (this.#compared(key, bound, first.replace(/^-/, ""), type)?.isMany)
+        this.#report(`${key} takes one value`);
+    }
+    this.#requireExisting(entry.mode);
+    return [{ query: { where, order: order ?? [], limit, offset, after, min, max, count } }, listOf(type.schema)];
+  }
+
+  distinct({ field = "", limit }: AccessDefinition, type: ObjectContract): [Partial<AccessTemplate>, JsonSchema] {
+    const [index = ""] = Object.entries(type.indexes ?? {}).find(([, { by }]) => by[0] === field) ?? [];
+    if (index === "") this.#report(`distinct needs an index of ${type.type} whose first "by" field is "${field}"`);
+    if (typeof limit === "string") this.#report("the limit of distinct must be a number");
+    else this.#paging("limit", limit, LIMITS.queryRowsMax);
+    const found = objectField(type.schema, field);
+    const schema = found.ok ? (itemsOf(found.value.schema) ?? found.value.schema) : {};
+    return [{ distinct: { index, limit: Number(limit ?? LIMITS.queryRowsDefault) } }, listOf(schema)];
+  }
+
+  #requireExisting(mode: AccessDefinition["mode"]): void {
+    if (mode === "create" || mode === "upsert")
+      this.#report(`it finds existing objects, so its mode cannot be ${mode}`);
+  }
+
+  #filters(where: Readonly<Record<string, unknown>>, type: ObjectContract): [field: string, Source][] {
+    return Object.entries(where).flatMap(([field, value]): [string, Source][] => {
+      const source = this.#compared(`where.${field}`, value, field, type);
+      return source ? [[field, source]] : [];
+    });
+  }
+
+  /** A value that is compared with a field of the type. */
+  #compared(place: string, value: unknown, field: string, type: ObjectContract): Source | undefined {
+    const target = objectField(type.schema, field);
+    if (!target.ok) return this.#refuse(`${place}: ${target.error} in the schema of ${type.type}`);
+    const expression = parseExpression(value);
+    if ("constant" in expression && typeof value === "string" && value.includes("{"))
+      return this.#refuse(`${place}: "${value}" must be a constant or one path in braces, such as "{slug}"`);
+    const source: Source | undefined =
+      "steps" in expression
+        ? this.#source(`${place}: ${value}`, expression.steps)
+        : { schema: { const: value }, isOptional: false };
+    if (!source) return undefined;
+    const items = itemsOf(target.value.schema);
+    const [expected, got] = [typeNameOf(items ?? target.value.schema), typeNameOf(source.schema)];
+    if (!isScalarSchema(source.schema)) this.#report(`${place}: ${value} must be a string, a number or a boolean`);
+    else if (expected && got && got !== "null" && expected !== got)
+      this.#report(`${place}: ${value} is a ${got} and can never equal "${field}", which is a ${expected}`);
+    if (items && source.isMany) this.#report(`${place}: an array field is compared with one value at a time`);
+    return source;
+  }
+
+  #paging(key: string, value: number | string | undefined, max: number): void {
+    if (typeof value === "number" && !(Number.isInteger(value) && value >= 0 && value <= max))
+      this.#report(`${key} must be 0 to ${max}`);
+    const source = typeof value === "string" ? this.#fromInput(key, value) : undefined;
+    if (source && typeNameOf(source.schema) !== "number") this.#report(`${key}: ${value} must be an integer`);
+  }
+
+  #fromInput(key: string, value: string | undefined): Source | undefined {
+    if (value === undefined) return undefined;
+    const expression = parseExpression(value);
+    const source = "steps" in expression ? this.#source(`${key}: ${value}`, expression.steps) : undefined;
+    if ("constant" in expression || source?.isStored || source?.isMany)
+      return this.#refuse(`${key} must name one field of the input, such as "{${key}}"`);
+    return source;
+  }
+
+  #source(place: string, steps: readonly PathStep[]): Source | undefined {
+    const found = sourceOf(this.#around, steps);
+    return found.ok ? found.value : this.#refuse(`${place}: ${found.error}`);
+  }
+
+  #name(as: string, schema: JsonSchema): void {
+    const { input, results } = this.#around;
+    if (!RESULT_NAME.test(as)) this.#report(`as: "${as}" must be letters and digits`);
+    else if (results.has(as) || fieldAt(input, [{ name: as, each: false }]).ok)
+      this.#report(`as: "${as}" is already the name of an input field or an earlier entry`);
+    results.set(as, { schema, isOptional: this.#isOptional });
+  }
+
+  #refuse(message: string): undefined {
+    this.#report(message);
+    return undefined;
+  }
+}
+
+const listOf = (items: JsonSchema): JsonSchema => ({ type: "array", items });
+
+function sourceOf({ input, results }: Surroundings, steps: readonly PathStep[]): Result<Source, string> {
+  const root = steps[0]?.name ?? "";
+  const fromTicket = root.startsWith("$") ? TICKET_SCHEMAS[root] : undefined;
+  if (fromTicket) return ok({ schema: fromTicket, isOptional: false });
+  const result = results.get(root);
+  const found = fieldAt(result ? { properties: { [root]: result.schema } } : input, steps);
+  if (!found.ok) return fail(`${found.error} in ${result ? `the result "${root}"` : "the input or an earlier entry"}`);
+  const isMany = steps.some(({ each }) => each);
+  const { schema, isOptional } = found.value;
+  return ok({ schema, isOptional: result ? result.isOptional : isOptional, isMany, isStored: result !== undefined });
+}

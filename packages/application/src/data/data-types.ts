@@ -1,0 +1,41 @@
+/** The types of an operation's named results, worked out from its access list. */
+import type { ContractDefinition, ObjectType, OperationName, ValueOf } from "../contract/define-contract.ts";
+
+/** The rows of a query, in order. `next` is the cursor of the following page, null on the last one. */
+export type QueryRows<Row, Count = undefined> = Row[] & { readonly count: Count; readonly next: string | null };
+
+type Row<Contract extends ContractDefinition, Type> =
+  Type extends ObjectType<Contract> ? ValueOf<Contract, Type> : never;
+
+type ItemOf<Value> = Value extends readonly (infer Item)[] ? Item : Value;
+
+type ResultOf<Contract extends ContractDefinition, Entry> = Entry extends { readonly query: infer Type }
+  ? QueryRows<Row<Contract, Type>, Entry extends { readonly count: true } ? number : undefined>
+  : Entry extends { readonly find: infer Type }
+    ? Row<Contract, Type> | null
+    : Entry extends { readonly distinct: infer Type; readonly field: infer Field }
+      ? (Field extends keyof Row<Contract, Type> ? ItemOf<Row<Contract, Type>[Field]> : unknown)[]
+      : Entry extends { readonly object: `${infer Type}/${infer Key}` }
+        ? Key extends `${string}[]${string}`
+          ? Row<Contract, Type>[]
+          : Row<Contract, Type> | null
+        : unknown;
+
+/** What the entries with `as` found, by that name. */
+export type DataOf<Contract extends ContractDefinition, Name extends OperationName<Contract>> = {
+  readonly [Entry in Contract["operations"][Name]["access"][number] as Entry extends {
+    readonly as: infer As extends string;
+  }
+    ? As
+    : never]: ResultOf<Contract, Entry>;
+};
+
+/** Whether the operation's reply and refusals come from acceptance.ts. */
+export type IsDerived<
+  Contract extends ContractDefinition,
+  Name extends OperationName<Contract>,
+> = Contract["operations"][Name] extends { readonly derived: infer Own }
+  ? Own
+  : Contract extends { readonly derived: true }
+    ? true
+    : false;

@@ -1,0 +1,81 @@
+/** What an object contributes to an index, and how entries are ordered. */
+import type { IndexContract } from "../contract/contract-json.ts";
+import { sha256 } from "./hashes.ts";
+
+export type Scalar = string | number | boolean | null;
+
+/** The values of the index's `by` fields, then of its `order` fields, then the object's key. */
+export type Entry = readonly Scalar[];
+
+export type CompareEntries = (left: Entry, right: Entry) => number;
+
+/** Longer strings are cut, so that a page always fits into an object. */
+const TEXT_LENGTH_MAX = 128;
+
+/** The value at a dotted path; undefined when it is absent. Only own properties count. */
+export function fieldValue(value: unknown, path: string): unknown {
+  let current = value;
+  for (const name of path.split(".")) {
+    if (typeof current !== "object" || current === null || !Object.hasOwn(current, name)) return undefined;
+    current = (current as Readonly<Record<string, unknown>>)[name];
+  }
+  return current;
+}
+
+/** Absent fields and values that cannot be compared count as null. */
+export const scalarOf = (value: unknown): Scalar =>
+  typeof value === "string" || typeof value === "number" || typeof value === "boolean" ? value : null;
+
+/** A `by` value. Long strings end in their hash, so that only equal strings fall into one group. */
+export function groupValue(value: unknown): Scalar {
+  if (typeof value !== "string" || value.length <= TEXT_LENGTH_MAX) return scalarOf(value);
+  return value.slice(0, TEXT_LENGTH_MAX) + sha256(JSON.stringify(value)).slice(0, 40);
+}
+
+/** An `order` value. Long strings are ordered by their beginning. */
+export const orderValue = (value: unknown): Scalar =>
+  typeof value === "string" ? value.slice(0, TEXT_LENGTH_MAX) : scalarOf(value);
+
+export const isDescending = (orderField: string): boolean => orderField.startsWith("-");
+
+export const orderPath = (orderField: string): string => (isDescending(orderField) ? orderField.slice(1) : orderField);
+
+/** One entry, or one for each distinct item where a `by` field is an array. None for an object that does not exist. */
+export function entriesOf(index: IndexContract, key: string, value: unknown): Entry[] {
+  if (value === null) return [];
+  let groups: Scalar[][] = [[]];
+  for (const field of index.by) {
+    const found = fieldValue(value, field);
+    const values = [...new Set((Array.isArray(found) ? found : [found]).map(groupValue))];
+    // The contract allows one array in an index. A value that breaks its schema must not multiply the entries.
+    const used = groups.length > 1 ? values.slice(0, 1) : values;
+    groups = groups.flatMap((group) => used.map((each) => [...group, each]));
+  }
+  const order = index.order.map((field) => orderValue(fieldValue(value, orderPath(field))));
+  return groups.map((group) => [...group, ...order, key]);
+}
+
+const RANKS: Readonly<Record<string, number>> = { object: 0, boolean: 1, number: 2, string: 3 };
+
+/** Null, then booleans, numbers and strings; strings by UTF-16 code unit. */
+function compareScalars(left: Scalar, right: Scalar): number {
+  if (left === right) return 0;
+  if (left === null || right === null || typeof left !== typeof right)
+    return (RANKS[typeof left] ?? 0) - (RANKS[typeof right] ?? 0);
+  return left < right ? -1 : 1;
+}
+
+/** Compares as many columns as the shorter entry has, so a prefix equals every entry that begins with it. */
+export function comparatorOf(descending: readonly boolean[]): CompareEntries {
+  return (left, right) => {
+    const columns = Math.min(left.length, right.length);
+    for (let column = 0; column < columns; column++) {
+      const order = compareScalars(left[column] ?? null, right[column] ?? null);
+      if (order !== 0) return descending[column] ? -order : order;
+    }
+    return 0;
+  };
+}
+
+export const indexComparator = ({ by, order }: IndexContract): CompareEntries =>
+  comparatorOf([...by.map(() => false), ...order.map(isDescending)]);

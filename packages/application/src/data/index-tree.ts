@@ -1,0 +1,151 @@
+/**
+ * An index is a B+ tree whose pages are ordinary objects. An insert or a removal rewrites one leaf, and its parent only on a
+ * split or a merge, so the bytes written do not grow with the index. Everything here is deterministic: testers repeat it and
+ * compare the pages.
+ */
+import type { CompareEntries, Entry } from "./index-entries.ts";
+
+/** In an inner page, `children[i]` holds the entries from `entries[i - 1]` up to but excluding `entries[i]`. */
+export interface Page {
+  readonly entries: readonly Entry[];
+  readonly children?: readonly number[];
+  /** Levels below this page; absent in a leaf. */
+  readonly height?: number;
+}
+
+export const ROOT = 0;
+export const LEAF_SIZE_MAX = 32;
+export const INNER_SIZE_MAX = 64;
+const SIZE_MIN = 8;
+const HEIGHT_MAX = 12;
+const EMPTY: Page = { entries: [] };
+
+/** A stored value as a page. Throws for one that index maintenance cannot have written. */
+export function asPage(value: unknown, expectedHeight: number | undefined): Page {
+  if (value === null) return EMPTY;
+  const page = value as Page;
+  const height = page.height ?? 0;
+  const isShaped =
+    Array.isArray(page.entries) &&
+    page.entries.length < INNER_SIZE_MAX &&
+    (height === 0 ? page.children === undefined : page.children?.length === page.entries.length + 1);
+  const isInPlace = Number.isInteger(height) && height >= 0 && height <= HEIGHT_MAX;
+  if (!isShaped || !isInPlace || height !== (expectedHeight ?? height)) throw new Error("an index page is malformed");
+  return page;
+}
+
+/** The objects as index maintenance sees them, with its own writes. `get` throws for an object that is missing. */
+export interface PageStore {
+  get(object: string): unknown;
+  set(object: string, value: unknown): void;
+}
+
+const sizeOf = (page: Page): number => (page.children ?? page.entries).length;
+const isOverfull = (page: Page): boolean => sizeOf(page) > (page.children ? INNER_SIZE_MAX : LEAF_SIZE_MAX);
+
+function split({ entries, children, height }: Page): readonly [left: Page, separator: Entry, right: Page] {
+  const middle = entries.length >> 1;
+  const separator = entries[middle] as Entry;
+  if (!children) return [{ entries: entries.slice(0, middle) }, separator, { entries: entries.slice(middle) }];
+  return [
+    { entries: entries.slice(0, middle), children: children.slice(0, middle + 1), height },
+    separator,
+    { entries: entries.slice(middle + 1), children: children.slice(middle + 1), height },
+  ];
+}
+
+function join(left: Page, separator: Entry, right: Page): Page {
+  if (!left.children) return { entries: [...left.entries, ...right.entries] };
+  const children = [...left.children, ...(right.children ?? [])];
+  return { entries: [...left.entries, separator, ...right.entries], children, height: left.height };
+}
+
+export class IndexTree {
+  readonly #store: PageStore;
+  readonly #name: string;
+  readonly #compare: CompareEntries;
+
+  constructor(store: PageStore, name: string, compare: CompareEntries) {
+    this.#store = store;
+    this.#name = name;
+    this.#compare = compare;
+  }
+
+  /** Makes the entry present or absent. False when it was so already. */
+  update(entry: Entry, isPresent: boolean): boolean {
+    const before = this.#load(ROOT, undefined);
+    const root = this.#updated(before, entry, isPresent);
+    if (!root) return false;
+    const [onlyChild] = root.children?.length === 1 ? root.children : [];
+    if (isOverfull(root)) {
+      const [left, separator, right] = split(root);
+      const children = [this.#add(left), this.#add(right)];
+      this.#save(ROOT, { entries: [separator], children, height: (root.height ?? 0) + 1 });
+    } else if (onlyChild !== undefined) {
+      this.#save(ROOT, this.#load(onlyChild, (root.height ?? 1) - 1));
+      this.#save(onlyChild, null);
+    } else if (root !== before) this.#save(ROOT, root);
+    return true;
+  }
+
+  /** The page after the update, not yet saved; the same page when only pages below it changed; undefined when nothing did. */
+  #updated(page: Page, entry: Entry, isPresent: boolean): Page | undefined {
+    const { entries, children, height = 1 } = page;
+    const following = entries.findIndex((each) => this.#compare(each, entry) > 0);
+    const at = following < 0 ? entries.length : following;
+    if (!children) {
+      const previous = entries[at - 1];
+      if (isPresent === (previous !== undefined && this.#compare(previous, entry) === 0)) return undefined;
+      return { entries: isPresent ? entries.toSpliced(at, 0, entry) : entries.toSpliced(at - 1, 1) };
+    }
+    const id = children[at] as number;
+    const before = this.#load(id, height - 1);
+    const child = this.#updated(before, entry, isPresent);
+    if (!child) return undefined;
+    if (child === before) return page;
+    if (isOverfull(child)) {
+      const [left, separator, right] = split(child);
+      this.#save(id, left);
+      const withRight = children.toSpliced(at + 1, 0, this.#add(right));
+      return { entries: entries.toSpliced(at, 0, separator), children: withRight, height };
+    }
+    if (sizeOf(child) < SIZE_MIN && children.length > 1) return this.#merged(page, at, child);
+    this.#save(id, child);
+    return page;
+  }
+
+  /** Joins a child that became too small with a neighbour, and splits the result evenly if it is too large. */
+  #merged({ entries, children = [], height = 1 }: Page, at: number, child: Page): Page {
+    const first = Math.max(0, at - 1);
+    const [leftId, rightId] = [children[first] as number, children[first + 1] as number];
+    const left = first === at ? child : this.#load(leftId, height - 1);
+    const right = first === at ? this.#load(rightId, height - 1) : child;
+    const joined = join(left, entries[first] as Entry, right);
+    if (!isOverfull(joined)) {
+      this.#save(leftId, joined);
+      this.#save(rightId, null);
+      return { entries: entries.toSpliced(first, 1), children: children.toSpliced(first + 1, 1), height };
+    }
+    const [newLeft, separator, newRight] = split(joined);
+    this.#save(leftId, newLeft);
+    this.#save(rightId, newRight);
+    return { entries: entries.with(first, separator), children, height };
+  }
+
+  #load(id: number, height: number | undefined): Page {
+    return asPage(this.#store.get(this.#name + id), height);
+  }
+
+  #save(id: number, page: Page | null): void {
+    this.#store.set(this.#name + id, page);
+  }
+
+  /** Saves a page under the next free number. */
+  #add(page: Page): number {
+    const counter = `${this.#name}last`;
+    const id = Number(this.#store.get(counter) ?? ROOT) + 1;
+    this.#store.set(counter, id);
+    this.#save(id, page);
+    return id;
+  }
+}

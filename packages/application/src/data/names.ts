@@ -1,0 +1,66 @@
+/** Object names: keys made from any text, and the reserved names under which indexes are stored. */
+import { canonicalJson } from "@redoubt/shared";
+import { sha256 } from "./hashes.ts";
+
+/** Text that is a key as it stands. */
+export const PLAIN_KEY = /^[A-Za-z0-9_~-][A-Za-z0-9._~-]{0,127}$/;
+const ESCAPED_LENGTH_MAX = 128;
+const LONE_SURROGATE = /\p{Surrogate}/u;
+
+/**
+ * One part of a key. Plain text stays as it is, other text is percent-encoded, and text that would be too long is replaced by
+ * its hash. Different texts give different keys.
+ */
+export function escapeKey(part: string | number): string {
+  const text = String(part);
+  if (PLAIN_KEY.test(text)) return text;
+  if (text !== "" && text.length <= ESCAPED_LENGTH_MAX && !LONE_SURROGATE.test(text)) {
+    const escaped = encodeURIComponent(text).replace(/^\.|[!'()*]/g, percentEncoded);
+    if (escaped.length <= ESCAPED_LENGTH_MAX) return escaped;
+  }
+  return `%%${sha256(JSON.stringify(text))}`;
+}
+
+const percentEncoded = (character: string): string => `%${character.charCodeAt(0).toString(16).toUpperCase()}`;
+
+/** The name of an object whose key may hold any text: `objectName("subscriber", "ada@example.org")`. */
+export const objectName = <Type extends string>(
+  type: Type,
+  ...key: readonly (string | number)[]
+): `${Type}/${string}` => `${type}/${key.map(escapeKey).join("/")}`;
+
+export const typeOfObject = (object: string): string => object.slice(0, Math.max(0, object.indexOf("/")));
+
+export const keyOfObject = (object: string): string => object.slice(object.indexOf("/") + 1);
+
+/** Object types and operations whose names begin with `$` are Redoubt's own. */
+export const isReserved = (name: string): boolean => name.startsWith("$");
+
+/** Index pages, group counts and unique values: written only by index maintenance, never by a handler. */
+export const isIndexObject = (object: string): boolean =>
+  isReserved(object) && INDEX_KINDS.some((kind) => object.startsWith(`${kind}/`));
+
+const INDEX_KINDS = ["$index", "$count", "$unique"] as const;
+
+/** What the names of all index objects of a type begin with. */
+export const indexPrefixesOf = (type: string): string[] => INDEX_KINDS.map((kind) => `${kind}/${type}.`);
+
+const digestOf = (values: readonly unknown[]): string => sha256(canonicalJson(values)).slice(0, 40);
+
+/** What the names of an index's pages begin with. */
+export const treeName = (type: string, index: string): string => `$index/${type}.${index}/`;
+
+export const countName = (type: string, index: string, group: readonly unknown[]): string =>
+  `$count/${type}.${index}/${digestOf(group)}`;
+
+export const uniqueName = (type: string, fields: readonly string[], values: readonly unknown[]): string =>
+  `$unique/${type}.${fields.join("+")}/${digestOf(values)}`;
+
+/** The correlation key of all linked objects. No key of another type can be equal to it. */
+export const LINKED_CORRELATION = "$linked";
+
+const USER_PREFIX = "user:";
+
+/** The end user's id in a principal; undefined for API clients and anonymous callers. */
+export const userOf = (principal: string): string | undefined =>
+  principal.startsWith(USER_PREFIX) ? principal.slice(USER_PREFIX.length) : undefined;

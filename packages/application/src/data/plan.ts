@@ -1,0 +1,91 @@
+/** An operation's access list, parsed once: what each entry depends on, and which kinds of objects the operation can reach. */
+import type { AccessTemplate, ContractJson, ObjectContract, OperationContract } from "../contract/contract-json.ts";
+import { type PathStep, parseFieldPath, parseTemplate, type Template } from "../contract/template.ts";
+import { indexPrefixesOf, typeOfObject } from "./names.ts";
+import { fieldsOf } from "./paths.ts";
+
+/** A constant, or the path of `{…}`. */
+export type Expression = { readonly constant: unknown } | { readonly steps: readonly PathStep[] };
+
+export function parseExpression(source: unknown): Expression {
+  const steps = typeof source === "string" && /^\{.*\}$/.test(source) ? parseFieldPath(source.slice(1, -1)) : undefined;
+  return steps ? { steps } : { constant: source };
+}
+
+export interface Step {
+  readonly entry: AccessTemplate;
+  readonly type: ObjectContract;
+  /** Of an entry that names objects. */
+  readonly template: Template | undefined;
+  readonly where: readonly (readonly [field: string, Expression])[];
+  /** The input and the ticket alone say which objects it names. */
+  readonly isStatic: boolean;
+  readonly expressions: Readonly<Record<"when" | "unless" | "limit" | "offset" | "after" | "min" | "max", Expression>>;
+}
+
+/** Objects that stored data chooses, known beforehand only by the beginning of their names. */
+export interface Reach {
+  readonly object: string;
+  readonly mode: "read" | "write";
+  /** `query`: a replica works out which of them are in scope. `index`: index maintenance may need any of them. */
+  readonly prefix: "query" | "index";
+}
+
+export interface Plan {
+  readonly steps: readonly Step[];
+  /** Empty for an operation that touches no linked type. */
+  readonly reach: readonly Reach[];
+}
+
+/** Matches no object. It puts the linked object cluster into the ticket. */
+export const NOTHING_LINKED: Reach = { object: "$none/", mode: "read", prefix: "query" };
+
+const plans = new WeakMap<OperationContract, Plan>();
+
+export function planOf(contract: ContractJson, operation: OperationContract): Plan {
+  let plan = plans.get(operation);
+  if (!plan) {
+    const results = new Set(operation.access.flatMap(({ as }) => as ?? []));
+    const steps = operation.access.map((entry) => stepOf(contract, entry, results));
+    plan = { steps, reach: steps.some(({ type }) => type.linked) ? [NOTHING_LINKED, ...steps.flatMap(reachOf)] : [] };
+    plans.set(operation, plan);
+  }
+  return plan;
+}
+
+function stepOf(contract: ContractJson, entry: AccessTemplate, results: ReadonlySet<string>): Step {
+  const { find, query, distinct } = entry;
+  const parsed = find || query || distinct ? undefined : parseTemplate(entry.object);
+  const type = contract.objects[typeOfObject(entry.object)];
+  if (!type || parsed?.ok === false) throw new Error(`contract: "${entry.object}" is not a valid access template`);
+  const template = parsed?.value;
+  return {
+    entry,
+    type,
+    template,
+    where: Object.entries((find ?? query)?.where ?? {}).map(([field, value]) => [field, parseExpression(value)]),
+    isStatic: template !== undefined && fieldsOf(template).every(([root]) => !results.has(root?.name ?? "")),
+    expressions: {
+      when: parseExpression(entry.when),
+      unless: parseExpression(entry.unless),
+      limit: parseExpression(query?.limit),
+      offset: parseExpression(query?.offset),
+      after: parseExpression(query?.after),
+      min: parseExpression(query?.min),
+      max: parseExpression(query?.max),
+    },
+  };
+}
+
+function reachOf({ entry, type, template, isStatic }: Step): Reach[] {
+  const isWrite = entry.mode !== "read";
+  const indexes = type.indexes || type.unique ? indexPrefixesOf(type.type) : [];
+  const reach: Reach[] = [];
+  if (!isStatic && !entry.distinct)
+    reach.push({ object: `${type.type}/`, mode: isWrite ? "write" : "read", prefix: "query" });
+  for (const object of indexes) {
+    if (isWrite) reach.push({ object, mode: "write", prefix: "index" });
+    else if (!template) reach.push({ object, mode: "read", prefix: "query" });
+  }
+  return reach;
+}

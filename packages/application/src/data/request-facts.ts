@@ -1,0 +1,39 @@
+/** What the ticket says about a request besides its input. Every server derives `$user`, `$new` and `$now` from it for itself. */
+import { derivedId } from "../execution/derived-id.ts";
+import { sha256 } from "./hashes.ts";
+
+export interface RequestFacts {
+  /** A client's id, `user:<id>` or `anonymous:<address>`. */
+  readonly principal: string;
+  /** Admission time, milliseconds since 1970. */
+  readonly now: number;
+  /** 32 hexadecimal digits, different for each label and the same on every attempt. */
+  id(label: string): string;
+}
+
+/** What handlers and acceptance tests both know about a request. */
+export interface RequestValues<Data = unknown> extends RequestFacts {
+  /** The value of `{$user}`: the end user's id, or null for an API client or an anonymous caller. */
+  readonly user: string | null;
+  /** The value of `{$new}`. */
+  newId(): string;
+  /** The value of `{$newNumber}`. */
+  newNumber(): number;
+  /** What the access entries with `as` found, as it was before the request. */
+  readonly data: Data;
+  /** The name of the object that a value in `data` belongs to. */
+  nameOf<Type extends string>(value: object): `${Type}/${string}`;
+}
+
+export const factsOfTicket = (ticket: { principal: string; now: number; seed?: string }): RequestFacts => ({
+  principal: ticket.principal,
+  now: ticket.now,
+  id: (label) => derivedId(sha256, ticket.seed ?? "", label),
+});
+
+/** The value of `{$new}`. */
+export const newIdOf = (facts: Pick<RequestFacts, "id">): string => facts.id("$new");
+
+/** The value of `{$newNumber}`: a positive integer of 52 bits. */
+export const newNumberOf = (facts: Pick<RequestFacts, "id">): number =>
+  Number.parseInt(facts.id("$newNumber").slice(0, 13), 16) + 1;

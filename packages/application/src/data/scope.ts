@@ -1,0 +1,269 @@
+/**
+ * The scope of a request: its access list evaluated over input, ticket and stored objects, with the result of every lookup,
+ * query and reference. The execution server computes it to run the request, replicas to decide what it may fetch, and testers
+ * to judge the change, each on its own versions. It looks at values as they are stored and runs no application code.
+ */
+import { fail, LIMITS, ok, type Result } from "@redoubt/shared";
+import type { ObjectAccess } from "../contract/access.ts";
+import type { ContractJson, DeclaredMode, OperationContract } from "../contract/contract-json.ts";
+import { describe, type FieldProblem, type PathStep, type Template } from "../contract/template.ts";
+import { decodeCursor } from "./cursor.ts";
+import { type Scalar, scalarOf } from "./index-entries.ts";
+import { scanDistinct } from "./index-scan.ts";
+import { type DataFailure, failureOf } from "./index-writes.ts";
+import { escapeKey, treeName, uniqueName, userOf } from "./names.ts";
+import { LimitExceeded, ObjectReader, type ReadObject } from "./object-reader.ts";
+import { fieldsOf, namesFrom, valuesAt } from "./paths.ts";
+import { type Expression, planOf, type Step } from "./plan.ts";
+import { type Paging, runQuery } from "./query.ts";
+import { newIdOf, newNumberOf, type RequestFacts } from "./request-facts.ts";
+
+/** What may be done to an object besides reading it. */
+export const MAY = { create: 1, replace: 2, delete: 4 } as const;
+
+const RIGHTS: Readonly<Record<DeclaredMode, number>> = {
+  read: 0,
+  create: MAY.create,
+  write: MAY.replace,
+  upsert: MAY.create | MAY.replace,
+  delete: MAY.delete,
+};
+
+export interface ScopedAccess extends ObjectAccess {
+  /** A sum of {@link MAY}. */
+  readonly rights: number;
+}
+
+/** What an entry with `as` found: objects by name, or for `distinct` plain values. */
+export type StepResult =
+  | { readonly kind: "one" | "many"; readonly objects: readonly string[] }
+  | {
+      readonly kind: "page";
+      readonly objects: readonly string[];
+      readonly count: number | undefined;
+      readonly next: string | null;
+    }
+  | { readonly kind: "values"; readonly values: readonly Scalar[] };
+
+export interface Scope {
+  readonly kind: "scope";
+  /** The application's objects, by name. */
+  readonly access: ReadonlyMap<string, ScopedAccess>;
+  /** Those objects and the index objects that led to them. */
+  readonly reads: readonly string[];
+  /** While any are missing, the rest is incomplete. */
+  readonly missing: readonly string[];
+  readonly results: ReadonlyMap<string, StepResult>;
+}
+
+export interface ScopedRequest {
+  readonly contract: ContractJson;
+  readonly operation: OperationContract;
+  /** With the schema's defaults applied. */
+  readonly input: unknown;
+}
+
+/** Never throws, whatever the objects hold. */
+export function resolveScope(request: ScopedRequest, facts: RequestFacts, read: ReadObject): Scope | DataFailure {
+  const reader = new ObjectReader(read);
+  const resolver = new Resolver(request, facts);
+  try {
+    for (const step of planOf(request.contract, request.operation).steps) resolver.resolve(step, reader);
+  } catch (error) {
+    return failureOf(error);
+  }
+  const { access, results } = resolver;
+  return { kind: "scope", access, reads: [...reader.needed], missing: [...reader.missing], results };
+}
+
+/** The objects that input and ticket alone name, or what is wrong with the input. Without a ticket, those that need none. */
+export function staticScope(
+  request: ScopedRequest,
+  facts: RequestFacts | undefined,
+): Result<ScopedAccess[], FieldProblem> {
+  const resolver = new Resolver(request, facts);
+  try {
+    for (const step of planOf(request.contract, request.operation).steps) resolver.declare(step);
+  } catch (error) {
+    if (error instanceof InvalidInput) return fail(error.problem);
+    if (!(error instanceof LimitExceeded)) throw error;
+    return fail({ field: "", expected: `at most ${LIMITS.objectsPerRequestMax} objects`, got: "more" });
+  }
+  return ok([...resolver.access.values()]);
+}
+
+class InvalidInput extends Error {
+  readonly problem: FieldProblem;
+
+  constructor(steps: readonly PathStep[], expected: string, value: unknown) {
+    const field = steps.map(({ name }) => `/${name}`).join("");
+    super(`${field}: ${expected} expected`);
+    this.problem = { field, expected, got: describe(value) };
+  }
+}
+
+/** `skipped`: an optional input that it depends on is absent. `pending`: objects that it depends on are missing. */
+type Unknown = "skipped" | "pending";
+type Selection = readonly unknown[] | Unknown;
+
+const isKnown = (selection: Selection): selection is readonly unknown[] => typeof selection !== "string";
+
+class Resolver {
+  readonly access = new Map<string, ScopedAccess>();
+  readonly results = new Map<string, StepResult>();
+  readonly #input: unknown;
+  readonly #facts: RequestFacts | undefined;
+  /** Stored values of the named results so far. */
+  readonly #named = new Map<string, { readonly value: unknown } | Unknown>();
+
+  constructor({ input }: ScopedRequest, facts: RequestFacts | undefined) {
+    this.#input = input;
+    this.#facts = facts;
+  }
+
+  /** Checks the input that the step uses, and adds its objects if they depend on no stored data. */
+  declare(step: Step): void {
+    if (step.entry.as !== undefined) this.#named.set(step.entry.as, "pending");
+    if (!this.#applies(step)) return;
+    if (step.entry.query) this.#paging(step);
+    const found = step.template && this.#objects(step, step.template);
+    if (typeof found === "object" && found.kind !== "values") for (const each of found.objects) this.#grant(step, each);
+    if (this.access.size > LIMITS.objectsPerRequestMax) throw new LimitExceeded();
+  }
+
+  resolve(step: Step, reader: ObjectReader): void {
+    const { as } = step.entry;
+    const found = this.#applies(step) ? this.#find(step, reader) : "skipped";
+    const result = typeof found === "string" ? emptyResult(step) : found;
+    const objects = result.kind === "values" ? [] : result.objects;
+    for (const object of objects) this.#grant(step, object);
+    const values = objects.map((object) => reader.get(object));
+    if (as === undefined) return;
+    this.results.set(as, result);
+    if (typeof found === "string") this.#named.set(as, found);
+    else if (values.includes(undefined)) this.#named.set(as, "pending");
+    else if (result.kind === "values") this.#named.set(as, { value: result.values });
+    else this.#named.set(as, { value: result.kind === "one" ? (values[0] ?? null) : values });
+  }
+
+  #find(step: Step, reader: ObjectReader): StepResult | Unknown {
+    const { template, type, entry } = step;
+    if (template) return this.#objects(step, template);
+    if (entry.distinct) {
+      const values = scanDistinct(reader, treeName(type.type, entry.distinct.index), entry.distinct.limit);
+      return values ? { kind: "values", values } : "pending";
+    }
+    const where = new Map<string, readonly unknown[]>();
+    for (const [field, expression] of step.where) {
+      const values = this.#select(expression);
+      if (isKnown(values)) where.set(field, values);
+      // A query drops a filter whose input is absent.
+      else if (values === "pending" || entry.find) return values;
+    }
+    return entry.find ? lookUp(step, where, reader) : this.#query(step, where, reader);
+  }
+
+  #query(step: Step, where: ReadonlyMap<string, readonly unknown[]>, reader: ObjectReader): StepResult | Unknown {
+    const bounds = [this.#select(step.expressions.min), this.#select(step.expressions.max)];
+    if (bounds.includes("pending")) return "pending";
+    const [min, max] = bounds.map((bound) => (isKnown(bound) ? (bound[0] ?? undefined) : undefined));
+    const { order = [], count = false } = step.entry.query ?? {};
+    const page = runQuery(reader, step.type, { ...this.#paging(step), where, order, min, max, count });
+    if (!page) return "pending";
+    const objects = page.keys.map((key) => `${step.type.type}/${key}`);
+    return { kind: "page", objects, count: page.count, next: page.next };
+  }
+
+  #objects({ type }: Step, template: Template): StepResult | Unknown {
+    const fields = fieldsOf(template);
+    const selections = fields.map((steps) => this.#select({ steps }));
+    for (const [at, steps] of fields.entries()) {
+      const values = selections[at] as Selection;
+      if (!type.linked && !type.anyKey && isKnown(values)) requirePlainKeys(steps, values);
+    }
+    if (!selections.every(isKnown)) return selections.includes("skipped") ? "skipped" : "pending";
+    const objects = namesFrom(template, selections, LIMITS.objectsPerRequestMax);
+    if (!objects) throw new LimitExceeded(`${template.source} names more than ${LIMITS.objectsPerRequestMax} objects`);
+    return { kind: isMany(template) ? "many" : "one", objects };
+  }
+
+  #applies({ entry, expressions }: Step): boolean {
+    const isGiven = (expression: Expression): boolean => this.#single(expression) !== undefined;
+    return (entry.when === undefined || isGiven(expressions.when)) && !isGiven(expressions.unless);
+  }
+
+  #paging({ entry, expressions }: Step): Paging {
+    const integer = (expression: Expression, max: number): number | undefined => {
+      const value = this.#single(expression);
+      if (value === undefined || (typeof value === "number" && Number.isInteger(value) && value >= 0 && value <= max))
+        return value;
+      throw new InvalidInput(stepsOf(expression), `integer from 0 to ${max}`, value);
+    };
+    const cursor = this.#single(expressions.after);
+    const after = decodeCursor(cursor, (entry.query?.order.length ?? 0) + 1);
+    if (cursor !== undefined && !after)
+      throw new InvalidInput(stepsOf(expressions.after), "the cursor of an earlier page", cursor);
+    const limit = integer(expressions.limit, LIMITS.queryRowsMax) ?? LIMITS.queryRowsDefault;
+    return { limit, offset: integer(expressions.offset, LIMITS.queryOffsetMax) ?? 0, after };
+  }
+
+  /** Undefined for a value that is absent or null. */
+  #single(expression: Expression): unknown {
+    const values = this.#select(expression);
+    return isKnown(values) ? (values[0] ?? undefined) : undefined;
+  }
+
+  #select(expression: Expression): Selection {
+    if ("constant" in expression) return expression.constant === undefined ? "skipped" : [expression.constant];
+    const { steps } = expression;
+    const root = steps[0]?.name ?? "";
+    if (root.startsWith("$")) return this.#facts ? ticketValues(root, this.#facts) : "pending";
+    const named = this.#named.get(root);
+    if (named === undefined) return valuesAt(this.#input, steps) ?? "skipped";
+    return typeof named === "string" ? named : (valuesAt({ [root]: named.value }, steps) ?? []);
+  }
+
+  #grant({ entry }: Step, object: string): void {
+    const known = this.access.get(object);
+    const rights = (known?.rights ?? 0) | RIGHTS[entry.mode];
+    const mode = rights === 0 ? "read" : rights === MAY.create ? "create" : "write";
+    const complete = (known?.complete ?? false) || (entry.complete && entry.mode !== "read");
+    this.access.set(object, { object, mode, complete, rights });
+  }
+}
+
+const stepsOf = (expression: Expression): readonly PathStep[] => ("steps" in expression ? expression.steps : []);
+
+const isMany = (template: Template): boolean => template.source.includes("[]");
+
+/** `$user` of a caller who is no end user has no value: it matches nothing, and never drops a filter. */
+export function ticketValues(name: string, facts: RequestFacts): unknown[] {
+  if (name === "$new") return [newIdOf(facts)];
+  if (name === "$newNumber") return [newNumberOf(facts)];
+  if (name === "$now") return [facts.now];
+  const user = userOf(facts.principal);
+  return user === undefined ? [] : [user];
+}
+
+function requirePlainKeys(steps: readonly PathStep[], values: readonly unknown[]): void {
+  const other = values.find((value) => typeof value === "string" && escapeKey(value) !== value);
+  if (other !== undefined) throw new InvalidInput(steps, "text of 1 to 128 letters, digits and . _ ~ -", other);
+}
+
+function lookUp(
+  { type }: Step,
+  where: ReadonlyMap<string, readonly unknown[]>,
+  reader: ObjectReader,
+): StepResult | Unknown {
+  const fields = type.unique?.find((each) => each.length === where.size && each.every((field) => where.has(field)));
+  const values = fields?.map((field) => scalarOf(where.get(field)?.[0])) ?? [null];
+  const key = fields && !values.includes(null) ? reader.get(uniqueName(type.type, fields, values)) : null;
+  if (key === undefined) return "pending";
+  return { kind: "one", objects: typeof key === "string" ? [`${type.type}/${key}`] : [] };
+}
+
+function emptyResult({ entry, template }: Step): StepResult {
+  if (entry.distinct) return { kind: "values", values: [] };
+  if (entry.query) return { kind: "page", objects: [], count: entry.query.count ? 0 : undefined, next: null };
+  return { kind: template && isMany(template) ? "many" : "one", objects: [] };
+}

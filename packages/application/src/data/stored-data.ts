@@ -1,0 +1,123 @@
+/** Scopes and index writes over stored bytes, in the form that the protocol's cores ask for. No application code runs here. */
+import { canonicalJson, fail, LIMITS, ok, parseStored, type Result, trimOldest } from "@redoubt/shared";
+import { evaluateAccess } from "../contract/access.ts";
+import { type ContractJson, objectContractOf, operationOf } from "../contract/contract-json.ts";
+import { meantInput } from "../rules/contract-readers.ts";
+import { type DataFailure, deriveIndexWrites, failureOf } from "./index-writes.ts";
+import { LimitExceeded, type ReadObject } from "./object-reader.ts";
+import { NOTHING_LINKED, planOf } from "./plan.ts";
+import { factsOfTicket } from "./request-facts.ts";
+import { resolveScope } from "./scope.ts";
+
+/** Null: the object does not exist. Undefined: the caller does not have it. */
+type ReadBytes = (object: string) => string | null | undefined;
+
+interface TicketFacts {
+  readonly principal: string;
+  readonly now: number;
+  readonly seed: string;
+}
+
+interface Declared {
+  readonly object: string;
+  readonly mode: "read" | "write" | "create";
+  readonly prefix?: "query" | "index";
+}
+
+type Failed = { readonly kind: "failed"; readonly reason: "oversize" | "thrown"; readonly detail: string };
+type Write = { readonly object: string; readonly value: string };
+
+/** Parsed values that are kept: index pages and hot rows are read by every request. */
+const PARSED_MAX = 4_096;
+const PARSED_BYTES_MAX = 8 * 1024;
+
+export class StoredData {
+  readonly #contract: ContractJson;
+  readonly #parsed = new Map<string, { readonly bytes: string; readonly value: unknown }>();
+
+  constructor(contract: ContractJson) {
+    this.#contract = contract;
+  }
+
+  /** What input and ticket name, and the prefixes of what stored data may add. The error names the wrong field. */
+  declare(name: string, input: unknown, ticket: TicketFacts | undefined): Result<readonly Declared[], string> {
+    const operation = operationOf(this.#contract, name);
+    const facts = operation?.scoped && ticket ? factsOfTicket(ticket) : undefined;
+    const access = evaluateAccess(this.#contract, name, input, facts);
+    if (!access.ok) return fail(`${access.error.field}: ${access.error.expected} expected`);
+    if (!operation?.scoped) return access;
+    const declared = [...access.value.map((each) => this.#forCores(each)), ...planOf(this.#contract, operation).reach];
+    return ok(declared.length > 0 ? declared : [NOTHING_LINKED]);
+  }
+
+  /** Every object that the request reads, as far as `read` lets that be worked out. */
+  resolve(
+    ticket: TicketFacts & { readonly operation: string },
+    inputText: string,
+    read: ReadBytes,
+  ): Failed | { readonly kind: "resolved"; readonly access: readonly Declared[] } {
+    const contract = this.#contract;
+    const operation = operationOf(contract, ticket.operation);
+    if (!operation) return { kind: "failed", reason: "thrown", detail: "the contract has no such operation" };
+    const input = meantInput(contract, operation.name, JSON.parse(inputText));
+    const scope = resolveScope({ contract, operation, input }, factsOfTicket(ticket), this.#reader(read));
+    if (scope.kind === "failed") return failed(scope);
+    const access = scope.reads.map((object) => this.#forCores(scope.access.get(object) ?? { object, mode: "read" }));
+    return { kind: "resolved", access };
+  }
+
+  /** The index writes that follow from a handler's writes. They are complete once `read` has all of `reads`. */
+  deriveIndexWrites(
+    writes: readonly Write[],
+    read: ReadBytes,
+  ): Failed | { readonly kind: "derived"; readonly reads: readonly string[]; readonly writes: readonly Write[] } {
+    const reader = this.#reader(read);
+    try {
+      const changes = writes.map(({ object, value }) => ({ object, before: reader(object), after: parse(value) }));
+      const derived = deriveIndexWrites(this.#contract, changes, reader);
+      if (derived.kind === "failed") return failed(derived);
+      const stored = derived.writes.map(({ object, value }) => ({ object, value: canonicalJson(value) }));
+      return { kind: "derived", reads: derived.reads, writes: stored };
+    } catch (error) {
+      return failed(failureOf(error));
+    }
+  }
+
+  /** To a replica a deleted object still has a version, so creating it again is a write. Testers check that it was deleted. */
+  #forCores({ object, mode }: Declared): Declared {
+    return { object, mode: mode === "create" && objectContractOf(this.#contract, object)?.deletable ? "write" : mode };
+  }
+
+  #reader(read: ReadBytes): ReadObject {
+    const values = new Map<string, unknown>();
+    let total = 0;
+    return (object) => {
+      if (values.has(object)) return values.get(object);
+      const bytes = read(object);
+      if (bytes === undefined || bytes === null) return bytes;
+      total += bytes.length;
+      if (total > LIMITS.scopeBytesMax)
+        throw new LimitExceeded(`the objects that the request reads have more than ${LIMITS.scopeBytesMax} bytes`);
+      const value = this.#parse(object, bytes);
+      values.set(object, value);
+      return value;
+    };
+  }
+
+  #parse(object: string, bytes: string): unknown {
+    const known = this.#parsed.get(object);
+    if (known?.bytes === bytes) return known.value;
+    const value = parse(bytes);
+    if (bytes.length > PARSED_BYTES_MAX) return value;
+    this.#parsed.set(object, { bytes, value });
+    trimOldest(this.#parsed, PARSED_MAX);
+    return value;
+  }
+}
+
+const parse = (bytes: string): unknown => JSON.parse(parseStored(bytes).text);
+
+const failed = ({ check, detail }: DataFailure): Failed =>
+  check === "limit"
+    ? { kind: "failed", reason: "oversize", detail }
+    : { kind: "failed", reason: "thrown", detail: `${check}: ${detail}` };

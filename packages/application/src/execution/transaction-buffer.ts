@@ -1,0 +1,82 @@
+/** The transaction of one request: reads go to the caller, and writes are buffered. Every value handed out is a copy. */
+import type { ContractDefinition } from "../contract/define-contract.ts";
+import type { Transaction } from "./define-execution.ts";
+import { plainJson } from "./plain-json.ts";
+
+export class TransactionBuffer {
+  readonly #read: (object: string) => unknown;
+  readonly #seen = new Map<string, Promise<unknown>>();
+  readonly #written = new Map<string, unknown>();
+  /** Calls that nobody may have awaited. */
+  readonly #open = new Set<Promise<unknown>>();
+  readonly transaction: Transaction<ContractDefinition>;
+
+  constructor(read: (object: string) => unknown) {
+    this.#read = read;
+    this.transaction = {
+      get: (object) => this.#opened(this.#get(object)),
+      set: (object, value) => this.#set(object, value),
+      create: (object, value) => this.#opened(this.#create(object, value)),
+      delete: (object) => this.#opened(this.#delete(object)),
+      append: (object, item) => this.#opened(this.#append(object, item)),
+    };
+  }
+
+  /**
+   * Whatever the handler began is done: a call without `await` counts, or fails the operation, instead of being lost or not as
+   * the moment wills.
+   */
+  async finished(): Promise<void> {
+    while (this.#open.size > 0) await Promise.all(this.#open);
+  }
+
+  #opened<Value>(call: Promise<Value>): Promise<Value> {
+    this.#open.add(call);
+    const close = () => this.#open.delete(call);
+    call.then(close, close);
+    return call;
+  }
+
+  async #create(object: string, value: unknown): Promise<void> {
+    if ((await this.#get(object)) !== null) throw new Error(`${object} exists already`);
+    this.#set(object, value);
+  }
+
+  async #delete(object: string): Promise<void> {
+    if ((await this.before(object)) === null) this.#written.delete(object);
+    else this.#written.set(object, null);
+  }
+
+  async #append(object: string, item: unknown): Promise<void> {
+    const items = (await this.#get(object)) ?? [];
+    if (!Array.isArray(items)) throw new TypeError(`${object} is no list to append to`);
+    this.#set(object, [...items, item]);
+  }
+
+  reads(): string[] {
+    return [...this.#seen.keys()];
+  }
+
+  writes(): { object: string; value: unknown }[] {
+    return [...this.#written].map(([object, value]) => ({ object, value }));
+  }
+
+  async #get(object: string): Promise<unknown> {
+    if (this.#written.has(object)) return plainJson(this.#written.get(object), object);
+    return plainJson(await this.before(object), object);
+  }
+
+  /** The value before the request, not copied. */
+  async before(object: string): Promise<unknown> {
+    let seen = this.#seen.get(object);
+    if (!seen) {
+      seen = Promise.resolve(this.#read(object));
+      this.#seen.set(object, seen);
+    }
+    return (await seen) ?? null;
+  }
+
+  #set(object: string, value: unknown): void {
+    this.#written.set(object, plainJson(value, object));
+  }
+}

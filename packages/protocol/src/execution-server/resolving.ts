@@ -1,0 +1,53 @@
+/**
+ * Requests whose objects depend on stored data (ADR 0029). Their scope is worked out from the cache, and again after each fetch,
+ * until nothing is missing. Index writes are added at the commit, on the newest pages, so that requests which only insert into
+ * the same index do not conflict.
+ */
+import type { StoredVersion } from "@redoubt/shared";
+import type { DataFailure, DataPort, ReadBytes } from "../application-port.ts";
+import type { Effects, Engine, Execution } from "./engine.ts";
+
+/** The version to work on: a shadow run's own, else the cache's. Undefined when it has not been fetched. */
+export function knownVersion(engine: Engine, execution: Execution, object: string): StoredVersion | null | undefined {
+  if (execution.shadow) return execution.snapshot.get(object);
+  const cluster = engine.applications.clusterOf(object);
+  const entry = execution.ticket.body.clusters.find((each) => each.cluster === cluster);
+  return entry && engine.cache.get(entry.cluster, entry.epoch)?.objects.get(object);
+}
+
+const readerOf =
+  (engine: Engine, execution: Execution): ReadBytes =>
+  (object) => {
+    const version = knownVersion(engine, execution, object);
+    return version === null ? null : version?.bytes;
+  };
+
+/** Sets the execution's objects to its scope, as far as that is known. */
+export function resolveScope(engine: Engine, execution: Execution, data: DataPort): DataFailure | undefined {
+  const scope = data.resolve(execution.ticket.body, execution.input, readerOf(engine, execution));
+  if (scope.kind === "failed") return scope;
+  execution.declared = scope.access;
+  execution.objects = scope.access.map(({ object }) => object);
+  return undefined;
+}
+
+/** The handler's effects with the index reads and writes that follow; `incomplete` while index objects have to be fetched. */
+export function withIndexWrites(
+  engine: Engine,
+  execution: Execution,
+  data: DataPort,
+  { reply, reads, writes }: Effects,
+): DataFailure | { readonly kind: "incomplete" } | { readonly kind: "complete"; readonly effects: Effects } {
+  const derived = data.deriveIndexWrites(writes, readerOf(engine, execution));
+  if (derived.kind === "failed") return derived;
+  execution.objects = [...new Set([...execution.declared.map(({ object }) => object), ...derived.reads])];
+  const snapshot = new Map(execution.snapshot);
+  for (const object of derived.reads) {
+    const version = knownVersion(engine, execution, object);
+    if (version === undefined) return { kind: "incomplete" };
+    snapshot.set(object, version);
+  }
+  execution.snapshot = snapshot;
+  const effects = { reply, reads: [...new Set([...reads, ...derived.reads])], writes: [...writes, ...derived.writes] };
+  return { kind: "complete", effects };
+}
