@@ -44,7 +44,7 @@ export function namedObjects(
 
 /** The failed check `confidentiality`, or undefined. The detail names object and field, never the text. */
 export function checkConfidentiality(
-  access: readonly Pick<ObjectAccess, "object">[],
+  access: readonly (ObjectAccess | Pick<ObjectAccess, "object">)[],
   record: AcceptanceRecord,
   find: FindConfidential,
 ): CheckFailure | undefined {

@@ -56,7 +56,7 @@ const compiled = compileContract({
 });
 if (!compiled.ok) throw new Error(JSON.stringify(compiled.error));
 const contract = compiled.value;
-const operation = (name) => contract.operations[name] as OperationContract;
+const operation = (name: string) => contract.operations[name] as OperationContract;
 const facts = factsOfTicket({ principal: "tester", now: 0, seed: "" });
 
 type Answer = {
@@ -72,7 +72,7 @@ class Table {
   objects = new Map();
   rows = new Map();
 
-  write(id, row) {
+  write(id: number, row: unknown) {
     const object = `row/${id}`;
     const change = { object, before: this.rows.get(object) ?? null, after: row };
     const derived = deriveIndexWrites(contract, [change], (name) => this.objects.get(name) ?? null);
@@ -87,7 +87,7 @@ class Table {
   }
 
   /** Starts with nothing loaded, as an execution server with a cold cache does. */
-  ask(name, input) {
+  ask(name: string, input: unknown) {
     const loaded = new Set();
     for (let rounds = 1; ; rounds++) {
       const request = { contract, operation: operation(name), input };
@@ -110,7 +110,7 @@ class Table {
   }
 }
 
-const filled = (count) => {
+const filled = (count: number) => {
   const table = new Table();
   for (let id = 0; id < count; id++)
     table.write(100_000 + id, { owner: id % 7, rank: 100_000 + id, tags: [`t${id % 11}`] });
@@ -176,7 +176,7 @@ describe("an index", () => {
   });
 
   test("costs the same bytes per insert at any size, and few round trips for a deep page", () => {
-    const bytesAt = (table) => {
+    const bytesAt = (table: Table) => {
       let bytes = 0;
       for (let id = 0; id < 352; id++)
         bytes += JSON.stringify(

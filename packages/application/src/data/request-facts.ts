@@ -12,7 +12,7 @@ export interface RequestFacts {
 }
 
 /** What handlers and acceptance tests both know about a request. */
-export interface RequestValues<Data = unknown> extends RequestFacts {
+export interface RequestValues<Data = unknown, Type extends string = string> extends RequestFacts {
   /** The value of `{$user}`: the end user's id, or null for an API client or an anonymous caller. */
   readonly user: string | null;
   /** The value of `{$new}`. */
@@ -22,7 +22,7 @@ export interface RequestValues<Data = unknown> extends RequestFacts {
   /** What the access entries with `as` found, as it was before the request. */
   readonly data: Data;
   /** The name of the object that a value in `data` belongs to. */
-  nameOf<Type extends string>(value: object): `${Type}/${string}`;
+  nameOf(value: object): `${Type}/${string}`;
 }
 
 export const factsOfTicket = (ticket: { principal: string; now: number; seed?: string }): RequestFacts => ({

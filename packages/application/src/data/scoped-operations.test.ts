@@ -1,6 +1,11 @@
 import { describe, expect, test } from "vitest";
 import { z } from "zod";
 import {
+  type AcceptanceOutcome,
+  type AcceptanceRecord,
+  type AccessDefinition,
+  type ObjectDefinition,
+  type RecordedWrite,
   compareContracts,
   compileContract,
   defineAcceptance,
@@ -127,7 +132,9 @@ async function withNotes() {
   return kit;
 }
 
-const checkOf = (outcome) => (outcome.pass ? "pass" : outcome.check);
+type Forgery = [name: string, check: string, forge: (record: AcceptanceRecord) => AcceptanceRecord];
+
+const checkOf = (outcome: AcceptanceOutcome) => (outcome.pass ? "pass" : outcome.check);
 
 describe("queries, references and deletes", () => {
   test("a page is in index order, with its count and the objects it refers to", async () => {
@@ -176,13 +183,13 @@ describe("queries, references and deletes", () => {
 });
 
 describe("a tester rejects", () => {
-  const rowsOf = (record, change) => ({
+  const rowsOf = (record: AcceptanceRecord, change: (rows: string[]) => string[]) => ({
     ...record,
-    reply: { status: 200, body: { ...record.reply.body, rows: change(record.reply.body.rows) } },
+    reply: { status: 200, body: { count: 4, rows: change((record.reply.body as { rows: string[] }).rows) } },
   });
-  const isPage = ({ object }) => object === "$index/note.newest/0";
+  const isPage = ({ object }: { object: string }) => object === "$index/note.newest/0";
 
-  test.each([
+  test.each<Forgery>([
     ["a row omitted", "reply-derived", (record) => rowsOf(record, (rows) => rows.slice(1))],
     ["a row added", "reply-derived", (record) => rowsOf(record, (rows) => [...rows, "First by Ada"])],
     ["rows reordered", "reply-derived", (record) => rowsOf(record, (rows) => rows.toReversed())],
@@ -201,7 +208,7 @@ describe("a tester rejects", () => {
     expect(checkOf(kit.judge(forge(await kit.execute("list", {}))))).toBe(check);
   });
 
-  test.each([
+  test.each<Forgery>([
     [
       "that is left out of an index",
       "index",
@@ -233,7 +240,7 @@ describe("a tester rejects", () => {
   test("a duplicate unique value", async () => {
     const kit = await withNotes();
     const record = await kit.execute("add-unchecked", { title: "D" });
-    const held = (each) => (each.object.startsWith("$unique/") ? { ...each, before: "first" } : each);
+    const held = (each: RecordedWrite) => (each.object.startsWith("$unique/") ? { ...each, before: "first" } : each);
     expect(checkOf(kit.judge({ ...record, writes: record.writes.map(held) }))).toBe("unique");
   });
 
@@ -248,13 +255,13 @@ describe("a tester rejects", () => {
 });
 
 describe("a contract is refused", () => {
-  const problemsOf = (access) => {
+  const problemsOf = (access: AccessDefinition[]) => {
     const operations = { list: { ...contract.operations.list, access } };
     const compiled = compileContract({ ...contract, operations });
     return compiled.ok ? "" : problemText(compiled.error);
   };
 
-  test.each([
+  test.each<[AccessDefinition[], string]>([
     [[{ query: "note", where: { title: "{author}" } }], 'the query needs an index {"by":["title"]}'],
     [[{ query: "note", where: { author: "{limit}" } }], 'is a number and can never equal "author"'],
     [[{ find: "note", where: { author: "{author}" } }], 'find needs unique: [["author"]]'],
@@ -275,7 +282,7 @@ describe("a contract is refused", () => {
   });
 
   test("as a later version when it changes the indexes of stored objects", () => {
-    const compile = (indexes, version) => {
+    const compile = (indexes: ObjectDefinition["indexes"], version: number) => {
       const objects = { ...contract.objects, note: { ...contract.objects.note, indexes } };
       const compiled = compileContract({ ...contract, version, objects });
       if (!compiled.ok) throw new Error(problemText(compiled.error));

@@ -35,7 +35,8 @@ export interface Transaction<Contract extends ContractDefinition> {
 }
 
 /** What the request is about besides its input; the same on every attempt. */
-export interface ExecutionContext<Refusals extends string = string, Data = unknown> extends RequestValues<Data> {
+export interface ExecutionContext<Refusals extends string = string, Data = unknown, Type extends string = string>
+  extends RequestValues<Data, Type> {
   readonly requestId: string;
   /** Ends the request with a refusal of its contract. */
   refuse(refusal: Refusals): never;
@@ -44,7 +45,7 @@ export interface ExecutionContext<Refusals extends string = string, Data = unkno
 export type Handler<Contract extends ContractDefinition, Name extends OperationName<Contract>> = (
   transaction: Transaction<Contract>,
   input: InputOf<Contract, Name>,
-  context: ExecutionContext<RefusalName<Contract, Name>, DataOf<Contract, Name>>,
+  context: ExecutionContext<RefusalName<Contract, Name>, DataOf<Contract, Name>, ObjectType<Contract>>,
 ) => IsDerived<Contract, Name> extends true ? unknown : OutputOf<Contract, Name> | Promise<OutputOf<Contract, Name>>;
 
 /** A derived read-only operation has no handler. */
