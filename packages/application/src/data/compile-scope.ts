@@ -63,8 +63,8 @@ export function compileScope(
 /** What a path leads to. */
 interface Source {
   readonly schema: JsonSchema;
-  /** It depends on an input that may be absent. */
-  readonly isOptional: boolean;
+  /** The optional inputs without which it has no value, as `{path}`. */
+  readonly needs: readonly string[];
   readonly isMany?: boolean;
   /** It comes from stored objects. */
   readonly isStored?: boolean;
@@ -80,7 +80,7 @@ interface Surroundings {
 class EntryCompiler {
   readonly #around: Surroundings;
   readonly #report: (message: string) => void;
-  #isOptional = false;
+  readonly #needs: string[] = [];
 
   constructor(around: Surroundings) {
     this.#around = around;
@@ -99,7 +99,8 @@ class EntryCompiler {
     const type = Object.hasOwn(this.#around.objects, name) ? this.#around.objects[name] : undefined;
     if (!type) return this.#refuse(`"${entry[kind]}" names no object type of the contract`);
     for (const key of ["when", "unless"] as const) this.#fromInput(key, entry[key]);
-    this.#isOptional = entry.when !== undefined || entry.unless !== undefined;
+    if (entry.when !== undefined) this.#needs.push(entry.when);
+    if (entry.unless !== undefined) this.#needs.push(`not ${entry.unless}`);
     const [own, schema] = this[kind](entry, type);
     if (entry.as !== undefined) this.#name(entry.as, schema);
     const { mode = "read", complete = false, as, when, unless } = entry;
@@ -117,7 +118,7 @@ class EntryCompiler {
     for (const part of template.ok ? template.value.parts : []) {
       const source = part.kind === "field" ? this.#source(`"${object}": {${part.path}}`, part.steps) : undefined;
       if (!source || part.kind !== "field") continue;
-      this.#isOptional ||= source.isOptional;
+      this.#needs.push(...source.needs);
       if (!isKeySchema(source.schema) || part.path === "$now")
         this.#report(`"${object}": {${part.path}} must be a string or an integer that names an object`);
       if (source.isStored && !type.linked) this.#report(`"${object}" is a reference and ${needsLink}`);
@@ -133,7 +134,7 @@ class EntryCompiler {
     if (!type.unique?.some((each) => each.length === fields.length && each.every((field) => fields.includes(field))))
       this.#report(`find needs unique: [${JSON.stringify(fields)}] on the object type ${type.type}`);
     for (const [field, source] of this.#filters(where, type)) {
-      this.#isOptional ||= source.isOptional;
+      this.#needs.push(...source.needs);
       if (source.isMany) this.#report(`where.${field}: find takes one value; use query for several`);
     }
     this.#requireExisting(mode);
@@ -145,9 +146,9 @@ class EntryCompiler {
     const filters = this.#filters(where, type);
     const order = entry.order ?? findIndex(type, Object.keys(where), undefined)?.[1].order;
     let combinations: string[][] = [[]];
-    for (const [field, { isOptional }] of filters.slice(0, 8))
+    for (const [field, { needs }] of filters.slice(0, 8))
       combinations = combinations.flatMap((fields) =>
-        isOptional ? [fields, [...fields, field]] : [[...fields, field]],
+        needs.some((each) => each !== entry.when) ? [fields, [...fields, field]] : [[...fields, field]],
       );
     if (filters.length === Object.keys(where).length)
       for (const by of combinations.filter((fields) => !findIndex(type, fields, order)))
@@ -198,7 +199,7 @@ class EntryCompiler {
     const source: Source | undefined =
       "steps" in expression
         ? this.#source(`${place}: ${value}`, expression.steps)
-        : { schema: { const: value }, isOptional: false };
+        : { schema: { const: value }, needs: [] };
     if (!source) return undefined;
     const items = itemsOf(target.value.schema);
     const [expected, got] = [typeNameOf(items ?? target.value.schema), typeNameOf(source.schema)];
@@ -235,7 +236,7 @@ class EntryCompiler {
     if (!RESULT_NAME.test(as)) this.#report(`as: "${as}" must be letters and digits`);
     else if (results.has(as) || fieldAt(input, [{ name: as, each: false }]).ok)
       this.#report(`as: "${as}" is already the name of an input field or an earlier entry`);
-    results.set(as, { schema, isOptional: this.#isOptional });
+    results.set(as, { schema, needs: this.#needs });
   }
 
   #refuse(message: string): undefined {
@@ -249,11 +250,12 @@ const listOf = (items: JsonSchema): JsonSchema => ({ type: "array", items });
 function sourceOf({ input, results }: Surroundings, steps: readonly PathStep[]): Result<Source, string> {
   const root = steps[0]?.name ?? "";
   const fromTicket = root.startsWith("$") ? TICKET_SCHEMAS[root] : undefined;
-  if (fromTicket) return ok({ schema: fromTicket, isOptional: false });
+  if (fromTicket) return ok({ schema: fromTicket, needs: [] });
   const result = results.get(root);
   const found = fieldAt(result ? { properties: { [root]: result.schema } } : input, steps);
   if (!found.ok) return fail(`${found.error} in ${result ? `the result "${root}"` : "the input or an earlier entry"}`);
   const isMany = steps.some(({ each }) => each);
   const { schema, isOptional } = found.value;
-  return ok({ schema, isOptional: result ? result.isOptional : isOptional, isMany, isStored: result !== undefined });
+  const needs = result?.needs ?? (isOptional ? [`{${steps.map(({ name }) => name).join(".")}}`] : []);
+  return ok({ schema, needs, isMany, isStored: result !== undefined });
 }
