@@ -161,6 +161,11 @@ export const furtherParts = [
     limitMs: 8 * minuteMs,
     run: clusterProgram("e2e/cluster/change-degrees.mjs", "change-degrees"),
   },
+  {
+    name: "degrees-staged",
+    limitMs: 10 * minuteMs,
+    run: clusterProgram("e2e/cluster/staged-degrees.mjs", "staged-degrees"),
+  },
   { name: "takeovers", limitMs: 15 * minuteMs, run: clusterProgram("e2e/cluster/takeovers.mjs", "takeovers") },
   {
     name: "manager-takeovers",

@@ -10,7 +10,7 @@ export type {
 } from "./generated/manager/client.ts";
 export type { ApiTokenRow } from "./manager/api-tokens.ts";
 export type { AttributionRow } from "./manager/attributions.ts";
-export type { AuditSearch } from "./manager/audit.ts";
+export type { AuditResult, AuditRowWithResult, AuditSearch } from "./manager/audit.ts";
 export type { AuditRow } from "./manager/audit-chain.ts";
 export * from "./manager/clients.ts";
 export * from "./manager/degrees.ts";

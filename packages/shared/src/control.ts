@@ -271,6 +271,8 @@ export type LogRecordsMessage = {
   readonly records: readonly Uint8Array[];
   /** So many there are by now. */
   readonly count: number;
+  /** The primary is about to stop: a backup should take the client address as soon as it is free. */
+  readonly isLeaving?: boolean;
 };
 
 /** Manager → regulator: a request under one of the cluster's own principals. */

@@ -160,6 +160,8 @@ export const feedEventSchema = z.discriminatedUnion("kind", [
     host: name,
     reason: quarantineReasonSchema,
     check: name,
+    /** The same for all requests with one operation and payload. */
+    payloadKey: hash.optional(),
   }),
   event("quarantine.changed", {
     requestId: hash,

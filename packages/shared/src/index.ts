@@ -20,6 +20,7 @@ export * from "./limits.ts";
 export * from "./messages/acceptance-test-server.ts";
 export * from "./messages/configuration-manager.ts";
 export * from "./messages/execution-server.ts";
+export * from "./messages/review.ts";
 export * from "./messages/state-master.ts";
 export * from "./messages/state-replica.ts";
 export * from "./messages/table.ts";

@@ -1,6 +1,6 @@
-/** `redoubt audit`: who did what, and whether the record of it is whole. */
+/** `redoubt audit`: who did what, and whether the record of it is intact. */
 import { readFileSync } from "node:fs";
-import type { Command } from "commander";
+import { type Command, Option } from "commander";
 import { type Administration, administer } from "../administration.ts";
 import { CommandFailure } from "../failure.ts";
 import { note, print, printJson, printTable } from "../output.ts";
@@ -12,6 +12,7 @@ interface FilterOptions extends CommonOptions {
   readonly text?: string;
   readonly who?: string;
   readonly action?: string;
+  readonly outcome?: "succeeded" | "refused" | "failed" | "unknown";
   readonly from?: string;
   readonly to?: string;
 }
@@ -22,11 +23,21 @@ const withFilters = (command: Command): Command =>
       .option("--text <words>", "somewhere in the entry")
       .option("--who <name>", "by this person; a part of the address is enough")
       .option("--action <action>", "such as quarantine or quarantine.release")
+      .addOption(
+        new Option("--outcome <outcome>", "how it ended").choices(["succeeded", "refused", "failed", "unknown"]),
+      )
       .option("--from <time>", "from this time on, such as 2026-03-01T12:00Z", readTime)
       .option("--to <time>", "before this time", readTime),
   );
 
-const filterOf = ({ text, who, action, from, to }: FilterOptions) => ({ text, actor: who, action, from, to });
+const filterOf = ({ text, who, action, outcome, from, to }: FilterOptions) => ({
+  text,
+  actor: who,
+  action,
+  outcome,
+  from,
+  to,
+});
 
 export function registerAudit(program: Command): void {
   const audit = program.command("audit").description("who did what");
@@ -43,13 +54,14 @@ export function registerAudit(program: Command): void {
     );
     if (json) return printJson(entries);
     printTable(
-      ["number", "at", "who", "did", "to", "reason"],
+      ["number", "at", "who", "action", "summary", "outcome", "reason"],
       entries.map((entry) => [
         String(entry.number),
         entry.at,
         `${entry.actor} (${entry.via})`,
         entry.action,
-        entry.subject,
+        entry.summary,
+        entry.error === null ? entry.outcome : `${entry.outcome}: ${entry.error}`,
         entry.reason ?? "",
       ]),
     );
@@ -68,7 +80,7 @@ export function registerAudit(program: Command): void {
   withCommonOptions(
     audit
       .command("verify")
-      .description("is the audit log whole? exit 1 if not")
+      .description("check that the audit log is intact; exit 1 if not")
       .option("--head <file>", "a copy of DATA/audit-head.json that was kept elsewhere", headIn),
   ).action(async (options: CommonOptions & Verification) => {
     const { head } = options;

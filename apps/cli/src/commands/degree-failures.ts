@@ -37,13 +37,16 @@ export function registerFailures(degree: Command): void {
       .addArgument(componentArgument())
       .description("have the manager raise the degree by itself when failures recommend it")
       .option("--faults-max <n>", "until so many faults are tolerated", wholeNumber(1))
-      .option("--off", "people decide again"),
+      .option("--off", "turn automatic scaling off"),
   ).action(async (component: ServerComponent, { data, json, faultsMax, off = false }: AutomaticOptions) => {
     if ((faultsMax === undefined) !== off)
       throw new CommandFailure("exactly one of --faults-max N and --off expected", 2);
     const order = { component, faultsMax: faultsMax ?? null };
     await administer(data, ({ degrees }) => degrees.automate.mutate(order));
     if (json) printJson(order);
-    else print(`${component}: ${off ? "people decide" : `raised by itself, up to ${faultsMax} faults tolerated`}`);
+    else
+      print(
+        `${component}: ${off ? "automatic scaling is off" : `automatic scaling is on, up to ${faultsMax} faults tolerated`}`,
+      );
   });
 }

@@ -21,8 +21,8 @@ interface TargetOptions extends CommonOptions {
 const withTarget = (command: Command): Command =>
   withCommonOptions(
     command
-      .option("--faults <n>", "faults to tolerate (components with a quorum)", wholeNumber(0))
-      .option("--count <n>", "number of servers (components without a quorum)", wholeNumber(0)),
+      .option("--faults <n>", "faults to tolerate", wholeNumber(0))
+      .option("--count <n>", "number of servers; 3, 5, 7 … for replicas and masters", wholeNumber(0)),
   );
 
 export function registerDegree(program: Command): void {
@@ -115,6 +115,7 @@ function printPlan(plan: Plan): void {
     `${plan.component}: ${plan.from.wanted} → ${plan.to.wanted} servers, faults tolerated ${plan.from.faultsToleratedByDesign} → ${plan.to.faultsToleratedByDesign}`,
   );
   for (const step of plan.steps) print(`  ${step.action} ${step.server} on ${step.node}: ${step.why}`);
+  for (const { sentence, remedy } of plan.blockers) note(`cannot be applied: ${sentence} ${remedy}`);
   for (const warning of plan.warnings) note(`warning: ${warning}`);
   print(`availability: ${plan.availability.sentence}\ndurability: ${plan.durability.sentence}`);
 }

@@ -75,7 +75,7 @@ const senderOptions = (command: Command, reason: string): Command =>
   withCommonOptions(
     command
       .addOption(new Option("--client", "a client is meant").conflicts("address"))
-      .option("--address", "an address is meant")
+      .option("--address", "an address or a network is meant")
       .option("--reason <text>", "why, for the audit log", reason),
   );
 
@@ -91,7 +91,9 @@ function registerOrders(hosts: Command): void {
     ...(options.forever ? { forMs: null } : options.for === undefined ? {} : { forMs: options.for }),
   });
   orderOptions(
-    hosts.command("block <name>").description("refuse everything from this client, or from this address"),
+    hosts
+      .command("block <name>")
+      .description("refuse everything from a client, an address, or a network such as 192.0.2.0/24"),
     "blocked from the command line",
   ).action(async (host: string, options: OrderOptions) => {
     const block = await administer(options.data, (administration) =>
@@ -103,7 +105,7 @@ function registerOrders(hosts: Command): void {
   orderOptions(
     hosts
       .command("allow <name>")
-      .description("onto the allow list: a client, an address, or an IPv4 network such as 192.0.2.0/24"),
+      .description("onto the allow list: a client, an address, or a network such as 192.0.2.0/24"),
     "allowed from the command line",
   ).action(async (host: string, options: OrderOptions) => {
     const entry = await administer(options.data, (administration) =>
@@ -125,7 +127,7 @@ function registerLifting(hosts: Command): void {
     );
     if (options.json) return printJson({ host, confirmedBy, lifted, stays });
     print(`${lifted.map(named).join(", ")} is unblocked (confirmed by ${confirmedBy.join(", ")})`);
-    if (stays.length > 0) print(`still blocked for the same request: ${stays.map(named).join(", ")}`);
+    if (stays.length > 0) print(`still blocked: ${stays.map(named).join(", ")}`);
   });
   senderOptions(
     hosts.command("disallow <name>").description("off the allow list; blocks count again"),

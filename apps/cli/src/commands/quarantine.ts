@@ -10,18 +10,14 @@ export function registerQuarantine(program: Command): void {
   const quarantine = program.command("quarantine").description("requests that carried an attack (log L1)");
   registerList(quarantine);
   registerShow(quarantine);
-  decision(
+  registerGroups(quarantine);
+  registerDecision(
     quarantine,
     "release",
-    "it was no attack: unblock, retract; what is held runs once, what was rejected only with --rerun",
-    (administration, request) => administration.quarantine.release.mutate(request),
+    "it was no attack: lift its blocks; a held request runs, a rejected one only with --rerun",
   );
-  decision(
-    quarantine,
-    "confirm",
-    "it was an attack: keep it rejected and its host blocked",
-    (administration, { requestId, reason }) => administration.quarantine.confirm.mutate({ requestId, reason }),
-  );
+  registerDecision(quarantine, "confirm", "confirm the attack: block its sender and keep a signature of its payload");
+  registerDecision(quarantine, "reopen", "undo a decision, so that the request can be reviewed again");
   registerSignatures(program);
 }
 
@@ -99,34 +95,97 @@ function registerSignatures(program: Command): void {
   );
 }
 
-interface Decision {
-  readonly requestId: string;
-  readonly reason: string;
-  readonly rerun: boolean;
+function registerGroups(quarantine: Command): void {
+  withCommonOptions(
+    quarantine
+      .command("groups")
+      .description("undecided requests, one line per payload")
+      .option("--limit <n>", "at most this many payloads", wholeNumber(1, 500), 100),
+  ).action(async (options: CommonOptions & { limit: number }) => {
+    const { groups } = await administer(options.data, (administration) =>
+      administration.quarantine.groups.query({ limit: options.limit, states: [...UNDECIDED] }),
+    );
+    if (options.json) return printJson(groups);
+    printTable(
+      ["first request", "operation", "requests", "clients", "signature", "last"],
+      groups.map(({ first, total, clients, signatureId, lastAt }) => [
+        shortened(first.requestId),
+        first.operation,
+        total,
+        clients.slice(0, 4).join(", ") + (clients.length > 4 ? ` and ${clients.length - 4} more` : ""),
+        signatureId ?? "",
+        lastAt,
+      ]),
+    );
+  });
 }
 
-type Decided = Awaited<ReturnType<Administration["quarantine"]["release"]["mutate"]>>;
+const UNDECIDED = ["new", "claimed", "waiting-second"] as const;
+const PAST = { release: "released", confirm: "confirmed", reopen: "reopened" } as const;
+type Decision = keyof typeof PAST;
 
-function decision(
-  parent: Command,
-  name: "release" | "confirm",
-  description: string,
-  decide: (administration: Administration, decision: Decision) => Promise<Decided>,
-): void {
+interface DecisionOptions extends CommonOptions {
+  readonly reason: string;
+  readonly rerun?: boolean;
+  readonly samePayload?: boolean;
+  readonly dryRun?: boolean;
+}
+
+function registerDecision(parent: Command, decision: Decision, description: string): void {
   const command = withCommonOptions(
     parent
-      .command(`${name} <requestId>`)
+      .command(`${decision} <requestId...>`)
       .description(description)
-      .option("--reason <text>", "why, for the audit log", `${name}d from the command line`),
+      .option("--reason <text>", "why, for the audit log", `${PAST[decision]} from the command line`)
+      .option("--same-payload", `also the other ${decision === "reopen" ? "" : "un"}decided requests with this payload`)
+      .option("--dry-run", "print what it would do, and change nothing"),
   );
-  if (name === "release") command.option("--rerun", "run the request again, under an id derived from this one", false);
-  command.action(async (given: string, options: CommonOptions & { reason: string; rerun?: boolean }) => {
-    const { reason, rerun = false } = options;
-    const decided = await administer(options.data, async (administration) =>
-      decide(administration, { requestId: await wholeRequestId(administration, given), reason, rerun }),
-    );
-    if (options.json) return printJson(decided);
-    print(`${shortened(decided.requestId)}: ${decided.state}`);
-    for (const effect of decided.effects) print(`  ${effect}`);
-  });
+  if (decision === "release")
+    command.option("--rerun", "run the request again, under an id derived from this one", false);
+  command.action((given: string[], options: DecisionOptions) =>
+    administer(options.data, async (administration) => {
+      const { quarantine } = administration;
+      const { reason, rerun = false, samePayload = false, dryRun, json } = options;
+      const requestIds = await requestsMeant(administration, decision, given, samePayload);
+      if (dryRun) {
+        const preview = await quarantine.preview.mutate({ decision, requestIds, rerun });
+        return json ? printJson(preview) : printEffects(requestIds, "nothing was changed (dry run)", preview.sentences);
+      }
+      if (given.length > 1 || samePayload) {
+        const done = await quarantine.decide.mutate({ decision, requestIds, rerun, reason });
+        return json ? printJson(done) : printEffects(done.requestIds, done.state, done.sentences);
+      }
+      const order = { requestId: requestIds.join(), reason };
+      const done = await (decision === "release"
+        ? quarantine.release.mutate({ ...order, rerun })
+        : quarantine[decision].mutate(order));
+      return json ? printJson(done) : printEffects(requestIds, done.state, done.effects);
+    }),
+  );
+}
+
+async function requestsMeant(
+  administration: Administration,
+  decision: Decision,
+  given: string[],
+  samePayload: boolean,
+): Promise<string[]> {
+  const meant = new Set<string>();
+  for (const part of given) {
+    const requestId = await wholeRequestId(administration, part);
+    meant.add(requestId);
+    if (!samePayload) continue;
+    for (const { requestId: other, state, onQuarantine } of (await administration.quarantine.item.query({ requestId }))
+      .samePayload) {
+      const isUndecided = UNDECIDED.some((each) => each === state);
+      const hasRun = state === "released" && onQuarantine === "hold";
+      if (decision === "reopen" ? !isUndecided && !hasRun : isUndecided) meant.add(other);
+    }
+  }
+  return [...meant];
+}
+
+function printEffects(requestIds: readonly string[], state: string, effects: readonly string[]): void {
+  print(`${requestIds.length === 1 ? shortened(requestIds.join()) : `${requestIds.length} requests`}: ${state}`);
+  for (const effect of effects) print(`  ${effect}`);
 }

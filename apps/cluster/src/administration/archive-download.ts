@@ -27,7 +27,7 @@ export async function sendArchive(
     const archive = await isolation.archive(url.slice(ARCHIVES_PATH.length));
     const { archiveId: subject, bytes, sha256 } = archive;
     const detail = JSON.stringify({ bytes, sha256 });
-    await audit.append({ actor, action: "isolation.export", subject, reason: null, detail });
+    await audit.append({ actor, action: "isolation.export", subject, reason: null, detail, outcome: "succeeded" });
     response.writeHead(200, {
       "content-type": "application/gzip",
       "content-length": bytes,

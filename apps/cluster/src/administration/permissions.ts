@@ -20,6 +20,7 @@ export const permissions = {
   "quarantine.release": reviewers,
   "quarantine.approve": ["approver"],
   "quarantine.confirm": reviewers,
+  "quarantine.reopen": reviewers,
   "host.unblock": ["approver", "admin"],
   "host.block": ["approver", "admin"],
   "host.allow": ["approver", "admin"],

@@ -9,11 +9,14 @@ import { isAllowed } from "./permissions.ts";
 export type ReleaseDecision = { kind: "release" } | { kind: "request-second" } | { kind: "refuse"; sentence: string };
 
 export function decideRelease(
-  item: Pick<QuarantineItem, "severity" | "state" | "who">,
+  item: Pick<QuarantineItem, "severity" | "state"> & { who: Pick<QuarantineItem["who"], "releaseRequestedBy"> },
   actor: Pick<Actor, "name" | "role">,
 ): ReleaseDecision {
   if (item.state === "released" || item.state === "confirmed" || item.state === "expired") {
-    return { kind: "refuse", sentence: `This request was already ${item.state}; a decision is taken once.` };
+    return {
+      kind: "refuse",
+      sentence: `This request was already ${item.state}; a decision is taken once, unless it is reopened.`,
+    };
   }
   if (item.severity === "low") return { kind: "release" };
   const requester = item.who.releaseRequestedBy;

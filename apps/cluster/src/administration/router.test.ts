@@ -1,7 +1,7 @@
 import { feedEventSchema } from "@redoubt/shared";
 import { beforeAll, describe, expect, it } from "vitest";
 import { MemoryFeed, recordingPort } from "../../fixtures/recording-port.ts";
-import { type Actor, AdministrationError, type QuarantineItem, type Role, roles } from "./index.ts";
+import { type Actor, AdministrationError, type QuarantineItem, type Role, roles, UnconfirmedOrder } from "./index.ts";
 import { eventPermissions, maySeeEvent, permissions } from "./permissions.ts";
 import { decideRelease } from "./release-policy.ts";
 import { administrationRouter } from "./router.ts";
@@ -10,7 +10,13 @@ import type { ProcedureMeta } from "./trpc.ts";
 const requestId = "ab".repeat(32);
 const person = (role: Role, name = `${role}@example.org`): Actor => ({ name, role, via: "console" });
 const low = { requestId, severity: "low", state: "new", who: { releaseRequestedBy: null } };
-const answers = { quarantineItem: async () => low as QuarantineItem };
+const mallory = { kind: "client", name: "mallory", wasBlocked: true, isBlocked: false };
+const decided = async () => ({ requestIds: [requestId], senders: [mallory], signatures: [], runs: [], sentences: [] });
+const answers = {
+  quarantineItem: async () => low as QuarantineItem,
+  quarantineConfirm: decided,
+  quarantineRelease: decided,
+};
 
 function callerFor(actor: Actor | null, recorded = recordingPort(answers)) {
   return {
@@ -103,6 +109,27 @@ describe("audit (I12)", () => {
     expect(calls).toEqual(["audit"]);
   });
 
+  it("records what a decision changed, and that it succeeded", async () => {
+    const { caller, endings } = callerFor(person("reviewer"));
+    await caller.quarantine.release({ requestId, reason: "false alarm" });
+    expect(endings).toEqual([{ outcome: "succeeded", summary: "Release request abababababab: unblocked mallory" }]);
+  });
+
+  it.each([
+    ["refused", new AdministrationError("conflict", "This plan has expired."), "This plan has expired."],
+    ["failed", new AdministrationError("unavailable", "https://hook.example/secret is down"), "••• is down"],
+    ["failed", new Error("password=hunter2"), "Internal error; see the manager's log."],
+    ["unknown", new UnconfirmedOrder(), new UnconfirmedOrder().message],
+  ])("records an order as %s, with its summary and the cause", async (outcome, thrown, error) => {
+    const port = recordingPort({
+      degreesSummaryOf: async () => "Replicas 3 → 5",
+      degreesApply: () => Promise.reject(thrown),
+    });
+    const { caller, endings } = callerFor(person("admin"), port);
+    await expect(caller.degrees.applyPlan({ planId: "p1", version: "1" })).rejects.toThrow();
+    expect(endings).toEqual([{ outcome, error, summary: "Replicas 3 → 5" }]);
+  });
+
   it("keeps verification codes out of the log", async () => {
     const own = recordingPort({ subscriptions: async () => [{ subscriptionId: "s1" } as never] });
     const { caller, audited } = callerFor(person("viewer"), own);
@@ -112,7 +139,12 @@ describe("audit (I12)", () => {
 
   it("audits every mutation that changes something", () => {
     const unaudited = procedures.filter(([, { _def }]) => _def.type === "mutation" && _def.meta?.audited !== true);
-    expect(unaudited.map(([path]) => path).sort()).toEqual(["audit.verify", "degrees.plan", "degrees.rollback"]);
+    expect(unaudited.map(([path]) => path).sort()).toEqual([
+      "audit.verify",
+      "degrees.plan",
+      "degrees.rollback",
+      "quarantine.preview",
+    ]);
   });
 });
 

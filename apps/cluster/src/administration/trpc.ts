@@ -2,11 +2,18 @@
  * The tRPC foundation of the administration interface: every procedure is built from `read` or `change`, and both check the
  * permission first, so there is no way to write one that forgets to. `change` records the request in the audit log after its input
  * was found valid and before the procedure's own code runs (I12); when the entry cannot be written, nothing happens.
+ * The outcome is added to the entry before the caller gets the answer.
  */
 import { initTRPC, TRPCError } from "@trpc/server";
 import superjson from "superjson";
 import { ZodError, type ZodType } from "zod";
-import { type Actor, AdministrationError, type AdministrationErrorCode } from "./data/actor.ts";
+import {
+  type Actor,
+  AdministrationError,
+  type AdministrationErrorCode,
+  type AuditEnding,
+  endingOf,
+} from "./data/actor.ts";
 import type { EventFeed } from "./feed.ts";
 import { deniedToTokens, isAllowed, type Permission, permissions } from "./permissions.ts";
 import type { AdministrationPort } from "./port.ts";
@@ -106,22 +113,45 @@ export function read(permission: Permission) {
 interface Described {
   subject: string;
   reason?: string | undefined;
+  /** One line for readers. The procedure can replace it with `ctx.summarise` once it knows what it did. */
+  summary?: string | undefined;
+}
+
+const endingOfError = ({ code, cause, message }: TRPCError): AuditEnding =>
+  cause instanceof AdministrationError || code === "INTERNAL_SERVER_ERROR"
+    ? endingOf(cause)
+    : { outcome: "refused", error: message };
+
+/** A test message reports its failure in an ordinary answer, and one that is queued or delayed has no outcome yet. */
+function endingOfAnswer(answer: unknown): AuditEnding {
+  const { deliveryId, state } = (answer ?? {}) as { deliveryId?: unknown; state?: unknown };
+  if (deliveryId === undefined || state === "sent") return { outcome: "succeeded" };
+  return { outcome: state === "failed" ? "failed" : "unknown", error: `The message is ${String(state)}.` };
 }
 
 /** A procedure that changes something: authorised, input checked, audited, and only then run. */
 export function change<Schema extends ZodType>(
   permission: Permission,
   schema: Schema,
-  describeChange: (input: Schema["_output"]) => Described,
+  describeChange: (input: Schema["_output"], port: AdministrationPort) => Described | Promise<Described>,
 ) {
   return guarded
     .meta({ permission, audited: true })
     .input(schema)
     .use(async ({ ctx, input, path, next }) => {
-      const { subject, reason } = describeChange(input as Schema["_output"]);
+      const { subject, reason = null, summary } = await describeChange(input as Schema["_output"], ctx.port);
       const detail = JSON.stringify(input, hideSecrets).slice(0, detailLengthMax);
-      await ctx.port.audit.append({ actor: ctx.actor, action: path, subject, reason: reason ?? null, detail });
-      return next();
+      const entry = await ctx.port.audit.append({ actor: ctx.actor, action: path, subject, reason, detail, summary });
+      let finalSummary = summary;
+      const summarise = (text: string): void => {
+        finalSummary = text;
+      };
+      const result = await next({ ctx: { summarise } });
+      await entry.finish({
+        ...(result.ok ? endingOfAnswer(result.data) : endingOfError(result.error)),
+        summary: finalSummary,
+      });
+      return result;
     });
 }
 

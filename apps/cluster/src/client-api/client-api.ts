@@ -95,6 +95,8 @@ export interface ClientApi {
   /** For connections from now on. */
   renewCertificate(certificate: ClientCertificate): void;
   /** Takes no more connections, ends the idle ones, and resolves when all are closed. */
+  /** Frees the address, and goes on serving the open connections for up to two seconds. */
+  drain(): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -112,6 +114,7 @@ export async function openClientApi(configuration: ClientApiConfiguration, ports
     port,
     respond: (exchange, answer) => exchanges.respond(exchange, answer),
     renewCertificate: (certificate) => server.renewCertificate(certificate),
+    drain: () => server.drain(),
     close: () => {
       const closed = server.close();
       exchanges.closeAll();

@@ -141,6 +141,10 @@ export class Connection {
     this.#advance();
   }
 
+  get isAnswering(): boolean {
+    return this.#line !== undefined;
+  }
+
   destroy(): void {
     this.#socket.destroy();
   }

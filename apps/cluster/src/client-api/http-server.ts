@@ -1,5 +1,6 @@
 /** Takes connections, as many as the limit allows, and looks now and then whether one of them takes too long. */
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
 import { problemResponse } from "@redoubt/protocol";
 import type { ClientCertificate } from "./certificate-files.ts";
 import { Connection, type ConnectionLimits, type ConnectionPorts } from "./connection.ts";
@@ -25,6 +26,9 @@ const REFUSED_CONNECTIONS_MAX = 256;
 const LOOK_MS = 1_000;
 /** After this long nobody is waited for when the server closes. */
 const CLOSING_MS = 1_000;
+/** The phases of a drain: the next process binds the address; clients are asked to reconnect; the last requests finish. */
+const DRAIN_MS = { rebind: 100, reconnect: 600, finish: 1_200 } as const;
+const DRAIN_POLL_MS = 10;
 
 const TOO_MANY = problemResponse("overloaded", {
   detail: "Too many connections are open. Nothing was done.",
@@ -101,6 +105,21 @@ export class HttpServer implements ConnectionPorts {
   onClosed(connection: Connection): void {
     this.#connections.delete(connection);
     this.#ports.onClosed(connection);
+  }
+
+  /** Stops listening, and lets the open connections end one by one, each after an answer. {@link close} ends the rest. */
+  async drain(): Promise<void> {
+    for (const server of this.#servers) server.close();
+    await sleep(DRAIN_MS.rebind);
+    this.isClosing = true;
+    await this.#until(() => this.#connections.size === 0, DRAIN_MS.reconnect);
+    for (const connection of this.#connections) connection.shutDown(NOT_TAKEN);
+    await this.#until(() => ![...this.#connections].some(({ isAnswering }) => isAnswering), DRAIN_MS.finish);
+  }
+
+  async #until(isDone: () => boolean, limitMs: number): Promise<void> {
+    const endsAt = performance.now() + limitMs;
+    while (!isDone() && performance.now() < endsAt) await sleep(DRAIN_POLL_MS);
   }
 
   /** Takes no more requests; resolves when all connections are closed. What is being answered must be answered at once. */

@@ -33,7 +33,8 @@ import { AgentsKeeper } from "../node/agents-keeper.ts";
 import { FiguresReader } from "../node/figures.ts";
 import { certifyHere, layDownKeys } from "../node/identity-files.ts";
 import { offerLifeLine } from "../node/life-line.ts";
-import { isSignedMembership, readMembership, writeMembership } from "../node/membership-file.ts";
+import { companionOrder, isSignedMembership, readMembership, writeMembership } from "../node/membership-file.ts";
+import { stopDatabaseOf } from "../node/removed-database.ts";
 import { ServerRunner } from "../node/server-runner.ts";
 import { SERVER_ENTRY, TLS_FILES } from "../runtime/data-layout.ts";
 import { IDENTITY_LOOK_MS, identityAge } from "../runtime/identity-renewal.ts";
@@ -205,8 +206,15 @@ class NodeAgent {
     for (const [name, runner] of this.#runners) {
       if (wanted.has(name)) continue;
       this.#runners.delete(name);
-      void runner.follow({ ...runner.order, desired: "stopped" });
+      void this.#remove(runner).catch((error: unknown) =>
+        this.#server.log.error({ server: name, error }, "stop failed"),
+      );
     }
+  }
+
+  async #remove(runner: ServerRunner): Promise<void> {
+    await runner.follow({ ...runner.order, desired: "stopped" });
+    if (!this.#runners.has(runner.order.server)) await stopDatabaseOf(runner.order, this.#server.layout.run);
   }
 
   /** Asks the manager until there is an answer, or nobody wants it any more. */
@@ -388,13 +396,3 @@ class NodeAgent {
 /** Two servers of a node may be started in the same millisecond: an incarnation alone names no process. */
 const processName = ({ server, incarnation }: { server: string; incarnation: string }): string =>
   `${server} ${incarnation}`;
-
-const companionOrder = (companion: MembershipMessage["companions"][number]): ServerOrder => ({
-  server: companion.name,
-  // It needs no certificate; the runner gives none to what certifies itself.
-  component: "configuration-manager",
-  port: 1,
-  desired: "running",
-  incarnation: companion.incarnation,
-  settings: companion.settings,
-});

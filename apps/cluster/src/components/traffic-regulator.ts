@@ -59,12 +59,13 @@ export async function runTrafficRegulator(environment: ServerEnvironment): Promi
   }
   const known = new Set(versions.hashes);
   const effectsOf = (operation: string) => versions.effectsOf(operation);
-  role = await PrimaryRegulator.start({ server, door, createCore, effectsOf, turn });
+  const primary = await PrimaryRegulator.start({ server, door, createCore, effectsOf, turn });
+  role = primary;
   for (const { regulated } of versions.all) if (!known.has(regulated.version)) role.loaded(regulated);
   if (!turn) await server.open(links);
   if (!door.isOpen) await door.open();
   door.serve(role.desk);
-  server.onStop(() => door.close());
+  server.onStop(() => (primary.announceLeaving() ? door.handOver() : door.close()));
   if (!turn) reportHealth();
 }
 

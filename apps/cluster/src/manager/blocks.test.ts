@@ -1,6 +1,6 @@
 import type { BlockedHost as BlockRow } from "@redoubt/database";
 import { describe, expect, test } from "vitest";
-import { chooseSender, tellLifted, tellStanding, toBlocks } from "./blocks.ts";
+import { chooseSender, parseRange, toBlocks } from "./blocks.ts";
 
 const at = new Date("2026-03-01T12:00:00Z");
 const row = (id: string, kind: "principal" | "address", value: string, requestId: string | null, minutes?: number) =>
@@ -53,18 +53,27 @@ describe("a name that is to be lifted", () => {
   });
 });
 
-describe("a decision says exactly", () => {
-  test("who is let in again, and who stays out for another reason", () => {
-    expect(tellLifted(rows, rows.slice(2))).toEqual([
-      "No longer blocked: client mallory.",
-      "Still blocked for other reasons: address 198.51.100.7.",
-    ]);
-    expect(tellLifted(rows, rows)).toEqual(["Nobody is let in again by it."]);
+describe("a network", () => {
+  test.each([
+    ["198.51.100.77/24", "198.51.100.0/24"],
+    ["198.51.100.77/32", "198.51.100.77"],
+    ["2001:DB8:1:ff::5/48", "2001:db8:1:0::/48"],
+    ["2001:db8::5/128", "2001:db8:0:0::/64"],
+    ["user:ada", undefined],
+  ])("%s is spelled %s", (text, name) => {
+    expect(parseRange(text)).toBe(name);
   });
 
-  test("who stays blocked because of the request, also when some of it was lifted by hand before", () => {
-    expect(tellStanding(rows, "a")).toBe("Stays blocked because of it: client mallory, address 198.51.100.7.");
-    expect(tellStanding(rows.slice(1), "a")).toBe("Stays blocked because of it: address 198.51.100.7.");
-    expect(tellStanding(rows, "c")).toBe("Nobody is blocked because of it any more.");
+  test.each(["0.0.0.0/0", "10.0.0.0/33", "10.0.0.0/", "10.0.0.0/8/8", "::/0", "::ffff:10.0.0.0/24"])(
+    "%s is refused",
+    (text) => {
+      expect(() => parseRange(text)).toThrow(/^host: .*expected/);
+    },
+  );
+
+  test("is lifted by any spelling of it, and not by an address in it", () => {
+    const blocked = [{ kind: "address", name: "198.51.100.0/24" }] as const;
+    expect(chooseSender(blocked, { host: "198.51.100.9/24" }, "blocked")).toEqual(blocked[0]);
+    expect(() => chooseSender(blocked, { host: "198.51.100.0" }, "blocked")).toThrow("nothing of this name");
   });
 });

@@ -6,8 +6,14 @@
 import { randomUUID } from "node:crypto";
 import { isIP } from "node:net";
 import type { BlockedHost as BlockRow, ManagerOpening } from "@redoubt/database";
-import { isExempt, isWithinAny, normaliseAddress } from "@redoubt/protocol";
-import { anonymousAddressOf, anonymousPrincipal, isUserPrincipal, type RegulatorFact } from "@redoubt/shared";
+import { covers, exemptWithin, normaliseAddress, normaliseRange } from "@redoubt/protocol";
+import {
+  anonymousAddressOf,
+  anonymousPrincipal,
+  isUserPrincipal,
+  type RegulatorFact,
+  type ReviewDecision,
+} from "@redoubt/shared";
 import { z } from "zod";
 import {
   type Actor,
@@ -16,15 +22,19 @@ import {
   type Block,
   type BlockedHost,
   type Blocks as BlocksShown,
+  type DecisionPreview,
   type SenderName,
   type Signature,
   type Unblocked,
 } from "../administration/index.ts";
+import { describeEffects } from "./administration-port/review-sentences.ts";
 import type { ManagerDatabase } from "./database.ts";
 import type { RegulatorLink } from "./regulator-link.ts";
 
 const SETTING = "screening.allowed";
 const ALLOWED_MAX = 200;
+/** The shortest prefixes: anything larger is more likely a typing error than a network. */
+const PREFIX_MIN = { 4: 8, 6: 16 } as const;
 const allowedSchema = z.array(
   z.object({
     kind: z.enum(["client", "address"]),
@@ -79,9 +89,8 @@ export class Blocks {
     return this.#allowedNow.flatMap((entry) => (entry.kind === kind ? [entry.name] : []));
   }
 
-  #isAllowed({ kind, name }: SenderName): boolean {
-    const names = this.#namesAllowed(kind);
-    return kind === "client" ? names.includes(name) : isWithinAny(name, names);
+  #isAllowed(sender: SenderName): boolean {
+    return isCoveredBy(this.#allowedNow, sender);
   }
 
   /** What was learned from attacks. */
@@ -118,22 +127,31 @@ export class Blocks {
   async unblock({ host, kind }: Named, actor: Actor): Promise<Unblocked> {
     const rows = await this.rows();
     const sender = chooseSender(rows.map(senderOf), { host, kind }, "blocked");
-    const isLifted = (row: BlockRow): boolean => isSame(senderOf(row), sender);
-    const causes = new Set(rows.filter(isLifted).flatMap(({ requestId }) => requestId ?? []));
-    const others = rows.filter((row) => !isLifted(row) && row.requestId !== null && causes.has(row.requestId));
-    const order = `${randomUUID()}/${actor.name}`;
-    const isDone = (fact: RegulatorFact): boolean => fact.kind === "hostUnblocked" && fact.by === order;
-    await this.#parts.regulator.order(order, { kind: "unblock", ...toOrder(sender) }, isDone);
-    return { confirmedBy: [this.#parts.regulator.name], lifted: [sender], stays: distinct(others.map(senderOf)) };
+    await this.#parts.regulator.decide({ kind: "unblock", ...toOrder(sender) }, actor.name);
+    const stays = distinct([...blockedWith(sender, rows), ...networksAround(sender, rows)]);
+    return { confirmedBy: [this.#parts.regulator.name], lifted: [sender], stays };
+  }
+
+  /** What {@link unblock} would do. */
+  async previewUnblock(named: Named): Promise<DecisionPreview> {
+    const rows = await this.rows();
+    const sender = chooseSender(rows.map(senderOf), named, "blocked");
+    const decision: ReviewDecision = { kind: "unblock", ...toOrder(sender) };
+    const preview = describeEffects(decision, await this.#parts.regulator.preview(decision));
+    const networks = networksAround(sender, rows).map(({ name }) => `It lies in the blocked network ${name}.`);
+    const others = blockedWith(sender, rows).map(({ kind, name }) => `${kind} ${name}`);
+    const stay = others.length === 0 ? [] : [`Stays blocked for the same request: ${others.join(", ")}.`];
+    return { ...preview, sentences: [...preview.sentences, ...networks, ...stay] };
   }
 
   /** A later order about the same name replaces an earlier one. */
   async block({ host, kind, reason, forMs }: Order, actor: Actor): Promise<Block> {
     const sender = await this.#senderFor({ host, kind });
-    if (sender.kind === "address" && isExempt(sender.name, this.#parts.exemptAddresses))
+    const exempt = sender.kind === "address" ? exemptWithin(sender.name, this.#parts.exemptAddresses) : undefined;
+    if (exempt !== undefined)
       throw new AdministrationError(
         "refused",
-        `host: ${sender.name} belongs to this machine or to a node of the cluster; a block of it would shut out the cluster itself.`,
+        `host: ${sender.name} ${covers(exempt, sender.name) ? "belongs" : `contains ${exempt}, which belongs`} to this machine, a trusted proxy or a node of the cluster; a block of it would shut out the cluster itself.`,
         "host",
       );
     if (this.#isAllowed(sender))
@@ -153,7 +171,9 @@ export class Blocks {
 
   /** Onto the allow list: no block keeps this client or address out, and requests are judged as ever. */
   async allow({ host, kind, reason, forMs }: Order, actor: Actor): Promise<AllowedSender> {
-    const sender = await this.#senderFor({ host, kind }, true);
+    const found = await this.#senderFor({ host, kind });
+    // An IPv4 network stays on the list as it was typed.
+    const sender = found.kind === "address" && /^[\d.]+\//.test(host) ? { ...found, name: host } : found;
     const others = this.#allowedNow.filter((each) => !isSame(each, sender));
     if (others.length >= ALLOWED_MAX)
       throw new AdministrationError("refused", `The allow list holds ${ALLOWED_MAX} entries; take some off first.`);
@@ -164,16 +184,31 @@ export class Blocks {
     return entry;
   }
 
-  async disallow({ host, kind }: Named, actor: Actor): Promise<Unblocked> {
-    const allowed = this.#allowedNow;
-    const sender = chooseSender(allowed, { host, kind }, "on the allow list");
-    const letIn = (await this.show()).blocks.filter(({ isAllowed }) => isAllowed);
-    await this.#save(
-      allowed.filter((each) => !isSame(each, sender)),
-      actor.name,
-    );
-    const stays = letIn.map(nameOnly).filter((each) => !this.#isAllowed(each));
+  async disallow(named: Named, actor: Actor): Promise<Unblocked> {
+    const { sender, rest, stays } = await this.#planDisallow(named);
+    await this.#save(rest, actor.name);
     return { confirmedBy: [this.#parts.regulator.name], lifted: [sender], stays };
+  }
+
+  /** What {@link disallow} would do. */
+  async previewDisallow(named: Named): Promise<Pick<DecisionPreview, "sentences">> {
+    const names = (await this.#planDisallow(named)).stays.map(({ kind, name }) => `${kind} ${name}`);
+    return {
+      sentences: [
+        names.length === 0 ? "No block takes effect because of this." : `Blocked again at once: ${names.join(", ")}.`,
+      ],
+    };
+  }
+
+  /** `stays`: who is blocked once the entry is gone, by a block of its own or of a network around it. */
+  async #planDisallow(named: Named): Promise<{ sender: SenderName; rest: AllowedSender[]; stays: SenderName[] }> {
+    const allowed = this.#allowedNow;
+    const sender = chooseSender(allowed, named, "on the allow list");
+    const rest = allowed.filter((each) => !isSame(each, sender));
+    const rows = await this.rows();
+    const inNetwork = networksAround(sender, rows).length > 0 ? [sender] : [];
+    const reached = [...rows.map(senderOf).filter((each) => isCoveredBy([sender], each)), ...inNetwork];
+    return { sender, rest, stays: distinct(reached).filter((each) => !isCoveredBy(rest, each)) };
   }
 
   /** Resolves when the regulator has taken it in: what is answered after its configuration was sent was asked after it. */
@@ -186,15 +221,15 @@ export class Blocks {
   }
 
   /** Somebody who need not be known yet: an address by its form, an end user by its prefix, else a client that exists. */
-  async #senderFor({ host, kind }: Named, mayBeNetwork = false): Promise<SenderName> {
-    const [address = "", bits] = host.split("/");
-    const isNetwork = mayBeNetwork && bits !== undefined && isIP(address) === 4 && /^([89]|[12]\d|3[0-2])$/.test(bits);
-    if (kind !== "client" && (isIP(host) !== 0 || isNetwork))
-      return { kind: "address", name: isNetwork ? host : normaliseAddress(host) };
-    if (kind === "address") {
-      const expected = mayBeNetwork ? "an IP address, or an IPv4 network such as 192.0.2.0/24," : "an IP address";
-      throw new AdministrationError("invalid", `host: ${expected} expected.`, "host");
-    }
+  async #senderFor({ host, kind }: Named): Promise<SenderName> {
+    const range = kind === "client" ? undefined : parseRange(host);
+    if (range !== undefined) return { kind: "address", name: range };
+    if (kind === "address")
+      throw new AdministrationError(
+        "invalid",
+        "host: an IP address, or a network such as 192.0.2.0/24, expected.",
+        "host",
+      );
     if (isUserPrincipal(host)) return { kind: "client", name: host };
     const anonymous = anonymousAddressOf(host);
     if (anonymous !== undefined && isIP(anonymous.replace(/\/64$/, "")) !== 0)
@@ -215,15 +250,61 @@ const isSame = (one: SenderName, other: SenderName): boolean => one.kind === oth
 const toOrder = ({ kind, name }: SenderName): { readonly principal?: string; readonly address?: string } =>
   kind === "client" ? { principal: name } : { address: name };
 
-export const distinct = (senders: readonly SenderName[]): SenderName[] =>
+/** The other names that are blocked because of this one's requests. */
+function blockedWith(sender: SenderName, rows: readonly BlockRow[]): SenderName[] {
+  const isOwn = (row: BlockRow): boolean => isSame(senderOf(row), sender);
+  const causes = new Set(rows.filter(isOwn).flatMap(({ requestId }) => requestId ?? []));
+  return distinct(rows.filter((row) => !isOwn(row) && causes.has(row.requestId ?? "")).map(senderOf));
+}
+
+const isCoveredBy = (entries: readonly SenderName[], { kind, name }: SenderName): boolean =>
+  entries.some((entry) => entry.kind === kind && (kind === "client" ? entry.name === name : covers(entry.name, name)));
+
+const networksAround = ({ kind, name }: SenderName, rows: readonly BlockRow[]): SenderName[] =>
+  distinct(
+    rows
+      .map(senderOf)
+      .filter(
+        (other) =>
+          kind === "address" &&
+          other.kind === kind &&
+          normaliseRange(other.name) !== normaliseRange(name) &&
+          covers(other.name, name),
+      ),
+  );
+
+/** An address or a network in its one spelling; undefined when the text does not begin with an address. */
+export function parseRange(text: string): string | undefined {
+  const [address = "", bits, ...rest] = text.split("/");
+  const family = isIP(address) === 0 ? undefined : isIP(address) === 4 ? 4 : 6;
+  if (family === undefined) return undefined;
+  const [min, max] = [PREFIX_MIN[family], family === 4 ? 32 : 128];
+  const isMapped = family === 6 && !normaliseRange(address).includes(":");
+  if (bits !== undefined && isMapped)
+    throw new AdministrationError(
+      "invalid",
+      "host: an IPv4 network in its IPv4 form expected, such as 192.0.2.0/24.",
+      "host",
+    );
+  if (bits !== undefined && (rest.length > 0 || !/^\d{1,3}$/.test(bits) || Number(bits) < min || Number(bits) > max))
+    throw new AdministrationError(
+      "invalid",
+      `host: a prefix length from ${min} to ${max} expected for IPv${family}.`,
+      "host",
+    );
+  return normaliseRange(text);
+}
+
+const distinct = (senders: readonly SenderName[]): SenderName[] =>
   senders.filter((sender, index) => senders.findIndex((other) => isSame(other, sender)) === index);
 
 /** The one of these that is meant. A client may be named like an address: then the kind has to be said. */
 export function chooseSender(among: readonly SenderName[], { host, kind }: Named, state: string): SenderName {
   const isMeant = (sender: SenderName): boolean =>
     (kind === undefined || kind === sender.kind) &&
-    (sender.name === host || (sender.kind === "address" && sender.name === normaliseAddress(host)));
-  const [found, other] = distinct(among.filter(isMeant).map(nameOnly));
+    (sender.name === host || (sender.kind === "address" && normaliseRange(sender.name) === normaliseRange(host)));
+  const meant = distinct(among.filter(isMeant).map(nameOnly));
+  const [found, other] = meant.some(({ name }) => name === host) ? meant.filter(({ name }) => name === host) : meant;
   if (!found) throw new AdministrationError("not-found", `host: nothing of this name is ${state}.`, "host");
   if (other)
     throw new AdministrationError(
@@ -275,26 +356,4 @@ function groupBlocks(blocks: readonly BlockRow[]): BlockedHost[] {
       reason: first.reason,
     };
   });
-}
-
-const words = ({ kind, name }: SenderName): string => `${kind} ${name}`;
-
-/** For people: what a decision about a request changed, by what stood before and after it. */
-export function tellLifted(before: readonly BlockRow[], after: readonly BlockRow[]): string[] {
-  const left = new Set(after.map(({ id }) => id));
-  const lifted = distinct(before.filter(({ id }) => !left.has(id)).map(senderOf));
-  const still = lifted.filter((sender) => after.some((row) => isSame(senderOf(row), sender)));
-  const free = lifted.filter((sender) => !still.includes(sender));
-  return [
-    free.length === 0 ? "Nobody is let in again by it." : `No longer blocked: ${free.map(words).join(", ")}.`,
-    ...(still.length === 0 ? [] : [`Still blocked for other reasons: ${still.map(words).join(", ")}.`]),
-  ];
-}
-
-/** For people: who stays blocked because of a request. */
-export function tellStanding(rows: readonly BlockRow[], requestId: string): string {
-  const standing = distinct(rows.filter((row) => row.requestId === requestId).map(senderOf));
-  return standing.length === 0
-    ? "Nobody is blocked because of it any more."
-    : `Stays blocked because of it: ${standing.map(words).join(", ")}.`;
 }

@@ -37,7 +37,12 @@ beforeEach(async () => {
     },
     log: quietLog,
   });
-  advice.start({ append: async ({ action, reason }) => void done.push(`audit ${action}: ${reason}`) });
+  advice.start({
+    append: async ({ action, reason }) => {
+      done.push(`audit ${action}: ${reason}`);
+      return { finish: async () => undefined };
+    },
+  });
   // This test looks when it wants to.
   advice.close();
 });

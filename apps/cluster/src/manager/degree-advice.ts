@@ -23,9 +23,10 @@ import {
   type FailureStatistics,
 } from "../administration/index.ts";
 import type { ClusterFile } from "../launch/cluster-file.ts";
-import type { AuditLog } from "./administration-port/audit.ts";
+import { type AuditLog, audited } from "./administration-port/audit.ts";
 import type { ManagerDatabase } from "./database.ts";
 import { maximumOf } from "./degree-answers.ts";
+import { planSummary } from "./degree-answers.ts";
 import type { Degrees } from "./degrees.ts";
 import { sumFailures } from "./failure-sums.ts";
 import type { Incidents } from "./incidents.ts";
@@ -172,7 +173,7 @@ export class DegreeAdvice {
       this.#tellSlots(degree.component, isMore ? advice : undefined);
       const faults = Math.min(advice.faults, automatic[degree.component] ?? 0);
       if (isMore && faults > degree.faultsToleratedByDesign && !degrees.isChanging)
-        await this.#raise(degree.component, faults, advice.sentence);
+        await this.#raise(degree, faults, advice.sentence);
     }
   }
 
@@ -186,7 +187,7 @@ export class DegreeAdvice {
     tellMissingSlots(incidents, `nodes-needed:${component}`, needed, advice?.sentence);
   }
 
-  async #raise(component: FeedComponent, faults: number, because: string): Promise<void> {
+  async #raise({ component, wanted }: DegreeDetail, faults: number, because: string): Promise<void> {
     const { degrees, log } = this.#parts;
     const actor = policies.failures;
     const [blocker] = degrees.planningFor(component, this.#countFor(component, faults)).blockers;
@@ -196,8 +197,9 @@ export class DegreeAdvice {
     }
     const { planId, version } = await degrees.plan({ component, unit: "faults", target: faults }, actor);
     const detail = JSON.stringify({ planId, component, faults });
-    await this.#audit.append({ actor, action: "degrees.applyPlan", subject: planId, reason: because, detail });
-    await degrees.apply({ planId, version }, actor);
+    const summary = planSummary(component, wanted, this.#countFor(component, faults));
+    const record = { actor, action: "degrees.applyPlan", subject: planId, reason: because, detail, summary };
+    await audited(this.#audit, record, () => degrees.apply({ planId, version }, actor));
   }
 }
 

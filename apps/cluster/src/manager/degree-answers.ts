@@ -1,12 +1,14 @@
 /** Degrees and plans as people are shown them. */
 import type { Degree, DegreePlan as PlanRow } from "@redoubt/database";
-import type { DegreePlanning, ServerComponent } from "@redoubt/protocol";
+import { type DegreePlanning, keepsState, type ServerComponent } from "@redoubt/protocol";
 import type { FeedComponent } from "@redoubt/shared";
 import { z } from "zod";
-import type { DegreePlan } from "../administration/index.ts";
+import { AdministrationError, type DegreePlan } from "../administration/index.ts";
 import { serversMax } from "../runtime/ports.ts";
 
 const COUNT_MAX = 16;
+/** The smallest group that tolerates a fault. */
+const STATE_COUNT_MIN = 3;
 /** Starting a process, its certificate, its first report. */
 const START_ESTIMATE_MS = 3_000;
 const STOP_ESTIMATE_MS = 1_500;
@@ -14,6 +16,21 @@ const STOP_ESTIMATE_MS = 1_500;
 const planningSchema = z.custom<DegreePlanning>((value) => typeof value === "object" && value !== null);
 
 export const maximumOf = (component: ServerComponent): number => Math.min(COUNT_MAX, serversMax(component));
+
+const TITLES: Readonly<Record<FeedComponent, string>> = {
+  "traffic-regulator": "Traffic regulators",
+  "execution-server": "Execution servers",
+  "acceptance-test-server": "Acceptance test servers",
+  "state-replica": "Replicas",
+  "state-master": "Masters",
+  "configuration-manager": "Configuration managers",
+};
+
+export const componentTitle = (component: FeedComponent): string => TITLES[component];
+
+/** For the audit log: "Replicas 3 → 5". */
+export const planSummary = (component: FeedComponent, from: number, to: number): string =>
+  `${TITLES[component]} ${from} → ${to}`;
 
 export const deciderOf = (row: Degree | undefined): "person" | "policy" | "file" =>
   row?.deciderKind === "person" || row?.deciderKind === "policy" ? row.deciderKind : "file";
@@ -39,4 +56,20 @@ export function toPlan(row: PlanRow, planning: DegreePlanning, bytesToCopy: numb
     blockers: [...blockers],
     expiresAt: row.expiresAt.toISOString(),
   };
+}
+
+export function checkTarget(component: ServerComponent, target: number): void {
+  const maximum = maximumOf(component);
+  if (keepsState(component) && (target % 2 === 0 || target < STATE_COUNT_MIN))
+    throw new AdministrationError(
+      "invalid",
+      `${component}: an odd number from ${STATE_COUNT_MIN} on expected, since ${STATE_COUNT_MIN} tolerate one fault, 5 two and so on; not ${target}.`,
+      "target",
+    );
+  if (target < 1 || target > maximum)
+    throw new AdministrationError(
+      "invalid",
+      `${component}: 1 to ${maximum} servers are possible, not ${target}.`,
+      "target",
+    );
 }

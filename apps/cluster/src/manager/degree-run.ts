@@ -3,7 +3,7 @@
  * watched until as many work, and count, as shall. Progress is what is observed, never the wish.
  */
 import type { DegreePlan as PlanRow } from "@redoubt/database";
-import { keepsState, type ServerComponent } from "@redoubt/protocol";
+import { keepsState, type ServerComponent, stagesOf } from "@redoubt/protocol";
 import type { DegreeChangeState, FeedComponent, ServerName } from "@redoubt/shared";
 import type { DegreeChange } from "../administration/index.ts";
 import type { ManagerDatabase } from "./database.ts";
@@ -23,17 +23,19 @@ export interface DegreeRunParts {
   readonly seating: Pick<Seating, "release" | "endRelease" | "waitsFor">;
   readonly live: () => number;
   readonly leaving: () => readonly ServerName[];
-  readonly place: () => Promise<void>;
+  readonly place: (size: number) => Promise<void>;
 }
 
 export class DegreeRun {
   readonly #parts: DegreeRunParts | undefined;
   #change: DegreeChange;
   #isClosed = false;
+  readonly #sizeReached: number;
 
   /** @param parts undefined: shows a change of the past */
   constructor(row: PlanRow, parts: DegreeRunParts | undefined) {
     this.#parts = parts;
+    this.#sizeReached = sizeReached(row);
     const { detail, live } = progressOf(row);
     this.#change = {
       changeId: row.id,
@@ -97,14 +99,12 @@ export class DegreeRun {
         await pause(DRAIN_MS);
         await this.#until(() => parts.seating.waitsFor(component));
       }
+      const { previous, wanted, stepsTotal } = this.#change;
+      for (const size of stagesOf(component, previous, wanted))
+        if (size === wanted || size >= this.#sizeReached) await this.#reach(parts, size);
       if (this.#isClosed) return;
-      this.#progress("placing servers");
-      await parts.place();
-      await this.#until(async () => this.#missing() ?? parts.seating.waitsFor(component));
-      if (this.#isClosed) return;
-      const { stepsTotal, wanted } = this.#change;
       this.#change = { ...this.#change, live: wanted, stepsDone: stepsTotal };
-      await this.end("done", `${wanted} of ${wanted} work`);
+      await this.end("done", `${wanted} of ${wanted} up`);
     } catch (error) {
       await this.end("failed", error instanceof Error ? error.message : String(error));
     } finally {
@@ -112,10 +112,19 @@ export class DegreeRun {
     }
   }
 
-  #missing(): string | undefined {
-    const live = this.#parts?.live() ?? 0;
-    const { wanted } = this.#change;
-    return live === wanted ? undefined : `${live} of ${wanted} work`;
+  async #reach(parts: DegreeRunParts, size: number): Promise<void> {
+    const { changeId, component, previous, wanted } = this.#change;
+    // Recorded first: the next manager must not place fewer servers than may already be members.
+    if (wanted > previous && !this.#isClosed)
+      await parts.database.persistently((store) =>
+        store.degrees.changePlan(changeId, ["running"], { progress: { size } }),
+      );
+    if (this.#isClosed) return;
+    this.#progress(size === wanted ? "placing servers" : `growing to ${size} servers first`);
+    await parts.place(size);
+    await this.#until(async () =>
+      parts.live() === size ? parts.seating.waitsFor(component as ServerComponent) : `${parts.live()} of ${size} up`,
+    );
   }
 
   /** Resolves when nothing is waited for any more, or this change was closed. Fails after a limit. */
@@ -164,4 +173,11 @@ const stateOf = (state: string): DegreeChangeState =>
 function progressOf({ progress }: PlanRow): { detail: string; live: number } {
   const { detail, live } = (progress ?? {}) as { detail?: unknown; live?: unknown };
   return { detail: typeof detail === "string" ? detail : "", live: typeof live === "number" ? live : 0 };
+}
+
+/** How many servers a running change had placed when it last recorded its progress. */
+export function sizeReached({ progress, fromCount, toCount }: PlanRow): number {
+  const { size } = (progress ?? {}) as { size?: unknown };
+  // A single stage may be placed without a record of it, as older versions did.
+  return typeof size === "number" ? size : toCount === fromCount + 2 ? toCount : fromCount;
 }

@@ -29,8 +29,8 @@ import {
 } from "../administration/index.ts";
 import type { ClusterFile } from "../launch/cluster-file.ts";
 import type { ManagerDatabase } from "./database.ts";
-import { deciderOf, maximumOf, toPlan } from "./degree-answers.ts";
-import { DegreeRun } from "./degree-run.ts";
+import { checkTarget, deciderOf, maximumOf, planSummary, toPlan } from "./degree-answers.ts";
+import { DegreeRun, sizeReached } from "./degree-run.ts";
 import type { ManagerFeed } from "./feed.ts";
 import type { Incidents } from "./incidents.ts";
 import type { Membership } from "./membership.ts";
@@ -40,8 +40,6 @@ import type { Registry } from "./registry.ts";
 import type { Seating } from "./seating.ts";
 import { StandIns } from "./stand-ins.ts";
 
-/** The smallest group that tolerates a fault. */
-const STATE_COUNT_MIN = 3;
 const PLAN_LIFETIME_MS = 10 * 60_000;
 
 export interface DegreesParts {
@@ -69,7 +67,7 @@ export class Degrees {
   readonly #parts: DegreesParts;
   /** Changes being carried out, by component. */
   readonly #running = new Map<FeedComponent, DegreeRun>();
-  /** Servers that leave their group are still needed: so many stay placed until they are let go. */
+  /** The size that a group keeps for now: until the servers that leave are out, or until a stage of its growth is complete. */
   readonly #held = new Map<string, number>();
   readonly standIns = new StandIns(this);
 
@@ -104,12 +102,12 @@ export class Degrees {
 
   #wantRows(rows: ManagerOpening["degrees"]): void {
     this.standIns.take(rows);
-    const counts = rows.map(({ component, wanted }) => [component, Math.max(wanted, this.#held.get(component) ?? 0)]);
+    const counts = rows.map(({ component, wanted }) => [component, this.#held.get(component) ?? wanted]);
     this.#want(Object.fromEntries(counts));
   }
 
-  #hold({ component, fromCount, toCount }: PlanRow): void {
-    if (toCount < fromCount && keepsState(component as ServerComponent)) this.#held.set(component, fromCount);
+  #hold(plan: PlanRow): void {
+    if (keepsState(plan.component as ServerComponent)) this.#held.set(plan.component, sizeReached(plan));
   }
 
   /** Before the database is there, a new cluster starts with what its file says. */
@@ -198,19 +196,7 @@ export class Degrees {
     this.#refuseFixed(component);
     const target =
       request.unit === "count" ? request.target : countForFaults(component, request.target, this.#isCollocated);
-    const maximum = maximumOf(component);
-    if (keepsState(component) && (target % 2 === 0 || target < STATE_COUNT_MIN))
-      throw new AdministrationError(
-        "invalid",
-        `${component}: an odd number from ${STATE_COUNT_MIN} on expected, since ${STATE_COUNT_MIN} tolerate one fault, 5 two and so on; not ${target}.`,
-        "target",
-      );
-    if (target < 1 || target > maximum)
-      throw new AdministrationError(
-        "invalid",
-        `${component}: 1 to ${maximum} servers are possible, not ${target}.`,
-        "target",
-      );
+    checkTarget(component, target);
     const planning = this.planningFor(component, target);
     const row = await this.#parts.database.answering(async (store) => {
       const degree = await store.degrees.get(component);
@@ -268,6 +254,13 @@ export class Degrees {
         ? `${started.error.current.decidedBy} changed this degree to ${started.error.current.wanted} meanwhile; plan again.`
         : "This component has no degree.";
     throw new AdministrationError("conflict", text);
+  }
+
+  async summaryOf(planId: string): Promise<string> {
+    const row = await this.#parts.database.answering((store) => store.degrees.plan(planId));
+    return row
+      ? planSummary(row.component as FeedComponent, row.fromCount, row.toCount)
+      : `Unknown degree plan ${planId}`;
   }
 
   get isChanging(): boolean {
@@ -362,8 +355,9 @@ export class Degrees {
         const leaving = byNumber(membership.of(component)).slice(row.toCount);
         return leaving.map(({ server }) => server);
       },
-      place: () => {
-        this.#held.delete(component);
+      place: (size) => {
+        if (size === row.toCount) this.#held.delete(component);
+        else this.#held.set(component, size);
         return this.place();
       },
     });

@@ -6,7 +6,7 @@
  * recorded when a manager was killed appears once.
  */
 import { createHash } from "node:crypto";
-import type { ManagerOpening, ManagerStore, NewQuarantinedRequest } from "@redoubt/database";
+import { type ManagerOpening, type ManagerStore, type NewQuarantinedRequest, payloadKeyOf } from "@redoubt/database";
 import { nameText, orderedBy, outcomeOfFact, quarantineReasonOf } from "@redoubt/protocol";
 import { type NumberedFact, quarantineStateSchema, type RegulatorFact, type ServerName } from "@redoubt/shared";
 import { z } from "zod";
@@ -20,6 +20,18 @@ const GAP_PATIENCE_MS = 2_000;
 const PAYLOAD_BYTES_MAX = 256 * 1024;
 const SETTING = "regulator.facts";
 const UNDECIDED = ["new", "claimed", "waiting-second"] as const;
+const DECIDED = ["released", "confirmed", "expired"] as const;
+/** A reopened request is never held: its client already has the rejection. */
+const REOPENED = {
+  to: "new",
+  held: false,
+  reviewer: null,
+  claimedUntil: null,
+  releaseRequestedBy: null,
+  decidedBy: null,
+  decidedAt: null,
+  decisionNote: null,
+} as const;
 
 const cursorSchema = z.object({ number: z.number().int(), at: z.number() });
 type Cursor = z.infer<typeof cursorSchema>;
@@ -132,7 +144,7 @@ export class FactIntake {
     const { database, feed, incidents, regulator, nodeOf, titleOf } = this.#parts;
     const when = new Date(at);
     await database.persistently((store) => this.#applyRows(store, fact, `${number}:${at}`, when));
-    const outcome = outcomeOfFact(fact, { nodeOf, titleOf, isoOf });
+    const outcome = outcomeOfFact(fact, { nodeOf, titleOf, isoOf, payloadKeyOf });
     this.#unfinished.push(feed.recordOnce(`regulator ${number}:${at}`, ...outcome.events));
     if (outcome.report) this.#unfinished.push(incidents.report(outcome.report));
     if (outcome.close) this.#unfinished.push(incidents.close(outcome.close.key, outcome.close.text));
@@ -179,7 +191,8 @@ export class FactIntake {
         return;
       case "requestExonerated":
         await store.screening.liftBlocksOf(fact.requestId, "exonerated", at);
-        await store.screening.revokeSignaturesOf(fact.requestId, at);
+        if (fact.signatures) await store.screening.revokeSignatures(fact.signatures, at);
+        else await store.screening.revokeSignaturesOf(fact.requestId, at);
     }
   }
 
@@ -199,6 +212,7 @@ export class FactIntake {
       severity: severityOf(fact.reason),
       detail: { detail, executionServer, evidence, reason: fact.reason },
       payload: Buffer.from(payload).subarray(0, PAYLOAD_BYTES_MAX),
+      payloadKey: payloadKeyOf(operation, payload),
       at,
       held: fact.state === "held",
       expiresAt: fact.heldUntil === undefined ? null : new Date(fact.heldUntil),
@@ -215,7 +229,10 @@ export class FactIntake {
     const decidedBy = state === "expired" ? null : order.slice(order.indexOf("/") + 1) || "administrator";
     const from = quarantineStateSchema.safeParse((await store.quarantine.get(requestId))?.state);
     const decision = { to: state, decidedBy, decidedAt: at };
-    const changed = await store.quarantine.transition(requestId, UNDECIDED, decision);
+    const changed =
+      state === "new"
+        ? await store.quarantine.transition(requestId, DECIDED, REOPENED)
+        : await store.quarantine.transition(requestId, UNDECIDED, decision);
     if (!changed.ok || !from.success) return;
     const event = {
       kind: "quarantine.changed",

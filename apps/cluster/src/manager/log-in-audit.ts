@@ -20,7 +20,7 @@ export interface LogInAuditParts {
   /** Undefined while the log-in database has not been made yet. */
   readonly events: () => Pick<LogInEvents, "due" | "remove"> | undefined;
   readonly listen: (listener: LogInListener) => Promise<(() => Promise<void>) | undefined>;
-  readonly audit: Pick<AuditLog, "append" | "list">;
+  readonly audit: Pick<AuditLog, "list"> & { append(record: AuditRecord): Promise<unknown> };
 }
 
 export class LogInAudit {
@@ -99,6 +99,7 @@ function recordOf({ id, at, person, role, action, address, browser, sentences }:
   return {
     actor: { name: person || "somebody", role: roles.find((each) => each === role) ?? "", via: "console" },
     ...{ at, action, subject: address, reason },
+    outcome: action === "login.refuse" ? "refused" : "succeeded",
     detail: JSON.stringify({ event: id, browser }),
   };
 }

@@ -6,8 +6,10 @@ const OPEN_MAX = 1_000;
 export class Questions<Answer> {
   readonly #open = new Map<string, (answer: Answer | undefined) => void>();
 
-  ask(patienceMs: number): { readonly query: string; readonly answer: Promise<Answer | undefined> } {
-    const query = randomUUID();
+  ask(
+    patienceMs: number,
+    query: string = randomUUID(),
+  ): { readonly query: string; readonly answer: Promise<Answer | undefined> } {
     const answer = new Promise<Answer | undefined>((resolve) => {
       const timer = setTimeout(() => this.answer(query, undefined), patienceMs);
       this.#open.set(query, (value) => {

@@ -3,6 +3,7 @@
  * regulator says it has it), which processes are gone, and administrators' decisions. What the regulator tells the manager
  * is taken in by facts.ts; only answers to questions asked here come back here.
  */
+import { randomUUID } from "node:crypto";
 import { type EndedProcess, faultsToleratedBy } from "@redoubt/protocol";
 import type {
   QuarantineOrderMessage,
@@ -10,10 +11,12 @@ import type {
   RegulatorConfigurationMessage,
   RegulatorFact,
   RequestId,
+  ReviewDecision,
+  ReviewEffects,
   ServerName,
   ToConfigurationManager,
 } from "@redoubt/shared";
-import { AdministrationError } from "../administration/index.ts";
+import { AdministrationError, UnconfirmedOrder } from "../administration/index.ts";
 import type { ClusterFile } from "../launch/cluster-file.ts";
 import { neverBlocked } from "../launch/door.ts";
 import { inStep } from "../runtime/in-step.ts";
@@ -30,6 +33,8 @@ const LOG_PATIENCE_MS = 3_000;
 /** Requests of an operation that a new version carries out before failures there may be anybody else's. */
 const TRIAL_ANSWERS = 20;
 const ORDER_PATIENCE_MS = 5_000;
+/** Each request of a bulk decision is several database writes. */
+const ORDER_MS_PER_REQUEST = 100;
 
 type LogPage = Extract<ToConfigurationManager, { kind: "logPage" }>;
 type Clients = RegulatorConfigurationMessage["clients"];
@@ -157,16 +162,62 @@ export class RegulatorLink {
   }
 
   /** Reads a log; `unavailable` when the regulator does not answer. */
-  async readLog(log: ReadLogMessage["log"], limit: number, requestId?: RequestId, clientId?: string): Promise<LogPage> {
-    const { query, answer } = this.#pages.ask(LOG_PATIENCE_MS);
-    this.#server.send(this.name, {
-      kind: "readLog",
-      query,
+  readLog(log: ReadLogMessage["log"], limit: number, requestId?: RequestId, clientId?: string): Promise<LogPage> {
+    return this.#read({
       log,
       limit,
       ...(requestId === undefined ? {} : { requestId }),
       ...(clientId === undefined ? {} : { clientId }),
     });
+  }
+
+  /** What the regulator would do on this decision now. */
+  async preview(preview: ReviewDecision): Promise<ReviewEffects> {
+    const { effects } = await this.#read({ log: "L3", limit: 0, preview });
+    if (effects) return effects;
+    throw new AdministrationError(
+      "unavailable",
+      "The traffic regulator runs an older version; finish the upgrade first.",
+    );
+  }
+
+  /**
+   * Resolves with the effects once they are recorded. With `previewId`, the regulator does nothing unless the effects are
+   * still those of that preview.
+   */
+  async decide(decision: ReviewDecision, by: string, previewId?: string): Promise<ReviewEffects> {
+    const order = `${randomUUID()}/${by}`;
+    const { answer } = this.#pages.ask(ORDER_PATIENCE_MS, order);
+    const action = { kind: "decide", decision, ...(previewId === undefined ? {} : { previewId }) } as const;
+    // The regulator's answer and its facts may arrive in either order.
+    let recorded = 0;
+    const count = (fact: RegulatorFact): void => {
+      if (fact.kind === "quarantineChanged" && fact.order === order) recorded++;
+      if (decision.kind === "unblock" && fact.kind === "hostUnblocked" && fact.by === order) recorded++;
+    };
+    this.#waiting.add(count);
+    try {
+      this.#server.send(this.name, { kind: "quarantineOrder", order, action });
+      const effects = (await answer)?.effects;
+      if (!effects) throw new UnconfirmedOrder();
+      if (previewId !== undefined && effects.previewId !== previewId)
+        throw new AdministrationError(
+          "conflict",
+          "The effects have changed since the preview, so nothing was done. Review them again.",
+          "previewId",
+        );
+      const expected = decision.kind === "unblock" ? 1 : effects.requestIds.length;
+      const timeoutMs = ORDER_PATIENCE_MS + (expected + effects.senders.length) * ORDER_MS_PER_REQUEST;
+      if (recorded >= expected || (await this.#awaitFact(() => recorded >= expected, timeoutMs))) return effects;
+      throw new UnconfirmedOrder();
+    } finally {
+      this.#waiting.delete(count);
+    }
+  }
+
+  async #read(question: Omit<ReadLogMessage, "kind" | "query">): Promise<LogPage> {
+    const { query, answer } = this.#pages.ask(LOG_PATIENCE_MS);
+    this.#server.send(this.name, { kind: "readLog", query, ...question });
     const page = await answer;
     if (!page) throw new AdministrationError("unavailable", "The traffic regulator does not answer; try in a moment.");
     return page;
@@ -184,9 +235,7 @@ export class RegulatorLink {
   ): Promise<void> {
     const done = this.#awaitFact(isDone);
     this.#server.send(this.name, { kind: "quarantineOrder", order, action });
-    if (await done) return;
-    const text = "The traffic regulator has not confirmed within 5 s; the order may still take effect.";
-    throw new AdministrationError("unavailable", text);
+    if (!(await done)) throw new UnconfirmedOrder();
   }
 
   /** Called for each fact after it has been recorded. */
@@ -194,7 +243,7 @@ export class RegulatorLink {
     for (const listener of this.#waiting) listener(fact);
   }
 
-  #awaitFact(isDone: (fact: RegulatorFact) => boolean): Promise<boolean> {
+  #awaitFact(isDone: (fact: RegulatorFact) => boolean, timeoutMs = ORDER_PATIENCE_MS): Promise<boolean> {
     return new Promise((resolve) => {
       const listener = (fact: RegulatorFact): void => {
         if (isDone(fact)) end(true);
@@ -204,7 +253,7 @@ export class RegulatorLink {
         this.#waiting.delete(listener);
         resolve(done);
       };
-      const timer = setTimeout(() => end(false), ORDER_PATIENCE_MS);
+      const timer = setTimeout(() => end(false), timeoutMs);
       this.#waiting.add(listener);
     });
   }

@@ -11,6 +11,7 @@ const namesOf = (component: string, count: number) =>
 class Known {
   readonly sent: unknown[] = [];
   readonly drained = new Set<string>();
+  readonly stopped = new Set<string>();
   placed = 3;
   voters: string[] = namesOf("state-master", 3);
   seats = 3;
@@ -21,27 +22,32 @@ class Known {
   /** Records of the primary's logs that backups lack, where they have the others. */
   readonly lags = new Map<string, number>();
 
+  readonly regulator = {
+    name: "traffic-regulator-1",
+    lagOf: (server: string) => this.lags.get(server),
+    drain: (servers: readonly string[]) => servers.forEach((server) => void this.drained.add(server)),
+    endDrain: (servers: readonly string[]) => servers.forEach((server) => void this.drained.delete(server)),
+  };
+
   readonly seating = new Seating({
     server: { send: (to, message) => void this.sent.push([to, message]) },
     membership: {
       of: (component) => namesOf(component, this.placed).map((server) => ({ server })) as ReturnType<Membership["of"]>,
+      end: (server, how) => (how === undefined ? this.stopped.delete(server) : Boolean(this.stopped.add(server))),
     },
     registry: {
       of: (component) =>
         namesOf(component, this.placed).map((server) => ({
-          ...{ server, state: "up" },
+          server,
+          state: "up",
+          report: { state: this.stopped.has(server) ? "stopped" : "running" },
           health: {
             role: server === this.voters[0] ? "primary" : "backup",
             counters: { votes: this.voters.includes(server) ? 1 : 0, seats: this.seats },
           },
         })) as unknown as ReturnType<Registry["of"]>,
     },
-    regulator: {
-      name: "traffic-regulator-1",
-      lagOf: (server) => this.lags.get(server),
-      drain: (servers) => servers.forEach((server) => void this.drained.add(server)),
-      endDrain: (servers) => servers.forEach((server) => void this.drained.delete(server)),
-    },
+    regulator: this.regulator,
     state: { placement: async () => this.groups as PlacementAnswer | undefined },
   });
 }
@@ -115,4 +121,22 @@ it("a backup of the regulator counts when it has the logs", async () => {
   );
   known.lags.set("traffic-regulator-2", 0);
   expect(await known.seating.waitsFor("traffic-regulator")).toBeUndefined();
+});
+
+it("a primary regulator that is removed stops last, and only once a backup that stays has its logs", async () => {
+  const known = new Known();
+  const leaving = ["traffic-regulator-2", "traffic-regulator-3"];
+  const poll = () => known.seating.waitsFor("traffic-regulator");
+  known.regulator.name = "traffic-regulator-2";
+  known.seating.release(leaving);
+  await poll();
+  expect(await poll()).toBe("traffic-regulator-2 hands over to a backup");
+  expect([...known.stopped]).toEqual(["traffic-regulator-3"]);
+  known.lags.set("traffic-regulator-1", 0);
+  await poll();
+  expect([...known.stopped]).toEqual(["traffic-regulator-3", "traffic-regulator-2"]);
+  known.regulator.name = "traffic-regulator-1";
+  expect(await poll()).toBeUndefined();
+  known.seating.endRelease(leaving);
+  expect(known.stopped.size).toBe(0);
 });

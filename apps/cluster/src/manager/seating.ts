@@ -12,7 +12,7 @@ import type { StateLink } from "./state-link.ts";
 
 export interface SeatingParts {
   readonly server: Pick<ServerProcess, "send">;
-  readonly membership: Pick<Membership, "of">;
+  readonly membership: Pick<Membership, "of" | "end">;
   readonly registry: Pick<Registry, "of">;
   readonly regulator: Pick<RegulatorLink, "drain" | "endDrain" | "name" | "lagOf">;
   readonly state: Pick<StateLink, "placement">;
@@ -21,6 +21,8 @@ export interface SeatingParts {
 export class Seating {
   readonly #parts: SeatingParts;
   readonly #leaving = new Set<ServerName>();
+  /** Regulators that were stopped ahead of their removal. */
+  readonly #stopped = new Set<ServerName>();
 
   constructor(parts: SeatingParts) {
     this.#parts = parts;
@@ -35,13 +37,16 @@ export class Seating {
 
   /** They are gone, or stay after all. */
   endRelease(servers: readonly ServerName[]): void {
-    for (const server of servers) this.#leaving.delete(server);
+    for (const server of servers) {
+      this.#leaving.delete(server);
+      if (this.#stopped.delete(server)) this.#parts.membership.end(server, undefined);
+    }
     this.#parts.regulator.endDrain(servers);
   }
 
   /** What a change of these servers waits for, in words; undefined when exactly those count that shall. */
   async waitsFor(component: ServerComponent): Promise<string | undefined> {
-    if (component === "traffic-regulator") return this.#regulatorsWaitFor();
+    if (component === "traffic-regulator") return this.#handOverRegulator() ?? this.#regulatorsWaitFor();
     if (!keepsState(component)) return undefined;
     return component === "state-master" ? this.#mastersWaitFor() : this.#replicasWaitFor();
   }
@@ -51,6 +56,25 @@ export class Seating {
     if (this.#mastersWaitFor() === undefined) return;
     const message = { kind: "changeMasters", masters: this.#staying("state-master") } as const;
     for (const { server } of this.#parts.membership.of("state-master")) this.#parts.server.send(server, message);
+  }
+
+  /**
+   * A primary that is to be removed is stopped while it is still in the directory, so that it can finish its requests and hand
+   * over. Backups that are removed too stop before it, or one of them might take over.
+   */
+  #handOverRegulator(): string | undefined {
+    const { regulator, registry, membership } = this.#parts;
+    const primary = regulator.name;
+    const leaving = registry.of("traffic-regulator").filter(({ server }) => this.#leaving.has(server));
+    if (!leaving.some(({ server }) => server === primary)) return undefined;
+    const hasSuccessor = this.#staying("traffic-regulator").some((server) => regulator.lagOf(server) !== undefined);
+    const running = leaving.filter(({ report }) => report?.state === "running").map(({ server }) => server);
+    const next = running.find((server) => server !== primary) ?? (hasSuccessor ? running[0] : undefined);
+    if (next !== undefined && !this.#stopped.has(next)) {
+      this.#stopped.add(next);
+      membership.end(next, "stopped");
+    }
+    return `${primary} hands over to a backup`;
   }
 
   /** A backup that lacks the logs would take its time to serve. */

@@ -4,7 +4,7 @@
  */
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { type MembershipMessage, membershipText } from "@redoubt/shared";
+import { type MembershipMessage, membershipText, type ServerOrder } from "@redoubt/shared";
 import { openEvidenceSigner, openEvidenceVerifier } from "../adapters/certificates/index.ts";
 
 export function signMembership(
@@ -35,3 +35,13 @@ export function readMembership(file: string, publicKeyPem: string): MembershipMe
     throw new Error(`${file} is not signed by the configuration manager`);
   return membership;
 }
+
+export const companionOrder = (companion: MembershipMessage["companions"][number]): ServerOrder => ({
+  server: companion.name,
+  // It needs no certificate; the runner gives none to what certifies itself.
+  component: "configuration-manager",
+  port: 1,
+  desired: "running",
+  incarnation: companion.incarnation,
+  settings: companion.settings,
+});

@@ -3,12 +3,13 @@
  * and checked. A cut tail leaves an intact chain, so whoever wants to notice one keeps a head from elsewhere and hands it
  * to `verify`.
  */
-import type { Prisma, PrismaClient } from "../generated/manager/client.ts";
+import type { AuditResult, Prisma, PrismaClient } from "../generated/manager/client.ts";
 import { type AuditEntryInput, type AuditRow, auditFault, auditHash, emptyHash, isEqual } from "./audit-chain.ts";
 import { lockForTransaction } from "./locks.ts";
 import { indexedLengthMax, storableText } from "./storable.ts";
 
 const pageSize = 1_000;
+const resultLengthMax = 2_000;
 
 /** Where the chain ends; sequence 0 and zeros while it is empty. */
 export interface AuditHead {
@@ -29,8 +30,13 @@ export interface AuditVerification {
   readonly head: AuditHead;
 }
 
+export type { AuditResult };
+export type AuditRowWithResult = AuditRow & { readonly result: AuditResult | null };
+
 /** Undefined: whatever it is. */
 export interface AuditSearch {
+  /** An entry without a result counts as "unknown". */
+  readonly outcome?: string | undefined;
   /** Somewhere in the entry, in capitals or not. */
   readonly text?: string | undefined;
   readonly actor?: string | undefined;
@@ -43,7 +49,7 @@ export interface AuditSearch {
 
 const searched = ["actor", "action", "subject", "reason", "detail"] as const;
 
-function whereOf({ text, actor, action, from, to }: AuditSearch): Prisma.AuditEntryWhereInput {
+function whereOf({ text, actor, action, outcome, from, to }: AuditSearch): Prisma.AuditEntryWhereInput {
   // What stands for any letter in a pattern is a letter here.
   const contains = (part: string) => ({
     contains: storableText(part).replace(/[\\%_]/g, "\\$&"),
@@ -51,7 +57,12 @@ function whereOf({ text, actor, action, from, to }: AuditSearch): Prisma.AuditEn
   });
   return {
     AND: [
-      text === undefined ? {} : { OR: searched.map((field) => ({ [field]: contains(text) })) },
+      text === undefined
+        ? {}
+        : { OR: [...searched.map((field) => ({ [field]: contains(text) })), { result: { summary: contains(text) } }] },
+      outcome === undefined
+        ? {}
+        : { OR: [{ result: { outcome } }, ...(outcome === "unknown" ? [{ result: null }] : [])] },
       actor === undefined ? {} : { actor: contains(actor) },
       action === undefined ? {} : { OR: [{ action }, { action: { startsWith: `${action}.` } }] },
       { at: { gte: from, lt: to } },
@@ -87,16 +98,32 @@ export class AuditRepository {
     });
   }
 
+  /** Records or replaces how an entry's action ended. `seal` gets the texts as they are stored. */
+  async setResult(
+    result: Omit<AuditResult, "seal">,
+    seal: (stored: Omit<AuditResult, "seal">) => Uint8Array,
+  ): Promise<void> {
+    const { sequence, summary, error } = result;
+    const stored = {
+      ...result,
+      summary: storableText(summary, resultLengthMax),
+      error: error && storableText(error, resultLengthMax),
+    };
+    const data = { ...stored, seal: new Uint8Array(seal(stored)) };
+    await this.#client.auditResult.upsert({ where: { sequence }, create: data, update: data });
+  }
+
   /** Newest first, older than `before` when given. */
   async list({
     limit,
     before,
     ...search
-  }: AuditSearch & { limit: number; before?: bigint | undefined }): Promise<AuditRow[]> {
+  }: AuditSearch & { limit: number; before?: bigint | undefined }): Promise<AuditRowWithResult[]> {
     return this.#client.auditEntry.findMany({
       where: { ...whereOf(search), sequence: { lt: before } },
       orderBy: { sequence: "desc" },
       take: limit,
+      include: { result: true },
     });
   }
 

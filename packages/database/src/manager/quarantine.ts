@@ -2,6 +2,7 @@
  * Requests in L1 as people see and decide them. A decision is a compare-and-set on the state, so two persons, two tabs or
  * a repeated call decide once. This is the record of the review; the regulator's log is what keeps a request from running.
  */
+import { createHash } from "node:crypto";
 import { fail, ok, type QuarantineReason, type QuarantineState, type Result } from "@redoubt/shared";
 import type { Prisma, PrismaClient, QuarantinedRequest } from "../generated/manager/client.ts";
 import { indexedLengthMax, storableJson, storableText } from "./storable.ts";
@@ -29,9 +30,27 @@ export interface NewQuarantinedRequest {
   readonly held: boolean;
   readonly expiresAt: Date | null;
   readonly signatureId: string | null;
+  /** Needed where `payload` is cut. */
+  readonly payloadKey?: string;
+}
+
+/** Requests with one operation and one payload have one key, as they have one signature. */
+export const payloadKeyOf = (operation: string, payload: string | Uint8Array): string =>
+  createHash("sha256").update(`${operation}\n`).update(payload).digest("hex");
+
+/** A row without its evidence, which is large. */
+export type QuarantineBrief = Omit<QuarantineRow, "detail" | "notes">;
+
+export interface QuarantineGroupRows {
+  /** How many requests of the group match the filter. */
+  readonly total: number;
+  readonly lastAt: Date;
+  /** The oldest of them. */
+  readonly rows: QuarantineBrief[];
 }
 
 export interface QuarantineFilter {
+  readonly payloadKey?: string | undefined;
   readonly class?: QuarantineClass | undefined;
   readonly states?: readonly QuarantineState[] | undefined;
   readonly reasons?: readonly QuarantineReason[] | undefined;
@@ -53,6 +72,7 @@ export interface QuarantineChange {
   readonly decidedAt?: Date | null;
   readonly decisionNote?: string | null;
   readonly rerunRequestId?: string | null;
+  readonly held?: boolean;
 }
 
 export type TransitionFailure =
@@ -80,6 +100,7 @@ export class QuarantineRepository {
           check: storableText(request.check),
           detail: storableJson(request.detail),
           payload: new Uint8Array(request.payload),
+          payloadKey: request.payloadKey ?? payloadKeyOf(request.operation, request.payload),
           state: "new",
         },
       ],
@@ -142,6 +163,57 @@ export class QuarantineRepository {
     return { items, total };
   }
 
+  /** The groups with the newest requests first: at most `filter.limit` groups, and `rowsMax` rows of each. */
+  async groups(
+    filter: QuarantineFilter,
+    rowsMax: number,
+  ): Promise<{ groups: QuarantineGroupRows[]; total: number; hasMore: boolean }> {
+    const requests = this.#client.quarantinedRequest;
+    // An older manager writes no key, which happens during a rolling upgrade.
+    await this.#client.$executeRaw`
+      UPDATE "QuarantinedRequest" SET "payloadKey" = encode(sha256(convert_to("operation" || chr(10), 'UTF8') || "payload"), 'hex')
+      WHERE "payloadKey" IS NULL`;
+    const where = whereOf(filter);
+    const found = await requests.groupBy({
+      by: ["payloadKey"],
+      where,
+      _count: { _all: true },
+      _max: { at: true },
+      orderBy: [{ _max: { at: "desc" } }, { payloadKey: "asc" }],
+      take: filter.limit + 1,
+    });
+    const shown = found.slice(0, filter.limit);
+    const small = shown.flatMap(({ payloadKey, _count }) => (_count._all <= rowsMax ? (payloadKey ?? []) : []));
+    const rows = await this.#oldest({ ...where, payloadKey: { in: small } }, small.length * rowsMax);
+    for (const { payloadKey, _count } of shown)
+      if (_count._all > rowsMax) rows.push(...(await this.#oldest({ ...where, payloadKey }, rowsMax)));
+    const groups = shown.map(({ payloadKey, _count, _max }) => ({
+      total: _count._all,
+      lastAt: _max.at ?? new Date(0),
+      rows: rows.filter((row) => row.payloadKey === payloadKey),
+    }));
+    return { groups, total: await requests.count({ where }), hasMore: found.length > shown.length };
+  }
+
+  /** The oldest requests that match. */
+  oldest(filter: QuarantineFilter): Promise<QuarantineBrief[]> {
+    return this.#oldest(whereOf(filter), filter.limit);
+  }
+
+  /** Those of these requests that exist, oldest first. */
+  getAll(requestIds: readonly string[]): Promise<QuarantineBrief[]> {
+    return this.#oldest({ requestId: { in: [...requestIds] } }, requestIds.length);
+  }
+
+  #oldest(where: Prisma.QuarantinedRequestWhereInput, take: number): Promise<QuarantineBrief[]> {
+    return this.#client.quarantinedRequest.findMany({
+      where,
+      orderBy: [{ at: "asc" }, { requestId: "asc" }],
+      take,
+      omit: { payload: true, detail: true, notes: true },
+    });
+  }
+
   /** How many are in each state; a state without any is left out. */
   async counts(requestClass: QuarantineClass): Promise<Partial<Record<QuarantineState, number>>> {
     const groups = await this.#client.quarantinedRequest.groupBy({
@@ -180,18 +252,22 @@ export class QuarantineRepository {
     return fail(current === null ? { code: "not-found" } : { code: "conflict", current });
   }
 
-  /** Adds to the notes; false when there is no such request. */
-  async addNote(requestId: string, note: { at: Date; by: string; text: string }): Promise<boolean> {
+  /** Adds to the notes of one request or several; false when there is no such request. */
+  async addNote(
+    requestIds: string | readonly string[],
+    note: { at: Date; by: string; text: string },
+  ): Promise<boolean> {
     const added = JSON.stringify([storableJson(note)]);
     const count = await this.#client.$executeRaw`
-      UPDATE "QuarantinedRequest" SET "notes" = "notes" || ${added}::jsonb WHERE "requestId" = ${requestId}`;
-    return count === 1;
+      UPDATE "QuarantinedRequest" SET "notes" = "notes" || ${added}::jsonb WHERE "requestId" = ANY(${[requestIds].flat()}::text[])`;
+    return count > 0;
   }
 }
 
 function whereOf(filter: QuarantineFilter): Prisma.QuarantinedRequestWhereInput {
   return {
     class: filter.class ?? "malformed",
+    ...(filter.payloadKey === undefined ? {} : { payloadKey: filter.payloadKey }),
     ...(filter.states === undefined ? {} : { state: { in: [...filter.states] } }),
     ...(filter.reasons === undefined ? {} : { reason: { in: [...filter.reasons] } }),
     ...(filter.operation === undefined ? {} : { operation: filter.operation }),

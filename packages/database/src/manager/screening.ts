@@ -87,7 +87,7 @@ export class ScreeningRepository {
     const added = await this.#client.signature.createMany({ data: [{ ...data, id }], skipDuplicates: true });
     if (added.count === 1) return true;
     const { count } = await this.#client.signature.updateMany({
-      where: { id, revokedAt: { lt: signature.createdAt } },
+      where: { id, revokedAt: { lte: signature.createdAt } },
       data: { ...data, revokedAt: null },
     });
     return count === 1;
@@ -106,6 +106,13 @@ export class ScreeningRepository {
     });
     const counts = new Map(stopped.map(({ signatureId, _count }) => [signatureId, _count._all]));
     return standing.map((signature) => ({ ...signature, stopped: counts.get(signature.id) ?? 0 }));
+  }
+
+  async revokeSignatures(ids: readonly string[], at: Date): Promise<void> {
+    await this.#client.signature.updateMany({
+      where: { id: { in: [...ids] }, revokedAt: null },
+      data: { revokedAt: at },
+    });
   }
 
   /** Revokes what was learned from a request, when it was released; returns the revoked signatures. */

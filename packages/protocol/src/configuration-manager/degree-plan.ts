@@ -57,6 +57,16 @@ export interface DegreeQuestion {
 export const keepsState = (component: ServerComponent): boolean =>
   component === "state-replica" || component === "state-master";
 
+/**
+ * The sizes a group passes through, its target last. One that keeps state grows by two servers at a time: the servers that
+ * it has are a quorum of the next size, but not of a larger one.
+ */
+export function stagesOf(component: ServerComponent, current: number, target: number): number[] {
+  const stages: number[] = [];
+  if (keepsState(component)) for (let size = current + 2; size < target; size += 2) stages.push(size);
+  return [...stages, target];
+}
+
 export function planDegreeChange(question: DegreeQuestion): DegreePlanning {
   const { component, target, nodes, wanted, placement, live, collocated } = question;
   const current = wanted[component] ?? 0;
@@ -73,13 +83,21 @@ export function planDegreeChange(question: DegreeQuestion): DegreePlanning {
   }
   const steps = stepsBetween(question, placed.value);
   const lowest = steps.reduce((least, step) => Math.min(least, step.liveAfter), live);
+  const stages = stagesOf(component, current, target);
+  // Each stage adds two servers and raises the quorum by one, so the first is the tightest.
+  const [first = target] = stages;
+  const { quorum } = degreeStatus(component, first, first, collocated);
+  const staged = stages.length > 1 ? `The group grows in stages (${[current, ...stages].join(" → ")}). ` : "";
   const availability =
-    lowest >= to.quorum
-      ? { ok: true, sentence: `At every step at least ${lowest} of them work; ${to.quorum} must.` }
-      : { ok: false, sentence: `Only ${lowest} of them would work at some step; ${to.quorum} must.` };
+    lowest >= quorum
+      ? {
+          ok: true,
+          sentence: `${staged}At least ${lowest} servers are up at every step; the quorum is ${quorum}${staged && " in the first stage"}.`,
+        }
+      : { ok: false, sentence: `Only ${lowest} servers would be up at some step; the quorum is ${quorum}.` };
   const blockers = [...atRisk(question, steps)];
   if (blockers.length === 0 && !availability.ok)
-    blockers.push({ sentence: availability.sentence, remedy: "Wait until the servers that are down work again." });
+    blockers.push({ sentence: availability.sentence, remedy: "Start the servers that are down first." });
   return { ...base, steps, availability, blockers, missingSlots: 0 };
 }
 
@@ -87,16 +105,17 @@ function durabilityOf({ component, target, wanted }: DegreeQuestion): PlannedVer
   if (component === "traffic-regulator")
     return {
       ok: true,
-      sentence: "A backup copies the logs of the one that serves before it counts, and takes its place when it ends.",
+      sentence:
+        "A backup copies the primary's logs before it counts. A primary that is removed hands over to a backup first.",
     };
   if (component === "configuration-manager")
-    return { ok: true, sentence: "All work with the same records; a backup takes the place of the one that manages." };
+    return { ok: true, sentence: "All managers share one database; a backup takes over when the primary stops." };
   if (!keepsState(component))
     return { ok: true, sentence: "These servers keep no state: nothing has to be copied and nothing can be lost." };
   const sentence =
     target > (wanted[component] ?? 0)
       ? "Each new server copies everything from the others before it counts; until then the old degree holds."
-      : `Everything is on each of the ${target} that stay; a server ends when its group has let it go.`;
+      : `Everything is on each of the ${target} that stay; a server stops after it has left its group.`;
   return { ok: true, sentence };
 }
 
@@ -118,7 +137,7 @@ const REASONS = {
 } as const;
 
 function stepsBetween(
-  { component, placement, live, down = [], collocated, target }: DegreeQuestion,
+  { component, placement, live, down = [], collocated, target, wanted }: DegreeQuestion,
   after: readonly Placement[],
 ): PlannedStep[] {
   const of = (list: readonly Placement[]): Placement[] => list.filter((entry) => entry.component === component);
@@ -127,7 +146,12 @@ function stepsBetween(
   const steps: PlannedStep[] = [];
   const reasons = REASONS[keepsState(component) ? "state" : "none"];
   let count = live;
-  const tolerated = (): number => degreeStatus(component, target, count, collocated).faultsToleratedNow;
+  const current = wanted[component] ?? 0;
+  const stages = stagesOf(component, current, target);
+  const tolerated = (): number => {
+    const size = stages.find((stage) => stage > current + steps.length) ?? target;
+    return degreeStatus(component, size, count, collocated).faultsToleratedNow;
+  };
   for (const { server, node } of of(after).filter((entry) => !before.has(entry.server))) {
     count += 1;
     const place = `${node} has a free slot and the fewest servers of this component`;
@@ -148,8 +172,8 @@ function stepsBetween(
 function warningsOf({ component, target, wanted, live }: DegreeQuestion): string[] {
   const current = wanted[component] ?? 0;
   const warnings: string[] = [];
-  if (target === current) warnings.push(`There are to be ${current} of them already: nothing would change.`);
-  if (live < current) warnings.push(`Only ${live} of ${current} work at the moment.`);
+  if (target === current) warnings.push(`There are ${current} servers already: nothing would change.`);
+  if (live < current) warnings.push(`Only ${live} of ${current} servers are up.`);
   if (target === 1) warnings.push("With a single server every fault of it is an interruption.");
   return warnings;
 }

@@ -125,3 +125,23 @@ describe("a plan", () => {
     });
   });
 });
+
+describe.each(["state-replica", "state-master"] as const)("%s from 3 to 7", (component) => {
+  const nodes = ["node-1", "node-2", "node-3"].map((name) => ({ name, slots: 3 }));
+  const wanted = { [component]: 3 };
+  const placed = placeServers(nodes, wanted, []);
+  const placement = placed.ok ? placed.value : [];
+  const plan = (live: number) =>
+    planDegreeChange({ component, target: 7, nodes, wanted, placement, live, collocated: true });
+
+  test("is planned in stages when all three are up", () => {
+    const { blockers, availability, steps } = plan(3);
+    expect(blockers).toEqual([]);
+    expect(availability.sentence).toContain("3 → 5 → 7");
+    expect(steps.map(({ faultsToleratedAfter }) => faultsToleratedAfter)).toEqual([1, 2, 2, 3]);
+  });
+
+  test("is refused when one is down", () => {
+    expect(plan(2).blockers).toHaveLength(1);
+  });
+});

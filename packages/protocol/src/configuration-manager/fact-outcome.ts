@@ -40,6 +40,8 @@ export interface FactSurroundings {
   readonly nodeOf: (server: ServerName) => string;
   /** Title of a request for people, confidential parts left out. */
   readonly titleOf: (operation: string, payload: string) => string;
+  /** Names the group of all requests with this operation and payload. */
+  readonly payloadKeyOf?: (operation: string, payload: string) => string;
   /** ISO 8601 UTC of milliseconds since 1970. */
   readonly isoOf: (at: number) => string;
 }
@@ -147,7 +149,7 @@ export function outcomeOfFact(fact: RegulatorFact, surroundings: FactSurrounding
 
 function quarantined(
   fact: Extract<RegulatorFact, { kind: "quarantined" }>,
-  { titleOf }: FactSurroundings,
+  { titleOf, payloadKeyOf }: FactSurroundings,
 ): FactOutcome {
   const reason = quarantineReasonOf(fact.reason);
   const event: FeedFact = {
@@ -160,6 +162,7 @@ function quarantined(
     host: nameText(fact.host),
     reason,
     check: nameText(fact.check),
+    ...(payloadKeyOf && { payloadKey: payloadKeyOf(fact.operation, fact.payload) }),
   };
   const text =
     fact.evidence.failure === undefined

@@ -30,12 +30,12 @@ describe("what failures recommend", () => {
   test("one where nothing failed, or never two within an hour, however often one did", () => {
     expect(adviseDegree([], 7)).toMatchObject({
       faults: 1,
-      sentence: "None has failed so far, but one always may: tolerate 1.",
+      sentence: "No failures so far: tolerate 1.",
     });
     const alone = [failed(1, 0), failed(2, 61), failed(2, 90, { count: 40 }), failed(2, 95, { cause: "silent" })];
     expect(adviseDegree(alone, 7)).toMatchObject({
       faults: 1,
-      sentence: "state-replica-2 failed on 3 December, and never two within an hour: tolerate 1.",
+      sentence: "state-replica-2 failed on 3 December, with no second failure within an hour: tolerate 1.",
     });
   });
 

@@ -56,8 +56,8 @@ export function adviseDegree(
 }
 
 function reasonOf(together: readonly ServerName[], day: string | undefined): string {
-  if (day === undefined) return "None has failed so far, but one always may";
-  if (together.length === 1) return `${together[0]} failed on ${day}, and never two within an hour`;
+  if (day === undefined) return "No failures so far";
+  if (together.length === 1) return `${together[0]} failed on ${day}, with no second failure within an hour`;
   return `${together.slice(0, -1).join(", ")} and ${together.at(-1)} failed within an hour on ${day}`;
 }
 

@@ -62,3 +62,42 @@ export const isWithinAny = (address: string, ranges: readonly string[]): boolean
 /** True for addresses whose block is withheld; `exempt` lists nodes, trusted proxies and what the administrator adds. */
 export const isExempt = (address: string, exempt: readonly string[]): boolean =>
   isWithin(address, ALWAYS_EXEMPT) || exempt.some((range) => isWithin(address, range));
+
+/** The network of `bits` bits around a normalised address, in its one spelling; undefined where there is none of that size. */
+export function networkOf(address: string, bits: number): string | undefined {
+  if (address.includes(":")) {
+    if (bits > 64) return undefined;
+    const groups = ipv6Groups(address).map((group, index) => {
+      const size = 2 ** Math.min(16, Math.max(0, 16 * (index + 1) - bits));
+      return (group - (group % size)).toString(16);
+    });
+    return `${groups.join(":")}::/${bits}`;
+  }
+  const number = ipv4Number(address);
+  if (number === undefined || bits > 32) return undefined;
+  const first = number - (number % 2 ** (32 - bits));
+  return `${[24, 16, 8, 0].map((shift) => (first >>> shift) & 255).join(".")}/${bits}`;
+}
+
+/** The prefix length of a network that holds more than one host; undefined for a host. */
+export function prefixLengthOf(name: string): number | undefined {
+  const bits = Number(/\/(\d{1,3})$/.exec(name)?.[1]);
+  return bits < (name.includes(":") ? 64 : 32) ? bits : undefined;
+}
+
+/** One spelling of an address or a network in CIDR notation: `192.0.2.7/24` → `192.0.2.0/24`, `192.0.2.7/32` → `192.0.2.7`. */
+export function normaliseRange(range: string): string {
+  const address = normaliseAddress(range.split("/")[0] ?? "");
+  const bits = prefixLengthOf(range);
+  return (bits === undefined ? undefined : networkOf(address, bits)) ?? address;
+}
+
+/** True when every address of `inner` lies in `outer`. Each is an address or a network. */
+export function covers(outer: string, inner: string): boolean {
+  const isLarger = (prefixLengthOf(inner) ?? 128) < (prefixLengthOf(outer) ?? 128);
+  return !isLarger && isWithin(normaliseAddress(inner.split("/")[0] ?? ""), normaliseRange(outer));
+}
+
+/** The exempt address or network that a block of `range` would reach, if any. */
+export const exemptWithin = (range: string, exempt: readonly string[]): string | undefined =>
+  [ALWAYS_EXEMPT, ...exempt].find((other) => covers(range, other) || covers(other, range));

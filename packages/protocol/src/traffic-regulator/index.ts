@@ -24,11 +24,10 @@
  * Beside them: what the manager asks (`orders.ts`), the journal read again (`recovery.ts`, `checkpoint.ts`), and how a backup gets
  * the logs and its turn (`backup/`).
  */
-export { isExempt, isWithinAny, normaliseAddress } from "./addresses.ts";
+export { covers, exemptWithin, isExempt, isWithinAny, normaliseAddress, normaliseRange } from "./addresses.ts";
 export { decideSuccession, LogCopy, LogFeed, type LogSource, type Succession } from "./backup/index.ts";
 export { BREAKER_OPEN_MS, BREAKER_PRINCIPALS } from "./blame/index.ts";
 export { isSameState as isSameRegulatorState } from "./checkpoint.ts";
-export { RERUN_KEY_PREFIX } from "./orders.ts";
 export { describeProblems, PROBLEM_TYPE_BASE, problemResponse } from "./problems.ts";
 export { createTrafficRegulator } from "./regulator.ts";
 export * from "./types.ts";

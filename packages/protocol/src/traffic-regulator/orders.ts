@@ -5,13 +5,13 @@ import {
   type RegulatorConfigurationMessage,
   type RequestId,
   type RequestTraceSeen,
+  type ReviewDecision,
   type ServerName,
   trimOldest,
 } from "@redoubt/shared";
-import { computeRequestId } from "../digests.ts";
 import {
   block,
-  exonerate,
+  learn,
   loseAttempts,
   onProcessGone,
   restoreChoice,
@@ -22,7 +22,8 @@ import {
 } from "./blame/index.ts";
 import { append, publish, sendTo } from "./context.ts";
 import { findAccess, reviewPlacement, sendTicketKeys } from "./leases/index.ts";
-import type { HeldEntry, MalformedEntry } from "./logs/index.ts";
+import { addFact, type MalformedEntry } from "./logs/index.ts";
+import { effectsOf, planReview, RERUN_KEY_PREFIX, type ReviewPlan } from "./review-plan.ts";
 import type { Regulator } from "./state.ts";
 import { dispatchWaiting, endHold, makePending, readmit, takeIn } from "./way/index.ts";
 
@@ -30,8 +31,6 @@ const ORDERS_KEPT_MAX = 1_000;
 const PAGE_ENTRIES_MAX = 500;
 const PAGE_CHARACTERS_MAX = 1_000_000;
 const PAYLOAD_SHOWN_MAX = 16_384;
-/** No client can choose such a key: keys are visible ASCII. */
-export const RERUN_KEY_PREFIX = "\u0001rerun/";
 
 export function onConfiguration(regulator: Regulator, configuration: RegulatorConfigurationMessage): void {
   if (regulator.wanted && configuration.version < regulator.wanted.version) return;
@@ -80,42 +79,61 @@ const NOBODY = { principals: [], addresses: [] } as const;
 const takeAllowed = ({ blame: { quarantine } }: Regulator, { allowed = NOBODY }: RegulatorConfigurationMessage): void =>
   quarantine.allow(allowed);
 
-export function onQuarantineOrder(regulator: Regulator, { order, action }: QuarantineOrderMessage): void {
+export function onQuarantineOrder(
+  regulator: Regulator,
+  manager: ServerName,
+  { order, action }: QuarantineOrderMessage,
+): void {
   if (regulator.orders.has(order)) return;
   rememberOrder(regulator, order);
-  if (action.kind === "unblock") {
-    const { kind: _kind, ...what } = action;
-    unblock(regulator, what, order);
-    return;
-  }
   if (action.kind === "block") {
     const { kind: _kind, ...what } = action;
     block(regulator, what, order);
     return;
   }
-  const { requestId } = action;
-  const entry = regulator.logs.malformed(requestId);
-  const held = regulator.logs.held.get(requestId);
-  if (held?.isEnding === false) decideHeld(regulator, held, order, action.kind);
-  else if (!entry) {
-    publish(regulator, { kind: "alarm", what: `order ${order} names a request that is not in L1`, from: "" });
-  } else if (action.kind === "confirm") review(regulator, requestId, "confirmed", order);
-  else {
-    exonerate(regulator, entry, order);
-    // Of what is about to be rejected nothing is run: whether the masters have closed it is not known yet.
-    if (action.rerun && !held) rerun(regulator, entry);
-  }
-}
-
-/** Released, it runs under its own id, hence at most once however often that is ordered; confirmed, it is rejected for ever. */
-function decideHeld(regulator: Regulator, held: HeldEntry, order: string, decision: "release" | "confirm"): void {
-  if (decision === "confirm") {
-    review(regulator, held.requestId, "confirmed", order);
-    endHold(regulator, held);
+  if (action.kind === "decide") {
+    const plan = planReview(regulator, action.decision);
+    const effects = effectsOf(regulator, plan);
+    if ((action.previewId ?? effects.previewId) === effects.previewId)
+      carryOut(regulator, action.decision, plan, order);
+    const { counts } = regulator.logs;
+    sendTo(regulator, "configuration-manager", manager, {
+      kind: "logPage",
+      query: order,
+      entries: [],
+      counts,
+      effects,
+    });
     return;
   }
-  exonerate(regulator, held, order);
-  readmit(regulator, held);
+  const decision = action.kind === "unblock" ? action : { ...action, requestIds: [action.requestId] };
+  const plan = planReview(regulator, decision);
+  if (plan.evicted.length + plan.skipped.length === 0) carryOut(regulator, decision, plan, order);
+  else publish(regulator, { kind: "alarm", what: `order ${order} names a request that is not in L1`, from: "" });
+}
+
+const STATE_AFTER = { release: "released", confirm: "confirmed", reopen: "new" } as const;
+
+/** The review states are reported after blocks and signatures: a manager that has the last of them has everything. */
+function carryOut(regulator: Regulator, { kind }: ReviewDecision, plan: ReviewPlan, order: string): void {
+  for (const { signature } of plan.revoked) {
+    append(regulator, { kind: "signatureRevoked", signature });
+    regulator.blame.quarantine.revoke(signature);
+  }
+  for (const what of plan.unblocks) unblock(regulator, what, order);
+  for (const what of plan.blocks) block(regulator, what, order);
+  for (const signature of plan.learned) learn(regulator, signature);
+  if (kind === "unblock") return;
+  const requests = [...plan.entries, ...plan.evicted.map((requestId) => ({ requestId, clientId: "" }))];
+  for (const [index, { requestId, clientId }] of requests.entries()) {
+    const signatures = index === 0 ? plan.revoked.map(({ signature }) => signature) : [];
+    if (kind === "release") addFact(regulator, { kind: "requestExonerated", requestId, clientId, signatures });
+    review(regulator, requestId, STATE_AFTER[kind], order);
+  }
+  // A released request runs under its own ID, hence at most once however often that is ordered.
+  for (const held of plan.readmitted) readmit(regulator, held);
+  for (const held of plan.rejected) endHold(regulator, held);
+  for (const { entry, runsAs } of plan.reruns) rerun(regulator, entry, runsAs);
 }
 
 export function rememberOrder(regulator: Regulator, order: string): void {
@@ -124,13 +142,12 @@ export function rememberOrder(regulator: Regulator, order: string): void {
 }
 
 /** A new request with an id derived from the old: it too takes effect at most once; the old key keeps its rejection. */
-function rerun(regulator: Regulator, entry: MalformedEntry): void {
+function rerun(regulator: Regulator, entry: MalformedEntry, requestId: RequestId): void {
   const { dependencies, logs } = regulator;
   const { clientId, operation, inputText, inputDigest, address } = entry;
   const key = RERUN_KEY_PREFIX + entry.requestId;
-  const requestId = computeRequestId(dependencies.hasher, clientId, key, operation, inputDigest);
   const access = findAccess(regulator.application, operation, inputText, clientId);
-  if (logs.which(requestId) !== undefined || "problem" in access) return;
+  if ("problem" in access) return;
   const record = {
     kind: "admitted",
     requestId,
@@ -159,7 +176,9 @@ export function onReadLog(regulator: Regulator, manager: ServerName, message: Re
     entries.push(entry);
   }
   const counts = regulator.logs.counts;
-  sendTo(regulator, "configuration-manager", manager, { kind: "logPage", query: message.query, entries, counts });
+  const { query, preview } = message;
+  const previewed = preview && { effects: effectsOf(regulator, planReview(regulator, preview)) };
+  sendTo(regulator, "configuration-manager", manager, { kind: "logPage", query, entries, counts, ...previewed });
 }
 
 /** Newest first (L3: oldest first). */

@@ -234,7 +234,7 @@ function routeMessage(regulator: Regulator, refusals: RefusalTally, from: Sender
     case "configuration-manager":
       if (message.kind === "regulatorConfiguration") onConfiguration(regulator, message);
       else if (message.kind === "serverGone") onServerGone(regulator, message);
-      else if (message.kind === "quarantineOrder") onQuarantineOrder(regulator, message);
+      else if (message.kind === "quarantineOrder") onQuarantineOrder(regulator, from.server, message);
       else if (message.kind === "readLog") onReadLog(regulator, from.server, message);
       else if (message.kind === "factsAcknowledged" && regulator.logs.facts.acknowledge(message.through))
         append(regulator, { kind: "factsAcknowledged", through: message.through });

@@ -261,7 +261,7 @@ export type RegulatorRecord =
   | {
       readonly kind: "reviewed";
       readonly requestId: RequestId;
-      readonly state: "released" | "confirmed";
+      readonly state: "released" | "confirmed" | "new";
       readonly order: string;
     }
   | ({ readonly kind: "fact" } & NumberedFact)

@@ -3,6 +3,7 @@ import type { Attribution } from "../attribution.ts";
 import type { VersionReference } from "../change.ts";
 import type { Digest, Epoch, RequestId, ServerName, Slot } from "../ids.ts";
 import type { MisbehaviourAct } from "../misbehaviour.ts";
+import type { ReviewEffects } from "./review.ts";
 import type { DamageEvent } from "./state-master.ts";
 import type { StreamMessage } from "./state-replica.ts";
 
@@ -37,8 +38,8 @@ export type RegulatorFact =
   | {
       readonly kind: "quarantineChanged";
       readonly requestId: RequestId;
-      /** Expired: it was held, and nobody released it in time. */
-      readonly state: "released" | "confirmed" | "expired";
+      /** Expired: it was held, and nobody released it in time. New: its review was reopened. */
+      readonly state: "released" | "confirmed" | "expired" | "new";
       readonly order: string;
     }
   | {
@@ -120,6 +121,8 @@ export type RegulatorFact =
       readonly kind: "requestExonerated";
       readonly requestId: RequestId;
       readonly clientId: string;
+      /** Exactly these signatures were removed; absent: those learned from this request. */
+      readonly signatures?: readonly string[];
     }
   | {
       readonly kind: "breakerTripped";
@@ -197,6 +200,8 @@ export type ToConfigurationManager =
   | {
       readonly kind: "logPage";
       readonly query: string;
+      /** Of a previewed or ordered decision. */
+      readonly effects?: ReviewEffects;
       readonly entries: readonly Readonly<Record<string, unknown>>[];
       readonly counts: {
         readonly L1: number;

@@ -3,6 +3,7 @@ import type { ChangeSummary, Profile, Verdict, VersionReference } from "../chang
 import type { RequestOutcome } from "../decisions.ts";
 import type { Digest, Epoch, RequestId, ServerName } from "../ids.ts";
 import type { MisbehaviourAct } from "../misbehaviour.ts";
+import type { ReviewDecision } from "./review.ts";
 import type { StreamMessage } from "./state-replica.ts";
 
 /** Member → regulator: this change is durable here; with the verdict when this member tested it (docs/PROTOCOL.md §3). */
@@ -161,7 +162,7 @@ export type RegulatorConfigurationMessage = {
   readonly strictPaper: boolean;
   /** Addresses that are never blocked. */
   readonly exemptAddresses: readonly string[];
-  /** Whom no block keeps out: ids of clients, addresses and IPv4 networks. */
+  /** Whom no block keeps out: ids of clients, addresses and networks. */
   readonly allowed?: { readonly principals: readonly string[]; readonly addresses: readonly string[] };
   /** How long the sender of a quarantined request is blocked, milliseconds; 0: until somebody lifts it. */
   readonly blockMs?: number;
@@ -208,6 +209,8 @@ export type QuarantineOrderMessage = {
         readonly rerun: boolean;
       }
     | { readonly kind: "confirm"; readonly requestId: RequestId }
+    /** Answered with a `logPage` whose query is the order's name. */
+    | { readonly kind: "decide"; readonly decision: ReviewDecision; readonly previewId?: string }
     | {
         /** Every block of these names; nothing else. */
         readonly kind: "unblock";
@@ -232,6 +235,8 @@ export type ReadLogMessage = {
   /** Only this client's entries. */
   readonly clientId?: string;
   readonly limit: number;
+  /** Also compute what this decision would do, without doing it. */
+  readonly preview?: ReviewDecision;
 };
 export type FactsAcknowledgedMessage = {
   readonly kind: "factsAcknowledged";

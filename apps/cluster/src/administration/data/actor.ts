@@ -26,6 +26,35 @@ export class AdministrationError extends Error {
   }
 }
 
+/** An order was sent and no confirmation came: nobody knows whether it took effect. */
+export class UnconfirmedOrder extends AdministrationError {
+  constructor() {
+    super("unavailable", "The traffic regulator has not confirmed in time; the order may still take effect.");
+  }
+}
+
+export const auditOutcomes = ["succeeded", "refused", "failed", "unknown"] as const;
+export type AuditOutcome = (typeof auditOutcomes)[number];
+
+/** How an audited action ended. */
+export interface AuditEnding {
+  outcome: AuditOutcome;
+  /** Replaces the summary that was recorded before the action. */
+  summary?: string | undefined;
+  /** Why it was refused or failed. */
+  error?: string | undefined;
+}
+
+/** How an action ended that threw this. Only an {@link AdministrationError}'s text is meant for readers. */
+export function endingOf(thrown: unknown): AuditEnding {
+  if (!(thrown instanceof AdministrationError))
+    return { outcome: "failed", error: "Internal error; see the manager's log." };
+  // A web address may be a secret.
+  const error = thrown.message.replace(/\bhttps?:\/\/\S+/gi, "•••");
+  if (thrown instanceof UnconfirmedOrder) return { outcome: "unknown", error };
+  return { outcome: thrown.code === "unavailable" ? "failed" : "refused", error };
+}
+
 /** What the router asks to be recorded before it lets a change take effect (I12). */
 export interface AuditRecord {
   /** `role`: empty for whoever was not let in. */
@@ -35,6 +64,10 @@ export interface AuditRecord {
   reason: string | null;
   /** Input of the procedure as canonical JSON, secrets left out, at most 4 KiB. */
   detail: string;
+  /** One line for readers; made from action and subject when it is absent. */
+  summary?: string | undefined;
+  /** Where it is already known. Otherwise it is unknown until the entry is finished. */
+  outcome?: AuditOutcome;
   /** When it happened, if that was before it could be recorded. */
   at?: Date;
 }

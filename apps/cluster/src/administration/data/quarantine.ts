@@ -1,5 +1,5 @@
 /** Plain data about quarantined requests (L1): the list and the eight evidence blocks an administrator decides on. */
-import type { QuarantineReason, QuarantineState } from "@redoubt/shared";
+import type { QuarantineReason, QuarantineState, ReviewEffects } from "@redoubt/shared";
 
 export interface QuarantineSummary {
   requestId: string;
@@ -19,6 +19,45 @@ export interface QuarantineSummary {
   onQuarantine: "reject" | "hold";
   /** A held request that nobody has decided is rejected at this time; null: it is decided, or was rejected at once. */
   heldUntil: string | null;
+  /** The same for all requests with this operation and payload. */
+  payloadKey: string;
+}
+
+/** The requests with one operation and one payload, which is also what one signature matches. */
+export interface QuarantineGroup {
+  payloadKey: string;
+  /** The oldest of them, usually the one that was executed. */
+  first: QuarantineSummary;
+  /** How many match the filter; the following fields cover the oldest 500. */
+  total: number;
+  requestIds: string[];
+  undecidedIds: string[];
+  clients: string[];
+  hosts: string[];
+  states: Partial<Record<QuarantineState, number>>;
+  /** The signature that stopped the later ones, if any. */
+  signatureId: string | null;
+  lastAt: string;
+}
+
+export interface QuarantineGroups {
+  asOf: string;
+  groups: QuarantineGroup[];
+  /** Requests that match the filter. */
+  total: number;
+  /** Older groups match as well. */
+  hasMore: boolean;
+  counts: Record<QuarantineState, number>;
+}
+
+/** What a decision would do, or has done. The traffic regulator computes it with the code that acts. */
+export interface DecisionPreview extends ReviewEffects {
+  /** The same in sentences. */
+  sentences: string[];
+}
+
+export interface BulkDecision extends DecisionPreview {
+  state: QuarantineState;
 }
 
 export interface QuarantineFilter {
@@ -27,6 +66,7 @@ export interface QuarantineFilter {
   operation?: string | undefined;
   client?: string | undefined;
   host?: string | undefined;
+  payloadKey?: string | undefined;
   /** At most 500. */
   limit: number;
   /** Only items older than this one (for the next page). */
@@ -127,6 +167,8 @@ export interface QuarantineItem extends QuarantineSummary {
     sameClient: number;
     similar: SimilarRequest[];
   };
+  /** The requests with this payload, this one included, oldest first: at most 500, undecided ones before others. */
+  samePayload: QuarantineSummary[];
   /** Block 6; null when no shadow run was made. */
   replay: ShadowRun | null;
   /** Block 7: what each button does, sentence by sentence. */
@@ -134,6 +176,8 @@ export interface QuarantineItem extends QuarantineSummary {
     release: string[];
     rerun: string[];
     confirm: string[];
+    /** Empty unless it is decided and can be reopened. */
+    reopen: string[];
     nothing: string[];
   };
   /** Block 8. */

@@ -1,5 +1,6 @@
 /** Plain data about logs, hosts, signatures, incidents, clients, audit and drills. */
 import type { FeedSeverity } from "@redoubt/shared";
+import type { AuditOutcome } from "./actor.ts";
 
 export type LogName = "L1" | "L2" | "L3";
 
@@ -139,6 +140,12 @@ export interface AuditEntry {
   detail: string;
   previousHash: string;
   hash: string;
+  /** What was asked for, in one line: "Replicas 3 → 5". */
+  summary: string;
+  /** Unknown: still in progress, never confirmed, or recorded by an older version. */
+  outcome: AuditOutcome;
+  /** Why it was refused or failed. */
+  error: string | null;
 }
 
 export interface AuditPage {
@@ -155,6 +162,7 @@ export interface AuditFilter {
   actor?: string | undefined;
   /** Of a subject (`quarantine`), or one alone (`quarantine.release`). */
   action?: string | undefined;
+  outcome?: AuditOutcome | undefined;
   from?: string | undefined;
   to?: string | undefined;
 }

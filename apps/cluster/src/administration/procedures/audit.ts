@@ -1,12 +1,20 @@
 /** The audit log: find, export and verify. Nothing here can change or delete an entry. */
 import { z } from "zod";
 import { signedHeadSchema } from "../../manager/administration-port/audit-head.ts";
+import { auditOutcomes } from "../data/actor.ts";
 import { limitInput } from "../inputs.ts";
 import { change, read, router } from "../trpc.ts";
 
 const wordInput = z.string().trim().min(1).max(200, "expected at most 200 characters").optional();
 const timeInput = z.iso.datetime({ offset: true, error: "expected a time with its zone" }).optional();
-const filter = { text: wordInput, actor: wordInput, action: wordInput, from: timeInput, to: timeInput };
+const filter = {
+  text: wordInput,
+  actor: wordInput,
+  action: wordInput,
+  outcome: z.enum(auditOutcomes).optional(),
+  from: timeInput,
+  to: timeInput,
+};
 const exportInput = z.object({ format: z.enum(["csv", "json"]), ...filter });
 const verifyInput = z.object({ head: signedHeadSchema.optional() }).optional();
 

@@ -5,7 +5,7 @@ import { limitInput, nameInput, reasonInput } from "../inputs.ts";
 import { change, read, router } from "../trpc.ts";
 
 const nameOfSender = {
-  /** A client's name or an address. */
+  /** A client's name, an address or a network. */
   host: nameInput,
   kind: z.enum(["client", "address"]).optional(),
   reason: reasonInput,
@@ -28,6 +28,11 @@ const about = ({ host, reason }: { host: string; reason: string }) => ({ subject
 export const hostProcedures = router({
   list: read("metadata.read").query(({ ctx }) => ctx.port.blocks.hosts()),
   blocks: read("metadata.read").query(({ ctx }) => ctx.port.blocks.show()),
+  preview: read("metadata.read")
+    .input(senderInput.omit({ reason: true }).extend({ verb: z.enum(["unblock", "disallow"]) }))
+    .query(({ ctx, input }) =>
+      input.verb === "unblock" ? ctx.port.blocks.previewUnblock(input) : ctx.port.blocks.previewDisallow(input),
+    ),
   unblock: change("host.unblock", senderInput, about).mutation(({ ctx, input }) =>
     ctx.port.blocks.unblock(input, ctx.actor),
   ),

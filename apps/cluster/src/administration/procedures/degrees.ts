@@ -1,5 +1,6 @@
 /** Replication degrees: look, plan (changes nothing), apply a saved plan, stop, plan the way back. */
 import { z } from "zod";
+import { componentTitle } from "../../manager/degree-answers.ts";
 import { componentInput, identifierInput } from "../inputs.ts";
 import { change, read, router } from "../trpc.ts";
 
@@ -18,18 +19,21 @@ const changeInput = z.object({ changeId: identifierInput });
 export const degreeProcedures = router({
   list: read("metadata.read").query(({ ctx }) => ctx.port.advice.details()),
   failures: read("metadata.read").query(({ ctx }) => ctx.port.advice.statistics()),
-  automate: change("degree.apply", automateInput, ({ component }) => ({ subject: component })).mutation(
-    ({ ctx, input }) => ctx.port.advice.automate(input, ctx.actor),
-  ),
+  automate: change("degree.apply", automateInput, ({ component, faultsMax }) => ({
+    subject: component,
+    summary: `${componentTitle(component)}: automatic scaling ${faultsMax === null ? "off" : `on, up to ${faultsMax} faults tolerated`}`,
+  })).mutation(({ ctx, input }) => ctx.port.advice.automate(input, ctx.actor)),
   plan: read("degree.plan")
     .input(planInput)
     .mutation(({ ctx, input }) => ctx.port.degrees.plan(input, ctx.actor)),
-  applyPlan: change("degree.apply", applyInput, ({ planId }) => ({ subject: planId })).mutation(({ ctx, input }) =>
-    ctx.port.degrees.apply(input, ctx.actor),
-  ),
-  stop: change("degree.apply", changeInput, ({ changeId }) => ({ subject: changeId })).mutation(({ ctx, input }) =>
-    ctx.port.degrees.stop(input.changeId, ctx.actor),
-  ),
+  applyPlan: change("degree.apply", applyInput, async ({ planId }, port) => ({
+    subject: planId,
+    summary: await port.degrees.summaryOf(planId),
+  })).mutation(({ ctx, input }) => ctx.port.degrees.apply(input, ctx.actor)),
+  stop: change("degree.apply", changeInput, async ({ changeId }, port) => ({
+    subject: changeId,
+    summary: `Stop the change: ${await port.degrees.summaryOf(changeId)}`,
+  })).mutation(({ ctx, input }) => ctx.port.degrees.stop(input.changeId, ctx.actor)),
   rollback: read("degree.plan")
     .input(changeInput)
     .mutation(({ ctx, input }) => ctx.port.degrees.rollback(input.changeId, ctx.actor)),

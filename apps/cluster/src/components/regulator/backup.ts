@@ -2,6 +2,7 @@
  * A regulator that is not the primary: it keeps a copy of the primary's logs and waits for its turn (ADR 0026). What it may do is decided
  * by `decideSuccession`; here are the messages, the clock, and the clients' address, which tells whether the primary is out of the way.
  */
+import { setTimeout as sleep } from "node:timers/promises";
 import {
   decideSuccession,
   LogCopy,
@@ -18,6 +19,8 @@ const LOOK_MS = 100;
 /** Signs of life come four times a second. A primary that was only slow keeps the clients' address, so nothing is lost by looking. */
 const SILENT_MS = 1_000;
 const ASK_AGAIN_MS = 500;
+/** A primary that announced its stop is gone within this time, or is killed. */
+const HANDOVER_MS = 5_000;
 
 export interface BackupParts {
   readonly server: ServerProcess;
@@ -47,6 +50,7 @@ export class RegulatorBackup {
   #askedAt = Number.NEGATIVE_INFINITY;
   #askedMastersAt = Number.NEGATIVE_INFINITY;
   #isLooking = false;
+  #handoverEndsAt = Number.NEGATIVE_INFINITY;
   #timer: NodeJS.Timeout | undefined;
   #onTurn: ((turn: Turn) => void) | undefined;
 
@@ -69,6 +73,8 @@ export class RegulatorBackup {
     this.#heardAt = performance.now();
     this.#isGone = false;
     this.#lease = { server: from, epoch: message.epoch };
+    if (message.kind === "logRecords" && message.isLeaving && !this.#isHandover && this.#copied === message.epoch)
+      this.#handoverEndsAt = performance.now() + HANDOVER_MS;
     if (this.#isBeginning) return;
     const logs = this.#copy.take(message);
     if (logs?.kind === "state") void this.#begin({ ...logs, epoch: message.epoch });
@@ -140,6 +146,10 @@ export class RegulatorBackup {
         server.send(peer.server, this.#copy.question);
   }
 
+  get #isHandover(): boolean {
+    return performance.now() < this.#handoverEndsAt;
+  }
+
   get #succession(): Succession {
     const { server, door } = this.#parts;
     const now = performance.now();
@@ -163,9 +173,11 @@ export class RegulatorBackup {
       if (now - Math.max(this.#askedAt, this.#heardAt) >= ASK_AGAIN_MS) this.#ask();
       this.#askMasters(now);
       const { door } = this.#parts;
+      // Connections are refused between the primary's close and this open, so there is hardly a pause between tries.
+      while (this.#isHandover && !this.#isGone && !door.isOpen && !(await door.tryOpen())) await sleep(1);
       if (this.#succession.kind === "takeDoor") await door.tryOpen();
       const decided = this.#succession;
-      if (decided.kind === "wait" && door.isOpen) await door.close();
+      if (decided.kind === "wait" && door.isOpen && !this.#isHandover) await door.close();
       else if (decided.kind === "lead") this.#lead(decided);
     } finally {
       this.#isLooking = false;
@@ -191,5 +203,6 @@ export class RegulatorBackup {
   #stop(): void {
     clearInterval(this.#timer);
     this.#onTurn = undefined;
+    this.#handoverEndsAt = Number.NEGATIVE_INFINITY;
   }
 }

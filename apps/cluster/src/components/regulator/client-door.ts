@@ -2,6 +2,7 @@
  * The address of the clients, which one regulator at a time can have: the system gives it to a backup when the primary's process has
  * ended or has closed it. Requests that come while the new primary is getting ready wait here, so that clients need not try again.
  */
+import { setTimeout as sleep } from "node:timers/promises";
 import { type AdmitRequest, problemResponse } from "@redoubt/protocol";
 import type { ServedContract } from "../../applications/served-contract.ts";
 import { readCertificate, watchCertificate } from "../../client-api/certificate-files.ts";
@@ -23,6 +24,8 @@ import type { UserKeys } from "./end-users/user-keys.ts";
 /** Then they are told to try again. */
 const EARLY_MS = 3_000;
 const EARLY_MAX = 4_096;
+/** Time for a backup to hear that the primary stops, and to begin waiting for its address. */
+const HANDOVER_NOTICE_MS = 300;
 
 export interface DoorParts {
   readonly server: Pick<ServerProcess, "log" | "onStop">;
@@ -75,6 +78,8 @@ export class ClientDoor {
   /** From now on requests go to the core. */
   serve(desk: Desk): void {
     this.#desk = desk;
+    // Time spent waiting for the former primary to finish does not count.
+    if (this.#early) this.#timer?.refresh();
     this.letIn();
   }
 
@@ -136,6 +141,13 @@ export class ClientDoor {
     this.#api = undefined;
     this.#early = undefined;
     await api?.close();
+  }
+
+  /** Gives the address to a backup first, and closes once the requests in progress have their answers. */
+  async handOver(): Promise<void> {
+    await sleep(HANDOVER_NOTICE_MS);
+    await this.#api?.drain();
+    await this.close();
   }
 
   #admit(request: AdmitRequest): void {

@@ -1,6 +1,6 @@
 /** Gives backups the primary's logs: at once what they lack, then what is new every few milliseconds, and a sign of life when nothing is. */
 import { LogFeed, type LogSource } from "@redoubt/protocol";
-import type { FollowLogsMessage, ServerName } from "@redoubt/shared";
+import type { FollowLogsMessage, LogRecordsMessage, LogStateMessage, ServerName } from "@redoubt/shared";
 import type { ServerProcess } from "../../runtime/server-process.ts";
 
 const TOGETHER_MS = 10;
@@ -11,6 +11,7 @@ export class LogServer {
   readonly #feed: LogFeed;
   #timer: NodeJS.Timeout | undefined;
   #beat: NodeJS.Timeout | undefined;
+  #isLeaving = false;
 
   constructor(server: Pick<ServerProcess, "send" | "onStop">, source: LogSource) {
     this.#server = server;
@@ -27,7 +28,7 @@ export class LogServer {
 
   ask(from: ServerName, question: FollowLogsMessage): void {
     const answer = this.#feed.answer(from, question, performance.now());
-    if (answer) this.#server.send(from, answer);
+    if (answer) this.#send(from, answer);
     this.#beat ??= setInterval(() => this.#tell(), SIGN_OF_LIFE_MS);
   }
 
@@ -47,6 +48,17 @@ export class LogServer {
   #tell(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
-    for (const { to, message } of this.#feed.answerWaiting()) this.#server.send(to, message);
+    for (const { to, message } of this.#feed.answerWaiting()) this.#send(to, message);
+  }
+
+  /** Announces to the backups that this primary stops. False when none of them has a complete copy. */
+  announceLeaving(): boolean {
+    this.#isLeaving = true;
+    this.#tell();
+    return Object.keys(this.lags).length > 0;
+  }
+
+  #send(to: ServerName, message: LogRecordsMessage | LogStateMessage): void {
+    this.#server.send(to, this.#isLeaving && message.kind === "logRecords" ? { ...message, isLeaving: true } : message);
   }
 }

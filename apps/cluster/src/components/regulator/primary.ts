@@ -95,6 +95,11 @@ export class PrimaryRegulator {
     return primary;
   }
 
+  /** True when a backup is ready to take over, and has been notified. */
+  announceLeaving(): boolean {
+    return this.#core.ready && hasOthers(this.#server) && this.#logs.announceLeaving();
+  }
+
   get applicationVersion(): string {
     return this.#core.applicationVersion;
   }

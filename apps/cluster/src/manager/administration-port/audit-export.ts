@@ -3,6 +3,9 @@ import type { AuditEntry } from "../../administration/index.ts";
 
 const columns = [
   ...["number", "at", "actor", "role", "via", "action", "subject", "reason", "detail", "previousHash", "hash"],
+  "summary",
+  "outcome",
+  "error",
 ] as readonly (keyof AuditEntry)[];
 
 /** A cell that begins so is run by spreadsheets, quoted or not (also in the wide forms of East Asian scripts). */

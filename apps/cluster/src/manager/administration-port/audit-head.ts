@@ -2,6 +2,7 @@
  * The end of the audit log, signed and kept outside its database: a chain from which the newest entries were cut is whole in itself.
  * The file is there to be copied; a copy on another machine finds even what whoever has this one did.
  */
+import { createHmac } from "node:crypto";
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { z } from "zod";
 import { openEvidenceSigner, openEvidenceVerifier } from "../../adapters/certificates/index.ts";
@@ -51,6 +52,13 @@ export class AuditHead {
     } catch {
       return "forged";
     }
+  }
+
+  /** Authenticates what is added to an entry after its hash was computed. */
+  seal(fields: readonly (string | null)[]): Buffer {
+    return createHmac("sha256", this.#parts.privateKey)
+      .update(JSON.stringify(["redoubt audit result 1", ...fields]))
+      .digest();
   }
 
   isSigned({ signature, ...head }: SignedAuditHead): boolean {

@@ -1,23 +1,50 @@
 /** The audit log: an entry is durable before the action it records may begin (I12). */
-import type { AuditRow, AuditSearch } from "@redoubt/database";
+import type { AuditResult, AuditRow, AuditRowWithResult, AuditSearch } from "@redoubt/database";
 import {
   AdministrationError,
+  type AuditEnding,
   type AuditEntry,
   type AuditExport,
   type AuditFilter,
   type AuditPage,
   type AuditRecord,
   type AuditVerification,
+  auditOutcomes,
+  endingOf,
   type SignedAuditHead,
 } from "../../administration/index.ts";
 import { csvOf } from "./audit-export.ts";
 import type { AuditHead } from "./audit-head.ts";
+import { summaryOf } from "./audit-summary.ts";
 import type { PortParts } from "./parts.ts";
 
 const DAMAGED_HEAD =
   "audit-head.json in the data folder was changed or damaged: check against a copy of it, then remove it";
 const EXPORTED_MAX = 100_000;
 const EXPORT_PAGE = 1_000;
+
+/** An entry whose action is under way. */
+export interface OpenEntry {
+  /** Never rejects: an outcome that cannot be written stays unknown, and the caller still gets the action's answer. */
+  finish(ending: AuditEnding): Promise<void>;
+}
+
+/** For an action that no procedure audits: records it, runs it, and records how it ended. */
+export async function audited<Answer>(
+  log: Pick<AuditLog, "append">,
+  record: AuditRecord,
+  act: () => Promise<Answer>,
+): Promise<Answer> {
+  const entry = await log.append(record);
+  try {
+    const answer = await act();
+    await entry.finish({ outcome: "succeeded" });
+    return answer;
+  } catch (error) {
+    await entry.finish(endingOf(error));
+    throw error;
+  }
+}
 
 export class AuditLog {
   readonly #parts: Pick<PortParts, "database" | "feed">;
@@ -31,7 +58,8 @@ export class AuditLog {
   }
 
   /** Resolves when the entry is durable; a rejection means that the change must not happen. */
-  async append({ actor, action, subject, reason, detail, at = new Date() }: AuditRecord): Promise<void> {
+  async append(record: AuditRecord): Promise<OpenEntry> {
+    const { actor, action, subject, reason, detail, at = new Date() } = record;
     const { database, feed } = this.#parts;
     const row = await database.answering((store) =>
       store.audit.append({
@@ -45,6 +73,10 @@ export class AuditLog {
         detail,
       }),
     );
+    const finish = (ending: AuditEnding): Promise<void> =>
+      this.#setResult(row, { ...ending, summary: ending.summary ?? record.summary }).catch(() => undefined);
+    if (record.outcome !== undefined || record.summary !== undefined)
+      await finish({ outcome: record.outcome ?? "unknown" });
     void this.#signEnd();
     void feed.record({
       kind: "audit.appended",
@@ -54,6 +86,28 @@ export class AuditLog {
       action,
       subject: subject.slice(0, 200) || "cluster",
     });
+    return { finish };
+  }
+
+  async #setResult(row: AuditRow, { outcome, summary = summaryOf(row), error }: AuditEnding): Promise<void> {
+    const result = { sequence: row.sequence, outcome, summary, error: error ?? null };
+    await this.#parts.database.answering((store) => store.audit.setResult(result, (stored) => this.#seal(row, stored)));
+  }
+
+  #seal({ hash }: AuditRow, { outcome, summary, error }: Omit<AuditResult, "seal">): Buffer {
+    return this.#head.seal([hex(hash), outcome, summary, error]);
+  }
+
+  /** The oldest entry whose result this cluster did not write. */
+  async #firstAlteredResult(): Promise<number | null> {
+    let altered: number | null = null;
+    for (let before: bigint | undefined; ; ) {
+      const rows = await this.#parts.database.answering((store) => store.audit.list({ limit: EXPORT_PAGE, before }));
+      for (const row of rows)
+        if (row.result && !this.#seal(row, row.result).equals(row.result.seal)) altered = Number(row.sequence);
+      if (rows.length < EXPORT_PAGE) return altered;
+      before = rows.at(-1)?.sequence;
+    }
   }
 
   /**
@@ -111,6 +165,11 @@ export class AuditLog {
     const { intact, entries, firstBad, sentence } = await this.#parts.database.answering((store) =>
       store.audit.verify(known && endIn(known)),
     );
+    const altered = intact ? await this.#firstAlteredResult() : null;
+    if (altered !== null) {
+      const sentence = `the outcome of entry ${altered} was changed after it was written`;
+      return { at, intact: false, entries: altered - 1, firstBadEntry: altered, sentence };
+    }
     if (intact) await this.#signEnd();
     const signed = intact && known !== undefined ? `, and none is missing since ${known.at}` : "";
     const firstBadEntry = firstBad === null ? null : Number(firstBad);
@@ -120,15 +179,15 @@ export class AuditLog {
 
 const endIn = ({ entry, hash }: SignedAuditHead) => ({ sequence: BigInt(entry), hash: Buffer.from(hash, "hex") });
 
-const whichRows = ({ text, actor, action, from, to }: AuditFilter): AuditSearch => ({
-  ...{ text, actor, action },
+const whichRows = ({ from, to, ...words }: AuditFilter): AuditSearch => ({
+  ...words,
   from: from === undefined ? undefined : new Date(from),
   to: to === undefined ? undefined : new Date(to),
 });
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString("hex");
 
-function toEntry(row: AuditRow): AuditEntry {
+function toEntry(row: AuditRowWithResult): AuditEntry {
   const { sequence, at, actor, role, via, action, subject, reason, detail, previousHash, hash } = row;
   return {
     number: Number(sequence),
@@ -142,5 +201,8 @@ function toEntry(row: AuditRow): AuditEntry {
     detail,
     previousHash: hex(previousHash),
     hash: hex(hash),
+    summary: row.result?.summary ?? summaryOf(row),
+    outcome: auditOutcomes.find((outcome) => outcome === row.result?.outcome) ?? "unknown",
+    error: row.result?.error ?? null,
   };
 }

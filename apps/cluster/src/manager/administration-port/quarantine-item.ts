@@ -1,6 +1,6 @@
 /** The eight evidence blocks an administrator decides on, from the record of the request and what is known around it. */
 import { evaluateAccess, operationOf } from "@redoubt/application";
-import type { QuarantineRow } from "@redoubt/database";
+import type { QuarantineBrief, QuarantineRow } from "@redoubt/database";
 import { quarantineReasonOf } from "@redoubt/protocol";
 import { checkTitle, type QuarantineState, type RequestHop, type RequestTraceSeen } from "@redoubt/shared";
 import type { QuarantineItem, QuarantineSummary, SimilarRequest } from "../../administration/index.ts";
@@ -8,7 +8,7 @@ import type { PortParts } from "./parts.ts";
 
 const SIMILAR_MAX = 20;
 
-export function toSummary(row: QuarantineRow): QuarantineSummary {
+export function toSummary(row: QuarantineBrief): QuarantineSummary {
   return {
     requestId: row.requestId,
     operation: row.operation,
@@ -23,15 +23,16 @@ export function toSummary(row: QuarantineRow): QuarantineSummary {
     claimedBy: claimOf(row),
     onQuarantine: row.held ? "hold" : "reject",
     heldUntil: heldUntil(row),
+    payloadKey: row.payloadKey ?? row.requestId,
   };
 }
 
-const heldUntil = ({ held, expiresAt, state }: QuarantineRow): string | null =>
+const heldUntil = ({ held, expiresAt, state }: QuarantineBrief): string | null =>
   held && state !== "released" && state !== "confirmed" && state !== "expired"
     ? (expiresAt?.toISOString() ?? null)
     : null;
 
-const claimOf = (row: QuarantineRow): string | null =>
+const claimOf = (row: QuarantineBrief): string | null =>
   row.claimedUntil !== null && row.claimedUntil.getTime() > Date.now() ? row.reviewer : null;
 
 interface Evidence {
@@ -52,7 +53,10 @@ function evidenceOf(row: QuarantineRow): Evidence {
   };
 }
 
-export async function quarantineItem(parts: PortParts, row: QuarantineRow): Promise<QuarantineItem> {
+export async function quarantineItem(
+  parts: PortParts,
+  row: QuarantineRow,
+): Promise<Omit<QuarantineItem, "consequences" | "samePayload">> {
   const { contract } = parts;
   const evidence = evidenceOf(row);
   const payload = await parts.database.answering((store) => store.quarantine.payload(row.requestId));
@@ -88,7 +92,6 @@ export async function quarantineItem(parts: PortParts, row: QuarantineRow): Prom
     confidence: await confidenceOf(parts, evidence),
     history: await historyOf(parts, row),
     replay: replayOf(row, evidence),
-    consequences: consequencesOf(row),
     who: whoOf(row),
   };
 }
@@ -224,7 +227,7 @@ export function coincidence(
       acceptedElsewhere,
       sentence: `It failed on ${failedOn.size} different servers (${[...failedOn].sort().join(", ")}): the request carries the fault.`,
     };
-  if (executionServer === "") return { acceptedElsewhere, sentence: "It was stopped at the door and never executed." };
+  if (executionServer === "") return { acceptedElsewhere, sentence: "It was stopped at admission and never executed." };
   return { acceptedElsewhere, sentence: `It failed on ${executionServer}; nothing is known of another server.` };
 }
 
@@ -282,31 +285,6 @@ const SHADOW_OUTCOMES = {
   untestable: ["not run", "its acceptance test could not be run"],
   inconclusive: ["not run", "it said nothing"],
 } as const;
-
-function consequencesOf(row: QuarantineRow): QuarantineItem["consequences"] {
-  const client = row.client ?? "the client";
-  return {
-    release: [
-      `${client} and ${row.host} are no longer blocked because of this request.`,
-      "Signatures learned from it are withdrawn.",
-      row.held
-        ? "It runs once more under its own id; its client gets the reply if the acceptance test passes, else it is rejected."
-        : "It is not run; its client keeps the rejection.",
-    ],
-    rerun: row.held
-      ? []
-      : ["It is run once as a new request whose id is derived from this one, acceptance test included."],
-    confirm: [
-      `${row.held ? "It is rejected at once and for ever" : "It stays rejected"}, and ${client} and ${row.host} stay blocked.`,
-      "Signatures learned from it stay.",
-    ],
-    nothing: [
-      row.held && row.expiresAt
-        ? `It is held until ${row.expiresAt.toISOString()} and rejected then; nothing is ever released by itself.`
-        : "It stays quarantined; nothing is ever released by itself.",
-    ],
-  };
-}
 
 export function whoOf(row: QuarantineRow): QuarantineItem["who"] {
   const notes = Array.isArray(row.notes) ? (row.notes as { at?: unknown; by?: unknown; text?: unknown }[]) : [];

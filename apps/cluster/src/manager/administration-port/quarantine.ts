@@ -1,46 +1,50 @@
 /**
- * Reviews of quarantined requests. The regulator's log is what keeps a request from running; a decision is an order to it,
- * and what people see changes when its fact comes back.
+ * Reviews of quarantined requests. The regulator's log is what keeps a request from running. The regulator computes a
+ * decision's preview, and carries the decision out; the rows here change when its facts come back.
  */
-import { randomUUID } from "node:crypto";
-import type { QuarantineRow } from "@redoubt/database";
-import { computeRequestId, digestInput, RERUN_KEY_PREFIX } from "@redoubt/protocol";
+import type { ManagerStore, QuarantineBrief, QuarantineGroupRows } from "@redoubt/database";
 import {
-  type QuarantineOrderMessage,
   type QuarantineState,
   quarantineStates,
-  type RegulatorFact,
+  REVIEW_REQUESTS_MAX,
   type RequestId,
+  type ReviewDecision,
 } from "@redoubt/shared";
 import {
   type Actor,
   AdministrationError,
+  type BulkDecision,
+  type DecisionPreview,
   type QuarantineDecision,
   type QuarantineFilter,
+  type QuarantineGroup,
+  type QuarantineGroups,
   type QuarantineItem,
   type QuarantinePage,
   type QuarantinePayload,
 } from "../../administration/index.ts";
-import { createHasher } from "../../runtime/hasher.ts";
-import { tellLifted, tellStanding } from "../blocks.ts";
+import { decideRelease } from "../../administration/release-policy.ts";
 import type { PortParts } from "./parts.ts";
 import { quarantineItem, toSummary } from "./quarantine-item.ts";
 import { maskPayload } from "./quarantine-payload.ts";
+import { describeEffects } from "./review-sentences.ts";
 
-const hasher = createHasher();
 const CLAIM_MS = 30 * 60_000;
 const UNDECIDED: readonly QuarantineState[] = ["new", "claimed", "waiting-second"];
+const DECIDED = quarantineStates.filter((state) => !UNDECIDED.includes(state));
+const STATE_AFTER = { release: "released", confirm: "confirmed", reopen: "new" } as const;
+const NOTE_VERBS = { release: "released", confirm: "confirmed", reopen: "reopened" } as const;
+const WAITS_FOR_SECOND = "Nothing is released yet: a second person with the approver role must agree.";
 
-const HELD_EFFECT =
-  "It runs once more under its own id, however often it is released; if its acceptance test passes its client gets the reply, else it is rejected.";
-const RERUN_EFFECT = "It is run again as a new request and takes effect at most once, if its acceptance test passes.";
-
-type Decision = Extract<QuarantineOrderMessage["action"], { kind: "release" | "confirm" }>;
+export type RequestDecision = Exclude<ReviewDecision, { kind: "unblock" }>;
 
 interface Reasoned {
-  readonly requestId: RequestId;
   readonly reason: string;
+  /** Of the preview that the person has read. */
+  readonly previewId?: string | undefined;
 }
+
+type OfOne = Reasoned & { readonly requestId: RequestId };
 
 export class Quarantine {
   readonly #parts: PortParts;
@@ -52,25 +56,72 @@ export class Quarantine {
   }
 
   async list(filter: QuarantineFilter): Promise<QuarantinePage> {
-    const page = await this.#parts.database.answering(async (store) => {
+    return this.#parts.database.answering(async (store) => {
       const before = filter.before === undefined ? undefined : (await store.quarantine.get(filter.before))?.at;
-      const [found, counts] = await Promise.all([
+      const [{ items, total }, counts] = await Promise.all([
         store.quarantine.list({ ...filter, before }),
-        store.quarantine.counts("malformed"),
+        countsOf(store),
       ]);
-      return { ...found, counts };
+      return { asOf: new Date().toISOString(), items: items.map(toSummary), total, counts };
     });
-    const counts = Object.fromEntries(quarantineStates.map((state) => [state, page.counts[state] ?? 0]));
-    return {
-      asOf: new Date().toISOString(),
-      items: page.items.map(toSummary),
-      total: page.total,
-      counts: counts as Record<QuarantineState, number>,
-    };
+  }
+
+  /** `limit` counts groups. */
+  async groups(filter: Omit<QuarantineFilter, "before">): Promise<QuarantineGroups> {
+    const [{ groups, total, hasMore }, counts] = await this.#parts.database.answering((store) =>
+      Promise.all([store.quarantine.groups(filter, REVIEW_REQUESTS_MAX), countsOf(store)]),
+    );
+    return { asOf: new Date().toISOString(), groups: groups.flatMap(toGroup), total, hasMore, counts };
   }
 
   async item(requestId: string): Promise<QuarantineItem> {
-    return quarantineItem(this.#parts, await this.#row(requestId));
+    const row = await this.#parts.database.answering((store) => store.quarantine.get(requestId));
+    if (!row) throw notFound();
+    const [evidence, consequences, same] = await Promise.all([
+      quarantineItem(this.#parts, row),
+      this.#consequences(row),
+      this.#samePayload(row),
+    ]);
+    return { ...evidence, consequences, samePayload: same.map(toSummary) };
+  }
+
+  async #samePayload(row: QuarantineBrief): Promise<QuarantineBrief[]> {
+    const { payloadKey } = row;
+    if (payloadKey === null) return [row];
+    const found = await this.#parts.database.answering((store) =>
+      Promise.all(
+        [UNDECIDED, DECIDED].map((states) =>
+          store.quarantine.oldest({ payloadKey, states, limit: REVIEW_REQUESTS_MAX }),
+        ),
+      ),
+    );
+    const others = found.flat().filter(({ requestId }) => requestId !== row.requestId);
+    return [row, ...others].slice(0, REVIEW_REQUESTS_MAX).sort((one, other) => one.at.getTime() - other.at.getTime());
+  }
+
+  /** The evidence stays readable while the regulator is down. */
+  async #consequences(row: QuarantineBrief): Promise<QuarantineItem["consequences"]> {
+    const requestIds = [row.requestId as RequestId];
+    const sentencesOf = async (decision: RequestDecision): Promise<string[]> => {
+      if (obstacleTo(decision, row) !== undefined) return [];
+      try {
+        return describeEffects(decision, await this.#parts.regulator.preview(decision)).sentences;
+      } catch (error) {
+        if (error instanceof AdministrationError) return [`No preview is available. ${error.message}`];
+        throw error;
+      }
+    };
+    const [release, rerun, confirm, reopen] = await Promise.all([
+      sentencesOf({ kind: "release", requestIds, rerun: false }),
+      sentencesOf({ kind: "release", requestIds, rerun: true }),
+      sentencesOf({ kind: "confirm", requestIds }),
+      sentencesOf({ kind: "reopen", requestIds }),
+    ]);
+    const nothing =
+      row.held && row.expiresAt
+        ? `It is held until ${row.expiresAt.toISOString()} and then rejected. Nothing is released automatically.`
+        : "It stays quarantined. Nothing is released automatically.";
+    return { release, rerun: rerun.filter((each) => !release.includes(each)), confirm, reopen, nothing: [nothing] };
   }
 
   async payload({ requestId, unmask }: { requestId: string; unmask: boolean }): Promise<QuarantinePayload> {
@@ -80,73 +131,87 @@ export class Quarantine {
   }
 
   async claim(requestId: string, actor: Actor): Promise<QuarantineDecision> {
-    const row = await this.#transition(requestId, ["new", "claimed"], actor, {
-      to: "claimed",
-      reviewer: actor.name,
-      claimedUntil: new Date(Date.now() + CLAIM_MS),
-    });
-    return decisionOf(row, null, ["You have claimed this request for 30 minutes; others see that."]);
+    const claimedUntil = new Date(Date.now() + CLAIM_MS);
+    await this.#transition(requestId, ["new", "claimed"], actor, { to: "claimed", reviewer: actor.name, claimedUntil });
+    const effects = ["You have claimed this request for 30 minutes; others see that."];
+    return { requestId, state: "claimed", rerunRequestId: null, effects };
   }
 
   /** Only records that a second person must decide; nothing is released. */
-  async requestRelease({ requestId, reason }: Reasoned, actor: Actor): Promise<QuarantineDecision> {
-    await this.#addNote(requestId, actor, `asks for release: ${reason}`);
-    const row = await this.#transition(requestId, UNDECIDED, actor, {
-      to: "waiting-second",
-      releaseRequestedBy: actor.name,
-    });
-    return decisionOf(row, null, ["Nothing is released yet: a second person with the approver's role must agree."]);
+  async requestRelease({ requestId, reason }: OfOne, actor: Actor): Promise<QuarantineDecision> {
+    await this.#transition(requestId, UNDECIDED, actor, { to: "waiting-second", releaseRequestedBy: actor.name });
+    await this.#addNote([requestId], actor, `asks for release: ${reason}`);
+    return { requestId, state: "waiting-second", rerunRequestId: null, effects: [WAITS_FOR_SECOND] };
   }
 
-  async release({ requestId, reason, rerun }: Reasoned & { readonly rerun: boolean }, actor: Actor) {
-    const { blocks } = this.#parts;
-    const before = await this.#undecided(requestId);
-    await this.#addNote(requestId, actor, `released: ${reason}`);
-    const isRerun = rerun && !before.held;
-    const blocked = await blocks.rows();
-    const row = await this.#decide({ kind: "release", requestId, rerun: isRerun }, actor);
-    const effects = [
-      "The request is exonerated, and signatures learned from it are withdrawn.",
-      ...tellLifted(blocked, await blocks.rows()),
-      before.held ? HELD_EFFECT : isRerun ? RERUN_EFFECT : "It is not run again; the client keeps its rejection.",
-    ];
-    return decisionOf(row, before.held ? requestId : isRerun ? await this.#rerunId(before) : null, effects);
+  /** Changes nothing. It fails where the decision itself would. */
+  async preview(decision: RequestDecision, actor: Actor): Promise<DecisionPreview> {
+    const rows = await this.#decidable(decision);
+    const preview = describeEffects(decision, await this.#parts.regulator.preview(decision));
+    if (needingSecond(decision, rows, actor).length === 0) return preview;
+    const first = "This only requests the release. Once a second person with the approver role agrees, it does this:";
+    return { ...preview, sentences: [first, ...preview.sentences] };
   }
 
-  async confirm({ requestId, reason }: Reasoned, actor: Actor): Promise<QuarantineDecision> {
-    const { held } = await this.#undecided(requestId);
-    await this.#addNote(requestId, actor, `confirmed: ${reason}`);
-    const row = await this.#decide({ kind: "confirm", requestId }, actor);
-    const effect = held ? "The request is rejected now, for ever" : "The request stays rejected";
-    return decisionOf(row, null, [
-      `${effect}; signatures learned from it stay.`,
-      tellStanding(await this.#parts.blocks.rows(), requestId),
-    ]);
+  /** All of the requests, or none. Resolves when the regulator has carried the decision out and it is recorded. */
+  async decide(decision: RequestDecision, { reason, previewId }: Reasoned, actor: Actor): Promise<BulkDecision> {
+    const { requestIds, kind } = decision;
+    if (requestIds.some((requestId) => this.#deciding.has(requestId)))
+      throw new AdministrationError("conflict", "A decision on this request is in progress; try again in a moment.");
+    for (const requestId of requestIds) this.#deciding.add(requestId);
+    try {
+      const waiting = needingSecond(decision, await this.#decidable(decision), actor);
+      if (waiting.length > 0) return await this.#requestReleases(decision, waiting, reason, actor);
+      const effects = await this.#parts.regulator.decide(decision, actor.name, previewId);
+      await this.#addNote(effects.requestIds, actor, `${NOTE_VERBS[kind]}: ${reason}`);
+      if (effects.requestIds.length === 0) throw new AdministrationError("conflict", ALREADY_RUN);
+      return { ...describeEffects(decision, effects), state: STATE_AFTER[kind] };
+    } finally {
+      for (const requestId of requestIds) this.#deciding.delete(requestId);
+    }
   }
 
-  async #row(requestId: string): Promise<QuarantineRow> {
-    const row = await this.#parts.database.answering((store) => store.quarantine.get(requestId));
-    if (!row) throw notFound();
-    return row;
+  async #requestReleases(
+    decision: RequestDecision,
+    requestIds: RequestId[],
+    reason: string,
+    actor: Actor,
+  ): Promise<BulkDecision> {
+    const effects = await this.#parts.regulator.preview(decision);
+    for (const requestId of requestIds) await this.requestRelease({ requestId, reason }, actor);
+    const none = { senders: [], moreSenders: 0, signatures: [], runs: [] };
+    return { ...effects, ...none, requestIds, sentences: [WAITS_FOR_SECOND], state: "waiting-second" };
   }
 
-  async #undecided(requestId: string): Promise<QuarantineRow> {
-    const row = await this.#row(requestId);
-    if (UNDECIDED.includes(row.state as QuarantineState)) return row;
-    if (row.state === "expired")
+  release(order: OfOne & { readonly rerun: boolean }, actor: Actor): Promise<BulkDecision> {
+    return this.decide({ kind: "release", requestIds: [order.requestId], rerun: order.rerun }, order, actor);
+  }
+
+  confirm(order: OfOne, actor: Actor): Promise<BulkDecision> {
+    return this.decide({ kind: "confirm", requestIds: [order.requestId] }, order, actor);
+  }
+
+  reopen(order: OfOne, actor: Actor): Promise<BulkDecision> {
+    return this.decide({ kind: "reopen", requestIds: [order.requestId] }, order, actor);
+  }
+
+  async #decidable(decision: RequestDecision): Promise<QuarantineBrief[]> {
+    const rows = await this.#parts.database.answering((store) => store.quarantine.getAll(decision.requestIds));
+    if (rows.length < new Set(decision.requestIds).size) throw notFound();
+    for (const row of rows) {
+      const obstacle = obstacleTo(decision, row);
+      if (obstacle === undefined) continue;
       throw new AdministrationError(
         "conflict",
-        "Its time was over before anybody released it: it is rejected for ever.",
+        rows.length === 1 ? obstacle : `${row.requestId.slice(0, 12)}: ${obstacle}`,
       );
-    throw new AdministrationError(
-      "conflict",
-      `This request was ${row.state} by ${row.decidedBy ?? "somebody"}; a decision is taken once.`,
-    );
+    }
+    return rows;
   }
 
-  async #addNote(requestId: string, actor: Actor, text: string): Promise<void> {
+  async #addNote(requestIds: readonly string[], actor: Actor, text: string): Promise<void> {
     const note = { at: new Date(), by: actor.name, text };
-    await this.#parts.database.answering((store) => store.quarantine.addNote(requestId, note));
+    await this.#parts.database.answering((store) => store.quarantine.addNote(requestIds, note));
   }
 
   async #transition(
@@ -154,7 +219,7 @@ export class Quarantine {
     from: readonly QuarantineState[],
     actor: Actor,
     change: { to: QuarantineState; reviewer?: string; claimedUntil?: Date; releaseRequestedBy?: string },
-  ): Promise<QuarantineRow> {
+  ): Promise<void> {
     const { database, feed } = this.#parts;
     const previous = await database.answering((store) => store.quarantine.get(requestId));
     const changed = await database.answering((store) => store.quarantine.transition(requestId, from, change));
@@ -170,41 +235,60 @@ export class Quarantine {
       to: change.to,
       by: actor.name.slice(0, 200),
     });
-    return changed.value;
-  }
-
-  /** Resolves with what people see when the regulator has carried the order out. */
-  async #decide(action: Decision, actor: Actor): Promise<QuarantineRow> {
-    const { requestId } = action;
-    // Two tabs at once: the second is told so instead of waiting for a confirmation that cannot come.
-    if (this.#deciding.has(requestId))
-      throw new AdministrationError("conflict", "A decision on this request is under way; look again in a moment.");
-    this.#deciding.add(requestId);
-    try {
-      const order = `${randomUUID()}/${actor.name}`;
-      const isDone = (fact: RegulatorFact): boolean => fact.kind === "quarantineChanged" && fact.order === order;
-      await this.#parts.regulator.order(order, action, isDone);
-      return await this.#row(requestId);
-    } finally {
-      this.#deciding.delete(requestId);
-    }
-  }
-
-  /** The regulator derives the new request's id from the old one's, and so does everybody who knows client and input. */
-  async #rerunId({ requestId, client, operation }: QuarantineRow): Promise<string | null> {
-    const payload = await this.#parts.database.answering((store) => store.quarantine.payload(requestId));
-    if (!payload || client === null) return null;
-    const inputDigest = digestInput(hasher, Buffer.from(payload).toString("utf8"));
-    return computeRequestId(hasher, client, RERUN_KEY_PREFIX + requestId, operation, inputDigest);
   }
 }
+
+const ALREADY_RUN = "This held request was released and has run, which cannot be undone. Block its client instead.";
 
 const notFound = (): AdministrationError =>
   new AdministrationError("not-found", "No quarantined request has this id.", "requestId");
 
-const decisionOf = (row: QuarantineRow, rerunRequestId: string | null, effects: string[]): QuarantineDecision => ({
-  requestId: row.requestId,
-  state: row.state as QuarantineState,
-  rerunRequestId,
-  effects,
-});
+const isUndecided = ({ state }: QuarantineBrief): boolean => UNDECIDED.includes(state as QuarantineState);
+
+/** Why this decision cannot be taken on this request; undefined when it can. */
+function obstacleTo({ kind }: RequestDecision, row: QuarantineBrief): string | undefined {
+  if (isUndecided(row)) return kind === "reopen" ? "This request has no decision to reopen." : undefined;
+  const hasRun = row.held && row.state === "released";
+  if (kind === "reopen") return hasRun ? ALREADY_RUN : undefined;
+  const by = row.decidedBy === null ? "" : ` by ${row.decidedBy}`;
+  return `This request was already ${row.state}${by}; a decision is taken once${hasRun ? "" : ", unless it is reopened"}.`;
+}
+
+/** The requests whose release this person can only ask for. Throws where the two-person rule refuses. */
+function needingSecond({ kind }: RequestDecision, rows: readonly QuarantineBrief[], actor: Actor): RequestId[] {
+  if (kind !== "release") return [];
+  return rows.flatMap((row) => {
+    const verdict = decideRelease({ ...toSummary(row), who: row }, actor);
+    if (verdict.kind === "refuse") throw new AdministrationError("refused", verdict.sentence);
+    return verdict.kind === "request-second" ? [row.requestId as RequestId] : [];
+  });
+}
+
+async function countsOf(store: ManagerStore): Promise<Record<QuarantineState, number>> {
+  const counts = await store.quarantine.counts("malformed");
+  return Object.fromEntries(quarantineStates.map((state) => [state, counts[state] ?? 0])) as Record<
+    QuarantineState,
+    number
+  >;
+}
+
+function toGroup({ rows, total, lastAt }: QuarantineGroupRows): QuarantineGroup[] {
+  if (!rows[0]) return [];
+  const first = toSummary(rows[0]);
+  const states: QuarantineGroup["states"] = {};
+  for (const row of rows) states[row.state as QuarantineState] = (states[row.state as QuarantineState] ?? 0) + 1;
+  return [
+    {
+      payloadKey: first.payloadKey,
+      first,
+      total,
+      requestIds: rows.map(({ requestId }) => requestId),
+      undecidedIds: rows.filter(isUndecided).map(({ requestId }) => requestId),
+      clients: [...new Set(rows.map(({ client }) => client ?? "unknown"))],
+      hosts: [...new Set(rows.map(({ host }) => host))],
+      states,
+      signatureId: rows.find(({ signatureId }) => signatureId !== null)?.signatureId ?? null,
+      lastAt: lastAt.toISOString(),
+    },
+  ];
+}

@@ -124,7 +124,7 @@ function quarantined(event: FeedEventOf<"quarantine.added">): Signal {
   const failure = checkFailure(event);
   return {
     // Several requests of one client at once are one attack.
-    threads: [thread],
+    threads: event.payloadKey === undefined ? [thread] : [thread, `payload:${event.payloadKey}`],
     briefThreads: [`client:${client}`],
     text: `request from ${client} at ${host} quarantined: ${plain(event.title)} ${failure}`,
     headline: {

@@ -11,7 +11,7 @@ import type { Regulator } from "./room.ts";
 export function review(
   regulator: Regulator,
   requestId: RequestId,
-  state: "released" | "confirmed",
+  state: MalformedEntry["review"],
   order: string,
 ): void {
   append(regulator, { kind: "reviewed", requestId, state, order });
@@ -26,11 +26,11 @@ export function unblock(regulator: Regulator, what: Unblock, by: string): void {
   addFact(regulator, { kind: "hostUnblocked", ...what, by });
 }
 
-/** By a person's order. */
-export function block(regulator: Regulator, what: Block, by: string): void {
+/** `by`: the order of a person; absent for a block that follows from a request. */
+export function block(regulator: Regulator, what: Block, by?: string): void {
   append(regulator, { kind: "blocked", ...what, at: Math.trunc(regulator.turn.wall) });
   regulator.blame.quarantine.block(what);
-  addFact(regulator, { kind: "hostBlocked", ...what, by });
+  addFact(regulator, { kind: "hostBlocked", ...what, ...(by === undefined ? {} : { by }) });
 }
 
 /** Takes back what followed from this entry, as somebody has reviewed it. */

@@ -12,7 +12,7 @@ export { considerAudit, continueAudits, noteContradicted, onAuditVerdict, tester
 export { BREAKER_OPEN_MS, BREAKER_PRINCIPALS } from "./breaker.ts";
 export { SIFTED_MAX } from "./crowds.ts";
 export { judgeDivergenceNow, onEvidence } from "./divergence.ts";
-export { block, exonerate, review, unblock } from "./exoneration.ts";
+export { block, review, unblock } from "./exoneration.ts";
 export { isFlooding, isInvented } from "./fabrications.ts";
 export {
   clearSuspicion,
@@ -27,13 +27,13 @@ export {
   onServerGone,
   RefusalTally,
 } from "./failures.ts";
-export { endUserBlock } from "./end-user-blocks.ts";
 export { failureResponse } from "./handler-failures.ts";
 export type { Lateness } from "./lateness/index.ts";
 export { judgeLate, keepLateness, lookAt, noteInTime, noteStarved } from "./lateness/index.ts";
 export { noteMember, noteMisbehaviour } from "./misbehaviour.ts";
-export type { MalformedSignature, Quarantine } from "./quarantine.ts";
+export type { Block, MalformedSignature, Quarantine, Unblock } from "./quarantine.ts";
 export { openBlame, type Regulator } from "./room.ts";
+export { blockFor, earnsSignature, isAddressExempt, isClientExempt, learn, signatureFor } from "./sanctions.ts";
 export { noteAttribution } from "./shadow-outcomes.ts";
 export { enterShadowing, expireRuns, onLooked, onShadowFailed, onShadowVerdict, startRuns } from "./shadow-runs.ts";
 export { isByTimeAlone } from "./strikes.ts";

@@ -4,7 +4,7 @@
  * any client. Other kinds are further members of {@link MalformedSignature} with a matcher of their own.
  */
 import { type Digest, type RequestId, unreachable } from "@redoubt/shared";
-import { isWithinAny } from "../addresses.ts";
+import { covers, networkOf, prefixLengthOf } from "../addresses.ts";
 
 export interface MalformedSignature {
   readonly kind: "exact-digest";
@@ -53,6 +53,8 @@ export class Quarantine {
   };
   readonly #principals = new Blocks();
   readonly #addresses = new Blocks();
+  /** Prefix lengths of the networks that were ever blocked: screening costs one look-up for each. */
+  readonly #prefixLengths = new Set<number>();
   readonly #signatures = new Map<string, MalformedSignature>();
   /** Exact ones by what they match, so that screening costs one look-up. */
   readonly #exact = new Map<string, MalformedSignature>();
@@ -67,12 +69,61 @@ export class Quarantine {
   }
 
   isAddressBlocked(address: string, wall: number): boolean {
-    return this.#addresses.stands(address, wall) && !isWithinAny(address, this.#allowed.addresses);
+    const stands = this.#addresses.stands(address, wall) || this.#isInBlockedNetwork(address, wall);
+    return stands && !this.#allowed.addresses.some((range) => covers(range, address));
+  }
+
+  #isInBlockedNetwork(address: string, wall: number): boolean {
+    return this.#prefixLengths.size > 0 && this.#networksOf(address).some((name) => this.#addresses.stands(name, wall));
+  }
+
+  /** The networks around an address or a network that may be blocked. */
+  #networksOf(name: string): string[] {
+    const own = prefixLengthOf(name) ?? 128;
+    const address = name.split("/")[0] ?? "";
+    return [...this.#prefixLengths].flatMap((bits) => (bits < own ? (networkOf(address, bits) ?? []) : []));
+  }
+
+  #blockAddress(address: string, cause: Cause): void {
+    this.#addresses.add(address, cause);
+    const bits = prefixLengthOf(address);
+    if (bits !== undefined) this.#prefixLengths.add(bits);
+  }
+
+  /** A copy of all that decides about these senders and payloads, on which a change can be tried. */
+  excerpt(principals: Iterable<string>, addresses: Iterable<string>, payloads: Iterable<ScreenedRequest>): Quarantine {
+    const copy = new Quarantine();
+    copy.allow(this.#allowed);
+    for (const name of principals) for (const cause of this.#principals.of(name)) copy.#principals.add(name, cause);
+    for (const address of addresses)
+      for (const name of [address, ...this.#networksOf(address)])
+        for (const cause of this.#addresses.of(name)) copy.#blockAddress(name, cause);
+    for (const payload of payloads) {
+      const signature = this.match(payload);
+      if (signature) copy.learn(signature);
+    }
+    return copy;
+  }
+
+  /** The blocks that each of these requests has caused and nobody has lifted, expired ones included. */
+  blocksOfAll(requestIds: ReadonlySet<RequestId>): Map<RequestId, Unblock> {
+    const found = new Map<RequestId, Unblock>();
+    for (const [principal, requestId] of this.#principals.causedByAny(requestIds))
+      found.set(requestId, { principal, requestId });
+    for (const [address, requestId] of this.#addresses.causedByAny(requestIds))
+      found.set(requestId, { ...found.get(requestId), address, requestId });
+    return found;
+  }
+
+  /** True while a block of this name that this request caused is in force. */
+  hasCause(kind: "principal" | "address", name: string, requestId: RequestId, wall: number): boolean {
+    const causes = (kind === "principal" ? this.#principals : this.#addresses).of(name);
+    return causes.some((cause) => cause.requestId === requestId && (cause.until === undefined || cause.until > wall));
   }
 
   block({ principal, address, ...cause }: Block): void {
     if (principal !== undefined) this.#principals.add(principal, cause);
-    if (address !== undefined) this.#addresses.add(address, cause);
+    if (address !== undefined) this.#blockAddress(address, cause);
   }
 
   unblock({ principal, address, requestId }: Unblock): void {
@@ -82,14 +133,7 @@ export class Quarantine {
 
   /** What this L1 entry has blocked, and nobody has lifted since; undefined: nothing. */
   blocksOf(requestId: RequestId): Unblock | undefined {
-    const principal = this.#principals.causedBy(requestId);
-    const address = this.#addresses.causedBy(requestId);
-    if (principal === undefined && address === undefined) return undefined;
-    return {
-      ...(principal === undefined ? {} : { principal }),
-      ...(address === undefined ? {} : { address }),
-      requestId,
-    };
+    return this.blocksOfAll(new Set([requestId])).get(requestId);
   }
 
   learn(signature: MalformedSignature): void {
@@ -131,7 +175,7 @@ export class Quarantine {
 
   restore({ principals, addresses, signatures }: ReturnType<Quarantine["export"]>): void {
     for (const block of principals) if (block.principal !== undefined) this.#principals.add(block.principal, block);
-    for (const block of addresses) if (block.address !== undefined) this.#addresses.add(block.address, block);
+    for (const block of addresses) if (block.address !== undefined) this.#blockAddress(block.address, block);
     for (const signature of signatures) this.learn(signature);
   }
 
@@ -173,9 +217,14 @@ class Blocks {
     else this.#byName.set(name, left);
   }
 
-  causedBy(requestId: RequestId): string | undefined {
-    for (const [name, causes] of this.#byName) if (causes.some((one) => one.requestId === requestId)) return name;
-    return undefined;
+  of(name: string): readonly Cause[] {
+    return this.#byName.get(name) ?? [];
+  }
+
+  *causedByAny(requestIds: ReadonlySet<RequestId>): Iterable<readonly [string, RequestId]> {
+    for (const [name, causes] of this.#byName)
+      for (const { requestId } of causes)
+        if (requestId !== undefined && requestIds.has(requestId)) yield [name, requestId];
   }
 
   all(): (readonly [string, Cause])[] {

@@ -1,5 +1,6 @@
 import type { Digest, RequestId } from "@redoubt/shared";
 import { describe, expect, it } from "vitest";
+import { exemptWithin, normaliseAddress, normaliseRange } from "../addresses.ts";
 import { Quarantine } from "../blame/quarantine.ts";
 
 const id = (number: number): RequestId => String(number).repeat(64) as RequestId;
@@ -47,6 +48,30 @@ describe("only what was named is lifted", () => {
     older.restore({ principals: [block], addresses: [block], signatures: [] });
     older.unblock({ address: MALLORY.address });
     expect(standing(older)).toEqual({ mallory: true, trudy: false, address: false });
+  });
+});
+
+describe("a block of a network", () => {
+  it.each([
+    ["198.51.100.0/23", "198.51.101.255", "198.51.102.0"],
+    ["200.0.0.0/8", "200.255.0.1", "201.0.0.0"],
+    ["2001:db8:10::/44", "2001:db8:1f:ffff::1", "2001:db8:20::1"],
+  ])("%s holds for %s and not for %s, also after a restart, until it expires", (network, inside, outside) => {
+    const first = new Quarantine();
+    first.block({ address: normaliseRange(network), reason: "by hand", until: 1_000 });
+    const quarantine = new Quarantine();
+    quarantine.restore(first.export());
+    const isBlocked = (address: string, wall = 0) => quarantine.isAddressBlocked(normaliseAddress(address), wall);
+    expect([isBlocked(inside), isBlocked(outside), isBlocked(inside, 1_000)]).toEqual([true, false, false]);
+    quarantine.allow({ principals: [], addresses: [normaliseRange(inside)] });
+    expect(isBlocked(inside)).toBe(false);
+  });
+
+  it("is known to reach the cluster's own addresses", () => {
+    expect(exemptWithin("10.0.0.0/8", ["10.1.2.3"])).toBe("10.1.2.3");
+    expect(exemptWithin("127.0.0.0/8", [])).toBe("127.0.0.0/16");
+    expect(exemptWithin("10.1.2.0/24", ["10.0.0.0/8"])).toBe("10.0.0.0/8");
+    expect(exemptWithin("127.9.0.0/16", ["10.1.2.3", "::1"])).toBeUndefined();
   });
 });
 

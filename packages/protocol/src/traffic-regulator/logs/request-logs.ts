@@ -238,7 +238,7 @@ export class RequestLogs {
     if (this.#unqualified.length > UNQUALIFIED_MAX) this.#unqualified.shift();
   }
 
-  review(requestId: RequestId, state: "released" | "confirmed"): void {
+  review(requestId: RequestId, state: MalformedEntry["review"]): void {
     const entry = this.#malformed.get(requestId);
     if (entry) this.#malformed.set(requestId, { ...entry, review: state });
     const held = this.held.get(requestId);

@@ -2,19 +2,21 @@
  * Out of L3: with a reply into L2, or, closed by the masters, into L1 with everything that follows from blame:
  * blocks, the learned signature, facts for the manager. The record is journalled before the answer leaves.
  */
-import { isEndUser, isOutboxOperation, isSystemPrincipal, type RequestTraceSeen } from "@redoubt/shared";
-import { digestText } from "../../digests.ts";
-import { isExempt } from "../addresses.ts";
+import { isEndUser, isSystemPrincipal, type RequestTraceSeen } from "@redoubt/shared";
 import {
+  block,
+  blockFor,
   clearSuspicion,
   considerAudit,
-  endUserBlock,
+  earnsSignature,
   failureResponse,
   faultResponse,
   isByTimeAlone,
   judgeDivergenceNow,
+  learn,
   noteAttribution,
   noteInTime,
+  signatureFor,
 } from "../blame/index.ts";
 import { append, isPrimary, publish, respond } from "../context.ts";
 import { addFact, type Ending, note, type PendingRequest, type VerifiedEntry } from "../logs/index.ts";
@@ -172,9 +174,6 @@ export function quarantineResponse(
 const NEVER_UNDER_THIS_KEY =
   "It was not carried out, and will not be under this Idempotency-Key; another one may be used.";
 
-/** How long a sender is blocked where the configuration does not say: what it sent is refused for ever all the same. */
-const BLOCK_MS = 7 * 24 * 60 * 60 * 1000;
-
 /** Into L1 with its fact; with blame also the blocks of principal and address. */
 export function quarantineRequest(regulator: Regulator, entry: QuarantinedRecord, trace?: RequestTraceSeen): void {
   append(regulator, entry);
@@ -221,41 +220,17 @@ function isSpared(regulator: Regulator, { blame, strikes, computedAlone, record,
 function blockSender(regulator: Regulator, entry: QuarantinedRecord): void {
   const { clientId: principal, address, requestId, reason } = entry;
   if (isSystemPrincipal(principal)) return;
-  const { exemptAddresses = [], allowed, blockMs = BLOCK_MS } = regulator.wanted ?? {};
-  const at = Math.trunc(regulator.turn.wall);
-  if (isEndUser(principal)) {
-    const what = endUserBlock(regulator, entry, blockMs);
-    if (what.principal === undefined)
-      addFact(regulator, { kind: "blockWithheld", address, principal, requestId, reason });
-    else {
-      append(regulator, { kind: "blocked", ...what, at });
-      regulator.blame.quarantine.block(what);
-      addFact(regulator, { kind: "hostBlocked", ...what });
-    }
-    return;
-  }
-  const isHostExempt = isExempt(address, [...exemptAddresses, ...(allowed?.addresses ?? [])]);
-  const isClientExempt = allowed?.principals.includes(principal) === true;
-  const who = { ...(isClientExempt ? {} : { principal }), ...(isHostExempt ? {} : { address }) };
-  const what = { ...who, requestId, reason, ...(blockMs === 0 ? {} : { until: at + blockMs }) };
-  if (!isHostExempt || !isClientExempt) {
-    append(regulator, { kind: "blocked", ...what, at });
-    regulator.blame.quarantine.block(what);
-    addFact(regulator, { kind: "hostBlocked", ...what });
-  }
-  if (isHostExempt) addFact(regulator, { kind: "blockWithheld", address, requestId, reason });
-  if (isClientExempt) addFact(regulator, { kind: "blockWithheld", address, principal, requestId, reason });
+  const what = blockFor(regulator, entry);
+  if (what.principal !== undefined || what.address !== undefined) block(regulator, what);
+  if (what.address === undefined && !isEndUser(principal))
+    addFact(regulator, { kind: "blockWithheld", address, requestId, reason });
+  if (what.principal === undefined)
+    addFact(regulator, { kind: "blockWithheld", address, principal, requestId, reason });
 }
 
 function learnExactSignature(regulator: Regulator, entry: QuarantinedRecord): void {
-  const { operation, inputDigest, requestId } = entry;
-  if (isEndUser(entry.clientId)) return;
-  if (isOutboxOperation(operation) || regulator.blame.quarantine.match({ operation, inputDigest })) return;
-  const name = digestText(regulator.dependencies.hasher, "signature", `${operation} ${inputDigest}`);
-  const signature = `exact-${name.slice(0, 16)}`;
-  append(regulator, { kind: "signature", signature, operation, inputDigest, requestId });
-  regulator.blame.quarantine.learn({ kind: "exact-digest", signature, operation, inputDigest, requestId });
-  addFact(regulator, { kind: "signatureLearned", signature, requestId, operation });
+  if (earnsSignature(entry) && !regulator.blame.quarantine.match(entry))
+    learn(regulator, signatureFor(regulator, entry));
 }
 
 export const isAdmitting = (regulator: Regulator): boolean => isPrimary(regulator) && regulator.way.genesis.done;

@@ -1,0 +1,12 @@
+/** A state master leaves its Postgres running for its next process. When the master is removed there is none. */
+import type { ServerOrder } from "@redoubt/shared";
+import { readProcessRecord, signalProcess, stop } from "../adapters/supervisor/index.ts";
+
+const SHUTDOWN_MS = 20_000;
+
+/** Stops the embedded Postgres of a removed server, if it has one. Its data folder stays. */
+export async function stopDatabaseOf({ settings }: ServerOrder, runDirectory: string): Promise<void> {
+  const record = settings.postgres && readProcessRecord(runDirectory, `postgres-${settings.postgres}`);
+  // SIGINT is Postgres's fast shutdown, which does not wait for clients.
+  if (record && signalProcess(record, "SIGINT")) await stop(record, { graceMs: SHUTDOWN_MS });
+}

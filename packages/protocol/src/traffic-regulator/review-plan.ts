@@ -1,0 +1,232 @@
+/**
+ * What an administrator's decision does, as data. A preview describes the plan and an order carries the same plan out
+ * (`orders.ts`), so the two cannot disagree. Nothing here changes the regulator.
+ *
+ *   release  lifts the requests' blocks. If the signature came from one of them and no request with that payload stays
+ *            confirmed, it also removes the signature and lifts the blocks that the signature caused.
+ *   confirm  adds the blocks and the signature that are missing.
+ *   reopen   undoes a release: blocks and signature are again what the quarantine itself had made them.
+ *   unblock  lifts every block of one name.
+ */
+import {
+  isSystemPrincipal,
+  type RequestId,
+  type ReviewDecision,
+  type ReviewEffects,
+  type SenderEffect,
+} from "@redoubt/shared";
+import { computeRequestId, digestText } from "../digests.ts";
+import {
+  type Block,
+  blockFor,
+  earnsSignature,
+  isAddressExempt,
+  isClientExempt,
+  type MalformedSignature,
+  type Quarantine,
+  signatureFor,
+  type Unblock,
+} from "./blame/index.ts";
+import { findAccess } from "./leases/index.ts";
+import type { HeldEntry, MalformedEntry } from "./logs/index.ts";
+import type { Regulator } from "./state.ts";
+
+/** No client can choose such a key: keys are visible ASCII. */
+export const RERUN_KEY_PREFIX = "\u0001rerun/";
+const SENDERS_LISTED_MAX = 2_000;
+
+export interface ReviewPlan {
+  /** The named requests that are in L1. */
+  readonly entries: readonly MalformedEntry[];
+  readonly evicted: readonly RequestId[];
+  readonly skipped: readonly RequestId[];
+  readonly blocks: Block[];
+  readonly unblocks: Unblock[];
+  readonly learned: MalformedSignature[];
+  readonly revoked: MalformedSignature[];
+  readonly readmitted: HeldEntry[];
+  readonly rejected: HeldEntry[];
+  readonly reruns: { readonly entry: MalformedEntry; readonly runsAs: RequestId }[];
+}
+
+export function planReview(regulator: Regulator, decision: ReviewDecision): ReviewPlan {
+  const { logs } = regulator;
+  const named = decision.kind === "unblock" ? [] : [...new Set(decision.requestIds)];
+  const plan: ReviewPlan = {
+    entries: named.flatMap((requestId) => logs.malformed(requestId) ?? []),
+    evicted: named.filter((requestId) => logs.which(requestId) === undefined),
+    skipped: named.filter((requestId) => (logs.which(requestId) ?? "L1") !== "L1"),
+    blocks: [],
+    unblocks: [],
+    learned: [],
+    revoked: [],
+    readmitted: [],
+    rejected: [],
+    reruns: [],
+  };
+  if (decision.kind === "unblock") {
+    const { kind: _kind, ...names } = decision;
+    plan.unblocks.push(names);
+  } else if (decision.kind === "release") planRelease(regulator, plan, decision.rerun);
+  else if (decision.kind === "reopen") planReopen(regulator, plan);
+  else {
+    planSanctions(regulator, plan, plan.entries);
+    plan.rejected.push(...stillHeld(regulator, plan.entries));
+  }
+  return plan;
+}
+
+const stillHeld = ({ logs }: Regulator, entries: readonly MalformedEntry[]): HeldEntry[] =>
+  entries.flatMap(({ requestId }) => logs.held.get(requestId) ?? []).filter(({ isEnding }) => !isEnding);
+
+type Payload = Pick<MalformedEntry, "operation" | "inputDigest">;
+const payloadOf = ({ operation, inputDigest }: Payload): string => `${operation} ${inputDigest}`;
+const distinctPayloads = <Each extends Payload>(all: readonly Each[]): Each[] => [
+  ...new Map(all.toReversed().map((each) => [payloadOf(each), each])).values(),
+];
+
+/** The entries of L1 that the decision does not name and that have one of these payloads. */
+function othersWith({ logs }: Regulator, plan: ReviewPlan, payloads: readonly Payload[]): MalformedEntry[] {
+  const wanted = new Set(payloads.map(payloadOf));
+  const named = new Set(plan.entries.map(({ requestId }) => requestId));
+  return [...logs.allMalformed(), ...logs.held.all()].filter(
+    (entry) => !named.has(entry.requestId) && wanted.has(payloadOf(entry)),
+  );
+}
+
+function planRelease(regulator: Regulator, plan: ReviewPlan, rerun: boolean): void {
+  const { logs } = regulator;
+  const { quarantine } = regulator.blame;
+  const lifted = new Set([...plan.entries.map(({ requestId }) => requestId), ...plan.evicted]);
+  const signatures = distinctPayloads([
+    ...plan.entries.flatMap((entry) => quarantine.match(entry) ?? []),
+    ...plan.evicted.flatMap((requestId) => quarantine.signaturesOf(requestId)),
+  ]);
+  const others = othersWith(regulator, plan, signatures);
+  const confirmed = new Set(others.filter(({ review }) => review === "confirmed").map(payloadOf));
+  for (const signature of signatures) {
+    const source = logs.malformed(signature.requestId);
+    const isSourceReleased = !source || source.review === "released" || lifted.has(source.requestId);
+    if (isSourceReleased && !confirmed.has(payloadOf(signature))) plan.revoked.push(signature);
+  }
+  const revoked = new Set(plan.revoked.map(payloadOf));
+  for (const other of others)
+    if (other.signature !== undefined && revoked.has(payloadOf(other))) lifted.add(other.requestId);
+  plan.unblocks.push(...quarantine.blocksOfAll(lifted).values());
+  plan.readmitted.push(...stillHeld(regulator, plan.entries));
+  if (rerun) for (const entry of plan.entries) planRerun(regulator, plan, entry);
+}
+
+/** The new request's ID derives from the old one's, so it takes effect at most once however often it is ordered. */
+function planRerun({ dependencies, logs, application }: Regulator, plan: ReviewPlan, entry: MalformedEntry): void {
+  const { requestId, clientId, operation, inputText, inputDigest } = entry;
+  // A held request that is being rejected is not rerun: the masters may not have closed its ID yet.
+  if (logs.held.get(requestId)) return;
+  const runsAs = computeRequestId(dependencies.hasher, clientId, RERUN_KEY_PREFIX + requestId, operation, inputDigest);
+  if (logs.which(runsAs) !== undefined || "problem" in findAccess(application, operation, inputText, clientId)) return;
+  plan.reruns.push({ entry, runsAs });
+}
+
+function planReopen(regulator: Regulator, plan: ReviewPlan): void {
+  const blamed = plan.entries.filter((entry) => entry.review === "released" && entry.blamed && !entry.spared);
+  planSanctions(regulator, plan, blamed);
+  for (const other of othersWith(regulator, plan, plan.learned))
+    if (other.signature !== undefined && other.review === "new") planBlock(regulator, plan, other);
+}
+
+function planSanctions(regulator: Regulator, plan: ReviewPlan, entries: readonly MalformedEntry[]): void {
+  for (const entry of entries) planBlock(regulator, plan, entry);
+  // A request that was executed is a better source than one that a signature stopped.
+  const sources = entries.toSorted(
+    (one, other) => Number(one.signature !== undefined) - Number(other.signature !== undefined),
+  );
+  for (const entry of distinctPayloads(sources.filter(earnsSignature)))
+    if (!regulator.blame.quarantine.match(entry)) plan.learned.push(signatureFor(regulator, entry));
+}
+
+/** A block that is in force keeps its expiry. */
+function planBlock(regulator: Regulator, plan: ReviewPlan, entry: MalformedEntry): void {
+  if (isSystemPrincipal(entry.clientId)) return;
+  const { principal, address, ...cause } = blockFor(regulator, entry);
+  const isMissing = (kind: "principal" | "address", name: string): boolean =>
+    !regulator.blame.quarantine.hasCause(kind, name, entry.requestId, regulator.turn.wall);
+  const names = {
+    ...(principal !== undefined && isMissing("principal", principal) ? { principal } : {}),
+    ...(address !== undefined && isMissing("address", address) ? { address } : {}),
+  };
+  if (Object.keys(names).length > 0) plan.blocks.push({ ...names, ...cause });
+}
+
+/** Tries the plan on a copy of the regulator's tables, and compares them before and after. */
+export function effectsOf(regulator: Regulator, plan: ReviewPlan): ReviewEffects {
+  const before = regulator.blame.quarantine;
+  const changes = [...plan.blocks, ...plan.unblocks];
+  const principals = new Set([
+    ...plan.entries.map(({ clientId }) => clientId),
+    ...changes.flatMap(({ principal }) => principal ?? []),
+  ]);
+  const addresses = new Set([...plan.entries, ...changes].flatMap(({ address }) => address ?? []));
+  const payloads = distinctPayloads([...plan.entries.map((entry) => signatureFor(regulator, entry)), ...plan.revoked]);
+  const after = before.excerpt(principals, addresses, payloads);
+  for (const block of plan.blocks) after.block(block);
+  for (const unblock of plan.unblocks) after.unblock(unblock);
+  for (const signature of plan.learned) after.learn(signature);
+  for (const { signature } of plan.revoked) after.revoke(signature);
+  const senders = [
+    ...senderEffects(regulator, plan, after, "client", principals),
+    ...senderEffects(regulator, plan, after, "address", addresses),
+  ];
+  const effects = {
+    requestIds: [...plan.entries.map(({ requestId }) => requestId), ...plan.evicted],
+    skipped: plan.skipped,
+    evicted: plan.evicted,
+    senders,
+    signatures: payloads.map((payload) => ({
+      signature: payload.signature,
+      operation: payload.operation,
+      wasActive: before.match(payload) !== undefined,
+      isActive: after.match(payload) !== undefined,
+    })),
+    runs: [
+      ...plan.readmitted.map(({ requestId }) => ({ requestId, runsAs: requestId })),
+      ...plan.reruns.map(({ entry, runsAs }) => ({ requestId: entry.requestId, runsAs })),
+    ],
+    rejected: plan.rejected.map(({ requestId }) => requestId),
+  };
+  return {
+    ...effects,
+    previewId: digestText(regulator.dependencies.hasher, "review", JSON.stringify(effects)),
+    senders: senders.slice(0, SENDERS_LISTED_MAX),
+    moreSenders: Math.max(0, senders.length - SENDERS_LISTED_MAX),
+  };
+}
+
+function senderEffects(
+  regulator: Regulator,
+  plan: ReviewPlan,
+  after: Quarantine,
+  kind: SenderEffect["kind"],
+  names: ReadonlySet<string>,
+): SenderEffect[] {
+  const isClient = kind === "client";
+  const nameOf = (each: Unblock): string | undefined => (isClient ? each.principal : each.address);
+  const isBlockedIn = (table: Quarantine, name: string): boolean =>
+    isClient ? table.isPrincipalBlocked(name, regulator.turn.wall) : table.isAddressBlocked(name, regulator.turn.wall);
+  const lifted = new Set(plan.unblocks.map(nameOf));
+  const direct = new Set([
+    ...plan.entries.map((entry) => (isClient ? entry.clientId : entry.address)),
+    ...plan.unblocks.filter(({ requestId }) => requestId === undefined || plan.evicted.includes(requestId)).map(nameOf),
+  ]);
+  const now = Math.trunc(regulator.turn.wall);
+  const lengths = new Map(plan.blocks.map((block) => [nameOf(block), (block.until ?? now) - now]));
+  return [...names].map((name) => ({
+    kind,
+    name,
+    wasBlocked: isBlockedIn(regulator.blame.quarantine, name),
+    isBlocked: isBlockedIn(after, name),
+    blockMs: lengths.get(name) ?? 0,
+    losesBlock: lifted.has(name),
+    isExempt: isClient ? isClientExempt(regulator, name) : isAddressExempt(regulator, name),
+    isIndirect: !direct.has(name),
+  }));
+}

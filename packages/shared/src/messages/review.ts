@@ -1,0 +1,52 @@
+/** An administrator's decision about quarantined requests or a block, and its effects as the traffic regulator computes them. */
+import type { RequestId } from "../ids.ts";
+
+/** The most requests that one decision may name. */
+export const REVIEW_REQUESTS_MAX = 500;
+
+export type ReviewDecision =
+  | { readonly kind: "release"; readonly requestIds: readonly RequestId[]; readonly rerun: boolean }
+  | { readonly kind: "confirm" | "reopen"; readonly requestIds: readonly RequestId[] }
+  | { readonly kind: "unblock"; readonly principal?: string; readonly address?: string };
+
+export interface SenderEffect {
+  readonly kind: "client" | "address";
+  readonly name: string;
+  /** Whether its requests are refused before the decision, and after it. */
+  readonly wasBlocked: boolean;
+  readonly isBlocked: boolean;
+  /** How long its new block lasts, if it gets one; 0: until it is lifted. */
+  readonly blockMs: number;
+  /** The decision removes a block of this name. Another one, or that of a network, may remain. */
+  readonly losesBlock: boolean;
+  /** It is on the allow list, or is an address of the cluster. */
+  readonly isExempt: boolean;
+  /** It sent the same payload in a request that the decision does not name. */
+  readonly isIndirect: boolean;
+}
+
+export interface SignatureEffect {
+  readonly signature: string;
+  readonly operation: string;
+  readonly wasActive: boolean;
+  readonly isActive: boolean;
+}
+
+export interface ReviewEffects {
+  /** Digest of the effects. An order that carries it is refused when they would be different. */
+  readonly previewId: string;
+  /** The requests whose review state changes. */
+  readonly requestIds: readonly RequestId[];
+  /** Held requests that were released and have run, or are running. The decision leaves them alone. */
+  readonly skipped: readonly RequestId[];
+  /** Requests that have left the regulator's bounded log: their senders cannot be blocked again, and they cannot be rerun. */
+  readonly evicted: readonly RequestId[];
+  readonly senders: readonly SenderEffect[];
+  /** Affected senders beyond the listed ones. */
+  readonly moreSenders: number;
+  readonly signatures: readonly SignatureEffect[];
+  /** Requests that run: a held one under its own ID, a rejected one under a new ID. */
+  readonly runs: readonly { readonly requestId: RequestId; readonly runsAs: RequestId }[];
+  /** Held requests that are rejected for good. */
+  readonly rejected: readonly RequestId[];
+}
