@@ -3,7 +3,7 @@ import { redoubtJson } from "../cluster/place.mjs";
 import { attack, reworded } from "../support/attack.mjs";
 import { tabTo } from "../support/keyboard.ts";
 import { waitUntilLive } from "../support/log-in.mjs";
-import { expect, test } from "../support/test.ts";
+import { expect, expectAccessible, test } from "../support/test.ts";
 
 const hostile = `<img src=x onerror="document.title='owned'">\u202e`;
 
@@ -20,7 +20,7 @@ test("who attacks is on the open page with its request; a block by hand, the all
   const order = async (verb: "Block" | "Allow", label: string, name: string) => {
     await page.getByRole("button", { name: `${verb}…` }).click();
     await dialog.getByLabel(label).fill(name);
-    await dialog.getByLabel("For").selectOption("1 hour");
+    await dialog.getByLabel("Duration").selectOption("1 hour");
     await dialog.getByLabel("Reason").fill(`${verb} ${hostile}`);
     await dialog.getByRole("button", { name: verb }).click();
     await expect(dialog).toHaveCount(0);
@@ -30,21 +30,22 @@ test("who attacks is on the open page with its request; a block by hand, the all
 
   await attack(run, run.client.url, { client: "walter", address: "127.9.0.58", body: reworded("walter") });
   const walter = blocked.getByRole("row", { name: /^walter/ });
-  await expect(walter).toContainText(
-    "Lets client walter in again, and nobody else. Stays blocked for the same request: address 127.9.0.58.",
-  );
+  await walter.getByRole("button", { name: "Unblock client walter" }).click();
+  await expect(dialog).toContainText("Unblocks: client walter.Stays blocked for the same request: address 127.9.0.58.");
+  await dialog.getByRole("button", { name: "Cancel" }).click();
   await expect(walter.getByRole("link", { name: /^request/ })).toHaveAttribute("href", /^\/quarantine\/[0-9a-f]{64}$/);
 
-  await order("Block", "Client or address", address);
+  await order("Block", "Client, address or network", address);
   const row = blocked.getByRole("row", { name: new RegExp(`^${address}`) });
   await expect(row).toContainText('<img src=x onerror="');
   expect(await statusFrom(address), "blocked").toBe(403);
   await order("Allow", "Client, address or network", "127.9.0.57/32");
   await expect(row).toContainText("on the allow list");
   expect(await statusFrom(address), "blocked, and on the allow list").toBe(200);
-  await allowed.getByRole("button", { name: "Take address 127.9.0.57/32 off the allow list" }).click();
+  await allowed.getByRole("button", { name: "Remove address 127.9.0.57/32 from the allow list" }).click();
+  await expect(dialog).toContainText(`Blocked again at once: address ${address}.`);
   await dialog.getByLabel("Reason").fill("tried");
-  await dialog.getByRole("button", { name: "Take off" }).click();
+  await dialog.getByRole("button", { name: "Remove" }).click();
   await expect(row).not.toContainText("on the allow list");
   expect(await statusFrom(address), "blocked again").toBe(403);
 
@@ -62,4 +63,48 @@ test("who attacks is on the open page with its request; a block by hand, the all
   await redoubtJson(run, ["hosts", "block", address, "--for", "2s"]);
   await expect(row).toBeVisible();
   await expect(row, "its time is over").toHaveCount(0);
+});
+
+test("a network is blocked, found by the filters and unblocked; a refused block is audited as refused", async ({
+  page,
+  run,
+}) => {
+  const statusFrom = async (localAddress: string) =>
+    (await call({ ...run.client, localAddress }, "balance", { customer: 7 })).status;
+  const names = page.getByRole("table", { name: "Blocked" }).getByRole("rowheader");
+  const dialog = page.getByRole("dialog");
+  await redoubtJson(run, ["hosts", "block", "user:7", "--for", "10m"]);
+  await page.goto("/blocks");
+  await waitUntilLive(page);
+  await page.getByRole("button", { name: "Block…" }).click();
+  await dialog.getByLabel("Reason").fill("a scanning network");
+  await dialog.getByLabel("Client, address or network").fill("127.0.0.0/8");
+  await dialog.getByRole("button", { name: "Block" }).click();
+  await expect(dialog).toContainText("contains 127.0.0.0/16");
+  await dialog.getByLabel("Client, address or network").fill("127.9.8.9/24");
+  await dialog.getByRole("button", { name: "Block" }).click();
+  await expect(dialog).toHaveCount(0);
+  expect([await statusFrom("127.9.8.200"), await statusFrom("127.9.9.1")]).toEqual([403, 200]);
+
+  await page.getByLabel("Type").selectOption("End user");
+  await expect(names).toHaveText(["user:7user"]);
+  await page.getByRole("button", { name: "Clear" }).click();
+  await page.getByRole("search").getByLabel("Search").fill("127.9.8.200");
+  await expect(names).toHaveText(["127.9.8.0/24network"]);
+  await page.reload();
+  await waitUntilLive(page);
+  await expect(names).toHaveText(["127.9.8.0/24network"]);
+  await page.getByRole("button", { name: "Unblock network 127.9.8.0/24" }).click();
+  await dialog.getByLabel("Reason").fill("it has stopped");
+  await dialog.getByRole("button", { name: "Unblock" }).click();
+  await expect(dialog).toHaveCount(0);
+  expect(await statusFrom("127.9.8.200")).toBe(200);
+
+  await page.goto("/audit?text=a+scanning+network");
+  const entries = page.getByRole("table", { name: "Audit log" }).getByRole("row").filter({ hasText: "hosts.block" });
+  await expect(entries).toHaveText([/Block 127\.9\.8\.9\/24 .*Succeeded/, /Block 127\.0\.0\.0\/8 .*Refused.*contains/]);
+  await waitUntilLive(page);
+  await page.getByLabel("Outcome").selectOption("Refused");
+  await expect(entries).toHaveCount(1);
+  await expectAccessible(page, "a refused order");
 });

@@ -4,7 +4,7 @@ import { redoubtJson } from "../cluster/place.mjs";
 import { tabTo } from "../support/keyboard.ts";
 import { waitUntilLive } from "../support/log-in.mjs";
 import type { BrowserRun } from "../support/run.ts";
-import { expect, test } from "../support/test.ts";
+import { expect, expectAccessible, test } from "../support/test.ts";
 import { order } from "../torture/administration.mjs";
 import { Load } from "../torture/load.mjs";
 
@@ -16,13 +16,26 @@ test("execution servers go from 3 to 5 and back: previewed first, changed by App
 }) => {
   test.setTimeout(3 * changeLimitMs);
   const degree = async () => (await status(run)).degrees["execution-server"];
-  const row = page.getByRole("listitem").filter({ has: page.getByRole("heading", { name: "Execution servers" }) });
-  const wanted = row.getByRole("spinbutton", { name: "Execution servers" });
+  const row = page.getByRole("rowgroup", { name: "Execution servers" });
+  const wanted = row.getByLabel("Execution servers: size");
   await page.goto("/degrees");
   await waitUntilLive(page);
   await expect.poll(degree).toMatchObject({ wanted: 3, live: 3 });
 
-  await wanted.fill("5");
+  const replicas = rowOf(page, "State replicas");
+  await expect(replicas.wanted.getByRole("option")).toHaveText([
+    /^3 servers.* 1 fault/,
+    /^5 .* 2 faults/,
+    /^7 .* 3 faults/,
+  ]);
+  await replicas.wanted.selectOption("7");
+  await replicas.preview.click();
+  await expect(replicas.plan).toContainText("3 → 5 → 7");
+  await expect(replicas.apply).toBeEnabled();
+  await expectAccessible(page, "a plan");
+  await replicas.plan.getByRole("button", { name: "Discard" }).click();
+
+  await wanted.selectOption("5");
   await row.getByRole("button", { name: "Preview" }).click();
   const plan = row.getByRole("region", { name: /^Plan / });
   await expect(plan).toContainText("nothing has changed yet");
@@ -33,13 +46,15 @@ test("execution servers go from 3 to 5 and back: previewed first, changed by App
 
   for (const count of [5, 3]) {
     if (count === 3) {
-      await wanted.fill("3");
+      await wanted.selectOption("3");
       await row.getByRole("button", { name: "Preview" }).click();
     }
     await plan.getByRole("button", { name: "Apply" }).click();
-    await expect(row.getByText(`${count} of ${count} live`)).toBeVisible({ timeout: changeLimitMs });
+    await expect(row.getByRole("cell", { name: `${count} of ${count}`, exact: true })).toBeVisible({
+      timeout: changeLimitMs,
+    });
     await expect.poll(degree, { timeout: changeLimitMs }).toMatchObject({ wanted: count, live: count });
-    await expect(wanted, "the change is over").toHaveValue(String(count), { timeout: changeLimitMs });
+    await expect(wanted, "the change is over").toBeEnabled({ timeout: changeLimitMs });
   }
 });
 
@@ -58,9 +73,9 @@ async function served({ client }: BrowserRun, work: () => Promise<void>): Promis
 }
 
 /** One component on the page: its number is changed with the keyboard, or with the mouse. */
-function rowOf(page: Page, title: string, label: string) {
-  const row = page.getByRole("listitem").filter({ has: page.getByRole("heading", { name: title }) });
-  const wanted = row.getByRole("spinbutton", { name: label });
+function rowOf(page: Page, title: string) {
+  const row = page.getByRole("rowgroup", { name: title });
+  const wanted = row.getByLabel(`${title}: size`);
   const preview = row.getByRole("button", { name: "Preview" });
   const plan = row.getByRole("region", { name: /^Plan / });
   const apply = plan.getByRole("button", { name: "Apply" });
@@ -68,7 +83,6 @@ function rowOf(page: Page, title: string, label: string) {
     ...{ row, wanted, preview, plan, apply },
     async previewByKeyboard(target: number) {
       await wanted.focus();
-      await page.keyboard.press("ControlOrMeta+a");
       await page.keyboard.type(String(target));
       await tabTo(page, preview);
       await page.keyboard.press("Enter");
@@ -78,13 +92,15 @@ function rowOf(page: Page, title: string, label: string) {
       await page.keyboard.press("Enter");
     },
     async changeByMouse(target: number) {
-      await wanted.fill(String(target));
+      await wanted.selectOption(String(target));
       await preview.click();
       await apply.click();
     },
-    async isChanged(target: number, count: number) {
-      await expect(row.getByText(`${count} of ${count} live`)).toBeVisible({ timeout: changeLimitMs });
-      await expect(wanted, "the change is over").toHaveValue(String(target), { timeout: changeLimitMs });
+    async isChanged(count: number) {
+      await expect(row.getByRole("cell", { name: `${count} of ${count}`, exact: true })).toBeVisible({
+        timeout: changeLimitMs,
+      });
+      await expect(wanted, "the change is over").toBeEnabled({ timeout: changeLimitMs });
     },
   };
 }
@@ -98,29 +114,29 @@ for (const [component, title] of [
     run,
   }) => {
     test.setTimeout(6 * changeLimitMs);
-    const group = rowOf(page, title, `${title} faults tolerated`);
+    const group = rowOf(page, title);
     const dead = `${component}-1`;
     await page.goto("/degrees");
     await waitUntilLive(page);
     await served(run, async () => {
-      await group.previewByKeyboard(2);
-      await expect(group.row.getByRole("row", { name: new RegExp(`start ${component}-5`) })).toContainText("copies");
+      await group.previewByKeyboard(5);
+      await expect(group.plan.getByRole("row", { name: new RegExp(`start ${component}-5`) })).toContainText("copies");
       await group.applyByKeyboard();
-      await group.isChanged(2, 5);
+      await group.isChanged(5);
 
       await redoubtJson(run, ["server", "stop", dead, "--kill"]);
-      await expect(group.row.getByText("4 of 5 live")).toBeVisible();
-      await group.previewByKeyboard(1);
+      await expect(group.row.getByRole("cell", { name: "4 of 5", exact: true })).toBeVisible();
+      await group.previewByKeyboard(3);
       const risk = `${dead} does not work: without ${component}-4, ${component}-5 the group would tolerate less`;
       await expect(group.plan).toContainText(risk);
       await expect(group.apply).toBeDisabled();
       const { planId, version } = await order(run, "degrees.plan", { component, unit: "faults", target: 1 });
       await expect(order(run, "degrees.applyPlan", { planId, version })).rejects.toThrow(risk);
       await redoubtJson(run, ["server", "start", dead]);
-      await group.isChanged(1, 5);
+      await group.isChanged(5);
 
-      await group.changeByMouse(1);
-      await group.isChanged(1, 3);
+      await group.changeByMouse(3);
+      await group.isChanged(3);
     });
     const degree = async () => (await status(run)).degrees[component];
     await expect.poll(degree, { timeout: changeLimitMs }).toMatchObject({ wanted: 3, live: 3, faultsToleratedNow: 1 });
@@ -132,24 +148,24 @@ for (const [component, title] of [
 ] as const)
   test(`@long ${title}: 1, 2, 3, 2, 1, under load; the backup takes over while people look`, async ({ page, run }) => {
     test.setTimeout(8 * changeLimitMs);
-    const group = rowOf(page, title, title);
+    const group = rowOf(page, title);
     const primary = async () =>
       serversOf(await status(run)).find((server) => server.component === component && server.role === "primary");
     await page.goto("/degrees");
     await waitUntilLive(page);
     await served(run, async () => {
       await group.changeByMouse(2);
-      await group.isChanged(2, 2);
+      await group.isChanged(2);
       process.kill(Number((await primary())?.pid), "SIGKILL");
       await expect.poll(async () => (await primary())?.name, { timeout: changeLimitMs }).toBe(`${component}-2`);
       await waitUntilLive(page);
-      await group.isChanged(2, 2);
+      await group.isChanged(2);
       await group.previewByKeyboard(3);
       await group.applyByKeyboard();
-      await group.isChanged(3, 3);
+      await group.isChanged(3);
       for (const count of [2, 1]) {
         await group.changeByMouse(count);
-        await group.isChanged(count, count);
+        await group.isChanged(count);
       }
     });
     const degree = async () => (await status(run)).degrees[component];

@@ -77,7 +77,7 @@ test("a payload is evidence and nothing else; a confirmation and a release are l
 
   await test.step("every block of evidence is there", async () => {
     await expect(page.getByRole("region", { name: "Verdict" })).toContainText(/Quarantined because .+ failed/);
-    for (const name of ["Request", "What it did", "Could it be coincidence?", "History", "Shadow run"]) {
+    for (const name of ["Request", "Execution", "Fault attribution", "History", "Shadow run"]) {
       await expect(page.getByRole("region", { name, exact: true })).toContainText(/\w{3}/);
     }
     for (const consequence of ["If you release", "If you confirm", "If you do nothing"]) {
@@ -86,7 +86,8 @@ test("a payload is evidence and nothing else; a confirmation and a release are l
   });
 
   await test.step("every hop that led here: three servers failed with it, so the request is at fault", async () => {
-    await page.getByRole("link", { name: "Every hop of it" }).click();
+    await page.getByRole("link", { name: "Request trace" }).click();
+    await expect(page).toHaveURL(/\/requests\//);
     const fault = page.getByRole("region", { name: "Fault attribution" });
     await expect(fault).toContainText("The request is malformed");
     const attempts = page.getByRole("table", { name: "Attempts" });
@@ -122,7 +123,7 @@ test("a payload is evidence and nothing else; a confirmation and a release are l
   await list.goto("/quarantine?state=all");
   await waitUntilLive(list);
   await test.step("a confirmation shows on the other page without a reload", async () => {
-    await decision.getByRole("button", { name: "Confirm" }).click();
+    await decision.getByRole("button", { name: "Confirm attack" }).click();
     await expect(page.getByText("Expected a reason of at least 3 characters.")).toBeVisible();
     await decision.getByLabel("Reason").fill("a real attack");
     await decision.getByRole("button", { name: "Confirm" }).click();
@@ -201,7 +202,8 @@ test("a request is found and judged, and a version rolled back, with the keyboar
   await expect(page).toHaveURL(/\/quarantine\/[0-9a-f]{64}$/);
   await tabTo(page, decision.getByLabel("Reason"));
   await page.keyboard.type("found and judged by keyboard");
-  await tabTo(page, decision.getByRole("button", { name: "Confirm" }));
+  await expect(decision.getByRole("button", { name: "Confirm attack" })).toBeEnabled();
+  await tabTo(page, decision.getByRole("button", { name: "Confirm attack" }));
   await page.keyboard.press("Enter");
   await expect(decision).toContainText("found and judged by keyboard");
   await expect(decision).toContainText("Confirmed");
@@ -220,7 +222,7 @@ test("a held request says until when; its page rejects one for good, and release
     await page.goto("/quarantine");
     await rowOf(page, client).getByRole("link").click();
     await expect(decision).toContainText(/Held until .+: its client waits\. Then it is rejected for good\./);
-    await expect(decision).toContainText(/It is held until .+ and rejected then; nothing is ever released by itself\./);
+    await expect(decision).toContainText(/It is held until .+ and then rejected\. Nothing is released automatically\./);
     await expect(decision.getByRole("checkbox"), "a held one always runs when it is released").toHaveCount(0);
     await decision.getByLabel("Reason").fill(`${client} was asked`);
     await decision.getByRole("button", { name: button }).click();
@@ -252,9 +254,9 @@ test("a held request says until when; its page rejects one for good, and release
       await decide("victor", "Release");
       await expect(rowOf(list, "victor")).not.toContainText("held until");
       await expect(rowOf(list, "victor")).toContainText("New");
-      await expect(decision).toContainText("It stays quarantined; nothing is ever released by itself.");
+      await expect(decision).toContainText("It stays quarantined. Nothing is released automatically.");
       await expect(decision).not.toContainText("Held until");
-      await expect(decision.getByRole("checkbox", { name: "Run the request again as well" })).toBeVisible();
+      await expect(decision.getByRole("checkbox", { name: "Run again" })).toBeVisible();
     });
   } finally {
     folders.remove();

@@ -106,7 +106,7 @@ const aboutTrouble: Readonly<Record<string, Task>> = {
     await operator.open("Quarantine");
     await operator.click(operator.row("Quarantine", "tessa").getByRole("link"));
     await operator.type("Reason", "crafted metadata");
-    await operator.press("Confirm");
+    await operator.press("Confirm attack");
     await expect(operator.page.getByText(/^Decided by/)).toBeVisible();
   },
 };
@@ -115,7 +115,7 @@ const aboutOrder: Readonly<Record<string, Task>> = {
   async "block a client and unblock it"(operator) {
     await operator.open("Blocks");
     await operator.press("Block…");
-    await operator.typeAtOnce("Client or address", "tomas");
+    await operator.typeAtOnce("Client, address or network", "tomas");
     await operator.type("Reason", "sends far too much");
     await operator.pressInDialog("Block");
     await operator.press("Unblock client tomas");
@@ -159,14 +159,12 @@ const aboutOrder: Readonly<Record<string, Task>> = {
     await expect(renewed).not.toHaveAttribute("datetime", before, { timeout: CHANGE_LIMIT_MS });
   },
   async "tolerate one more fault"(operator) {
-    const servers = operator.page
-      .getByRole("listitem")
-      .filter({ has: operator.page.getByRole("heading", { name: "Execution servers" }) });
+    const servers = operator.page.getByRole("rowgroup", { name: "Execution servers" });
     await operator.open("Degrees");
-    await operator.press("More: Execution servers", servers);
+    await operator.choose("Execution servers: size", "4");
     await operator.press("Preview", servers);
     await operator.press("Apply", servers);
-    await expect(servers).toContainText("Tolerates 3 now, 3 by design", { timeout: CHANGE_LIMIT_MS });
+    await expect(servers).toContainText("4 of 4", { timeout: CHANGE_LIMIT_MS });
   },
 };
 

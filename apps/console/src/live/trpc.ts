@@ -3,4 +3,4 @@
 import type { AdministrationRouter } from "@redoubt/cluster/api";
 import { createTRPCContext } from "@trpc/tanstack-react-query";
 
-export const { TRPCProvider, useTRPC } = createTRPCContext<AdministrationRouter>();
+export const { TRPCProvider, useTRPC, useTRPCClient } = createTRPCContext<AdministrationRouter>();

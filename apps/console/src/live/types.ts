@@ -5,7 +5,7 @@ import type { inferRouterOutputs } from "@trpc/server";
 export type Answers = inferRouterOutputs<AdministrationRouter>;
 
 export type QuarantineItem = Answers["quarantine"]["item"];
-export type QuarantineSummary = Answers["quarantine"]["list"]["items"][number];
+export type QuarantineGroup = Answers["quarantine"]["groups"]["groups"][number];
 export type QuarantinePayload = Answers["quarantine"]["payload"];
 export type DegreeDetail = Answers["degrees"]["list"][number];
 export type DegreePlan = Answers["degrees"]["plan"];

@@ -2,6 +2,7 @@
 import { keepPreviousData, useMutation, useQuery } from "@tanstack/react-query";
 import { useSearchParams } from "next/navigation";
 import { useCallback } from "react";
+import { beatMs } from "@/live/freshness";
 import { problemOf } from "@/live/problem";
 import { useTRPC } from "@/live/trpc";
 import { formatCount, plural } from "@/text/format";
@@ -21,6 +22,8 @@ export function AuditPanel() {
   const { data, error } = useQuery({
     ...trpc.audit.list.queryOptions(listInput(filters)),
     placeholderData: keepPreviousData,
+    // The event comes before the action, and no further one reports its outcome.
+    refetchInterval: beatMs,
   });
   const verify = useMutation(trpc.audit.verify.mutationOptions());
   // Next follows the address without asking the server for the page again; the list asks for itself.
@@ -31,7 +34,7 @@ export function AuditPanel() {
     <>
       <PageHeader
         title="Audit"
-        sentence="Every administrator action that changes something, written before it takes effect. Entries form a chain with a signed end; none can be changed or removed here."
+        sentence="Every administrative change, recorded before it takes effect, with its outcome. Entries form a signed hash chain and cannot be edited."
         actions={
           <>
             <ExportMenu filters={filters} />
@@ -54,9 +57,7 @@ export function AuditPanel() {
       {data === undefined ? (
         <Unavailable error={error} what="the audit log" />
       ) : data.entries.length === 0 ? (
-        <Empty
-          title={writeFilters(filters) === "" ? "Nobody has changed anything yet" : "Nothing matches these filters"}
-        />
+        <Empty title={writeFilters(filters) === "" ? "No entries yet" : "Nothing matches these filters"} />
       ) : (
         <>
           <AuditTable entries={data.entries} />

@@ -1,8 +1,9 @@
 "use client";
+import { titleOf } from "@/text/format";
 import { Button } from "@/ui/button";
-import { TextField } from "@/ui/field";
+import { SelectField, TextField } from "@/ui/field";
 import { TypedFilter } from "@/ui/typed-filter";
-import { type AuditFilters, noFilters, writeFilters } from "./filters";
+import { type AuditFilters, noFilters, outcomes, writeFilters } from "./filters";
 
 export interface FilterBarProps {
   filters: AuditFilters;
@@ -13,10 +14,16 @@ export function FilterBar({ filters, onChange }: FilterBarProps) {
   /** Another question starts with its newest answers. */
   const set = (name: keyof AuditFilters) => (value: string) => onChange({ ...filters, before: "", [name]: value });
   return (
-    <search className="mb-4 grid grid-cols-2 items-end gap-3 sm:grid-cols-3 lg:grid-cols-[repeat(5,minmax(0,170px))_auto]">
+    <search className="mb-4 grid grid-cols-2 items-end gap-3 sm:grid-cols-3 lg:grid-cols-[repeat(6,minmax(0,170px))_auto]">
       <TypedFilter label="Search" placeholder="anything" value={filters.text} onSettle={set("text")} />
-      <TypedFilter label="Who" value={filters.actor} onSettle={set("actor")} />
+      <TypedFilter label="User" value={filters.actor} onSettle={set("actor")} />
       <TypedFilter label="Action" placeholder="such as quarantine" value={filters.action} onSettle={set("action")} />
+      <SelectField
+        label="Outcome"
+        value={filters.outcome}
+        onChange={(event) => set("outcome")(event.target.value)}
+        options={[{ value: "", label: "Any" }, ...outcomes.map((value) => ({ value, label: titleOf(value) }))]}
+      />
       <TextField label="From" type="date" value={filters.from} onChange={(event) => set("from")(event.target.value)} />
       <TextField label="To" type="date" value={filters.to} onChange={(event) => set("to")(event.target.value)} />
       {writeFilters(filters) !== "" && (

@@ -1,9 +1,12 @@
 /** The log's filters, kept in the URL so that a link shows what its sender saw. Pure. */
 
+export const outcomes = ["succeeded", "refused", "failed", "unknown"] as const;
+
 export interface AuditFilters {
   text: string;
   actor: string;
   action: string;
+  outcome: "" | (typeof outcomes)[number];
   /** Days as the reader's calendar has them: `2026-03-01`. */
   from: string;
   to: string;
@@ -11,7 +14,7 @@ export interface AuditFilters {
   before: string;
 }
 
-export const noFilters: AuditFilters = { text: "", actor: "", action: "", from: "", to: "", before: "" };
+export const noFilters: AuditFilters = { text: "", actor: "", action: "", outcome: "", from: "", to: "", before: "" };
 const names = Object.keys(noFilters) as (keyof AuditFilters)[];
 const textLengthMax = 200;
 const pageSize = 200;
@@ -25,6 +28,7 @@ export function readFilters(query: URLSearchParams): AuditFilters {
     text: text("text"),
     actor: text("actor"),
     action: text("action"),
+    outcome: outcomes.find((each) => each === query.get("outcome")) ?? "",
     from: dayOf("from"),
     to: dayOf("to"),
     before,
@@ -46,11 +50,12 @@ function midnight(text: string, days: number): string {
 }
 
 /** What an export takes; a page of the list besides, where it starts. */
-export function filterInput({ text, actor, action, from, to }: AuditFilters) {
+export function filterInput({ text, actor, action, outcome, from, to }: AuditFilters) {
   return {
     ...(text === "" ? {} : { text }),
     ...(actor === "" ? {} : { actor }),
     ...(action === "" ? {} : { action }),
+    ...(outcome === "" ? {} : { outcome }),
     ...(from === "" ? {} : { from: midnight(from, 0) }),
     ...(to === "" ? {} : { to: midnight(to, 1) }),
   };

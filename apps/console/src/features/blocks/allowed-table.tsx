@@ -1,6 +1,6 @@
 "use client";
 import { useState } from "react";
-import type { AllowedSender, Block } from "@/live/types";
+import type { AllowedSender } from "@/live/types";
 import { inert } from "@/text/inert";
 import { Button } from "@/ui/button";
 import { Cell, Head, Row, Table } from "@/ui/table";
@@ -8,20 +8,15 @@ import { Time } from "@/ui/time";
 import { usePermission } from "../shell/use-permission";
 import { SenderCell, Until } from "./blocks-table";
 import { LiftDialog, type Lifting } from "./lift-dialog";
-import { disallowingSentences, nameOf } from "./words";
+import { nameOf } from "./words";
 
-export interface AllowedTableProps {
-  allowed: readonly AllowedSender[];
-  blocks: readonly Block[];
-}
-
-export function AllowedTable({ allowed, blocks }: AllowedTableProps) {
+export function AllowedTable({ allowed }: { allowed: readonly AllowedSender[] }) {
   const mayAllow = usePermission("host.allow");
   const [lifting, setLifting] = useState<Lifting | null>(null);
   return (
     <>
       <Table label="Allow list" stacks>
-        <Head titles={["Who", "Why", "By", "Since", "Until", mayAllow && { unseen: "Action" }]} />
+        <Head titles={["Name", "Reason", "By", "Since", "Expires", mayAllow && { unseen: "Action" }]} />
         <tbody>
           {allowed.map((entry) => (
             <Row key={`${entry.kind} ${entry.name}`} className="align-top hover:bg-hover/60">
@@ -33,19 +28,17 @@ export function AllowedTable({ allowed, blocks }: AllowedTableProps) {
               <Cell data-label="Since" className="text-ink-soft">
                 <Time iso={entry.since} />
               </Cell>
-              <Cell data-label="Until">
-                <Until iso={entry.until} otherwise="taken off by hand" />
+              <Cell data-label="Expires">
+                <Until iso={entry.until} otherwise="never" />
               </Cell>
               {mayAllow && (
                 <Cell className="text-right">
                   <Button
                     size="sm"
-                    aria-label={`Take ${nameOf(entry)} off the allow list`}
-                    onClick={() =>
-                      setLifting({ verb: "disallow", sender: entry, sentences: disallowingSentences(entry, blocks) })
-                    }
+                    aria-label={`Remove ${nameOf(entry)} from the allow list`}
+                    onClick={() => setLifting({ verb: "disallow", sender: entry })}
                   >
-                    Take off
+                    Remove
                   </Button>
                 </Cell>
               )}

@@ -1,19 +1,28 @@
 "use client";
 import { useQuery } from "@tanstack/react-query";
-import { useState } from "react";
+import { useSearchParams } from "next/navigation";
+import { useCallback, useState } from "react";
 import { beatMs } from "@/live/freshness";
 import { useTRPC } from "@/live/trpc";
+import type { Answers } from "@/live/types";
+import { formatCount } from "@/text/format";
 import { Button } from "@/ui/button";
 import { Empty, PageHeader, Section } from "@/ui/page";
 import { Unavailable } from "@/ui/unavailable";
 import { usePermission } from "../shell/use-permission";
 import { AllowedTable } from "./allowed-table";
 import { BlocksTable } from "./blocks-table";
+import { FilterBar } from "./filter-bar";
+import { type BlockFilters, matches, readFilters, writeFilters } from "./filters";
 import { OrderDialog, type OrderVerb } from "./order-dialog";
 
 export function BlocksPanel() {
   const trpc = useTRPC();
-  // Events tell of blocks; ends that come by themselves and the allow list have none.
+  const filters = readFilters(new URLSearchParams(useSearchParams().toString()));
+  const change = useCallback((next: BlockFilters) => {
+    window.history.replaceState(null, "", `/blocks${writeFilters(next)}`);
+  }, []);
+  // Polled, because no event reports an expiry or a change of the allow list.
   const { data, error } = useQuery({ ...trpc.hosts.blocks.queryOptions(), refetchInterval: beatMs });
   const mayBlock = usePermission("host.block");
   const mayAllow = usePermission("host.allow");
@@ -22,7 +31,7 @@ export function BlocksPanel() {
     <>
       <PageHeader
         title="Blocks"
-        sentence="Who is kept out, until when and why. A client and its address are two names: each is blocked and unblocked by itself."
+        sentence="Blocked clients, addresses and networks. A client and its address are blocked and unblocked separately."
         actions={
           <>
             {mayAllow && <Button onClick={() => setOrdering("allow")}>Allow…</Button>}
@@ -30,31 +39,45 @@ export function BlocksPanel() {
           </>
         }
       />
-      {data === undefined ? (
-        <Unavailable error={error} what="the blocks" />
-      ) : (
-        <div className="flex flex-col gap-8">
-          <Section id="blocked" title="Blocked">
-            {data.blocks.length === 0 ? (
-              <Empty title="Nobody is blocked">
-                Whoever sends a request that is quarantined is blocked by itself and stands here.
-              </Empty>
-            ) : (
-              <BlocksTable blocks={data.blocks} />
-            )}
-          </Section>
-          <Section id="allowed" title="Allow list" aside="wins over every block; requests are tested as ever">
-            {data.allowed.length === 0 ? (
-              <Empty title="Nobody is on the allow list">
-                For clients and networks that must never be shut out, such as your own monitoring.
-              </Empty>
-            ) : (
-              <AllowedTable allowed={data.allowed} blocks={data.blocks} />
-            )}
-          </Section>
-        </div>
-      )}
+      <FilterBar filters={filters} onChange={change} />
+      {data === undefined ? <Unavailable error={error} what="the blocks" /> : <Lists data={data} filters={filters} />}
       {ordering !== null && <OrderDialog verb={ordering} onClose={() => setOrdering(null)} />}
     </>
+  );
+}
+
+const rowsMax = 200;
+
+function Lists({ data, filters }: { data: Answers["hosts"]["blocks"]; filters: BlockFilters }) {
+  const blocks = data.blocks.filter((block) => matches(filters, block, block.causes));
+  const allowed = data.allowed.filter((entry) => matches(filters, entry, [{ requestId: null, reason: entry.reason }]));
+  const shown = blocks.slice(0, rowsMax);
+  const count =
+    shown.length < data.blocks.length
+      ? `${formatCount(shown.length)} of ${formatCount(data.blocks.length)} shown`
+      : undefined;
+  return (
+    <div className="flex flex-col gap-8">
+      <Section id="blocked" title="Blocked" aside={count}>
+        {blocks.length > 0 ? (
+          <BlocksTable blocks={shown} />
+        ) : data.blocks.length > 0 ? (
+          <Empty title="No block matches these filters" />
+        ) : (
+          <Empty title="Nobody is blocked">The sender of a quarantined request is blocked automatically.</Empty>
+        )}
+      </Section>
+      <Section id="allowed" title="Allow list" aside="overrides every block; requests are still tested">
+        {allowed.length > 0 ? (
+          <AllowedTable allowed={allowed} />
+        ) : data.allowed.length > 0 ? (
+          <Empty title="No entry matches these filters" />
+        ) : (
+          <Empty title="The allow list is empty">
+            For clients and networks that must never be blocked, such as your own monitoring.
+          </Empty>
+        )}
+      </Section>
+    </div>
   );
 }

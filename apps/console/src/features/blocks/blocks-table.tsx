@@ -10,7 +10,7 @@ import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Time } from "@/ui/time";
 import { usePermission } from "../shell/use-permission";
 import { LiftDialog, type Lifting } from "./lift-dialog";
-import { causeTitle, liftingSentences, nameOf } from "./words";
+import { causeTitle, nameOf, type Sender, typeOf } from "./words";
 
 export function BlocksTable({ blocks }: { blocks: readonly Block[] }) {
   const mayUnblock = usePermission("host.unblock");
@@ -18,43 +18,37 @@ export function BlocksTable({ blocks }: { blocks: readonly Block[] }) {
   return (
     <>
       <Table label="Blocked" stacks>
-        <Head
-          titles={["Who", "Because of", "Since", "Until", "What unblocking does", mayUnblock && { unseen: "Action" }]}
-        />
+        <Head titles={["Name", "Cause", "Since", "Expires", mayUnblock && { unseen: "Action" }]} />
         <tbody>
-          {blocks.map((block) => {
-            const sentences = liftingSentences(block, blocks);
-            return (
-              <Row key={`${block.kind} ${block.name}`} className="align-top hover:bg-hover/60">
-                <SenderCell sender={block} />
-                <Causes causes={block.causes} />
-                <Cell data-label="Since" className="text-ink-soft">
-                  <Time iso={block.since} />
-                </Cell>
-                <Cell data-label="Until" className="min-w-28">
-                  {block.isAllowed ? (
-                    <Status tone="accent" wrap>
-                      let in: on the allow list
-                    </Status>
-                  ) : (
-                    <Until iso={block.until} otherwise="unblocked by hand" />
-                  )}
-                </Cell>
-                <Cell className="min-w-56 text-ink-soft">{sentences.join(" ")}</Cell>
-                {mayUnblock && (
-                  <Cell className="text-right">
-                    <Button
-                      size="sm"
-                      aria-label={`Unblock ${nameOf(block)}`}
-                      onClick={() => setLifting({ verb: "unblock", sender: block, sentences })}
-                    >
-                      Unblock
-                    </Button>
-                  </Cell>
+          {blocks.map((block) => (
+            <Row key={`${block.kind} ${block.name}`} className="align-top hover:bg-hover/60">
+              <SenderCell sender={block} />
+              <Causes causes={block.causes} />
+              <Cell data-label="Since" className="text-ink-soft">
+                <Time iso={block.since} />
+              </Cell>
+              <Cell data-label="Expires" className="min-w-28">
+                {block.isAllowed ? (
+                  <Status tone="accent" wrap>
+                    Overridden: on the allow list
+                  </Status>
+                ) : (
+                  <Until iso={block.until} otherwise="never" />
                 )}
-              </Row>
-            );
-          })}
+              </Cell>
+              {mayUnblock && (
+                <Cell className="text-right">
+                  <Button
+                    size="sm"
+                    aria-label={`Unblock ${nameOf(block)}`}
+                    onClick={() => setLifting({ verb: "unblock", sender: block })}
+                  >
+                    Unblock
+                  </Button>
+                </Cell>
+              )}
+            </Row>
+          ))}
         </tbody>
       </Table>
       {lifting !== null && <LiftDialog lifting={lifting} onClose={() => setLifting(null)} />}
@@ -62,11 +56,11 @@ export function BlocksTable({ blocks }: { blocks: readonly Block[] }) {
   );
 }
 
-export function SenderCell({ sender: { kind, name } }: { sender: { kind: string; name: string } }) {
+export function SenderCell({ sender }: { sender: Sender }) {
   return (
     <RowHeader className="max-w-72 break-words">
-      {inert(name)}
-      <span className="block font-normal text-2xs text-ink-faint leading-[14px]">{kind}</span>
+      {inert(sender.name)}
+      <span className="block font-normal text-2xs text-ink-faint leading-[14px]">{typeOf(sender)}</span>
     </RowHeader>
   );
 }

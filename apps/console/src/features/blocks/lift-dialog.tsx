@@ -1,8 +1,9 @@
 "use client";
-/** Unblocks one name, or takes it off the allow list. What it does stands before the button, as it was when the dialog opened. */
-import { useMutation, useQueryClient } from "@tanstack/react-query";
+/** Unblocks one name, or removes it from the allow list. The manager supplies the effects. */
+import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import { useTRPC } from "@/live/trpc";
 import { CommandLine } from "@/ui/hash";
+import { Effects } from "../quarantine/preview";
 import { FormDialog } from "../shell/form-dialog";
 import { ReasonField, useReason } from "../shell/reason-field";
 import { liftCommand, nameOf, type Sender } from "./words";
@@ -10,21 +11,25 @@ import { liftCommand, nameOf, type Sender } from "./words";
 export interface Lifting {
   verb: "unblock" | "disallow";
   sender: Sender;
-  sentences: readonly string[];
 }
 
 export function LiftDialog({ lifting, onClose }: { lifting: Lifting; onClose: () => void }) {
-  const { verb, sender, sentences } = lifting;
+  const { verb, sender } = lifting;
   const trpc = useTRPC();
   const queryClient = useQueryClient();
   const reason = useReason();
+  const preview = useQuery({
+    ...trpc.hosts.preview.queryOptions({ verb, host: sender.name, kind: sender.kind }),
+    retry: false,
+    gcTime: 0,
+  });
   const [button, title] =
     verb === "unblock"
       ? ["Unblock", `Unblock ${nameOf(sender)}`]
-      : ["Take off", `Take ${nameOf(sender)} off the allow list`];
+      : ["Remove", `Remove ${nameOf(sender)} from the allow list`];
   const options = {
     onSuccess: onClose,
-    onSettled: () => queryClient.invalidateQueries({ queryKey: trpc.hosts.pathKey() }),
+    onSettled: () => queryClient.invalidateQueries({ queryKey: trpc.hosts.blocks.queryKey() }),
   };
   const unblock = useMutation(trpc.hosts.unblock.mutationOptions(options));
   const disallow = useMutation(trpc.hosts.disallow.mutationOptions(options));
@@ -35,7 +40,7 @@ export function LiftDialog({ lifting, onClose }: { lifting: Lifting; onClose: ()
   return (
     <FormDialog
       title={title}
-      description={sentences.join(" ")}
+      description={<Effects preview={preview} />}
       action={button}
       sending={lift}
       onSend={send}

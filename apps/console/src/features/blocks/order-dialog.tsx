@@ -13,17 +13,17 @@ export type OrderVerb = "block" | "allow";
 
 const texts = {
   block: {
-    title: "Block a client or an address",
-    description: "Everything it sends is refused from now on. Requests under way are finished.",
-    label: "Client or address",
-    hint: "A client's name, or an IP address.",
+    title: "Block a client, an address or a network",
+    description: "Everything it sends is refused from now on. Requests in progress finish.",
+    label: "Client, address or network",
+    hint: "A client's name, an IP address, or a network such as 192.0.2.0/24.",
     button: "Block",
   },
   allow: {
-    title: "Put somebody on the allow list",
-    description: "No block keeps it out. Its requests are tested like all others.",
+    title: "Add to the allow list",
+    description: "No block applies to it. Its requests are tested like all others.",
     label: "Client, address or network",
-    hint: "A client's name, an IP address, or an IPv4 network such as 192.0.2.0/24.",
+    hint: "A client's name, an IP address, or a network such as 192.0.2.0/24.",
     button: "Allow",
   },
 } as const;
@@ -72,7 +72,7 @@ export function OrderDialog({ verb, onClose }: { verb: OrderVerb; onClose: () =>
               required
             />
             <SelectField
-              label="For"
+              label="Duration"
               value={duration.label}
               onChange={(event) =>
                 setDuration(durations.find((each) => each.label === event.target.value) ?? durations[1])

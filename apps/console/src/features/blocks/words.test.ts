@@ -1,22 +1,26 @@
 import { expect, test } from "vitest";
-import { causeTitle, disallowingSentences, liftingSentences, orderCommand } from "./words.ts";
+import { type BlockFilters, matches, noFilters, readFilters, writeFilters } from "./filters.ts";
+import { causeTitle, liftCommand, orderCommand } from "./words.ts";
 
-const mallory = { kind: "client", name: "mallory", causes: [{ requestId: "a" }], isAllowed: false } as const;
-const causes = [{ requestId: "a" }, { requestId: null }];
-const address = { kind: "address", name: "198.51.100.7", causes, isAllowed: false } as const;
-const other = { kind: "client", name: "198.51.100.7", causes: [{ requestId: null }], isAllowed: false } as const;
-const all = [mallory, address, other];
+const attack = [{ requestId: "ab12", reason: "acceptance-test" }];
+const blocks = [
+  { kind: "client", name: "mallory", causes: attack },
+  { kind: "client", name: "user:7", causes: attack },
+  { kind: "address", name: "2001:db8:0:0::/64", causes: attack },
+  { kind: "address", name: "198.51.100.0/24", causes: [{ requestId: null, reason: "by ada: scanner" }] },
+] as const;
 
-test("a line says who is let in, and who stays out for the same request", () => {
-  expect(liftingSentences(mallory, all)).toEqual([
-    "Lets client mallory in again, and nobody else.",
-    "Stays blocked for the same request: address 198.51.100.7.",
-  ]);
-});
-
-test("whoever is taken off the allow list while a block stands is kept out at once", () => {
-  expect(disallowingSentences(mallory, all)[1]).toContain("kept out at once");
-  expect(disallowingSentences({ kind: "address", name: "192.0.2.0/24" }, all)[1]).toContain("Nothing else changes");
+test.each<[Partial<BlockFilters>, string[]]>([
+  [{ text: "MALL" }, ["mallory"]],
+  [{ text: "scanner" }, ["198.51.100.0/24"]],
+  [{ text: "198.51.100.77" }, ["198.51.100.0/24"]],
+  [{ text: "198.51.101.77" }, []],
+  [{ type: "user" }, ["user:7"]],
+  [{ type: "address", source: "quarantine" }, ["2001:db8:0:0::/64"]],
+  [{ source: "manual" }, ["198.51.100.0/24"]],
+])("the filter %j, read back from the URL, finds %j", (given, names) => {
+  const filters = readFilters(new URLSearchParams(writeFilters({ ...noFilters, ...given })));
+  expect(blocks.filter((block) => matches(filters, block, block.causes)).map(({ name }) => name)).toEqual(names);
 });
 
 test("a cause of the cluster has a title, one that a person typed stands as typed, made harmless", () => {
@@ -27,4 +31,5 @@ test("a cause of the cluster has a title, one that a person typed stands as type
 test("a command to copy holds no shell syntax of what was typed", () => {
   expect(orderCommand("block", "192.0.2.1", "--for 1h")).toContain("block 192.0.2.1 --for 1h");
   expect(orderCommand("block", "x; reboot", "--for 1h")).toContain("block NAME --for 1h");
+  expect(liftCommand("unblock", { kind: "client", name: "user:$(reboot)" })).toContain("unblock NAME --client");
 });

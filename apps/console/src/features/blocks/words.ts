@@ -1,4 +1,4 @@
-/** How blocked and allowed names read, and what exactly a button does to them. Pure. */
+/** How blocked and allowed names read. Pure. */
 import { quarantineReasonSchema } from "@redoubt/shared";
 import { inert } from "../../text/inert.ts";
 import { reasonTitles } from "../quarantine/words.ts";
@@ -8,33 +8,15 @@ export interface Sender {
   readonly name: string;
 }
 
-interface Standing extends Sender {
-  readonly isAllowed: boolean;
-  readonly causes: readonly { readonly requestId: string | null }[];
+export const senderTypes = ["client", "user", "address", "network"] as const;
+
+/** A single IPv6 host is blocked as its /64. End users of an application are principals, like clients. */
+export function typeOf({ kind, name }: Sender): (typeof senderTypes)[number] {
+  if (kind === "client") return /^(user|anonymous):/.test(name) ? "user" : "client";
+  return name.includes("/") && !(name.includes(":") ? /\/64$/ : /\/32$/).test(name) ? "network" : "address";
 }
 
-export const nameOf = ({ kind, name }: Sender): string => `${kind} ${inert(name)}`;
-
-/** Others that stay blocked for the same requests when this one is lifted. */
-export function staysWith(block: Standing, all: readonly Standing[]): Sender[] {
-  const requests = new Set(block.causes.flatMap(({ requestId }) => requestId ?? []));
-  return all.filter(
-    (each) =>
-      !(each.kind === block.kind && each.name === block.name) &&
-      each.causes.some(({ requestId }) => requestId !== null && requests.has(requestId)),
-  );
-}
-
-/** What unblocking does, in whole sentences. */
-export function liftingSentences(block: Standing, all: readonly Standing[]): string[] {
-  const stays = staysWith(block, all);
-  return [
-    block.isAllowed
-      ? `Lifts the block that the allow list overrules now.`
-      : `Lets ${nameOf(block)} in again, and nobody else.`,
-    ...(stays.length === 0 ? [] : [`Stays blocked for the same request: ${stays.map(nameOf).join(", ")}.`]),
-  ];
-}
+export const nameOf = (sender: Sender): string => `${typeOf(sender)} ${inert(sender.name)}`;
 
 /** A cause found by the cluster has a title; one that a person gave stands as it was typed. */
 export function causeTitle(reason: string): string {
@@ -42,23 +24,16 @@ export function causeTitle(reason: string): string {
   return known.success ? reasonTitles[known.data] : inert(reason);
 }
 
-/** What taking a name off the allow list does. */
-export function disallowingSentences(entry: Sender, blocks: readonly Sender[]): string[] {
-  const isBlocked = blocks.some(({ kind, name }) => kind === entry.kind && name === entry.name);
-  return [
-    `Blocks of ${nameOf(entry)} count again.`,
-    isBlocked ? "It is blocked now, so it is kept out at once." : "Nothing else changes for it.",
-  ];
-}
+const shellSafe = (name: string): string => (/^\w[\w.:/@-]*$/.test(name) ? name : "NAME");
 
 /** The command for an order by hand; what is not a plain name has to be typed in there as well. */
 export function orderCommand(verb: "block" | "allow", name: string, flag: string): string {
-  return `npx redoubt hosts ${verb} ${/^[\w.:/-]+$/.test(name) ? name : "NAME"} ${flag} --reason "…"`;
+  return `npx redoubt hosts ${verb} ${shellSafe(name)} ${flag} --reason "…"`;
 }
 
 /** The command that takes a name off again, told apart from an address or a client of the same name. */
 export function liftCommand(verb: "unblock" | "disallow", { kind, name }: Sender): string {
-  return `npx redoubt hosts ${verb} ${name} --${kind} --reason "…"`;
+  return `npx redoubt hosts ${verb} ${shellSafe(name)} --${kind} --reason "…"`;
 }
 
 const hourMs = 3_600_000;
@@ -69,5 +44,5 @@ export const durations = [
   { label: "1 day", flag: "--for 1d", forMs: 24 * hourMs },
   { label: "1 week", flag: "--for 7d", forMs: 7 * 24 * hourMs },
   { label: "30 days", flag: "--for 30d", forMs: 30 * 24 * hourMs },
-  { label: "Until taken back", flag: "--forever", forMs: null },
+  { label: "No expiry", flag: "--forever", forMs: null },
 ] as const;

@@ -14,7 +14,7 @@ import type { Tone } from "@/ui/tone";
 import { usePermission } from "../shell/use-permission";
 
 const tones: Record<DegreeChange["state"], Tone> = { running: "accent", done: "good", stopped: "warn", failed: "bad" };
-/** What is over is told for a while and then left to the audit log. */
+/** A finished change is shown for a while; the audit log keeps it. */
 const shownAfterEndMs = 120_000;
 
 export function ChangeProgress({ change }: { change: DegreeChange }) {
@@ -30,7 +30,7 @@ export function ChangeProgress({ change }: { change: DegreeChange }) {
     <div className="flex max-w-2xl flex-col gap-1.5">
       <div className="flex flex-wrap items-baseline justify-between gap-x-4">
         <Status tone={tones[change.state]}>
-          {change.previous} → {change.wanted}: {change.state}, {change.live} live
+          {change.previous} → {change.wanted}: {change.state}
         </Status>
         <span className="text-ink-faint text-xs">
           started by {inert(change.startedBy)}, <Time iso={change.startedAt} />
@@ -48,7 +48,7 @@ export function ChangeProgress({ change }: { change: DegreeChange }) {
         <p className="text-ink-soft text-xs">{inert(change.detail)}</p>
         {mayStop && change.state === "running" && (
           <Button size="sm" disabled={stop.isPending} onClick={() => stop.mutate({ changeId: change.changeId })}>
-            Stop after this step
+            Stop the change
           </Button>
         )}
       </div>

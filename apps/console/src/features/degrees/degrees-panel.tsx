@@ -8,6 +8,7 @@ import { useTRPC } from "@/live/trpc";
 import type { DegreeDetail } from "@/live/types";
 import { CommandLine } from "@/ui/hash";
 import { PageHeader } from "@/ui/page";
+import { Head, Table } from "@/ui/table";
 import { Unavailable } from "@/ui/unavailable";
 import { DegreeRow } from "./degree-row";
 import { FailuresTable } from "./failures-table";
@@ -20,17 +21,18 @@ export function DegreesPanel() {
     <>
       <PageHeader
         title="Replication degrees"
-        sentence="How many servers of each kind run, and what that survives. Shown is what is observed, never the wish."
+        sentence="The number of servers of each component, and the faults it tolerates. A change is previewed before it is applied."
         actions={<span className="text-ink-faint text-xs">{first !== undefined && <AsOf iso={first.asOf} />}</span>}
       />
       {data === undefined ? (
         <Unavailable error={error} what="the degrees" />
       ) : (
-        <ul className="divide-y divide-line border-line border-y">
+        <Table label="Degrees" stacks>
+          <Head titles={["Component", "Up", "Faults tolerated", "Size", "Automatic scaling"]} />
           {inOrder(data).map((degree) => (
             <DegreeRow key={degree.component} degree={degree} />
           ))}
-        </ul>
+        </Table>
       )}
       <FailuresTable />
       <div className="mt-6 max-w-md">

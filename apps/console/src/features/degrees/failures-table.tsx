@@ -20,8 +20,8 @@ export function FailuresTable() {
       ) : (
         <>
           <p className="text-ink-soft text-xs">
-            {data.failures.length === 0 ? "None" : "What failed"} in the last {data.days} days. What somebody ordered is
-            no failure.
+            {data.failures.length === 0 ? "No failures" : "Failures"} in the last {data.days} days. Planned stops do not
+            count.
           </p>
           {data.failures.length > 0 && (
             <Table label="Failures" stacks>

@@ -1,4 +1,5 @@
 "use client";
+import { groupTitles } from "@/features/overview/tolerance";
 import type { DegreePlan } from "@/live/types";
 import { formatBytes, formatDuration } from "@/text/format";
 import { Banner } from "@/ui/banner";
@@ -23,11 +24,11 @@ export function PlanPreview({ plan, busy, onApply, onDiscard }: PlanPreviewProps
   const blocked = plan.blockers.length > 0;
   return (
     <section
-      aria-label={`Plan ${plan.planId}`}
+      aria-label={`Plan for ${groupTitles[plan.component]}`}
       className="flex flex-col gap-3 rounded-md border border-accent/50 bg-surface p-4"
     >
       <div className="flex flex-wrap items-baseline justify-between gap-3">
-        <h3 className="font-semibold">Plan {plan.planId}</h3>
+        <h2 className="font-semibold">Plan</h2>
         <span className="text-ink-faint text-xs">nothing has changed yet</span>
       </div>
       <Comparison plan={plan} />
@@ -68,7 +69,7 @@ export function PlanPreview({ plan, busy, onApply, onDiscard }: PlanPreviewProps
 function Comparison({ plan }: { plan: DegreePlan }) {
   const rows = [
     ["Servers", plan.from.wanted, plan.to.wanted],
-    ["Needed to serve", plan.from.quorum, plan.to.quorum],
+    ["Quorum", plan.from.quorum, plan.to.quorum],
     ["Faults tolerated", plan.from.faultsToleratedByDesign, plan.to.faultsToleratedByDesign],
   ] as const;
   return (
@@ -83,11 +84,11 @@ function Comparison({ plan }: { plan: DegreePlan }) {
         </div>
       ))}
       <div>
-        <dt className="text-ink-faint text-xs">To copy</dt>
+        <dt className="text-ink-faint text-xs">Data to copy</dt>
         <dd className="font-medium text-base">{formatBytes(plan.bytesToCopy)}</dd>
       </div>
       <div>
-        <dt className="text-ink-faint text-xs">Takes about</dt>
+        <dt className="text-ink-faint text-xs">Estimated time</dt>
         <dd className="font-medium text-base">{formatDuration(plan.estimatedMs)}</dd>
       </div>
     </dl>
@@ -108,7 +109,7 @@ function Steps({ plan }: { plan: DegreePlan }) {
   if (plan.steps.length === 0) return null;
   return (
     <Table label="Steps" stacks>
-      <Head titles={["Step", "Node", "Why there", { figures: "Live after" }, { figures: "Faults tolerated after" }]} />
+      <Head titles={["Step", "Node", "Details", { figures: "Up after" }, { figures: "Faults tolerated after" }]} />
       <tbody>
         {plan.steps.map((step) => (
           <Row key={`${step.action} ${step.server}`}>
@@ -117,7 +118,7 @@ function Steps({ plan }: { plan: DegreePlan }) {
             </RowHeader>
             <Cell data-label="on">{step.node}</Cell>
             <Cell className="text-ink-soft">{step.why}</Cell>
-            <Cell data-label="Live after" numeric>
+            <Cell data-label="Up after" numeric>
               {step.liveAfter}
             </Cell>
             <Cell data-label="Faults tolerated after" numeric>

@@ -7,17 +7,16 @@ import type { DegreeDetail } from "@/live/types";
 import { Banner } from "@/ui/banner";
 import { SelectField } from "@/ui/field";
 import { Status } from "@/ui/status";
+import { Cell } from "@/ui/table";
 import { usePermission } from "../shell/use-permission";
 
-/** What failures so far say about this degree. */
+/** Shown only where past failures call for more servers. */
 export function Recommendation({ degree }: { degree: DegreeDetail }) {
   const { recommended, faultsToleratedByDesign } = degree;
-  if (recommended === null) return null;
-  if (recommended.faults <= faultsToleratedByDesign)
-    return <p className="text-ink-faint text-xs">{recommended.sentence}</p>;
+  if (recommended === null || recommended.faults <= faultsToleratedByDesign) return null;
   return (
     <Status tone="accent" wrap>
-      {recommended.sentence} Recommended: {recommended.servers} servers.
+      Recommended: {recommended.servers} servers. {recommended.sentence}
     </Status>
   );
 }
@@ -30,28 +29,27 @@ export function Automatic({ degree }: { degree: DegreeDetail }) {
   const onSettled = () => queryClient.invalidateQueries({ queryKey: trpc.degrees.pathKey() });
   const automate = useMutation(trpc.degrees.automate.mutationOptions({ onSettled }));
   const { component, automatic } = degree;
-  if (!mayApply) return null;
   const most = degree.unit === "faults" ? degree.maximum : degree.maximum - 1;
   const numbers = Array.from({ length: most }, (_, index) => index + 1);
   return (
-    <>
+    <Cell data-label="Automatic scaling">
       <SelectField
-        className="max-w-80"
-        label={`${groupTitles[component]}: when failures recommend more`}
+        className="w-44 [&>label]:sr-only"
+        label={`${groupTitles[component]}: automatic scaling`}
         value={String(automatic?.faultsMax ?? "")}
-        disabled={automate.isPending}
+        disabled={!mayApply || automate.isPending}
         onChange={({ target }) =>
           automate.mutate({ component, faultsMax: target.value === "" ? null : Number(target.value) })
         }
         options={[
-          { value: "", label: "People decide" },
+          { value: "", label: "Off" },
           ...numbers.map((faults) => ({
             value: String(faults),
-            label: `The manager adds servers, until ${faults} tolerated`,
+            label: `Up to ${degree.unit === "faults" ? 2 * faults + 1 : faults + 1} servers`,
           })),
         ]}
       />
       {automate.isError && <Banner tone="bad" title={problemOf(automate.error).sentence} urgent />}
-    </>
+    </Cell>
   );
 }

@@ -1,5 +1,5 @@
 "use client";
-/** Blocks 7 and 8: what each decision does, who decides, and the two buttons. The sentences stand before the button, not behind it. */
+/** What each decision does, who decides, and the buttons. The effects stand before the button, not behind it. */
 import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { type ReactNode, useState } from "react";
 import { problemOf } from "@/live/problem";
@@ -8,36 +8,109 @@ import type { QuarantineItem } from "@/live/types";
 import { inert } from "@/text/inert";
 import { Banner } from "@/ui/banner";
 import { Button } from "@/ui/button";
-import { Dialog } from "@/ui/dialog";
+import { CheckField } from "@/ui/field";
 import { CommandLine } from "@/ui/hash";
 import { Status } from "@/ui/status";
 import { Time } from "@/ui/time";
-import { ReasonField, useReason } from "../shell/reason-field";
+import { type Reason, ReasonField, useReason } from "../shell/reason-field";
 import { useOwnName, usePermission } from "../shell/use-permission";
-import { isDecided, stateTitles, stateTones } from "./words";
+import { type Deciding, DecisionDialog } from "./decision-dialog";
+import { Effects, type Question, Sentences, useDecide, usePreview } from "./preview";
+import { hasRun, isDecided, listed, stateTitles, stateTones } from "./words";
+
+type Open = (decision: Question["decision"], rerun?: boolean) => void;
 
 export function Decision({ item }: { item: QuarantineItem }) {
+  const mayDecide = usePermission("quarantine.confirm");
+  const ownName = useOwnName();
+  const reason = useReason();
+  const [isForAll, setForAll] = useState(true);
+  const [deciding, setDeciding] = useState<Deciding | null>(null);
+  const decided = isDecided(item.state);
+  const alike = item.samePayload.filter((other) =>
+    decided ? other.state === item.state && !hasRun(other) : !isDecided(other.state),
+  );
+  const meant = isForAll && alike.length > 1 ? alike : [item];
+  const requestIds = meant.map(({ requestId }) => requestId);
+  const mayRerun = meant.some(({ onQuarantine }) => onQuarantine === "reject");
+  const mayRelease = item.who.releaseRequestedBy === null || item.who.releaseRequestedBy !== ownName;
+  const about = `${inert(item.title)}, from ${listed([...new Set(meant.map(({ client }) => client))])}`;
+  const open: Open = (decision, rerun = false) => setDeciding({ decision, requestIds, rerun, about, mayRerun });
+  const canAct = mayDecide && !hasRun(item);
   return (
-    <aside
-      aria-label="Decision"
-      className="flex flex-col gap-4 rounded-md border border-line-strong bg-surface p-4 lg:sticky lg:top-4"
+    <>
+      <aside aria-label="Decision" className="flex flex-col gap-4 rounded-md border border-line-strong bg-surface p-4">
+        <div className="flex items-center justify-between gap-3">
+          <h2 className="font-semibold">Decision</h2>
+          <Status tone={stateTones[item.state]}>{stateTitles[item.state]}</Status>
+        </div>
+        <Who item={item} />
+        {!mayDecide && <p className="text-ink-soft">Your role may review requests, but not decide.</p>}
+        {canAct && alike.length > 1 && (
+          <CheckField
+            label={`Apply to all ${alike.length} ${decided ? item.state : "undecided"} requests with this payload`}
+            checked={isForAll}
+            onChange={(event) => setForAll(event.target.checked)}
+          />
+        )}
+        {canAct && decided && (
+          <Button className="self-start" onClick={() => open("reopen")}>
+            Reopen…
+          </Button>
+        )}
+        {canAct && !decided && (
+          <Choice
+            item={item}
+            requestIds={requestIds}
+            reason={reason}
+            mayRelease={mayRelease}
+            mayRerun={mayRerun}
+            open={open}
+          />
+        )}
+        {!decided && <Commands requestId={item.requestId} isForAll={meant.length > 1} />}
+      </aside>
+      {canAct && <ActionBar decided={decided} mayRelease={mayRelease} open={open} />}
+      {deciding !== null && <DecisionDialog deciding={deciding} reason={reason} onClose={() => setDeciding(null)} />}
+    </>
+  );
+}
+
+/** On a narrow screen the panel comes after the evidence, so its buttons also stay at the bottom edge. */
+function ActionBar({ decided, mayRelease, open }: { decided: boolean; mayRelease: boolean; open: Open }) {
+  const wide = "h-11! flex-1";
+  return (
+    <section
+      aria-label="Decide"
+      className="fixed inset-x-0 bottom-0 z-30 flex gap-3 border-line-strong border-t bg-surface p-3 lg:hidden"
     >
-      <div className="flex items-center justify-between gap-3">
-        <h2 className="font-semibold">Decision</h2>
-        <Status tone={stateTones[item.state]}>{stateTitles[item.state]}</Status>
-      </div>
-      <Who item={item} />
-      {!isDecided(item.state) && (
-        <>
-          <Choice item={item} />
-          <div className="flex flex-col gap-1.5 border-line border-t pt-3">
-            <p className="text-ink-faint text-xs">The same by command</p>
-            <CommandLine command={`npx redoubt quarantine release ${item.requestId} --reason "…"`} />
-            <CommandLine command={`npx redoubt quarantine confirm ${item.requestId} --reason "…"`} />
-          </div>
-        </>
+      {decided && (
+        <Button className={wide} onClick={() => open("reopen")}>
+          Reopen…
+        </Button>
       )}
-    </aside>
+      {!decided && mayRelease && (
+        <Button className={wide} onClick={() => open("release")}>
+          Release…
+        </Button>
+      )}
+      {!decided && (
+        <Button look="danger" className={wide} onClick={() => open("confirm")}>
+          Confirm attack…
+        </Button>
+      )}
+    </section>
+  );
+}
+
+function Commands({ requestId, isForAll }: { requestId: string; isForAll: boolean }) {
+  const rest = `${requestId.slice(0, 12)}${isForAll ? " --same-payload" : ""} --reason "…"`;
+  return (
+    <div className="flex flex-col gap-1.5 border-line border-t pt-3">
+      <p className="text-ink-faint text-xs">From the command line</p>
+      <CommandLine command={`npx redoubt quarantine release ${rest}`} />
+      <CommandLine command={`npx redoubt quarantine confirm ${rest}`} />
+    </div>
   );
 }
 
@@ -45,10 +118,10 @@ function Who({ item }: { item: QuarantineItem }) {
   const { who } = item;
   return (
     <div className="flex flex-col gap-1 text-ink-soft empty:hidden">
-      {item.severity === "high" && <p>High severity: a release takes two persons.</p>}
+      {item.severity === "high" && <p>High severity: a release needs a second approver.</p>}
       {who.claimedBy !== null && <p>Claimed by {inert(who.claimedBy)}.</p>}
       {who.releaseRequestedBy !== null && (
-        <p>Release asked for by {inert(who.releaseRequestedBy)}; another person must approve.</p>
+        <p>Release requested by {inert(who.releaseRequestedBy)}; another person must approve.</p>
       )}
       {who.deadline !== null && (
         <p>
@@ -68,7 +141,7 @@ function Who({ item }: { item: QuarantineItem }) {
         </p>
       )}
       {who.notes.map((note) => (
-        <p key={`${note.at} ${note.by}`}>
+        <p className="break-words" key={`${note.at} ${note.by}`}>
           {inert(note.by)}: {inert(note.text)}
         </p>
       ))}
@@ -76,129 +149,77 @@ function Who({ item }: { item: QuarantineItem }) {
   );
 }
 
-function Choice({ item }: { item: QuarantineItem }) {
+interface ChoiceProps {
+  item: QuarantineItem;
+  requestIds: string[];
+  reason: Reason;
+  mayRelease: boolean;
+  mayRerun: boolean;
+  open: Open;
+}
+
+function Choice({ item, requestIds, reason, mayRelease, mayRerun, open }: ChoiceProps) {
   const trpc = useTRPC();
   const queryClient = useQueryClient();
-  const mayRelease = usePermission("quarantine.release");
-  const mayConfirm = usePermission("quarantine.confirm");
-  const ownName = useOwnName();
-  const reason = useReason();
   const [rerun, setRerun] = useState(false);
-  const [releasing, setReleasing] = useState<readonly string[] | null>(null);
   const onSettled = () => queryClient.invalidateQueries({ queryKey: trpc.quarantine.pathKey() });
-  const release = useMutation(trpc.quarantine.release.mutationOptions({ onSettled }));
-  const confirm = useMutation(trpc.quarantine.confirm.mutationOptions({ onSettled }));
   const claim = useMutation(trpc.quarantine.claim.mutationOptions({ onSettled }));
-  if (!mayRelease && !mayConfirm) return <p className="text-ink-soft">Your role may look, but not decide.</p>;
-
-  const busy = release.isPending || confirm.isPending || claim.isPending;
-  const failure = release.error ?? confirm.error ?? claim.error;
-  const effects = rerun ? [...item.consequences.release, ...item.consequences.rerun] : item.consequences.release;
-  const { requestId } = item;
-  const ownRequest = item.who.releaseRequestedBy !== null && item.who.releaseRequestedBy === ownName;
+  const decide = useDecide();
+  const confirming = { decision: "confirm", requestIds, rerun: false } as const;
+  const confirmation = usePreview(confirming, "live");
+  const release = usePreview({ decision: "release", requestIds, rerun }, "live");
+  const busy = decide.isPending || claim.isPending;
+  const failure = decide.error ?? claim.error;
+  const confirm = () => {
+    if (!reason.isGiven() || confirmation.data === undefined) return;
+    decide.mutate(
+      { ...confirming, reason: reason.text, previewId: confirmation.data.previewId },
+      { onSuccess: reason.clear },
+    );
+  };
   return (
     <>
       {item.claimedBy === null && item.state === "new" && (
-        <Button size="sm" className="self-start" disabled={busy} onClick={() => claim.mutate({ requestId })}>
+        <Button
+          size="sm"
+          className="self-start"
+          disabled={busy}
+          onClick={() => claim.mutate({ requestId: item.requestId })}
+        >
           Claim
         </Button>
       )}
       <ReasonField reason={reason} />
       {failure !== null && <Banner tone="bad" title={problemOf(failure).sentence} urgent />}
-      {mayRelease && !ownRequest && (
-        <Option title="If you release" sentences={effects}>
-          {item.consequences.rerun.length > 0 && (
-            <label className="mb-2 flex items-start gap-2">
-              <input
-                type="checkbox"
-                className="mt-1 accent-accent"
-                checked={rerun}
-                onChange={(event) => setRerun(event.target.checked)}
-              />
-              Run the request again as well
-            </label>
+      {mayRelease && (
+        <Option title="If you release">
+          <Effects preview={release} />
+          {mayRerun && (
+            <CheckField label="Run again" checked={rerun} onChange={(event) => setRerun(event.target.checked)} />
           )}
-          <Button look="primary" disabled={busy} onClick={() => reason.isGiven() && setReleasing(effects)}>
+          <Button look="primary" disabled={busy} onClick={() => open("release", rerun)}>
             Release…
           </Button>
         </Option>
       )}
-      {mayConfirm && (
-        <Option title="If you confirm" sentences={item.consequences.confirm}>
-          <Button
-            look="danger"
-            disabled={busy}
-            onClick={() => reason.isGiven() && confirm.mutate({ requestId, reason: reason.text })}
-          >
-            Confirm
-          </Button>
-        </Option>
-      )}
-      <Option title="If you do nothing" sentences={item.consequences.nothing} />
-      {releasing !== null && (
-        <ReleaseDialog
-          item={item}
-          sentences={releasing}
-          onCancel={() => setReleasing(null)}
-          onRelease={() => {
-            setReleasing(null);
-            release.mutate({ requestId, reason: reason.text, rerun });
-          }}
-        />
-      )}
+      <Option title="If you confirm the attack">
+        <Effects preview={confirmation} />
+        <Button look="danger" disabled={busy || !confirmation.isSuccess} onClick={confirm}>
+          Confirm attack
+        </Button>
+      </Option>
+      <Option title="If you do nothing">
+        <Sentences sentences={item.consequences.nothing} />
+      </Option>
     </>
   );
 }
 
-interface ReleaseDialogProps {
-  item: QuarantineItem;
-  sentences: readonly string[];
-  onCancel: () => void;
-  onRelease: () => void;
-}
-
-/** Whoever was kept out gets in again: this is asked once more. */
-function ReleaseDialog({ item, sentences, onCancel, onRelease }: ReleaseDialogProps) {
+function Option({ title, children }: { title: string; children: ReactNode }) {
   return (
-    <Dialog
-      open
-      onOpenChange={(open) => !open && onCancel()}
-      title="Release this request?"
-      description={`${inert(item.title)} of ${inert(item.client)} from ${inert(item.host)}`}
-    >
-      <Sentences sentences={sentences} />
-      <div className="mt-4 flex flex-wrap items-center justify-between gap-3">
-        <Button onClick={onCancel}>Cancel</Button>
-        <Button look="primary" onClick={onRelease}>
-          Release
-        </Button>
-      </div>
-    </Dialog>
-  );
-}
-
-function Sentences({ sentences }: { sentences: readonly string[] }) {
-  return (
-    <ul className="list-disc pl-4 text-ink-soft marker:text-ink-faint">
-      {sentences.map((sentence) => (
-        <li key={sentence}>{inert(sentence)}</li>
-      ))}
-    </ul>
-  );
-}
-
-interface OptionProps {
-  title: string;
-  sentences: readonly string[];
-  children?: ReactNode;
-}
-
-function Option({ title, sentences, children }: OptionProps) {
-  return (
-    <section className="border-line border-t pt-3">
-      <h3 className="mb-1 font-medium">{title}</h3>
-      <Sentences sentences={sentences} />
-      {children !== undefined && <div className="mt-2">{children}</div>}
+    <section className="flex flex-col items-start gap-2 border-line border-t pt-3">
+      <h3 className="font-medium">{title}</h3>
+      {children}
     </section>
   );
 }

@@ -41,7 +41,7 @@ export function FilterBar({ filters, onChange }: FilterBarProps) {
         onSettle={(operation) => onChange({ ...filters, operation })}
       />
       <TypedFilter label="Client" value={filters.client} onSettle={(client) => onChange({ ...filters, client })} />
-      <TypedFilter label="Host" value={filters.host} onSettle={(host) => onChange({ ...filters, host })} />
+      <TypedFilter label="Address" value={filters.host} onSettle={(host) => onChange({ ...filters, host })} />
       {writeFilters(filters) !== "" && (
         <Button look="ghost" className="justify-self-start" onClick={() => onChange(noFilters)}>
           Clear

@@ -8,15 +8,15 @@ export interface Held<Row> {
 }
 
 /** `frozen` is what was shown when the pointer came; null when nobody is there. Contents are always the newest. */
-export function holdRows<Row extends { requestId: string }>(
+export function holdRows<Row extends { payloadKey: string }>(
   frozen: readonly Row[] | null,
   latest: readonly Row[],
 ): Held<Row> {
   if (frozen === null) return { rows: [...latest], waiting: 0 };
-  const current = new Map(latest.map((row) => [row.requestId, row]));
-  const shown = new Set(frozen.map(({ requestId }) => requestId));
+  const current = new Map(latest.map((row) => [row.payloadKey, row]));
+  const shown = new Set(frozen.map(({ payloadKey }) => payloadKey));
   return {
-    rows: frozen.map((row) => current.get(row.requestId) ?? row),
-    waiting: latest.filter(({ requestId }) => !shown.has(requestId)).length,
+    rows: frozen.map((row) => current.get(row.payloadKey) ?? row),
+    waiting: latest.filter(({ payloadKey }) => !shown.has(payloadKey)).length,
   };
 }

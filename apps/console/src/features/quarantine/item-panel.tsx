@@ -11,6 +11,7 @@ import { Decision } from "./decision";
 import { Confidence, History, RequestFacts, WhatItDid } from "./evidence";
 import { PayloadViewer } from "./payload-viewer";
 import { Replay } from "./replay";
+import { SamePayload } from "./same-payload";
 import { reasonTitles } from "./words";
 
 export function ItemPanel({ requestId }: { requestId: string }) {
@@ -32,7 +33,7 @@ export function ItemPanel({ requestId }: { requestId: string }) {
   return (
     <>
       <PageHeader title={inert(item.title)} above={back} />
-      <div className="grid grid-cols-[minmax(0,1fr)] items-start gap-x-8 gap-y-6 lg:grid-cols-[minmax(0,1fr)_340px]">
+      <div className="grid grid-cols-[minmax(0,1fr)] items-start gap-x-8 gap-y-6 max-lg:pb-16 lg:grid-cols-[minmax(0,1fr)_340px]">
         <div className="flex min-w-0 flex-col gap-6 [&>*+*]:border-line [&>*+*]:border-t [&>*+*]:pt-5">
           <section aria-label="Verdict">
             <div className="mb-2 flex flex-wrap items-center gap-2">
@@ -46,21 +47,26 @@ export function ItemPanel({ requestId }: { requestId: string }) {
                 href={`/requests/${requestId}`}
                 className="ml-auto text-accent text-xs underline-offset-2 hover:underline"
               >
-                Every hop of it
+                Request trace
               </Link>
             </div>
             <p className="max-w-3xl text-lg leading-7">{inert(item.verdict.sentence)}</p>
           </section>
+          {item.samePayload.length > 1 && (
+            <Section id="same-payload" title="Requests with this payload">
+              <SamePayload item={item} />
+            </Section>
+          )}
           <Section id="request" title="Request">
             <RequestFacts item={item} />
             <div className="mt-4">
               <PayloadViewer requestId={requestId} />
             </div>
           </Section>
-          <Section id="did" title="What it did">
+          <Section id="did" title="Execution">
             <WhatItDid item={item} />
           </Section>
-          <Section id="confidence" title="Could it be coincidence?">
+          <Section id="confidence" title="Fault attribution">
             <Confidence item={item} />
           </Section>
           <Section id="history" title="History">
@@ -70,7 +76,7 @@ export function ItemPanel({ requestId }: { requestId: string }) {
             <Replay run={item.replay} />
           </Section>
         </div>
-        <Decision item={item} />
+        <Decision key={requestId} item={item} />
       </div>
     </>
   );

@@ -18,7 +18,7 @@ describe("filters in the URL", () => {
 });
 
 describe("holdRows", () => {
-  const row = (requestId: string, state = "new") => ({ requestId, state });
+  const row = (payloadKey: string, state = "new") => ({ payloadKey, state });
   it("lets new rows appear when nobody is in the table", () => {
     expect(holdRows(null, [row("b"), row("a")])).toEqual({ rows: [row("b"), row("a")], waiting: 0 });
   });

@@ -17,7 +17,7 @@ export function QuarantinePanel() {
   const filters = readFilters(new URLSearchParams(useSearchParams().toString()));
   const trpc = useTRPC();
   const { data, error } = useQuery({
-    ...trpc.quarantine.list.queryOptions(listInput(filters)),
+    ...trpc.quarantine.groups.queryOptions(listInput(filters)),
     refetchInterval: beatMs,
     placeholderData: keepPreviousData,
   });
@@ -29,7 +29,7 @@ export function QuarantinePanel() {
     <>
       <PageHeader
         title="Quarantine"
-        sentence="Requests in L1 that carry a fault or match one. Doing nothing keeps them here; nothing expires into release."
+        sentence="Requests that failed a check or matched a signature, one row per payload. Nothing is released automatically."
         actions={<span className="text-ink-faint text-xs">{data !== undefined && <AsOf iso={data.asOf} />}</span>}
       />
       <FilterBar filters={filters} onChange={change} />
@@ -37,14 +37,17 @@ export function QuarantinePanel() {
         <Unavailable error={error} what="the quarantine" />
       ) : (
         <>
-          {data.items.length === 0 ? (
+          {data.groups.length === 0 ? (
             <Nothing filtered={writeFilters(filters) !== ""} decided={data.counts.confirmed + data.counts.released} />
           ) : (
-            <QuarantineTable items={data.items} />
+            <QuarantineTable groups={data.groups} />
           )}
           <p className="mt-2 text-ink-faint text-xs">
             {plural(data.total, "request matches", "requests match")}
-            {data.items.length < data.total && `, the newest ${formatCount(data.items.length)} are shown`}.
+            {data.hasMore
+              ? `; the newest ${formatCount(data.groups.length)} payloads are shown`
+              : `, with ${plural(data.groups.length, "payload")}`}
+            .
           </p>
         </>
       )}
@@ -57,9 +60,9 @@ export function QuarantinePanel() {
 
 function Nothing({ filtered, decided }: { filtered: boolean; decided: number }) {
   if (filtered)
-    return <Empty title="Nothing matches these filters">New requests that match appear here by themselves.</Empty>;
+    return <Empty title="Nothing matches these filters">New requests that match appear here automatically.</Empty>;
   return (
-    <Empty title="Nothing waits for a decision">
+    <Empty title="Nothing to review">
       A request that fails its acceptance test appears here within two seconds.
       {decided > 0 && ` ${formatCount(decided)} were decided before; choose the state “All” to see them.`}
     </Empty>

@@ -1,34 +1,55 @@
 "use client";
+import { quarantineStates, REVIEW_REQUESTS_MAX } from "@redoubt/shared";
 import Link from "next/link";
 import { useState } from "react";
-import type { QuarantineSummary } from "@/live/types";
+import type { QuarantineGroup } from "@/live/types";
+import { formatCount, plural } from "@/text/format";
 import { inert } from "@/text/inert";
 import { Button } from "@/ui/button";
 import { classes } from "@/ui/classes";
 import { Badge, Status } from "@/ui/status";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Ago, Time } from "@/ui/time";
+import { useReason } from "../shell/reason-field";
+import { usePermission } from "../shell/use-permission";
+import { type Deciding, DecisionDialog } from "./decision-dialog";
 import { holdRows } from "./held-rows";
-import { checkWords, reasonTitles, stateTitles, stateTones } from "./words";
+import { checkWords, listed, reasonTitles, stateTitles, stateTones } from "./words";
 
-export function QuarantineTable({ items }: { items: readonly QuarantineSummary[] }) {
-  const [frozen, setFrozen] = useState<readonly QuarantineSummary[] | null>(null);
-  const [firstSeen] = useState(() => new Set(items.map(({ requestId }) => requestId)));
-  const { rows, waiting } = holdRows(frozen, items);
+const note = "block font-normal text-2xs text-ink-faint leading-[14px]";
+
+export function QuarantineTable({ groups }: { groups: readonly QuarantineGroup[] }) {
+  const mayDecide = usePermission("quarantine.confirm");
+  const [frozen, setFrozen] = useState<readonly QuarantineGroup[] | null>(null);
+  const [firstSeen] = useState(() => new Set(groups.map(({ payloadKey }) => payloadKey)));
+  const [selected, setSelected] = useState<readonly string[]>([]);
+  const { rows, waiting } = holdRows(frozen, groups);
+  const undecided = groups.filter(({ undecidedIds }) => undecidedIds.length > 0);
+  const toggle = (key: string) =>
+    setSelected(selected.includes(key) ? selected.filter((each) => each !== key) : [...selected, key]);
   return (
     <>
-      <div aria-live="polite" className="flex h-9 items-center justify-center">
-        {waiting > 0 && (
-          <Button look="primary" size="sm" className="rounded-full" onClick={() => setFrozen(items)}>
-            {waiting} new
-          </Button>
-        )}
+      <div className="my-2 flex min-h-9 flex-wrap items-center justify-between gap-2">
+        {mayDecide && <BulkActions undecided={undecided} selected={selected} onSelect={setSelected} />}
+        <div aria-live="polite">
+          {waiting > 0 && (
+            <Button look="primary" size="sm" className="rounded-full" onClick={() => setFrozen(groups)}>
+              {waiting} new
+            </Button>
+          )}
+        </div>
       </div>
-      <Table label="Quarantine" stacks onPresence={(present) => setFrozen(present ? items : null)}>
-        <Head titles={["When", "Request", "Client", "Host", "Why", "State"]} />
+      <Table label="Quarantine" stacks onPresence={(present) => setFrozen(present ? groups : null)}>
+        <Head titles={["Payload", { figures: "Requests" }, "Clients", "Cause", "Last seen", "State"]} />
         <tbody>
-          {rows.map((item) => (
-            <ItemRow key={item.requestId} item={item} arrived={!firstSeen.has(item.requestId)} />
+          {rows.map((group) => (
+            <GroupRow
+              key={group.payloadKey}
+              group={group}
+              arrived={!firstSeen.has(group.payloadKey)}
+              isSelected={selected.includes(group.payloadKey)}
+              onToggle={mayDecide ? () => toggle(group.payloadKey) : undefined}
+            />
           ))}
         </tbody>
       </Table>
@@ -36,49 +57,131 @@ export function QuarantineTable({ items }: { items: readonly QuarantineSummary[]
   );
 }
 
-function ItemRow({ item, arrived }: { item: QuarantineSummary; arrived: boolean }) {
+interface BulkActionsProps {
+  undecided: readonly QuarantineGroup[];
+  selected: readonly string[];
+  onSelect: (payloadKeys: readonly string[]) => void;
+}
+
+function BulkActions({ undecided, selected, onSelect }: BulkActionsProps) {
+  const reason = useReason();
+  const [deciding, setDeciding] = useState<Deciding | null>(null);
+  const chosen = undecided.filter(({ payloadKey }) => selected.includes(payloadKey));
+  const isAll = chosen.length > 0 && chosen.length === undecided.length;
+  const open = (decision: Deciding["decision"]) => {
+    const all = chosen.flatMap(({ undecidedIds }) => undecidedIds);
+    const isCut = all.length > REVIEW_REQUESTS_MAX || chosen.some(({ total }) => total > REVIEW_REQUESTS_MAX);
+    const clients = listed([...new Set(chosen.flatMap((group) => group.clients))]);
+    const rest = isCut ? ` One decision covers at most ${REVIEW_REQUESTS_MAX} requests; repeat it for the rest.` : "";
+    const about = `${plural(chosen.length, "payload")} from ${clients}.${rest}`;
+    setDeciding({ decision, requestIds: all.slice(0, REVIEW_REQUESTS_MAX), rerun: false, about, mayRerun: true });
+  };
+  const close = (isDecided: boolean) => {
+    setDeciding(null);
+    if (isDecided) onSelect([]);
+  };
+  return (
+    <section aria-label="Bulk decision" className="flex flex-wrap items-center gap-2">
+      <Button
+        size="sm"
+        disabled={undecided.length === 0}
+        onClick={() => onSelect(isAll ? [] : undecided.map(({ payloadKey }) => payloadKey))}
+      >
+        {isAll ? "Select none" : "Select all"}
+      </Button>
+      <Button size="sm" disabled={chosen.length === 0} onClick={() => open("release")}>
+        Release…
+      </Button>
+      <Button size="sm" look="danger" disabled={chosen.length === 0} onClick={() => open("confirm")}>
+        Confirm attack…
+      </Button>
+      {chosen.length > 0 && <span className="text-ink-soft text-xs">{plural(chosen.length, "payload")} selected</span>}
+      {deciding !== null && <DecisionDialog deciding={deciding} reason={reason} onClose={close} />}
+    </section>
+  );
+}
+
+interface GroupRowProps {
+  group: QuarantineGroup;
+  arrived: boolean;
+  isSelected: boolean;
+  onToggle: (() => void) | undefined;
+}
+
+function GroupRow({ group, arrived, isSelected, onToggle }: GroupRowProps) {
+  const { first, undecidedIds, clients } = group;
   return (
     <Row className={classes("hover:bg-hover/60", arrived && "row-arrived")}>
-      <Cell className="whitespace-nowrap text-ink-soft">
-        <Time iso={item.at} />
-        <span className="block text-2xs text-ink-faint leading-[14px]">
-          <Ago iso={item.at} />
-        </span>
-      </Cell>
       <RowHeader className="min-w-56">
-        <Link href={`/quarantine/${item.requestId}`} className="underline-offset-2 hover:underline">
-          {inert(item.title)}
-        </Link>
-        <span className="block font-mono font-normal text-2xs text-ink-faint leading-[14px]">
-          {inert(item.operation)} · {item.requestId.slice(0, 10)}
+        <span className="flex items-start gap-2.5">
+          {onToggle !== undefined && (
+            <input
+              type="checkbox"
+              className="mt-0.5 size-4 shrink-0 accent-accent"
+              aria-label={`Select ${inert(first.title)} from ${listed(clients)}`}
+              disabled={undecidedIds.length === 0}
+              checked={isSelected && undecidedIds.length > 0}
+              onChange={onToggle}
+            />
+          )}
+          <span>
+            <Link
+              href={`/quarantine/${undecidedIds[0] ?? first.requestId}`}
+              className="underline-offset-2 hover:underline"
+            >
+              {inert(first.title)}
+            </Link>
+            <span className={classes(note, "font-mono")}>
+              {inert(first.operation)} · {inert(group.signatureId ?? first.requestId.slice(0, 10))}
+            </span>
+          </span>
         </span>
       </RowHeader>
-      <Cell data-label="Client" className="max-w-40 truncate">
-        {inert(item.client)}
+      <Cell data-label="Requests" numeric>
+        {formatCount(group.total)}
       </Cell>
-      <Cell data-label="Host" className="max-w-40 truncate font-mono text-xs">
-        {inert(item.host)}
+      <Cell data-label="From" className="max-w-72 break-words">
+        {listed(clients)}
+        <span className={classes(note, "font-mono")}>{listed(group.hosts)}</span>
       </Cell>
       <Cell className="min-w-44">
         <span className="flex items-center gap-2">
-          {reasonTitles[item.reason]}
-          {item.severity === "high" && <Badge tone="bad">two persons</Badge>}
+          {reasonTitles[first.reason]}
+          {first.severity === "high" && <Badge tone="bad">needs approval</Badge>}
         </span>
-        <span className="block text-2xs text-ink-faint leading-[14px]" title={inert(item.check)}>
-          {inert(checkWords(item))}
+        <span className={note} title={inert(first.check)}>
+          {inert(checkWords(first))}
         </span>
       </Cell>
-      <Cell>
-        <Status tone={stateTones[item.state]}>{stateTitles[item.state]}</Status>
-        {item.heldUntil !== null && (
-          <span className="block text-2xs text-ink-faint leading-[14px]">
-            held until <Time iso={item.heldUntil} />
-          </span>
-        )}
-        {item.claimedBy !== null && (
-          <span className="block text-2xs text-ink-faint leading-[14px]">by {inert(item.claimedBy)}</span>
-        )}
+      <Cell className="whitespace-nowrap text-ink-soft">
+        <Time iso={group.lastAt} />
+        <span className={note}>
+          <Ago iso={group.lastAt} />
+        </span>
       </Cell>
+      <States group={group} />
     </Row>
+  );
+}
+
+function States({ group: { states, first } }: { group: QuarantineGroup }) {
+  const present = quarantineStates.filter((state) => states[state] !== undefined);
+  return (
+    <Cell>
+      {present.map((state) => (
+        <span key={state} className="block">
+          <Status tone={stateTones[state]}>
+            {stateTitles[state]}
+            {present.length > 1 && ` (${states[state]})`}
+          </Status>
+        </span>
+      ))}
+      {first.heldUntil !== null && (
+        <span className={note}>
+          held until <Time iso={first.heldUntil} />
+        </span>
+      )}
+      {first.claimedBy !== null && <span className={note}>by {inert(first.claimedBy)}</span>}
+    </Cell>
   );
 }

@@ -1,5 +1,6 @@
 /** How reasons and states of quarantined requests read, and which meaning their colour has. */
 import { checkTitle, type QuarantineReason, type QuarantineState } from "@redoubt/shared";
+import { inert } from "../../text/inert.ts";
 import type { Tone } from "../../ui/tone.ts";
 
 export const reasonTitles: Record<QuarantineReason, string> = {
@@ -23,9 +24,9 @@ export function checkWords({ reason, check }: { reason: QuarantineReason; check:
 export const stateTitles: Record<QuarantineState, string> = {
   new: "New",
   claimed: "Claimed",
-  "waiting-second": "Waiting for a second person",
+  "waiting-second": "Awaiting approval",
   released: "Released",
-  confirmed: "Confirmed",
+  confirmed: "Confirmed attack",
   expired: "Expired",
 };
 
@@ -42,4 +43,18 @@ export const undecidedStates: readonly QuarantineState[] = ["new", "claimed", "w
 
 export function isDecided(state: QuarantineState): boolean {
   return !undecidedStates.includes(state);
+}
+
+/** A held request runs when it is released, and that cannot be undone. */
+export const hasRun = ({ state, onQuarantine }: { state: QuarantineState; onQuarantine: string }): boolean =>
+  state === "released" && onQuarantine === "hold";
+
+const namesShown = 4;
+
+export function listed(names: readonly string[]): string {
+  const shown = names
+    .slice(0, namesShown)
+    .map((name) => inert(name))
+    .join(", ");
+  return names.length > namesShown ? `${shown} and ${names.length - namesShown} more` : shown;
 }

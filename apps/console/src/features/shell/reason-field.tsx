@@ -13,6 +13,8 @@ export interface Reason {
   /** To be called when the button is pressed: says so at the field when there is none. */
   readonly isGiven: () => boolean;
   readonly type: (text: string) => void;
+  /** Empties the field for the next decision. */
+  readonly clear: () => void;
 }
 
 export function useReason(): Reason {
@@ -24,7 +26,11 @@ export function useReason(): Reason {
     setAsked(true);
     return isEnough;
   };
-  return { text, typed, isMissing: asked && !isEnough, isGiven, type };
+  const clear = () => {
+    type("");
+    setAsked(false);
+  };
+  return { text, typed, isMissing: asked && !isEnough, isGiven, type, clear };
 }
 
 export function ReasonField({ reason }: { reason: Reason }) {

@@ -12,7 +12,7 @@ export default async function QuarantinePage({ searchParams }: PageProps<"/quara
     (entry): entry is [string, string] => typeof entry[1] === "string",
   );
   const filters = readFilters(new URLSearchParams(given));
-  await queryClient.prefetchQuery(trpc.quarantine.list.queryOptions(listInput(filters)));
+  await queryClient.prefetchQuery(trpc.quarantine.groups.queryOptions(listInput(filters)));
   return (
     <HydrationBoundary state={dehydrate(queryClient)}>
       <QuarantinePanel />

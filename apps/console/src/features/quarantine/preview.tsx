@@ -1,0 +1,52 @@
+"use client";
+/** What a decision will do, as the traffic regulator computes it. */
+import { type UseQueryResult, useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
+import { problemOf } from "@/live/problem";
+import { useTRPC, useTRPCClient } from "@/live/trpc";
+import type { Answers } from "@/live/types";
+import { inert } from "@/text/inert";
+
+export interface Question {
+  decision: "release" | "confirm" | "reopen";
+  requestIds: string[];
+  rerun: boolean;
+}
+
+type Preview = Answers["quarantine"]["preview"];
+
+/** A live preview follows the feed. A fixed one stays as it was first read, so that a dialog holds still. */
+export function usePreview(question: Question, kind: "live" | "fixed"): UseQueryResult<Preview> {
+  const trpc = useTRPC();
+  const client = useTRPCClient();
+  return useQuery({
+    queryKey: kind === "live" ? [[...trpc.quarantine.pathKey()[0], "preview"], question] : ["fixed preview", question],
+    // Sent by POST: 500 request IDs do not fit into a URL.
+    queryFn: () => client.quarantine.preview.mutate(question),
+    retry: false,
+    gcTime: 0,
+    refetchOnWindowFocus: kind === "live",
+  });
+}
+
+export function useDecide() {
+  const trpc = useTRPC();
+  const queryClient = useQueryClient();
+  const onSettled = () => void queryClient.invalidateQueries({ queryKey: trpc.quarantine.pathKey() });
+  return useMutation(trpc.quarantine.decide.mutationOptions({ onSettled }));
+}
+
+export function Effects({ preview }: { preview: { data: { sentences: string[] } | undefined; error: unknown } }) {
+  if (preview.error) return <p className="text-bad">No preview: {inert(problemOf(preview.error).sentence)}</p>;
+  if (preview.data === undefined) return <p className="text-ink-faint">Computing the effects…</p>;
+  return <Sentences sentences={preview.data.sentences} />;
+}
+
+export function Sentences({ sentences }: { sentences: readonly string[] }) {
+  return (
+    <ul className="list-disc pl-4 text-ink-soft [overflow-wrap:anywhere] marker:text-ink-faint">
+      {sentences.map((sentence) => (
+        <li key={sentence}>{inert(sentence)}</li>
+      ))}
+    </ul>
+  );
+}

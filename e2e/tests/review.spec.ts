@@ -1,0 +1,106 @@
+import { call } from "../cluster/http.mjs";
+import { redoubtJson } from "../cluster/place.mjs";
+import { attack, reworded } from "../support/attack.mjs";
+import { waitUntilLive } from "../support/log-in.mjs";
+import type { BrowserRun } from "../support/run.ts";
+import { expect, expectAccessible, test } from "../support/test.ts";
+import { ask } from "../torture/administration.mjs";
+
+const statusesFrom = (run: BrowserRun, addresses: string[]) =>
+  Promise.all(
+    addresses.map(
+      async (localAddress) => (await call({ ...run.client, localAddress }, "balance", { customer: 7 })).status,
+    ),
+  );
+
+test("one payload from four clients is one review and one incident: released, reopened, and confirmed in bulk", async ({
+  page,
+  run,
+}) => {
+  const clients = ["ana", "ben", "cem", "dia"].map((name) => `${name}-shop`);
+  const addresses = clients.map((_, index) => `127.9.7.${index + 1}`);
+  for (const [index, client] of clients.entries())
+    await attack(run, run.client.url, { client, address: addresses[index] ?? "", body: reworded("sent by four") });
+  const row = page.getByRole("table", { name: "Quarantine" }).getByRole("row").filter({ hasText: "-shop" });
+  const decision = page.getByRole("complementary", { name: "Decision" });
+  const dialog = page.getByRole("dialog");
+  const send = async (action: string) => {
+    await dialog.getByLabel("Reason").fill(`${action} for the four`);
+    await dialog.getByRole("button", { name: action }).click();
+    await expect(dialog).toHaveCount(0);
+  };
+  await page.goto("/quarantine");
+  await waitUntilLive(page);
+  await expect(row).toContainText(clients.join(", "));
+  const incidents = async () => {
+    const all: { subjects: string[] }[] = await ask(run, "incidents.groups", { limit: 100 });
+    return all
+      .map(({ subjects }) => subjects.filter((name) => clients.includes(name)))
+      .filter((names) => names.length > 0);
+  };
+  await expect.poll(incidents).toEqual([clients]);
+
+  await test.step("releasing the first alone names the other three, and unblocks them", async () => {
+    await row.getByRole("link").click();
+    await decision.getByLabel("Apply to all 4 undecided requests with this payload").uncheck();
+    await decision.getByRole("button", { name: "Release…" }).click();
+    await expect(dialog).toContainText(
+      "Unblocks (sent the same payload): client ben-shop, client cem-shop, client dia-shop",
+    );
+    await send("Release");
+    expect(await statusesFrom(run, addresses)).toEqual([200, 200, 200, 200]);
+  });
+  await test.step("on a phone, reopening is in reach without scrolling and blocks all four again", async () => {
+    await page.setViewportSize({ width: 390, height: 844 });
+    await page.evaluate(() => window.scrollTo(0, 0));
+    const bar = page.getByRole("region", { name: "Decide" });
+    await expect(bar.getByRole("button", { name: "Reopen…" })).toBeInViewport({ ratio: 1 });
+    await bar.getByRole("button", { name: "Reopen…" }).click();
+    await send("Reopen");
+    expect(await statusesFrom(run, addresses)).toEqual([403, 403, 403, 403]);
+    await expect(bar.getByRole("button", { name: "Confirm attack…" })).toBeInViewport({ ratio: 1 });
+    await expectAccessible(page, "a review on a phone");
+  });
+  await test.step("one decision confirms all four", async () => {
+    await page.goto("/quarantine?state=all");
+    await waitUntilLive(page);
+    await row.getByRole("checkbox").check();
+    await page.getByRole("button", { name: "Confirm attack…" }).click();
+    await expect(dialog).toContainText("Confirm attack in 4 requests?");
+    await expect(dialog).toContainText("Keeps signature exact-");
+    await send("Confirm attack");
+    await expect(row).toContainText("Confirmed attack");
+    await expect(row).not.toContainText("New");
+  });
+  const { value: entries } = await redoubtJson(run, ["audit", "list", "--text", "Release for the four"]);
+  expect(entries).toMatchObject([
+    { outcome: "succeeded", summary: expect.stringMatching(/unblocked ana-shop, ben-shop.*removed 1 signature/) },
+  ]);
+});
+
+test("@long confirming the rerun of a released attack blocks the attacker, as the panel says", async ({
+  page,
+  run,
+}) => {
+  const address = "127.9.7.11";
+  await attack(run, run.client.url, { client: "rita", address, body: reworded("rita") });
+  const { value: listed } = await redoubtJson(run, ["quarantine", "list"]);
+  const { requestId } = listed.find(({ client }: { client: string }) => client === "rita");
+  const { value: preview } = await redoubtJson(run, ["quarantine", "release", requestId, "--rerun", "--dry-run"]);
+  expect(await statusesFrom(run, [address])).toEqual([403]);
+  const { value: released } = await redoubtJson(run, ["quarantine", "release", requestId, "--rerun"]);
+  expect(released.effects).toEqual(preview.sentences);
+
+  const decision = page.getByRole("complementary", { name: "Decision" });
+  await page.goto("/quarantine");
+  await page.getByRole("row").filter({ hasText: "rita" }).getByRole("link").click();
+  await expect(page).toHaveURL(`/quarantine/${released.rerunRequestId}`);
+  await expect(decision).toContainText(`Blocks for 7 days: client rita, address ${address}.`);
+  expect(await statusesFrom(run, [address])).toEqual([200]);
+  await decision.getByLabel("Reason").fill("it failed again");
+  await decision.getByRole("button", { name: "Confirm attack" }).click();
+  await expect(decision).toContainText("Decided by");
+  expect(await statusesFrom(run, [address])).toEqual([403]);
+  const { value: signatures } = await redoubtJson(run, ["signatures"]);
+  expect(signatures).toContainEqual(expect.objectContaining({ requestId: released.rerunRequestId }));
+});
