@@ -38,7 +38,7 @@ export async function checkForensics(checks, place, when, filter = {}) {
     assert.equal(version.executionServer, server);
     assert.match(version.object, /^account\/\d+$/);
     assert.ok(version.why.includes(`(${check})`), `${version.why} names ${check}`);
-    assert.match(version.why, /void since slot \d+; its request is closed/);
+    assert.match(version.why, /aborted in slot \d+; its request is closed/);
     return version.why;
   });
   await checks.check(`so do state list --request and --status, and state show, ${when}`, async () => {

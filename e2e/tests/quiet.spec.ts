@@ -19,22 +19,22 @@ const placed = ({ nodes }: Status, component: string) =>
   );
 
 async function planMaintenance(page: Page, node: string): Promise<void> {
-  await page.getByRole("button", { name: "Plan maintenance…" }).click();
+  await page.getByRole("button", { name: "Schedule maintenance…" }).click();
   const dialog = page.getByRole("dialog");
   await dialog.getByLabel("Node").selectOption(node);
   await dialog.getByLabel("Until").fill("2020-01-01T00:00");
   await dialog.getByLabel("Reason").fill("new disks");
-  await dialog.getByRole("button", { name: "Plan" }).click();
+  await dialog.getByRole("button", { name: "Schedule" }).click();
   await expect(dialog.getByText("expected a time after the start, and not past")).toBeVisible();
   await dialog.getByLabel("Until").fill("2099-01-01T00:00");
-  await dialog.getByRole("button", { name: "Plan" }).click();
+  await dialog.getByRole("button", { name: "Schedule" }).click();
   await expect(dialog.getByText("expected at most 30 days")).toBeVisible();
   const soon = await page.evaluate(() => {
     const at = new Date(Date.now() + 3_600_000);
     return new Date(at.getTime() - at.getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
   });
   await dialog.getByLabel("Until").fill(soon);
-  await dialog.getByRole("button", { name: "Plan" }).click();
+  await dialog.getByRole("button", { name: "Schedule" }).click();
   await expect(dialog).toHaveCount(0);
 }
 
@@ -75,7 +75,7 @@ test("@long nobody is told of servers on a node that is worked on, nor of what i
     await expect.poll(told).toEqual([expect.stringContaining(`${other.name} on ${other.node} is down`)]);
 
     await page.getByRole("button", { name: `End the maintenance of ${worked.node}` }).click();
-    await expect(page.getByText("No node is worked on")).toBeVisible();
+    await expect(page.getByText("No maintenance scheduled")).toBeVisible();
     await page.getByRole("button", { name: `End the silence about ${silenced.name}` }).click();
     await expect(page.getByText("Nothing is silenced")).toBeVisible();
     await removeSubscription(run, subscriptionId);

@@ -153,9 +153,9 @@ const aboutOrder: Readonly<Record<string, Task>> = {
     await operator.open("Nodes");
     const renewed = operator.row("Rejuvenation", "execution-server-1").locator("time").first();
     const before = (await renewed.getAttribute("datetime")) ?? "";
-    await operator.press("Renew execution-server-1");
+    await operator.press("Rejuvenate execution-server-1");
     await operator.typeAtOnce("Reason", "after a visit");
-    await operator.pressInDialog("Renew");
+    await operator.pressInDialog("Rejuvenate");
     await expect(renewed).not.toHaveAttribute("datetime", before, { timeout: CHANGE_LIMIT_MS });
   },
   async "tolerate one more fault"(operator) {

@@ -93,10 +93,10 @@ describe("why a version is invalid", () => {
   test("names the check that this very attempt failed, the settlement, and the closure of its request", () => {
     const end = { cause: "failed", slot: 12, at: 0 } as const;
     expect(explain({ requestId, attempt: 1, end }, { attributions, rejected: new Set([requestId]) })).toBe(
-      "It failed “the total stays the same” (conserves); void since slot 12; its request is closed, so that none of its changes can be verified.",
+      "It failed “the total stays the same” (conserves); aborted in slot 12; its request is closed, so that none of its changes can be verified.",
     );
     expect(explain({ requestId, attempt: 1, end }, { attributions: [], rejected: new Set() })).toBe(
-      "It failed its acceptance test; void since slot 12.",
+      "It failed its acceptance test; aborted in slot 12.",
     );
   });
 
@@ -104,7 +104,7 @@ describe("why a version is invalid", () => {
     "is no fault of its own where the cause is: %s",
     (cause) => {
       const why = explain({ requestId, end: { cause, slot: 5, at: 0 } }, { attributions, rejected: new Set() });
-      expect(why).toContain("void since slot 5");
+      expect(why).toContain("aborted in slot 5");
       expect(why).not.toContain("failed");
     },
   );

@@ -31,14 +31,14 @@ export const timeAt = ({ since }: RequestTraceSeen, ms: number): string => new D
 const STATES: Readonly<Record<string, readonly [event: string, detail: string, tone: HopTone]>> = {
   checking: ["looked up", "checks with the masters whether this ID already has an outcome", "plain"],
   waiting: ["waiting in L3", "for its domain to be settled and its execution server to have capacity", "plain"],
-  doomed: ["attempt aborted", "the next epoch's settlement decides its change", "warn"],
+  doomed: ["attempt given up", "the next epoch's settlement decides its change", "warn"],
   surviving: ["change survived", "the settlement kept it: verdicts and the masters' decision are awaited", "plain"],
   shadowing: [
-    "fault attribution",
+    "who was at fault?",
     "the change is aborted; the request runs again alone elsewhere, its result discarded",
     "warn",
   ],
-  closing: ["classified as malformed", "the masters close its ID, unless it is held for review", "bad"],
+  closing: ["condemned", "the masters close its ID, unless it is held for review", "bad"],
   fetching: ["reply fetched", "verified already; members are asked for the reply's text", "plain"],
 };
 

@@ -5,7 +5,7 @@ import { Status } from "@/ui/status";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Time } from "@/ui/time";
 import { formatMs } from "./timeline";
-import { hopTones } from "./words";
+import { eventTitle, hopTones } from "./words";
 
 export function HopsTable({ hops }: { hops: RequestHistory["hops"] }) {
   return (
@@ -19,7 +19,11 @@ export function HopsTable({ hops }: { hops: RequestHistory["hops"] }) {
             </Cell>
             <RowHeader className="whitespace-nowrap">{inert(hop.server)}</RowHeader>
             <Cell className="whitespace-nowrap">
-              {hop.tone === "plain" ? hop.event : <Status tone={hopTones[hop.tone]}>{hop.event}</Status>}
+              {hop.tone === "plain" ? (
+                eventTitle(hop.event)
+              ) : (
+                <Status tone={hopTones[hop.tone]}>{eventTitle(hop.event)}</Status>
+              )}
             </Cell>
             <Cell className="min-w-64 break-words text-ink-soft">{inert(hop.detail)}</Cell>
             <Cell>

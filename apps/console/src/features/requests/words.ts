@@ -25,3 +25,14 @@ export const guiltWords: Record<NonNullable<RequestHistory["fault"]>["guilty"], 
   nobody: "Nobody",
   undecided: "Not decided yet",
 };
+
+/** Event names are part of `redoubt request show --json`, so they are reworded only here. */
+const eventTitles: Readonly<Record<string, string>> = {
+  "attempt given up": "attempt aborted",
+  "who was at fault?": "fault attribution",
+  condemned: "classified as malformed",
+  convicted: "confirmed faulty",
+  repeated: "retried",
+};
+
+export const eventTitle = (event: string): string => eventTitles[event] ?? event;
