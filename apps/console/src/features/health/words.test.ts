@@ -30,5 +30,5 @@ test("a chart says its highest values", () => {
     { name: "node-1", values: [0.031, null, 0.4] },
     { name: "node-2", values: [null, null, null] },
   ];
-  expect(cpu && summaryOf(lines, cpu.format)).toBe("node-1 at most 40 %, node-2 not known");
+  expect(cpu && summaryOf(lines, cpu.format)).toBe("node-1 at most 40 %, node-2 no data");
 });

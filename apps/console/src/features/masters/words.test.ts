@@ -45,7 +45,7 @@ describe("the masters in one sentence", () => {
   });
 
   it("says that an election is under way", () => {
-    expect(headlineOf({ ...status, leader: null }).sentence).toContain("choosing a leader");
+    expect(headlineOf({ ...status, leader: null }).sentence).toContain("Leader election");
   });
 });
 
@@ -60,7 +60,7 @@ describe("how long masters keep decisions", () => {
     });
 
   it("is said with the window, and from when on all of them keep everything", () => {
-    expect(keeping(0, null)).toContain("for ever");
+    expect(keeping(0, null)).toContain("indefinitely");
     expect(keeping(30 * DAY_MS, null, null)).toBe("Decisions are retained for 30 days; none is older yet.");
     const sentence = keeping(DAY_MS / 16, "2026-03-01T11:00:00.000Z", null, "2026-03-01T12:00:00.000Z");
     expect(sentence).toContain("for 1.5 hours");
