@@ -15,7 +15,7 @@ import { logIn, waitUntilLive } from "./support/log-in.mjs";
 
 const SIZE = { width: 1440, height: 900 };
 const REQUESTS_PER_SECOND = 25;
-/** As long as the lines beside the overview's figures need to become lines. */
+/** Long enough for the charts of the Overview to show lines. */
 const TRAFFIC_MS = 45_000;
 const SETTLE_MS = 2_000;
 /** The object whose versions are shown: two attacks were aimed at it, and it is paid into now and then. */
@@ -143,6 +143,11 @@ async function takeAll(place, started) {
     await waitUntilLive(page);
     await page.getByText("All masters hold identical data.").waitFor();
     await take(page, "masters");
+    await page.goto(`${started.console.url}/servers/state-replica-2`);
+    await waitUntilLive(page);
+    await page.getByRole("img", { name: /^Memory: / }).waitFor();
+    await pause(SETTLE_MS);
+    await take(page, "server");
     await page.goto(`${started.console.url}/applications`);
     await waitUntilLive(page);
     await take(page, "applications");

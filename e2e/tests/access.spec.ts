@@ -106,6 +106,9 @@ test("@long an object's value needs the permission and a reason, and masks confi
   await expect(value).toContainText(/"holder": "\p{L}/u);
   await expectAccessible(page, "a value");
 
+  const { value: printed } = await redoubtJson(run, ["state", "value", "account/950", "--reason", "by command"]);
+  expect(JSON.parse(printed.text)).toMatchObject({ checking: json.checking, holder: "••••••" });
+
   const { value: viewer } = await redoubtJson(run, ["token", "create", "no-payloads"]);
   const refused = await fetch(`${run.console.url}/api/trpc/state.value`, {
     method: "POST",

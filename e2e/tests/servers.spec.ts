@@ -64,12 +64,12 @@ test("@long a server is rejuvenated and isolated from its node's page, and both 
   const node = (await fact(page, "Node").textContent()) ?? "";
   await fact(page, "Node").getByRole("link").click();
   await expect(page.getByRole("heading", { level: 1 })).toHaveText(node);
-  await expect(page.getByRole("region", { name: "Log lines" }).getByRole("listitem").first()).toBeVisible();
   for (const action of ["Rejuvenate", "Isolate"]) {
     const before = await pidOf();
     await act(page, action, name);
     await expect.poll(async () => ((await pidOf()) ?? before) !== before, { timeout: 100_000 }).toBe(true);
   }
+  await expect(page.getByRole("region", { name: "Log lines" })).toContainText(name);
   for (const [path, subject] of [
     ["nodes", node],
     ["servers", name],

@@ -45,18 +45,19 @@ test("@long an attack raises the banner and is counted apart from 400s, in figur
   await expectAccessible(page, "the Overview with its banner");
   await expect(banner.getByRole("link", { name: "Review attacks" })).toHaveAttribute("href", "/quarantine");
   await banner.getByRole("link", { name: "View incidents" }).click();
-  await expect(page.getByLabel("State")).toHaveValue("open");
+  const state = page.getByRole("combobox", { name: "State" });
+  await expect(state).toHaveValue("open");
 
   const incidents = page.getByRole("main").getByRole("heading", { level: 2 });
   await page.getByLabel("Server, node or client").fill("trudy");
   await expect(page).toHaveURL("/incidents?state=open&subject=trudy");
   await expect(incidents).toHaveCount(1);
-  await page.getByLabel("State").selectOption("Resolved");
+  await state.selectOption("Resolved");
   await expect(page.getByText("No matching incidents")).toBeVisible();
-  await page.getByLabel("State").selectOption("Open, not acknowledged");
+  await state.selectOption("Open, not acknowledged");
   await page.getByRole("button", { name: "Acknowledge" }).click();
   await expect(page.getByText("No matching incidents")).toBeVisible();
-  await page.getByLabel("State").selectOption("Open, acknowledged");
+  await state.selectOption("Open, acknowledged");
   await page.reload();
   await expect(page.getByText(`Acknowledged by ${run.console.email}`)).toBeVisible();
   await page.getByLabel("Title contains").fill("no such title");

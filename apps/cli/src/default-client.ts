@@ -14,14 +14,10 @@ function keepKey(data: string, key: string): void {
 }
 
 /** Names are used once: a start that ended before it wrote the key down has used one up. */
-function newestName(names: ReadonlySet<string>): { name: string | undefined; next: string } {
-  let name: string | undefined;
-  let next = NAME;
-  for (let number = 2; names.has(next); number++) {
-    name = next;
-    next = `${NAME}-${number}`;
-  }
-  return { name, next };
+function unusedName(names: ReadonlySet<string>): string {
+  let name = NAME;
+  for (let number = 2; names.has(name); number++) name = `${NAME}-${number}`;
+  return name;
 }
 
 /** The same at every start. */
@@ -31,15 +27,8 @@ export async function defaultClientKey(data: string): Promise<string> {
   if (kept !== "") return kept;
   const { key } = await administer(data, async ({ clients }) => {
     const names = new Set((await clients.list.query()).map(({ client }) => client));
-    return clients.add.mutate({ client: newestName(names).next });
+    return clients.add.mutate({ client: unusedName(names) });
   });
   keepKey(data, key);
   return key;
-}
-
-/** Whoever starts the cluster again is told the key that holds. */
-export async function keyChanged(data: string, client: string, key: string): Promise<void> {
-  if (!client.startsWith(NAME) || !existsSync(keyFile(data))) return;
-  const names = await administer(data, ({ clients }) => clients.list.query());
-  if (newestName(new Set(names.map((each) => each.client))).name === client) keepKey(data, key);
 }

@@ -1,7 +1,6 @@
 /** `redoubt client`: who may call the protected service. */
 import { type Command, Option } from "commander";
 import { administer } from "../administration.ts";
-import { keyChanged } from "../default-client.ts";
 import { note, print, printJson, printTable } from "../output.ts";
 import { type CommonOptions, duration, withCommonOptions } from "./shared-options.ts";
 
@@ -43,7 +42,6 @@ export function registerClients(program: Command): void {
     const rotated = await administer(options.data, (administration) =>
       administration.clients.rotate.mutate({ client: name, keepSeconds }),
     );
-    await keyChanged(options.data, name, rotated.key);
     if (options.json) return printJson({ client: rotated.client, key: rotated.key });
     print(rotated.key);
     const old = keepSeconds === 0 ? "is refused from now on" : `is refused after ${keepSeconds} s`;

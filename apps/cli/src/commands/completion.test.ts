@@ -35,7 +35,7 @@ describe("bash offers", () => {
     [["sta"], ["status", "state"]],
     [
       ["state", ""],
-      ["show", "list", "corrupt", "help"],
+      ["show", "list", "value", "corrupt", "help"],
     ],
     [["state", "show", "--da"], ["--data"]],
     [

@@ -5,6 +5,7 @@ import { CommandFailure } from "../failure.ts";
 import { state as coloured, print, printJson, printTable, shortened } from "../output.ts";
 import { requestIdText, wholeRequestId } from "../request-id.ts";
 import { type CommonOptions, duration, readTime, wholeNumber, withCommonOptions } from "./shared-options.ts";
+import { registerValue } from "./state-value.ts";
 
 const PAGE_DEFAULT = 50;
 const SHOW_MAX = 200;
@@ -14,6 +15,7 @@ export function registerState(program: Command): void {
   const state = program.command("state").description("objects, their versions, and who made them");
   registerShow(state);
   registerList(state);
+  registerValue(state);
   registerCorrupt(state);
   registerPlacement(program);
 }

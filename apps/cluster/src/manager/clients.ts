@@ -1,11 +1,14 @@
 /** Clients of the protected service. A key is made here, shown once, and kept as a hash; the regulator knows the hash before the key is shown. */
 import { createHash, randomBytes } from "node:crypto";
+import { join } from "node:path";
 import type { ManagerOpening } from "@redoubt/database";
 import type { Digest } from "@redoubt/shared";
+import type { Logger } from "pino";
 import { z } from "zod";
 import { type Actor, AdministrationError, type ClientAccount } from "../administration/index.ts";
 import type { Blocks } from "./blocks.ts";
 import type { ManagerDatabase } from "./database.ts";
+import { replaceDefaultKey } from "./default-key-file.ts";
 import type { RegulatorLink } from "./regulator-link.ts";
 
 /** A timer of Node.js cannot wait longer. */
@@ -19,14 +22,21 @@ const formerKeysSchema = z.array(z.object({ client: z.string(), keyHash: z.strin
 type FormerKey = z.infer<typeof formerKeysSchema>[number];
 const SETTING = "clients.formerKeys";
 
+interface ClientsServer {
+  readonly layout: { readonly secrets: string };
+  readonly log: Pick<Logger, "warn">;
+}
+
 export class Clients {
   readonly #database: ManagerDatabase;
   readonly #regulator: RegulatorLink;
   readonly #blocks: Blocks;
+  readonly #server: ClientsServer;
   #formerKeys: readonly FormerKey[] = [];
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(database: ManagerDatabase, regulator: RegulatorLink, blocks: Blocks) {
+  constructor(database: ManagerDatabase, regulator: RegulatorLink, blocks: Blocks, server: ClientsServer) {
+    this.#server = server;
     this.#database = database;
     this.#regulator = regulator;
     this.#blocks = blocks;
@@ -91,6 +101,12 @@ export class Clients {
     const former = this.#formerKeys;
     await this.#database.answering((store) => store.settings.set(SETTING, former, actor.name, new Date(now)));
     await this.#change();
+    try {
+      replaceDefaultKey(join(this.#server.layout.secrets, "client-key"), (kept) => hashOfKey(kept) === before, key);
+    } catch (error) {
+      // The caller must still get the new key: the old one no longer works.
+      this.#server.log.warn({ error: String(error) }, "secrets/client-key could not be updated");
+    }
     return { client: name, key };
   }
 

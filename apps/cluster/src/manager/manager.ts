@@ -171,7 +171,7 @@ export class Manager {
       ...{ cluster, folder, memory, database, membership, registry, regulator, feed },
     });
     this.blocks = new Blocks({ database, regulator, exemptAddresses: neverBlocked(cluster) });
-    this.clients = new Clients(database, regulator, this.blocks);
+    this.clients = new Clients(database, regulator, this.blocks, server);
     const webhookKey = secretOf(join(layout.secrets, "webhook-key"));
     this.consoleAddress = new ConsoleAddress({
       database,

@@ -1,13 +1,22 @@
 import { expect, test, vi } from "vitest";
 import { Servers } from "./servers.ts";
 
-function serversWith(faultsToleratedNow: number) {
+function serversWith(faultsToleratedNow: number, stopping: string[] = []) {
   const end = vi.fn();
-  const find = (server: string) => ({ server, component: "configuration-manager", node: "node-1", incarnation: "1" });
+  const find = (server: string) => ({
+    server,
+    component: "configuration-manager",
+    node: "node-1",
+    incarnation: "1",
+    ended: stopping.includes(server) ? "stopped" : undefined,
+  });
+  const registry = { of: () => stopping.map((server) => ({ server, state: "up" })) };
   const degrees = { all: () => ({ "configuration-manager": { faultsToleratedNow } }) };
   return {
     end,
-    servers: new Servers({ membership: { find, end }, degrees } as unknown as ConstructorParameters<typeof Servers>[0]),
+    servers: new Servers({ membership: { find, end }, degrees, registry } as unknown as ConstructorParameters<
+      typeof Servers
+    >[0]),
   };
 }
 
@@ -22,5 +31,11 @@ test("a manager can be stopped while another one stands by", async () => {
 test("the last manager cannot, not even by force", async () => {
   const { servers, end } = serversWith(0);
   await expect(servers.end(order)).rejects.toThrow(/last configuration manager cannot be stopped/);
+  expect(end).not.toHaveBeenCalled();
+});
+
+test("a second stop is refused while the first server is still shutting down", async () => {
+  const { servers, end } = serversWith(1, ["configuration-manager-2"]);
+  await expect(servers.end(order)).rejects.toMatchObject({ code: "refused" });
   expect(end).not.toHaveBeenCalled();
 });

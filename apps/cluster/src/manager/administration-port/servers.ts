@@ -48,9 +48,13 @@ export class Servers {
 
   /** Ends one server and keeps it ended. Returns once that is ordered; refuses to end more than is tolerated unless forced. */
   async end({ server, kill, force }: { server: string; kill: boolean; force: boolean }): Promise<void> {
-    const { membership, degrees } = this.#parts;
+    const { membership, degrees, registry } = this.#parts;
     const { component, ended } = this.#placed(server);
-    const { faultsToleratedNow } = degrees.all()[component];
+    // A server that was just ordered to stop still counts as up for a moment.
+    const stopping = registry
+      .of(component)
+      .filter((view) => view.state === "up" && membership.find(view.server)?.ended !== undefined);
+    const faultsToleratedNow = degrees.all()[component].faultsToleratedNow - stopping.length;
     if (component === "configuration-manager" && ended === undefined && faultsToleratedNow < 1)
       throw new AdministrationError(
         "refused",

@@ -28,7 +28,7 @@ export function ClientKeys({ account: { revokedAt, previousKeyUntil } }: { accou
   if (revokedAt !== null)
     return (
       <>
-        none since <Time iso={revokedAt} />
+        revoked <Time iso={revokedAt} />
       </>
     );
   if (previousKeyUntil === null) return "1 key";

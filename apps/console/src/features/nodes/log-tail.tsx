@@ -68,7 +68,7 @@ function Tail({ name }: { name: string }) {
       {lines === undefined || error ? (
         <Unavailable error={error} what="the log" />
       ) : lines.length === 0 ? (
-        <Empty title="No matching log lines" />
+        <Empty title={wanted === "" && level === "debug" ? "The log is empty" : "No matching log lines"} />
       ) : (
         <Lines lines={lines} />
       )}

@@ -66,7 +66,7 @@ function endVerified(regulator: Regulator, request: PendingRequest, ending: Extr
   regulator.traffic.count("released");
   considerAudit(regulator, request, ending.changeDigest);
   noteRelease(regulator);
-  regulator.traffic.answered(regulator.turn.now - request.arrivedAt);
+  if (!request.internal) regulator.traffic.answered(regulator.turn.now - request.arrivedAt);
   if (request.current) regulator.way.pace.took(regulator.turn.now - request.current.startedAt);
   noteInTime(regulator, request);
   publish(regulator, {
