@@ -2,20 +2,20 @@
  * `redoubt dev`: a cluster for whoever is writing a service. It has a data folder of its own, and each change of the service's
  * files serves as soon as it is in order; what is wrong is said, and the version before goes on.
  */
-import { existsSync, watch } from "node:fs";
+import { existsSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
 import type { Command } from "commander";
 import { administer } from "../administration.ts";
+import { ApplicationLog } from "../application-log.ts";
 import { note } from "../output.ts";
+import { watchSources } from "../watch-sources.ts";
 import { bundle, lineOf, type Problem } from "./app-bundle.ts";
 import { TRIAL_REQUESTS } from "./app-versions.ts";
 import { wholeNumber } from "./shared-options.ts";
 import { up } from "./up.ts";
 
 const DATA = ".redoubt-dev";
-/** An editor that saves several files writes them within this. */
-const SETTLED_MS = 150;
-const NOT_SOURCES = /(^|\/)(\.|node_modules|dist)/;
+const LOG_POLL_MS = 200;
 
 export function registerDev(program: Command): void {
   program
@@ -30,16 +30,16 @@ export function registerDev(program: Command): void {
       const isFirst = !existsSync(join(data, "cluster.json"));
       const first = isFirst ? { app: folder } : {};
       const port = options.portBase === undefined ? {} : { portBase: options.portBase };
-      return up({ ...first, ...port, data }, (interrupted) =>
-        serveChanges(resolve(folder), data, !isFirst, interrupted),
-      );
+      return up({ ...first, ...port, data }, (interrupted) => {
+        printApplicationLog(data, interrupted);
+        void serveChanges(resolve(folder), data, !isFirst, interrupted);
+      });
     });
 }
 
 /** Takes each change in, one after the other, until it is interrupted. */
-function serveChanges(folder: string, data: string, isChanged: boolean, interrupted: AbortSignal): void {
+async function serveChanges(folder: string, data: string, isChanged: boolean, interrupted: AbortSignal): Promise<void> {
   let last = Promise.resolve();
-  let settled: NodeJS.Timeout | undefined;
   const serve = (): void => {
     last = last
       .then(() => serveNow(folder, data))
@@ -47,13 +47,23 @@ function serveChanges(folder: string, data: string, isChanged: boolean, interrup
         if (!interrupted.aborted) note(error.message);
       });
   };
+  const onError = (error: Error): void => note(`changes in ${folder} may go unnoticed: ${error.message}`);
+  await watchSources({ folder, data, onChange: serve, onError, signal: interrupted });
   if (isChanged) serve();
-  watch(folder, { recursive: true, signal: interrupted }, (_, file) => {
-    if (file === null || NOT_SOURCES.test(file)) return;
-    clearTimeout(settled);
-    settled = setTimeout(serve, SETTLED_MS);
-  });
   note(`each change in ${folder} serves at once`);
+}
+
+function printApplicationLog(data: string, interrupted: AbortSignal): void {
+  const log = new ApplicationLog(join(data, "logs"));
+  const timer = setInterval(() => {
+    try {
+      for (const text of log.read()) note(text);
+    } catch (error) {
+      clearInterval(timer);
+      note(`the application's output is no longer shown: ${error instanceof Error ? error.message : error}`);
+    }
+  }, LOG_POLL_MS);
+  interrupted.addEventListener("abort", () => clearInterval(timer));
 }
 
 /** Returns what to tell. */
