@@ -32,7 +32,8 @@ function manifest() {
 async function pack(folder, to) {
   await assemble(projectRoot, join(folder, "dist"));
   const { bin, ...rest } = manifest();
-  for (const file of ["README.md", "LICENSE", ...Object.values(bin)]) {
+  const copied = rest.files.filter((/** @type {string} */ name) => name !== "dist");
+  for (const file of ["README.md", "LICENSE", ...copied, ...Object.values(bin)]) {
     cpSync(join(projectRoot, file), join(folder, file), { recursive: true });
   }
   writeFileSync(join(folder, "package.json"), `${JSON.stringify({ ...rest, bin }, null, 2)}\n`);
