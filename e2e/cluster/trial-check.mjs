@@ -15,7 +15,7 @@ const LOANS = [{ tool: "saw" }];
 /** What the author sees of each mistake. */
 const MISTAKES = {
   "lend-and-throw":
-    /\(thrown\): TypeError: Cannot read properties of null \(reading 'days'\)\n {2}at .*execution\.mjs:\d+/,
+    /\(thrown\): TypeError: Cannot read properties of null \(reading 'days'\)\n {2}at .*\(execution\.ts:\d+:\d+\)/,
   "lend-for-nothing": /\(thrown\): TypeError: the reply must be a JSON value, but is undefined/,
   "lend-in-big-numbers": /\(thrown\): TypeError: the reply must be a JSON value: .*BigInt/,
   "lend-for-a-week": /\(one-week\): /,

@@ -179,7 +179,7 @@ describe("an application is refused", () => {
     async (path) => {
       const acceptance = `import * as other from "${path}"; console.log(other);${ACCEPTANCE}`;
       expect(await problemsOf({ acceptance })).toContain(
-        `acceptance.ts|import|imports "${path}"; only ./contract.ts, @redoubt/application and zod may be imported`,
+        `acceptance.ts|import|imports "${path}"; only ./contract.ts, redoubt/application and zod may be imported`,
       );
     },
   );

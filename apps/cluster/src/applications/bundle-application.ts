@@ -62,8 +62,8 @@ async function bundleInto(
   version: number | undefined,
 ): Promise<Result<Bundled, BundleProblems>> {
   const [execution, acceptance] = await Promise.all([
-    bundleEntry({ folder: source, entry: "execution.ts", rules: "any" }),
-    bundleEntry({ folder: source, entry: "acceptance.ts", rules: "acceptance" }),
+    bundleEntry({ folder: source, entry: "execution.ts", rules: "any", isMapped: true }),
+    bundleEntry({ folder: source, entry: "acceptance.ts", rules: "acceptance", isMapped: true }),
   ]);
   if (!execution.ok || !acceptance.ok)
     return fail([...(execution.ok ? [] : execution.error), ...(acceptance.ok ? [] : acceptance.error)]);

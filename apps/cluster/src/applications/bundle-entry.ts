@@ -23,6 +23,8 @@ export interface BundleEntry {
   readonly rules: "any" | "acceptance";
   /** `cjs` for what Node shall load before anything else; default: an ES module. */
   readonly format?: "esm" | "cjs";
+  /** Append a source map without the sources' text, so that errors can name the author's file and line. */
+  readonly isMapped?: boolean;
 }
 
 const ALLOWED_PACKAGES = /^(@?redoubt\/application|zod)(\/.*)?$/;
@@ -50,6 +52,8 @@ export async function bundleEntry(entry: BundleEntry): Promise<Result<string, re
       target: "node20",
       platform: entry.rules === "any" ? "node" : "neutral",
       conditions: ["source", "import"],
+      sourcemap: entry.isMapped ? "inline" : false,
+      sourcesContent: false,
       legalComments: "none",
       logLevel: "silent",
       plugins: entry.rules === "any" ? [platformPackages] : [foreignImports(entry.folder), platformPackages],
@@ -108,8 +112,8 @@ function importProblems(inputs: Metafile["inputs"], entry: BundleEntry): Contrac
 
 const importMessage = (specifier: string, isAcceptance: boolean): string =>
   isAcceptance
-    ? `imports "${specifier}"; only ./contract.ts, @redoubt/application and zod may be imported by an acceptance test`
-    : `imports "${specifier}"; only files of the application, @redoubt/application and zod may be imported by the contract`;
+    ? `imports "${specifier}"; only ./contract.ts, redoubt/application and zod may be imported by an acceptance test`
+    : `imports "${specifier}"; only files of the application, redoubt/application and zod may be imported by the contract`;
 
 function buildProblems(error: unknown, file: string): ContractProblem[] {
   const errors = (error as Partial<BuildFailure>).errors;

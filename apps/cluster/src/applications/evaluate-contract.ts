@@ -33,7 +33,7 @@ if (contract.ok) {
     answer = { ok: false, error: [{ where: "acceptance.ts", field: "", message: error instanceof Error ? error.message : String(error) }] };
   }
 }
-process.stdout.write(JSON.stringify(answer));
+process.stdout.write("\\n" + JSON.stringify(answer) + "\\n", () => process.exit(0));
 `;
 
 /** Evaluates `contract.ts` and `acceptance.ts` of an application's folder; `work` is a folder for the bundle of it. */
@@ -53,10 +53,10 @@ const { default: handlers, upgrades } = await import("./execution.mjs");
 const functionsOf = (value) =>
   value === null || typeof value !== "object" ? [] : Object.keys(value).filter((name) => typeof value[name] === "function");
 const steps = upgrades === null || typeof upgrades !== "object" ? {} : upgrades;
-process.stdout.write(JSON.stringify({
+process.stdout.write("\\n" + JSON.stringify({
   handlers: functionsOf(handlers),
   upgrades: Object.fromEntries(Object.keys(steps).map((type) => [type, functionsOf(steps[type])])),
-}));
+}) + "\\n", () => process.exit(0));
 `;
 
 /** Loads `execution.mjs` of a bundle and names the operations that have no handler. */
@@ -87,7 +87,8 @@ async function evaluate(
   try {
     const options = { cwd: work, env: {}, timeout: EVALUATION_LIMIT_MS, maxBuffer: OUTPUT_BYTES_MAX };
     const { stdout } = await run(process.execPath, [...flags, join(work, script)], options);
-    return ok(stdout);
+    // What the application logs while it is loaded comes before the answer.
+    return ok(stdout.trimEnd().split("\n").at(-1) ?? "");
   } catch (error) {
     const { stderr, message, killed } = error as { stderr?: string; message: string; killed?: boolean };
     const late = killed ? `did not end within ${EVALUATION_LIMIT_MS / 1000} seconds` : undefined;

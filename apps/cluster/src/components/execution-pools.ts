@@ -101,6 +101,7 @@ export class ExecutionPools {
         handlers: {
           onRead: handlers.onRead,
           ...(handlers.onAttempt ? { onAttempt: handlers.onAttempt } : {}),
+          ...(handlers.onOutput ? { onOutput: handlers.onOutput } : {}),
           onFinished: (execution, output) => {
             this.#settled(execution);
             handlers.onFinished(execution, output);

@@ -27,6 +27,7 @@ import { TLS_FILES } from "../runtime/data-layout.ts";
 import { Driver } from "../runtime/driver.ts";
 import { recordCodec } from "../runtime/record-codec.ts";
 import type { SandboxInForce } from "../workers/index.ts";
+import { ApplicationOutput } from "./application-output.ts";
 import { applicationPorts, createApplicationPort } from "./application-port.ts";
 import { AttemptReports } from "./attempt-reports.ts";
 import { firstRegulator, openComponent, secureRandom } from "./component.ts";
@@ -87,6 +88,7 @@ export async function runExecutionServer(
   const running = new Map<string, ExecuteEffect>();
   const attempts = new AttemptReports(() => server.healthChanged());
   const limits = new LimitWarnings(({ limit, detail }) => server.log.warn({ limit, detail }, "close to a limit"));
+  const written = new ApplicationOutput(server.log);
   /** Work waits until a worker has loaded the application: the regulator's deadlines do not wait for it. */
   const pools = new ExecutionPools({
     applications,
@@ -103,10 +105,13 @@ export async function runExecutionServer(
         driver.input(seams.finished(effect, finished));
       },
       onFailed: (execution, reason, detail, alsoInside) => {
+        const effect = running.get(execution);
+        if (effect) written.failed(effect, detail);
         running.delete(execution);
         driver.input({ kind: "failed", execution, reason, detail, alsoInside: requestsOf(running, alsoInside) });
       },
       onAttempt: (attempt) => attempts.note(attempt),
+      onOutput: (output) => written.write(output),
     },
     onWarm: () => server.healthChanged(),
   });

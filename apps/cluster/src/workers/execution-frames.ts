@@ -43,6 +43,16 @@ export interface ExecutionOutput {
   readonly writes: readonly { readonly object: string; readonly value: unknown }[];
 }
 
+/** One call of a `console` method in a worker. */
+export interface WorkerOutput {
+  /** Null for code that runs outside of any request, as while the application is loaded. */
+  readonly operation: string | null;
+  readonly requestId: string | null;
+  /** Counts the calls of one execution, from 1. */
+  readonly number: number;
+  readonly text: string;
+}
+
 export type WorkerFrame =
   | { readonly kind: "ready" }
   | { readonly kind: "read"; readonly execution: string; readonly object: string }
@@ -53,6 +63,8 @@ export type WorkerFrame =
       readonly reason: "thrown" | "oversize";
       readonly detail: string;
     }
+  /** It wrote to `console`. */
+  | { readonly kind: "output"; readonly execution: string | null; readonly text: string }
   /** The application's code tried what it may not, in the named execution or outside of any (null). */
   | { readonly kind: "attempt"; readonly execution: string | null; readonly act: AttemptAct; readonly target: string };
 
@@ -74,6 +86,8 @@ export function parseWorkerFrame(line: string): WorkerFrame | undefined {
   if (frame?.kind === "ready") return { kind: "ready" };
   if (frame?.kind === "attempt") return parseAttempt(frame);
   const execution = frame?.execution;
+  if (frame?.kind === "output" && isText(frame.text) && (execution === null || isText(execution)))
+    return { kind: "output", execution, text: frame.text };
   if (!frame || !isText(execution)) return undefined;
   if (frame.kind === "read" && isText(frame.object)) return { kind: "read", execution, object: frame.object };
   if (frame.kind === "failed" && (frame.reason === "thrown" || frame.reason === "oversize") && isText(frame.detail))

@@ -10,7 +10,7 @@ import { type AttemptAct, type AttemptWitness, LIMITS, trimOldest } from "@redou
 import { ProcessorReader } from "../adapters/supervisor/index.ts";
 import type { LoadedApplication } from "../applications/load-application.ts";
 import { CpuWatch } from "./cpu-watch.ts";
-import type { ExecutionOutput, ExecutionWorkerContext, WorkerFrame } from "./execution-frames.ts";
+import type { ExecutionOutput, ExecutionWorkerContext, WorkerFrame, WorkerOutput } from "./execution-frames.ts";
 import type { ExecutionWorker, ProcessEnd } from "./execution-worker.ts";
 import { startExecutionWorker } from "./execution-worker.ts";
 import { AwaitedTime, FairDeadline } from "./fair-deadline.ts";
@@ -38,6 +38,7 @@ export interface ExecutionPoolHandlers {
   readonly onReady?: () => void;
   /** The application's code tried what it may not; told beside whatever becomes of the execution. */
   readonly onAttempt?: (attempt: WorkerAttempt) => void;
+  readonly onOutput?: (output: WorkerOutput) => void;
 }
 
 export interface WorkerAttempt {
@@ -114,8 +115,8 @@ interface Member {
   readonly worker: ExecutionWorker;
   role: WorkerRole;
   readonly running: Map<string, Running>;
-  /** What was started in it, for attempts. */
-  readonly known: Map<string, { readonly operation: string; readonly requestId: string }>;
+  /** What was started in it, for attempts and output. */
+  readonly known: Map<string, { readonly operation: string; readonly requestId: string; outputs: number }>;
   ready: boolean;
   occupiedSince: number;
   occupiedMs: number;
@@ -171,7 +172,7 @@ class Pool implements ExecutionPool {
       reads: 0,
       awaited: new AwaitedTime(),
     };
-    remember(member.known, execution, { operation, requestId: context.requestId });
+    remember(member.known, execution, { operation, requestId: context.requestId, outputs: 0 });
     if (member.running.size === 0) member.occupiedSince = performance.now();
     member.running.set(execution, running);
     this.#memberOf.set(execution, member);
@@ -269,6 +270,13 @@ class Pool implements ExecutionPool {
     }
     if (frame.kind === "attempt") {
       this.#attempted(member, { ...frame, witness: "worker" }, frame.execution);
+      return;
+    }
+    if (frame.kind === "output") {
+      const started = frame.execution === null ? undefined : member.known.get(frame.execution);
+      const { operation = null, requestId = null } = started ?? {};
+      const number = started ? ++started.outputs : 0;
+      this.#options.handlers.onOutput?.({ operation, requestId, number, text: frame.text });
       return;
     }
     // Late words about a cancelled execution, or words about another worker's: nobody listens.

@@ -12,8 +12,9 @@ import { Socket } from "node:net";
 import { pathToFileURL } from "node:url";
 import type { ContractJson } from "@redoubt/application";
 import { derivedId, runOperation, valueNow } from "@redoubt/application";
+import { captureConsole } from "./console-output.ts";
 import type { ShellFrame, WorkerFrame } from "./execution-frames.ts";
-import type { WatchedAttempt } from "./watch/attempts.ts";
+import { SourcePlaces } from "./source-places.ts";
 import type { WorkerWatch } from "./watch/watch-entry.ts";
 
 const SHELL_DESCRIPTOR = 3;
@@ -40,7 +41,9 @@ function takeWatch(): WorkerWatch {
 const running = new Map<string, RunningExecution>();
 const contract = JSON.parse(readFileSync(`${directory}/contract.json`, "utf8")) as ContractJson;
 const shell = new Socket({ fd: SHELL_DESCRIPTOR });
-watch.listen(tell);
+const places = new SourcePlaces(directory);
+watch.listen((attempt) => sendAtOnce({ kind: "attempt", ...attempt }));
+captureConsole((text) => sendAtOnce({ kind: "output", execution: watch.current(), text: places.translate(text) }));
 const application = (await import(pathToFileURL(`${directory}/execution.mjs`).href)) as {
   default: unknown;
   upgrades?: unknown;
@@ -56,11 +59,11 @@ function send(frame: WorkerFrame): void {
 }
 
 /**
- * Told at once and not with the next batch, since the process may be gone before; but never into the middle of a frame
+ * Sent at once and not with the next batch, since the process may be gone before; but never into the middle of a frame
  * that is still leaving.
  */
-function tell(attempt: WatchedAttempt): void {
-  const line = Buffer.from(`${JSON.stringify({ kind: "attempt", ...attempt } satisfies WorkerFrame)}\n`);
+function sendAtOnce(frame: WorkerFrame): void {
+  const line = Buffer.from(`${JSON.stringify(frame)}\n`);
   let written = 0;
   try {
     if (shell.writableLength === 0) written = writeSync(SHELL_DESCRIPTOR, line);
@@ -96,7 +99,6 @@ function receive(frame: ShellFrame): void {
   }
 }
 
-const STACK_LINES = 3;
 const sha256 = (text: string): string => createHash("sha256").update(text).digest("hex");
 
 async function start(frame: Extract<ShellFrame, { kind: "start" }>): Promise<void> {
@@ -123,9 +125,11 @@ async function start(frame: Extract<ShellFrame, { kind: "start" }>): Promise<voi
         readStored: (object) => state.values.get(object),
       }),
     );
-    if (Math.max(output.reads.length, output.writes.length) > Number(objectsMax))
-      throw new RangeError(`more than ${objectsMax} objects read or written`);
-    finish(execution, JSON.stringify({ kind: "finished", execution, output } satisfies WorkerFrame));
+    const result: WorkerFrame =
+      Math.max(output.reads.length, output.writes.length) > Number(objectsMax)
+        ? { kind: "failed", execution, reason: "oversize", detail: `more than ${objectsMax} objects read or written` }
+        : { kind: "finished", execution, output };
+    finish(execution, JSON.stringify(result));
   } catch (error) {
     watch.run(execution, () => watch.noteDenial(error));
     const detail = error instanceof Error ? describe(error) : "something that is no error was thrown";
@@ -133,15 +137,7 @@ async function start(frame: Extract<ShellFrame, { kind: "start" }>): Promise<voi
   }
 }
 
-/** What was thrown and where: the first lines that are not this program's, for the author of the application. */
-function describe({ name, message, stack = "" }: Error): string {
-  const places = String(stack)
-    .split("\n")
-    .filter((line) => /^\s+at .*execution\.mjs:/.test(line))
-    .slice(0, STACK_LINES)
-    .map((line) => `\n  ${line.trim().replace(/\(?(?:file:)?\/[^()]*\/(execution\.mjs:[\d:]+)\)?/, "($1)")}`);
-  return `${name}: ${message}${places.join("")}`;
-}
+const describe = (error: Error): string => `${error.name}: ${error.message}${places.framesOf(error)}`;
 
 function finish(execution: string, line: string): void {
   watch.ended(execution);

@@ -18,6 +18,8 @@ import { confinedWorkerClass, endThreadsOf } from "./threads.ts";
 export interface WorkerWatch {
   /** Runs an execution; what is tried inside, later and in its threads is noted in its name. */
   run<Result>(execution: string, work: () => Result): Result;
+  /** The execution that the calling code runs for; null outside of any. */
+  current(): string | null;
   /** An execution has ended: its threads end. */
   ended(execution: string): void;
   noteDenial(error: unknown): void;
@@ -110,6 +112,12 @@ workerThreads.Worker = confinedWorkerClass();
 syncBuiltinESMExports();
 hideEnvironment();
 if (isMainThread) {
-  const watch: WorkerWatch = { run: runWithin, ended: endThreadsOf, noteDenial, listen: listenForAttempts };
+  const watch: WorkerWatch = {
+    run: runWithin,
+    current: currentExecution,
+    ended: endThreadsOf,
+    noteDenial,
+    listen: listenForAttempts,
+  };
   Object.defineProperty(globalThis, Symbol.for(WATCH_KEY), { value: watch, configurable: true });
 }
