@@ -30,6 +30,7 @@ import { checkShape } from "./definition-shape.ts";
 import { isKeySchema, schemaAt } from "./schema-path.ts";
 import type { PathStep } from "./template.ts";
 import { parseTemplate } from "./template.ts";
+import { reportUnsatisfiable } from "./unsatisfiable.ts";
 
 /** What is wrong: `where` is `operation transfer`, `object account`, `genesis` or `contract`; `field` the field of it. */
 export interface ContractProblem {
@@ -99,6 +100,7 @@ export function compileContract(written: ContractDefinition): Result<ContractJso
   const first = compileGenesis(definition, contract, reportIn("genesis"));
   const genesis = withIndexObjects(contract, first, reportIn("genesis"));
   const withUsers = compileUsers(definition, contract, reportIn);
+  if (problems.length === 0) reportUnsatisfiable({ ...withUsers, genesis }, reportIn);
   return problems.length > 0 ? fail(problems) : ok({ ...withUsers, ...http, ...effects, genesis });
 }
 
