@@ -33,8 +33,18 @@ test("sizes are bytes, not characters", () => {
   expect(limitWarningOf("add", output("1", JSON.stringify("€".repeat(70 * KIB))), 0)?.limit).toBe("object");
 });
 
-test("the number of objects has its warning and its sentence", () => {
-  expect(limitWarningOf("list", output("1"), 384)).toBeUndefined();
-  expect(limitWarningOf("list", output("1"), 385)?.limit).toBe("objects");
-  expect(limitSentenceOf("more than 512 objects read or written")).toContain("more than 512 objects");
+test("the number of objects has a warning", () => {
+  expect(limitWarningOf("list", output("1"), 1536)).toBeUndefined();
+  expect(limitWarningOf("list", output("1"), 1537)?.limit).toBe("objects");
+});
+
+test.each([
+  ["more than 2048 objects read or written", "more than 2048 objects and index pages"],
+  ["the request touches 3000 objects and index pages; at most 2048 expected", "more than 2048 objects and index pages"],
+  ["user/{page[].author} names more than 512 objects", "name more than 512 objects"],
+  ["a query filters by more than 500 values", "more than 500 values"],
+  ["the objects that the request reads have more than 3145728 bytes", "read more than 3145728 bytes"],
+  ["the password of ada is 1234", "more data than one request may"],
+])("%s", (report, sentence) => {
+  expect(limitSentenceOf(report)).toContain(sentence);
 });

@@ -53,7 +53,7 @@ export function limitWarningOf(operation: string, output: GivenOutput, objectsRe
 }
 
 function nearestOf({ input, reply, writes }: GivenOutput, objectsRead: number): LimitWarning | undefined {
-  const { objectBytesMax, objectsPerRequestMax, replyBytesMax } = LIMITS;
+  const { objectBytesMax, versionsPerChangeMax, replyBytesMax } = LIMITS;
   let length = input.length + reply.length;
   for (const { object, value } of writes) {
     const near = nearValue("object", object, value, objectBytesMax);
@@ -63,8 +63,8 @@ function nearestOf({ input, reply, writes }: GivenOutput, objectsRead: number): 
   const near = nearValue("reply", "the reply", reply, replyBytesMax);
   if (near) return near;
   const objects = Math.max(objectsRead, writes.length);
-  if (objects > objectsPerRequestMax * WARNING_SHARE)
-    return { limit: "objects", detail: `${objects} objects read or written; the limit is ${objectsPerRequestMax}` };
+  if (objects > versionsPerChangeMax * WARNING_SHARE)
+    return { limit: "objects", detail: `${objects} objects read or written; the limit is ${versionsPerChangeMax}` };
   const bytesMax = LIMITS.changeBytesMax - OVERHEAD_BYTES;
   if (length * UTF8_BYTES_MAX <= bytesMax * WARNING_SHARE) return undefined;
   const bytes = [input, reply, ...writes.map(({ value }) => value)].reduce((sum, text) => sum + utf8(text).length, 0);
@@ -84,16 +84,22 @@ function nearValue(limit: "object" | "reply", what: string, text: string, bytesM
   };
 }
 
+/** In the order in which they are tried. */
+const SENTENCES: readonly (readonly [report: RegExp, sentence: string])[] = [
+  [/ levels deep/, `An object or the reply would be nested more than ${LIMITS.valueDepthMax} levels deep`],
+  [/the reply has \d+ bytes/, `The reply would be larger than ${LIMITS.replyBytesMax} bytes`],
+  [/ has \d+ bytes/, `An object would be larger than ${LIMITS.objectBytesMax} bytes`],
+  [
+    /reply and changes|a message of/,
+    `Input, reply and changed objects together would be larger than ${LIMITS.changeBytesMax - OVERHEAD_BYTES} bytes`,
+  ],
+  [/request reads have/, `The request would read more than ${LIMITS.scopeBytesMax} bytes`],
+  [/query filters/, `A query would filter by more than ${LIMITS.queryRowsMax} values`],
+  [/names more than|\d reads/, `The request would name more than ${LIMITS.objectsPerRequestMax} objects`],
+  [/\d objects/, `The request would read or write more than ${LIMITS.versionsPerChangeMax} objects and index pages`],
+];
+
 /** Which limit an execution server's report is about, as one of a few fixed sentences: none of its text reaches the client. */
-export function limitSentenceOf(report: string): string {
-  const { changeBytesMax, objectBytesMax, objectsPerRequestMax, replyBytesMax, valueDepthMax } = LIMITS;
-  if (/ levels deep/.test(report))
-    return `An object or the reply would be nested more than ${valueDepthMax} levels deep`;
-  if (/the reply has \d+ bytes/.test(report)) return `The reply would be larger than ${replyBytesMax} bytes`;
-  if (/ has \d+ bytes/.test(report)) return `An object would be larger than ${objectBytesMax} bytes`;
-  if (/\d+ bytes/.test(report))
-    return `Input, reply and changed objects together would be larger than ${changeBytesMax - OVERHEAD_BYTES} bytes`;
-  if (/\d+ (objects|reads)/.test(report))
-    return `The request would read or write more than ${objectsPerRequestMax} objects`;
-  return "The request would read or change more data than one request may";
-}
+export const limitSentenceOf = (report: string): string =>
+  SENTENCES.find(([pattern]) => pattern.test(report))?.[1] ??
+  "The request would read or change more data than one request may";

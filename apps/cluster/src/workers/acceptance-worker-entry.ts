@@ -8,6 +8,7 @@ import { pathToFileURL } from "node:url";
 import { parentPort, workerData } from "node:worker_threads";
 import type { AcceptanceOutcome, AcceptanceRecord, ContractJson } from "@redoubt/application";
 import { prepareAcceptance, runAcceptance } from "@redoubt/application";
+import { SourcePlaces } from "./source-places.ts";
 
 export interface AcceptanceWorkerData {
   readonly directory: string;
@@ -30,13 +31,15 @@ const routines = (await import(pathToFileURL(`${directory}/acceptance.mjs`).href
 const application = prepareAcceptance(contract, routines.default, routines.upgrades);
 if (!application.ok) throw new Error("the bundle's acceptance tests do not fit its contract");
 const tests = application.value;
+const places = new SourcePlaces(directory);
+const helpers = { framesOf: (error: Error): string => places.framesOf(error) };
 const counter = new Int32Array(progress);
 
 parentPort?.on("message", (records: readonly AcceptanceRecord[]) => {
   const outcomes: AcceptanceOutcome[] = [];
   for (const [index, record] of records.entries()) {
     Atomics.store(counter, 0, index);
-    outcomes.push(runAcceptance(tests, record));
+    outcomes.push(runAcceptance(tests, record, helpers));
   }
   parentPort?.postMessage(outcomes);
 });

@@ -121,7 +121,8 @@ describe("a routine that misbehaves", () => {
 
   test("one that throws fails the change", async () => {
     const run = tester(await bundles.probe({ accept: '() => { throw new Error("oops"); }' }));
-    expect(await run(probe(1))).toEqual({ kind: "fail", check: "acceptance-error", detail: "oops" });
+    const detail = expect.stringMatching(/^oops\n {2}at .*\(acceptance\.ts:1:\d+\)$/);
+    expect(await run(probe(1))).toEqual({ kind: "fail", check: "acceptance-error", detail });
   });
 
   test("a missing bundle makes every test unable instead of waiting for ever", async () => {

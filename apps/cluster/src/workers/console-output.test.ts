@@ -15,7 +15,7 @@ const HANDLER = `(console.log("loading"), async (transaction: any, { code }: { c
   const nameOf = (thing: any): string => thing.name;
   if (code === "throw") return nameOf(await transaction.get("thing/a"));
   if (code === "log") console.log("%s has", "ada", { credits: 3 }), console.error(new Error("noted"));
-  if (code === "many") for (let at = 0; at < 513; at++) transaction.set("thing/" + at, 1);
+  if (code === "many") for (let at = 0; at < 2049; at++) transaction.set("thing/" + at, 1);
   if (code === "hang") for (console.log("before the loop"); ; );
   return null;
 })`;
@@ -66,7 +66,7 @@ test("console output arrives formatted, with its request, also from while the ap
 });
 
 test("too many objects are a limit, not an error of the handler", async () => {
-  expect(await run("many")).toBe("oversize: more than 512 objects read or written");
+  expect(await run("many")).toBe("oversize: more than 2048 objects read or written");
 });
 
 test("what a handler logged before it hung is not lost", { timeout: 30_000 }, async () => {

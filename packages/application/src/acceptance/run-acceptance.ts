@@ -27,6 +27,8 @@ import type { AcceptanceOutcome, AcceptanceRecord } from "./record.ts";
 export interface AcceptanceHelpers {
   /** Looks confidential texts up in the caller's store; without it the leak check is left to the caller. */
   readonly findConfidential?: FindConfidential;
+  /** Where in the author's sources a routine threw. */
+  readonly framesOf?: (error: Error) => string;
 }
 
 /**
@@ -65,7 +67,8 @@ function firstFailure(
     return helpers.findConfidential ? checkConfidentiality(change.access, record, helpers.findConfidential) : undefined;
   } catch (error) {
     if (error instanceof MissingEvidence) return { check: "missing-evidence", detail: error.message };
-    return { check: "acceptance-error", detail: error instanceof Error ? error.message : "the routine threw" };
+    const detail = error instanceof Error ? `${error.message}${helpers.framesOf?.(error) ?? ""}` : "the routine threw";
+    return { check: "acceptance-error", detail };
   }
 }
 
