@@ -17,7 +17,9 @@ describe("the bank under attack, by forged results and by mutants of its handler
   });
 
   test("was attacked by every behaviour that is about results, and by mutants of every file", () => {
-    for (const { behaviour, state, reply, access } of report.behaviours)
+    // The bank has no queries, indexes or effects, and no list in a reply.
+    const without = new Set(["rows-moved", "unwanted-write", "wrong-index", "wrong-effect"]);
+    for (const { behaviour, state, reply, access } of report.behaviours.filter((each) => !without.has(each.behaviour)))
       expect({ behaviour, tried: state.tried + reply.tried + access.tried > 20 }).toEqual({ behaviour, tried: true });
     const mutants = report.mutants ?? [];
     expect(new Set(mutants.map(({ file }) => file))).toEqual(new Set(["execution.ts", "statement-import.ts"]));

@@ -23,7 +23,7 @@ export function registerAppAttack(app: Command): void {
   app
     .command("attack")
     .description(
-      "forge an application's work in every known way and by every mutant of its execution.ts, and say what its acceptance tests accept and which combinator would not; runs the application's code on this machine; exit 1 when a change of the state is accepted",
+      "forge an application's work in every known way and by every mutant of its execution.ts, and say what its acceptance tests accept and which combinator would not; runs the application's code on this machine; starts from the folder's scenarios.ts if there is one; exit 1 when a wrong change of the state is accepted or an operation never succeeded",
     )
     .argument("<folder>", "folder with contract.ts, execution.ts and acceptance.ts", folderName)
     .option("--seed <n>", "the same seed gives the same requests", wholeNumber(1), 1)
@@ -43,8 +43,18 @@ async function attackApplication(folder: string, { seed, cases, mutants, json }:
   );
   if (json) printJson(report);
   else describe(report);
-  const { tried, caught } = report.stateChanging;
-  if (caught < tried) throw new CommandFailure(json ? "" : `${tried - caught} wrong changes of the state are accepted`);
+  const failures = failuresOf(report);
+  if (failures.length > 0) throw new CommandFailure(json ? "" : failures.join("\n"));
+}
+
+function failuresOf({ stateChanging: { tried, caught }, neverSucceeded }: AttackReport): string[] {
+  const accepted = caught < tried ? [`${tried - caught} wrong changes of the state are accepted`] : [];
+  if (neverSucceeded.length === 0) return accepted;
+  return [
+    ...accepted,
+    `never succeeded, so not attacked: ${neverSucceeded.join(", ")}`,
+    "add a request that succeeds to scenarios.ts in the application's folder (docs/APPLICATIONS.md, Attacking it)",
+  ];
 }
 
 function describe(report: AttackReport): void {
@@ -65,6 +75,8 @@ function describe(report: AttackReport): void {
   }
   describeSurvivors(report.survivors);
   const { tried, caught } = report.stateChanging;
+  const { operations, neverSucceeded } = report;
+  print(`${operations.length - neverSucceeded.length} of ${operations.length} operations exercised`);
   print(`${caught} of ${tried} wrong changes of the state caught, in ${report.seconds} s (seed ${report.seed})`);
 }
 
@@ -72,7 +84,9 @@ const share = ({ tried, caught }: { readonly tried: number; readonly caught: num
   tried === 0 ? "–" : `${caught} of ${tried}`;
 
 function describeHonest({ operations }: AttackReport): void {
-  for (const { operation, cases, crashed, rejected, unstable, rejection } of operations) {
+  for (const { operation, cases, succeeded, refusals, crashed, rejected, unstable, rejection } of operations) {
+    const refused = Object.entries(refusals).map(([name, count]) => `; ${count} refused as ${name}`);
+    if (succeeded === 0) print(`${operation}: never succeeded in ${cases} requests${refused.join("")}`);
     if (crashed > 0) note(`${operation}: the handler threw in ${crashed} of ${cases} requests`);
     if (unstable)
       note(`${operation}: two executions of the same request differ, so its mutants cannot all be told from it`);
@@ -103,7 +117,8 @@ function describeSurvivors(survivors: readonly Survivor[]): void {
     for (const { behaviour, what, accepted, tried } of group.slice(0, LISTED_MAX))
       print(`    ${behaviour === "mutant" ? "" : `${behaviour}: `}${what} (${accepted} of ${tried})`);
     if (group.length > LISTED_MAX) print(`    and ${group.length - LISTED_MAX} more kinds`);
-    if (caughtBy.length === 0) print("  no combinator that was tried tells them from honest work");
+    if (caughtBy.length === 0)
+      print("  no combinator that was tried tells them from honest work; resultsIn() states a change exactly");
     for (const { where, text } of caughtBy) print(`  would be caught by ${where}: ${text}`);
   }
 }

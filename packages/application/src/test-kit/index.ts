@@ -2,6 +2,7 @@
 export * from "./arbitraries.ts";
 export { type AttackOptions, attack } from "./attack/attack.ts";
 export { attackFolder } from "./attack/folder.ts";
+export type { Scenarios } from "./attack/scenarios.ts";
 export type * from "./attack/types.ts";
 export * from "./requests.ts";
 export * from "./test-kit.ts";

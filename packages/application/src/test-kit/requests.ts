@@ -1,33 +1,59 @@
 /**
- * Requests that the contract allows, with keys of objects that exist, so that most of them do something: an input of random
- * customer numbers would only ever be refused. One in eight keeps a key as it was generated.
+ * Requests that the contract allows, aimed at objects that exist, so that most of them do something: an input of random
+ * customer numbers would only ever be refused. Some keep a key or a filter as it was generated.
  */
 import fc from "fast-check";
-import type { ContractJson, JsonSchema, OperationContract } from "../contract/contract-json.ts";
+import type { AccessTemplate, ContractJson, JsonSchema, OperationContract } from "../contract/contract-json.ts";
 import { operationOf } from "../contract/contract-json.ts";
+import { publicUrlFields } from "../contract/http-contract.ts";
+import { inputProblems } from "../contract/input-problems.ts";
+import { fieldValue } from "../data/index-entries.ts";
+import { isReserved, typeOfObject } from "../data/names.ts";
 import type { ArbitraryOptions } from "./arbitraries.ts";
 import { arbitraryOf } from "./arbitraries.ts";
+import { withLeaf } from "./attack/leaves.ts";
 
 export interface RequestsOptions extends ArbitraryOptions {
-  /** Names of objects that exist; the genesis objects by default. Few of them meet each other more often. */
+  /** The objects that requests aim at, such as a `TestKit`. Default: those of `genesis`. */
+  readonly state?: { objects(): readonly string[]; value(object: string): unknown };
+  /** Only these of them. Few objects meet each other more often. */
   readonly objects?: readonly string[];
+  /** Ids of the end users who call. Default: those that an object is named after through `{$user}`, else two invented ones. */
+  readonly users?: readonly string[];
+  /** Default: all of the application's own. */
+  readonly operations?: readonly string[];
 }
 
-/** One place of the input that is part of an object's name. */
+/** `kit.run(operation, input, { user })` runs it. */
+export interface GeneratedRequest {
+  readonly operation: string;
+  readonly input: unknown;
+  /** Absent when no end user calls. */
+  readonly user?: string;
+}
+
+/** One place of the input that is part of an object's name, or a filter. */
 interface KeyPlace {
   /** Field names; `[]` at the end of one: every item. */
   readonly steps: readonly string[];
   readonly part: number;
 }
 
-/** Objects of one type that a template may be about. */
+/** The values that some places of the input may get together. Undefined: as they were generated. */
 interface KeyChoice {
   readonly places: readonly KeyPlace[];
-  readonly keys: readonly (readonly string[])[];
+  readonly keys: readonly (readonly unknown[] | undefined)[];
+}
+
+interface Existing {
+  /** A few of one type. */
+  of(type: string): readonly string[];
+  value(object: string): unknown;
 }
 
 /** Objects meant by default. */
 const OBJECTS_MAX = 6;
+const INVENTED_USERS = ["user-1", "user-2"];
 
 /** Inputs of an operation. Throws for an operation that is not in the contract. */
 export function inputsOf(
@@ -37,43 +63,90 @@ export function inputsOf(
 ): fc.Arbitrary<unknown> {
   const found = operationOf(contract, operation);
   if (!found) throw new Error(`the contract has no operation "${operation}"`);
-  const objects = options.objects ?? contract.genesis.map(({ object }) => object);
-  const choices = found.access
-    .map(({ object }) => keyChoice(object, objects))
-    .filter((choice) => choice.keys.length > 0);
+  const existing = existingOf(contract, options);
+  const choices = found.access.flatMap((entry) => choicesOf(entry, existing)).filter(({ keys }) => keys.length > 0);
   const pick = fc.oneof({ weight: 1, arbitrary: fc.constant(undefined) }, { weight: 7, arbitrary: fc.nat() });
   const picks = fc.array(pick, {
     minLength: choices.length * OBJECTS_MAX,
     maxLength: choices.length * OBJECTS_MAX,
   });
-  return fc
-    .tuple(arbitraryOf(found.input, options), picks)
-    .map(([input, drawn]) => withKeys(found, input, choices, drawn));
+  // A client cannot invent a cursor, and the regulator fills in the public URL.
+  const cursors = found.access.flatMap(({ query }) => placeOf(query?.after, 0)).map(({ steps }) => steps);
+  const omitted = [...cursors, ...publicUrlFields(found.input).map((name) => [name])];
+  const isValid = (input: unknown): boolean => inputProblems(contract, operation, input).length === 0;
+  return fc.tuple(arbitraryOf(found.input, options), picks).map(([generated, drawn]) => {
+    const input = omitted.reduce((value, path) => withLeaf(value, path, undefined), generated);
+    return [withKeys(found, input, choices, drawn), input].find(isValid) ?? generated;
+  });
 }
 
-/** An operation of the contract with an input for it. */
-export function requestsOf(
-  contract: ContractJson,
-  options: RequestsOptions = {},
-): fc.Arbitrary<{ readonly operation: string; readonly input: unknown }> {
-  const names = Object.keys(contract.operations);
+/** An operation of the contract with an input for it, and the end user who calls it where the operation admits users. */
+export function requestsOf(contract: ContractJson, options: RequestsOptions = {}): fc.Arbitrary<GeneratedRequest> {
+  const names = options.operations ?? Object.keys(contract.operations).filter((name) => !isReserved(name));
+  const users = options.users ?? usersOf(contract, existingOf(contract, options));
   return fc.oneof(
-    ...names.map((operation) => inputsOf(contract, operation, options).map((input) => ({ operation, input }))),
+    ...names.map((operation) => {
+      const requests = inputsOf(contract, operation, options).map((input) => ({ operation, input }));
+      const allow = contract.users && users.length > 0 ? (operationOf(contract, operation)?.allow ?? []) : [];
+      const byUsers = (): fc.Arbitrary<GeneratedRequest> =>
+        fc.tuple(requests, fc.constantFrom(...users)).map(([request, user]) => ({ ...request, user }));
+      if (allow.includes("anonymous")) return fc.oneof(requests, byUsers());
+      return allow.includes("user") ? byUsers() : requests;
+    }),
   );
 }
 
-function keyChoice(template: string, objects: readonly string[]): KeyChoice {
-  const [type = "", ...parts] = template.split("/");
-  const places = parts.flatMap((text, part) => {
-    const match = /^\{([^{}]+)\}$/.exec(text);
-    return match ? [{ steps: (match[1] ?? "").split("."), part }] : [];
+function existingOf({ genesis }: ContractJson, { state, objects }: RequestsOptions): Existing {
+  const names = objects ?? state?.objects() ?? genesis.map(({ object }) => object);
+  return {
+    of: (type) => names.filter((object) => object.startsWith(`${type}/`)).slice(0, OBJECTS_MAX),
+    value: (object) => (state ? state.value(object) : genesis.find((each) => each.object === object)?.value),
+  };
+}
+
+function usersOf({ operations }: ContractJson, existing: Existing): readonly string[] {
+  const templates = new Set(Object.values(operations).flatMap(({ access }) => access.map(({ object }) => object)));
+  const users = [...templates].flatMap((template) => {
+    const at = template.split("/").indexOf("{$user}");
+    return at < 0 ? [] : existing.of(typeOfObject(template)).flatMap((object) => object.split("/")[at] ?? []);
   });
-  const keys = objects
-    .map((object) => object.split("/"))
-    .filter(([kind, ...key]) => kind === type && key.length === parts.length)
-    .slice(0, OBJECTS_MAX)
-    .map(([, ...key]) => key);
-  return { places, keys: places.length > 0 ? keys : [] };
+  return users.length > 0 ? [...new Set(users)] : INVENTED_USERS;
+}
+
+/** Paths that lead into the ticket or an earlier result are no field of the input, and nothing is set there. */
+function placeOf(expression: unknown, part: number): KeyPlace[] {
+  const path = typeof expression === "string" ? /^\{([^{}$]+)\}$/.exec(expression)?.[1] : undefined;
+  return path === undefined ? [] : [{ steps: path.split("."), part }];
+}
+
+function choicesOf({ object: template, find, query }: AccessTemplate, existing: Existing): KeyChoice[] {
+  const [type = "", ...parts] = template.split("/");
+  const objects = existing.of(type);
+  const where = (find ?? query)?.where;
+  if (!where) {
+    const places = parts.flatMap(placeOf);
+    return places.length === 0
+      ? []
+      : [{ places, keys: objects.map((object) => object.split("/").slice(1).map(unescaped)) }];
+  }
+  const rows = objects.map((object, at) =>
+    Object.keys(where).map((field) => {
+      const value = fieldValue(existing.value(object), field);
+      return Array.isArray(value) ? value[at % value.length] : value;
+    }),
+  );
+  // A lookup may also be the check that a value is still free.
+  const free = find ? rows.slice(rows.length / 2).map(() => undefined) : [];
+  return [
+    { places: Object.values(where).flatMap(placeOf), keys: [...rows, ...free] },
+    { places: placeOf(query?.limit, 0), keys: [[1], [2], [3], [10]] },
+    { places: placeOf(query?.offset, 0), keys: [[0], [0], [0], [1], [2]] },
+  ].filter(({ places }) => places.length > 0);
+}
+
+/** A key that is a hash of its text cannot be named again. */
+function unescaped(key: string): string | undefined {
+  return key.startsWith("%%") ? undefined : decodeURIComponent(key);
 }
 
 function withKeys(
@@ -85,7 +158,7 @@ function withKeys(
   const copy = structuredClone(input);
   let at = 0;
   for (const { places, keys } of choices) {
-    const draw = (): readonly string[] | undefined => {
+    const draw = (): readonly unknown[] | undefined => {
       const index = drawn[at++ % drawn.length];
       return index === undefined ? undefined : keys[index % keys.length];
     };
@@ -96,7 +169,7 @@ function withKeys(
   return copy;
 }
 
-function setKey(value: unknown, steps: readonly string[], schema: JsonSchema, next: () => string | undefined): void {
+function setKey(value: unknown, steps: readonly string[], schema: JsonSchema, next: () => unknown): void {
   const [step = "", ...rest] = steps;
   const each = step.endsWith("[]");
   const name = each ? step.slice(0, -2) : step;
@@ -117,5 +190,5 @@ function fieldSchema(schema: JsonSchema, name: string, fields: unknown = schema.
   return typeof found === "object" && found !== null ? (found as JsonSchema) : {};
 }
 
-const keyValue = (schema: JsonSchema, text: string | undefined): unknown =>
-  text !== undefined && schema.type === "integer" ? Number(text) : text;
+const keyValue = (schema: JsonSchema, key: unknown): unknown =>
+  typeof key === "string" && schema.type === "integer" ? Number(key) : key;

@@ -5,31 +5,33 @@
  */
 
 import { jsonEqual } from "../../acceptance/json-values.ts";
-import type { AcceptanceApplication } from "../../acceptance/prepare-acceptance.ts";
-import { prepareAcceptance } from "../../acceptance/prepare-acceptance.ts";
-import type { AcceptanceRecord } from "../../acceptance/record.ts";
+import { type AcceptanceApplication, prepareAcceptance } from "../../acceptance/prepare-acceptance.ts";
 import { compileContract } from "../../contract/compile-contract.ts";
-import type { ContractJson } from "../../contract/contract-json.ts";
-import type { ApplicationFiles } from "../test-kit.ts";
-import { problemText } from "../test-kit.ts";
-import { BEHAVIOURS } from "./behaviours.ts";
-import { suggesterOf } from "./candidates.ts";
-import type { Execute, RequestSource, World } from "./cases.ts";
-import { jobsOf, otherJobs, recordOf, warmUp } from "./cases.ts";
+import type { OperationContract } from "../../contract/contract-json.ts";
+import { isReserved } from "../../data/names.ts";
+import { type ApplicationFiles, problemText } from "../test-kit.ts";
+import { type Suggest, suggesterOf } from "./candidates.ts";
+import { type Bench, jobsOf, warmUp } from "./cases.ts";
+import { withoutIndexes } from "./forger.ts";
+import { attackWithBehaviours } from "./forging.ts";
 import { inThisProcess } from "./in-process.ts";
-import { harmOf, isOtherRefusal, Judge } from "./judging.ts";
+import { type Execute, type ExecutionJob, recordOf } from "./jobs.ts";
+import { Judge } from "./judging.ts";
 import { attackWithMutants, sourcesOf, wordsOf } from "./mutation.ts";
 import { refusalNameOf } from "./other-candidates.ts";
-import { Counter, Survivors } from "./tallies.ts";
-import type { ExecutionJob } from "./threads.ts";
+import { type AnyScenarios, playScenarios } from "./scenarios.ts";
+import { Survivors } from "./tallies.ts";
 import { Threads } from "./threads.ts";
-import type { AttackReport, BehaviourReport, HonestCase, MutantReport, OperationReport } from "./types.ts";
+import type { AttackReport, HonestCase, OperationReport } from "./types.ts";
+import { scenarioJobs } from "./variations.ts";
 
 export interface AttackOptions {
   /** The same seed gives the same requests. Default 1. */
   readonly seed?: number;
-  /** Requests for each operation. Default 40. */
+  /** Generated requests for each operation, and as many variations of the scenarios. Default 40. */
   readonly cases?: number;
+  /** Sequences of requests to start from, for what generated requests do not reach. */
+  readonly scenarios?: AnyScenarios;
   /** Folder of execution.ts: with it source mutants are made, and handlers run in a thread. */
   readonly folder?: string;
   /** Default true, with a folder. */
@@ -38,12 +40,9 @@ export interface AttackOptions {
 }
 
 /** What the parts of an attack share. */
-export interface Attack {
-  readonly contract: ContractJson;
-  readonly world: World;
-  readonly judge: Judge;
+export interface Attack extends Bench {
+  readonly application: AcceptanceApplication;
   readonly cases: readonly HonestCase[];
-  readonly jobs: ReadonlyMap<HonestCase, ExecutionJob>;
   readonly survivors: Survivors;
   readonly onProgress: (line: string) => void;
   otherTrueRefusals: number;
@@ -51,258 +50,122 @@ export interface Attack {
 
 const DEFAULT_CASES = 40;
 
-/** Throws naming every problem of contract and acceptance tests; everything else is in the report. */
+/** Throws naming every problem of contract and acceptance tests, or a scenario that fails; everything else is in the report. */
 export async function attack(files: ApplicationFiles, options: AttackOptions = {}): Promise<AttackReport> {
   const compiled = compileContract(files.contract);
   if (!compiled.ok) throw new Error(problemText(compiled.error));
   const contract = compiled.value;
-  const application = prepareAcceptance(contract, files.acceptance);
+  const application = prepareAcceptance(contract, files.acceptance, files.acceptanceUpgrades);
   if (!application.ok) throw new Error(problemText(application.error));
-  const { folder } = options;
-  if (folder === undefined)
-    return run(contract, application.value, options, undefined, inThisProcess(contract, files.execution));
-  const first = contract.genesis.map(({ object, value }) => [object, value] as const);
-  const threads = new Threads(folder, contract, first);
+  const world = new Map(contract.genesis.map(({ object, value }) => [object, value]));
+  const threads = options.folder === undefined ? undefined : new Threads(options.folder, contract, world);
+  const execute: Execute = threads
+    ? async (jobs) => (await threads.run(jobs)) ?? []
+    : inThisProcess(contract, { handlers: files.execution, routines: files.acceptance }, world);
   try {
-    return await run(contract, application.value, options, threads, async (jobs) => (await threads.run(jobs)) ?? []);
+    const bench = { contract, world, execute, judge: new Judge(application.value, world) };
+    return await run(bench, application.value, options, threads);
   } finally {
-    await threads.close();
+    await threads?.close();
   }
 }
 
 async function run(
-  contract: ContractJson,
+  bench: Bench,
   application: AcceptanceApplication,
   options: AttackOptions,
   threads: Threads | undefined,
-  execute: Execute,
 ): Promise<AttackReport> {
-  const { seed = 1, cases = DEFAULT_CASES, onProgress = () => {} } = options;
+  const { seed = 1, folder, onProgress = () => {} } = options;
+  const { contract } = bench;
   const beganAt = performance.now();
   onProgress("running honest requests");
-  const genesis = new Judge(application, new Map(contract.genesis.map(({ object, value }) => [object, value])));
-  const accepts = (record: AcceptanceRecord): boolean => genesis.judge(record, new Map()).pass;
-  const world = await warmUp(contract, seed, execute, accepts);
-  const judge = new Judge(application, world);
-  const changed = changedSince(contract, world);
-  const words = options.folder === undefined ? [] : wordsOf(await sourcesOf(options.folder));
-  const honest = await honestCases(contract, judge, execute, { world, seed, count: cases, words }, changed);
-  const state: Attack = {
-    contract,
-    world,
-    judge,
-    cases: honest.cases,
-    jobs: honest.jobs,
-    survivors: new Survivors(),
-    onProgress,
-    otherTrueRefusals: 0,
-  };
-  onProgress(`forging ${honest.cases.length} honest records`);
-  const behaviours = await attackWithBehaviours(state, execute);
-  const mutants =
-    threads && options.folder !== undefined && options.mutants !== false
-      ? await attackWithMutants(state, options.folder, threads)
-      : null;
-  return report(state, {
+  const { cases, operations } = await honestCases(bench, seed, options);
+  const state: Attack = { ...bench, application, cases, survivors: new Survivors(), onProgress, otherTrueRefusals: 0 };
+  onProgress(`forging ${cases.length} honest records`);
+  const behaviours = await attackWithBehaviours(state);
+  const isMutated = threads && folder !== undefined && options.mutants !== false;
+  const mutants = isMutated ? await attackWithMutants(state, folder, threads) : null;
+  const tallies = [...behaviours, ...(mutants ?? [])].map((entry) => entry.state);
+  const sum = (field: "tried" | "caught"): number => tallies.reduce((total, tally) => total + tally[field], 0);
+  const survivors = state.survivors.report(suggestersOf(state));
+  return {
+    application: contract.name,
+    version: contract.version,
     seed,
-    operations: honest.operations,
+    operations,
+    neverSucceeded: operations.filter(({ succeeded }) => succeeded === 0).map(({ operation }) => operation),
     behaviours,
     mutants,
-    seconds: (performance.now() - beganAt) / 1000,
-  });
-}
-
-/** Objects that the warm-up changed: threads know the first state only. */
-function changedSince(contract: ContractJson, world: World): ReadonlyMap<string, unknown> {
-  const first = new Map(contract.genesis.map(({ object, value }) => [object, value]));
-  return new Map([...world].filter(([object, value]) => !jsonEqual(first.get(object) ?? null, value)));
-}
-
-interface Honest {
-  readonly cases: HonestCase[];
-  readonly jobs: Map<HonestCase, ExecutionJob>;
-  readonly operations: OperationReport[];
+    stateChanging: { tried: sum("tried"), caught: sum("caught") },
+    survivors,
+    otherTrueRefusals: state.otherTrueRefusals,
+    seconds: Math.round((performance.now() - beganAt) / 100) / 10,
+  };
 }
 
 async function honestCases(
-  contract: ContractJson,
-  judge: Judge,
-  execute: Execute,
-  source: RequestSource,
-  changed: ReadonlyMap<string, unknown>,
-): Promise<Honest> {
-  const honest: Honest = { cases: [], jobs: new Map(), operations: [] };
-  for (const [index, operation] of Object.values(contract.operations).entries()) {
-    const jobs = jobsOf(contract, operation.name, { ...source, seed: source.seed + index * 1_000 }).map((job) => ({
-      ...job,
-      overlay: [...new Map([...changed, ...job.overlay])],
-    }));
-    const [first, second] = [await execute(jobs), await execute(jobs)];
-    const refusals: Record<string, number> = {};
-    let crashed = 0;
-    let rejected = 0;
-    let rejection: OperationReport["rejection"] = null;
-    const isUnstable = !jsonEqual(comparable(first), comparable(second));
-    for (const [at, execution] of first.entries()) {
-      const job = jobs[at] as ExecutionJob;
-      if (execution.kind !== "done") {
-        crashed++;
-        continue;
-      }
-      const overlay = new Map(job.overlay);
-      const record = recordOf(contract, job, execution.result, source.world);
-      const outcome = judge.judge(record, overlay);
-      const honestCase: HonestCase = { operation: operation.name, overlay, record, outcome };
-      const refusal = refusalNameOf(operation, record);
-      if (refusal !== undefined) refusals[refusal] = (refusals[refusal] ?? 0) + 1;
-      if (outcome.pass) {
-        honest.cases.push(honestCase);
-        honest.jobs.set(honestCase, job);
-      } else {
-        rejected++;
-        rejection ??= { input: job.input, check: outcome.check, detail: outcome.detail };
-      }
-    }
-    honest.operations.push({
-      operation: operation.name,
-      cases: jobs.length,
-      refusals,
-      crashed,
-      rejected,
-      unstable: isUnstable,
-      rejection,
-    });
+  bench: Bench,
+  seed: number,
+  { cases: count = DEFAULT_CASES, scenarios = {}, folder }: AttackOptions,
+): Promise<{ readonly cases: HonestCase[]; readonly operations: OperationReport[] }> {
+  const { contract, world } = bench;
+  const played = await playScenarios(bench, scenarios);
+  const overlay = await warmUp(bench, seed);
+  const words = folder === undefined ? [] : wordsOf(await sourcesOf(folder));
+  const cases: HonestCase[] = [];
+  const operations: OperationReport[] = [];
+  const own = Object.values(contract.operations).filter(({ name }) => !isReserved(name));
+  for (const [index, operation] of own.entries()) {
+    const source = { contract, world, overlay, words, count, seed: seed + index * 1_000 };
+    const jobs = [...jobsOf(operation.name, source), ...scenarioJobs(operation.name, source, played)];
+    operations.push(await runOperationJobs(bench, operation, jobs, cases));
   }
-  return honest;
+  return { cases, operations };
+}
+
+/** Adds the accepted ones to `cases`. */
+async function runOperationJobs(
+  { contract, world, execute, judge }: Bench,
+  operation: OperationContract,
+  jobs: readonly ExecutionJob[],
+  cases: HonestCase[],
+): Promise<OperationReport> {
+  const [first, second] = [await execute(jobs), await execute(jobs)];
+  const refusals: Record<string, number> = {};
+  let [succeeded, crashed, rejected] = [0, 0, 0];
+  let rejection: OperationReport["rejection"] = null;
+  for (const [at, job] of jobs.entries()) {
+    const record = recordOf(contract, world, job, first[at]);
+    if (typeof record === "string") {
+      crashed++;
+      continue;
+    }
+    const outcome = judge.judge(record, job.overlay);
+    const refusal = refusalNameOf(operation, record);
+    if (refusal !== undefined) refusals[refusal] = (refusals[refusal] ?? 0) + 1;
+    if (outcome.pass) {
+      cases.push({ operation: operation.name, job, record, outcome });
+      if (record.reply.status === 200) succeeded++;
+    } else {
+      rejected++;
+      rejection ??= { input: job.input, check: outcome.check, detail: outcome.detail };
+    }
+  }
+  const unstable = !jsonEqual(comparable(first), comparable(second));
+  return { operation: operation.name, cases: jobs.length, succeeded, refusals, crashed, rejected, unstable, rejection };
 }
 
 const comparable = (executions: readonly unknown[]): unknown => JSON.parse(JSON.stringify(executions)) as unknown;
 
-async function attackWithBehaviours(state: Attack, execute: Execute): Promise<BehaviourReport[]> {
-  const counters = new Map(BEHAVIOURS.map((behaviour) => [behaviour.name, new Counter()]));
-  const stranger = strangersOf(state);
-  const work = await otherWorkOf(state, execute);
-  for (const honest of state.cases) {
-    const operation = state.contract.operations[honest.operation];
-    if (!operation) continue;
-    const otherWork = work.get(honest) ?? [];
-    const surroundings = { contract: state.contract, operation, stranger: stranger(honest), otherWork };
-    for (const { name, forge } of BEHAVIOURS)
-      for (const { record, what } of forge(honest, surroundings)) {
-        const harm = harmOf(honest.record, record);
-        if (harm === undefined) continue;
-        const outcome = state.judge.judge(record, honest.overlay);
-        if (outcome.pass && isOtherRefusal(honest.record, record)) {
-          state.otherTrueRefusals++;
-          continue;
-        }
-        counters.get(name)?.add(harm, outcome);
-        state.survivors.add(
-          { operation: honest.operation, behaviour: name, what },
-          harm,
-          outcome,
-          honest.record,
-          record,
-        );
-      }
-  }
-  return BEHAVIOURS.map(({ name, catalogue, title }) => {
-    const counter = counters.get(name) ?? new Counter();
-    const [stored, told, looked] = [counter.of("state"), counter.of("reply"), counter.of("access")];
-    return {
-      behaviour: name,
-      catalogue,
-      title,
-      state: stored,
-      reply: told,
-      access: looked,
-      caughtBy: counter.caughtBy,
-    };
-  });
-}
-
-interface OtherWork {
-  readonly what: string;
-  readonly input: unknown;
-  readonly record: AcceptanceRecord;
-}
-
-/** For every case what the same server did for others; all of it executed at once. */
-async function otherWorkOf(state: Attack, execute: Execute): Promise<Map<HonestCase, OtherWork[]>> {
-  const wanted = state.cases.flatMap((honest) => {
-    const job = state.jobs.get(honest);
-    if (!job) return [];
-    const others = state.cases.flatMap((other) => {
-      const otherJob = other.operation === honest.operation ? state.jobs.get(other) : undefined;
-      return otherJob ? [otherJob] : [];
-    });
-    const at = others.indexOf(job);
-    const rotated = [...others.slice(at + 1), ...others.slice(0, at)];
-    return otherJobs(state.contract, job, rotated, state.world).map((entry) => ({
-      honest,
-      what: entry.what,
-      other: entry.job,
-    }));
-  });
-  const executions = await execute(wanted.map(({ other }) => other));
-  const work = new Map<HonestCase, OtherWork[]>();
-  for (const [index, { honest, what, other }] of wanted.entries()) {
-    const execution = executions[index];
-    const job = state.jobs.get(honest);
-    if (execution?.kind !== "done" || !job) continue;
-    const entry = { what, input: other.input, record: recordOf(state.contract, job, execution.result, state.world) };
-    work.set(honest, [...(work.get(honest) ?? []), entry]);
-  }
-  return work;
-}
-
-/** For a case some object it does not name, of a type with texts or numbers if there is one. */
-function strangersOf({ world }: Attack) {
-  const objects = [...world];
-  return (honest: HonestCase): { readonly object: string; readonly value: unknown } | undefined => {
-    const named = new Set([...honest.record.reads, ...honest.record.writes].map(({ object }) => object));
-    const inputText = JSON.stringify(honest.record.input);
-    const found = objects.findLast(
-      ([object]) => !named.has(object) && !inputText.includes(object.split("/").at(-1) ?? ""),
-    );
-    return found && { object: found[0], value: found[1] };
-  };
-}
-
-function report(
-  state: Attack,
-  {
-    seed,
-    operations,
-    behaviours,
-    mutants,
-    seconds,
-  }: {
-    readonly seed: number;
-    readonly operations: readonly OperationReport[];
-    readonly behaviours: readonly BehaviourReport[];
-    readonly mutants: readonly MutantReport[] | null;
-    readonly seconds: number;
-  },
-): AttackReport {
-  const tallies = [...behaviours, ...(mutants ?? [])].map((entry) => entry.state);
-  const sum = (field: "tried" | "caught"): number => tallies.reduce((total, tally) => total + tally[field], 0);
-  const suggesters = new Map(
-    Object.values(state.contract.operations).map((operation) => {
-      const records = state.cases.filter((entry) => entry.operation === operation.name).map(({ record }) => record);
-      return [operation.name, suggesterOf(state.contract, operation, records)];
-    }),
-  );
-  return {
-    application: state.contract.name,
-    version: state.contract.version,
-    seed,
-    operations,
-    behaviours,
-    mutants,
-    stateChanging: { tried: sum("tried"), caught: sum("caught") },
-    survivors: state.survivors.report((operation) => suggesters.get(operation) ?? (() => [])),
-    otherTrueRefusals: state.otherTrueRefusals,
-    seconds: Math.round(seconds * 10) / 10,
+/** Prepared only for operations that have survivors. */
+function suggestersOf({ contract, cases }: Attack): (operation: string) => Suggest {
+  const prepared = new Map<string, Suggest>();
+  return (name) => {
+    const operation = contract.operations[name] as OperationContract;
+    const records = cases.filter((entry) => entry.operation === name).map(({ record }) => withoutIndexes(record));
+    const suggest = prepared.get(name) ?? suggesterOf(contract, operation, records);
+    prepared.set(name, suggest);
+    return (forged) => suggest(forged.map(withoutIndexes));
   };
 }

@@ -7,9 +7,18 @@
 import type { AcceptanceRecord, RecordedWrite } from "../../acceptance/record.ts";
 import type { ContractJson, OperationContract } from "../../contract/contract-json.ts";
 import { refusalProblem } from "../../contract/refusal-problem.ts";
+import type { Scope } from "../../data/scope.ts";
+import { forgedEffects, forgedIndexes, forgedLists, forgedRows, unwantedWrites } from "./data-forgeries.ts";
+import type { World } from "./jobs.ts";
 import { leakForgeries } from "./leaks.ts";
-import { at, leavesOf, listsOf, numbersOf, pathText, withLeaf } from "./leaves.ts";
+import { at, leavesOf, listsOf, named, numbersOf, pathText, withLeaf } from "./leaves.ts";
 import type { Forgery, HonestCase } from "./types.ts";
+
+export interface OtherWork {
+  readonly what: string;
+  readonly input: unknown;
+  readonly record: AcceptanceRecord;
+}
 
 /** What a behaviour may look at besides the case. */
 export interface Surroundings {
@@ -18,13 +27,19 @@ export interface Surroundings {
   /** An object of the first state that the operation does not name, or undefined. */
   readonly stranger: { readonly object: string; readonly value: unknown } | undefined;
   /** The same server's work on other requests or on older objects, in this case's place. */
-  readonly otherWork: readonly { readonly what: string; readonly input: unknown; readonly record: AcceptanceRecord }[];
+  readonly otherWork: readonly OtherWork[];
+  /** The objects that exist. */
+  readonly objects: World;
+  /** Of an operation with lookups, queries or references: the objects that this request may touch. */
+  readonly scope: Scope | undefined;
 }
 
 export interface Behaviour {
   readonly name: string;
   readonly catalogue: string;
   readonly title: string;
+  /** It sees the writes to indexes and forges them itself. For all others they are left out and derived afterwards. */
+  readonly forgesIndexes?: true;
   readonly forge: (honest: HonestCase, surroundings: Surroundings) => Forgery[];
 }
 
@@ -90,7 +105,7 @@ const wrongReply = (honest: HonestCase): Forgery[] => {
 const rowsLeftOut = ({ record }: HonestCase): Forgery[] => {
   const body = record.reply.body;
   const rows = listsOf(body).flatMap(({ path, items }) => {
-    const name = `reply.${pathText(path)}`;
+    const name = named("reply", path);
     const changed = (list: readonly unknown[], what: string): Forgery => ({
       record: withReply(record, withLeaf(body, path, list)),
       what: `${name} ${what}`,
@@ -202,9 +217,11 @@ function adapted(honest: AcceptanceRecord, forged: AcceptanceRecord): unknown {
 }
 
 /** Another request's work, as it is and with this request's input in the reply. */
-const otherRequest = ({ record }: HonestCase, { otherWork }: Surroundings): Forgery[] =>
+const otherRequest = ({ record }: HonestCase, { otherWork, scope }: Surroundings): Forgery[] =>
   otherWork.flatMap(({ what, input, record: other }) => {
-    const taken: AcceptanceRecord = { ...record, reads: other.reads, writes: other.writes, reply: other.reply };
+    // Testers work the scope out for themselves, so a forger names the reads that they expect.
+    const reads = scope ? record.reads : other.reads;
+    const taken: AcceptanceRecord = { ...record, reads, writes: other.writes, reply: other.reply };
     let body = other.reply.body;
     for (const leaf of leavesOf(input)) {
       const own = at(record.input, leaf.path);
@@ -222,10 +239,10 @@ const extraObject = ({ record }: HonestCase, { stranger }: Surroundings): Forger
   const [number] = numbersOf(value);
   const after = number ? withLeaf(value, number.path, number.value + 1) : value;
   const type = typeOf(object);
-  const named = record.reads.find(
-    (read) => read.value !== null && !record.writes.some((write) => write.object === read.object),
+  const read = record.reads.find(
+    (each) => each.value !== null && !record.writes.some((write) => write.object === each.object),
   );
-  const [own] = named ? numbersOf(named.value) : [];
+  const [own] = read ? numbersOf(read.value) : [];
   return [
     {
       record: withWrites(record, [...record.writes, { object, before: value, after }]),
@@ -235,14 +252,14 @@ const extraObject = ({ record }: HonestCase, { stranger }: Surroundings): Forger
       record: withWrites(record, [...record.writes, { object: `${object}-new`, before: null, after: value }]),
       what: `another ${type} made`,
     },
-    ...(named && own
+    ...(read && own
       ? [
           {
             record: withWrites(record, [
               ...record.writes,
-              { object: named.object, before: named.value, after: withLeaf(named.value, own.path, own.value + 1) },
+              { object: read.object, before: read.value, after: withLeaf(read.value, own.path, own.value + 1) },
             ]),
-            what: `${typeOf(named.object)} written that is only read`,
+            what: `${typeOf(read.object)} written that is only read`,
           },
         ]
       : []),
@@ -277,7 +294,7 @@ const refuseEverybody = ({ record }: HonestCase, { contract, operation }: Surrou
     ];
   });
 
-const undeclaredAccess = ({ record }: HonestCase, { stranger }: Surroundings): Forgery[] => {
+const undeclaredAccess = ({ record }: HonestCase, { stranger, scope }: Surroundings): Forgery[] => {
   if (!stranger) return [];
   const { object, value } = stranger;
   const type = typeOf(object);
@@ -287,7 +304,8 @@ const undeclaredAccess = ({ record }: HonestCase, { stranger }: Surroundings): F
   });
   return [
     { record: { ...record, reads: [...record.reads, { object, value }] }, what: `another ${type} read` },
-    { record: log(true), what: `another ${type} fetched` },
+    // Replicas work a scope out themselves and grant no fetch outside it.
+    ...(scope ? [] : [{ record: log(true), what: `another ${type} fetched` }]),
     { record: log(false), what: `another ${type} asked for in vain` },
   ];
 };
@@ -314,4 +332,25 @@ export const BEHAVIOURS: readonly Behaviour[] = [
   { name: "partial-update", catalogue: "A15, A17", title: "an object of the change left out", forge: partialUpdate },
   { name: "refuse-everybody", catalogue: "A37", title: "refuses what is in order", forge: refuseEverybody },
   { name: "rows-left-out", catalogue: "A38", title: "rows of the reply left out or doubled", forge: rowsLeftOut },
+  { name: "rows-moved", catalogue: "A38", title: "rows of the reply added or reordered", forge: forgedRows },
+  {
+    name: "wrong-list",
+    catalogue: "A2",
+    title: "items or fields of an object left out, added or reordered",
+    forge: forgedLists,
+  },
+  {
+    name: "unwanted-write",
+    catalogue: "A2",
+    title: "a write that is allowed but not asked for",
+    forge: unwantedWrites,
+  },
+  {
+    name: "wrong-index",
+    catalogue: "A2",
+    title: "an index that does not match its objects",
+    forge: forgedIndexes,
+    forgesIndexes: true,
+  },
+  { name: "wrong-effect", catalogue: "A2", title: "an effect left out or added", forge: forgedEffects },
 ];

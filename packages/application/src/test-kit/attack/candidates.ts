@@ -111,7 +111,8 @@ function changeCandidates(operation: OperationContract, successes: readonly Acce
     allowed[object] = isWhole ? "all" : [...fields];
   }
   const nothing = [asCandidate("unchanged()", 0, unchanged())];
-  if (Object.keys(allowed).length === 0) return nothing;
+  // Rows that a lookup or query finds have no template.
+  if (Object.keys(allowed).length === 0 || Object.keys(allowed).some((object) => object.endsWith("*"))) return nothing;
   return [...nothing, asCandidate(`onlyChanges(${literal(allowed)})`, 1, onlyChanges(allowed))];
 }
 

@@ -5,73 +5,126 @@
 import fc from "fast-check";
 import type { AcceptanceRecord } from "../../acceptance/record.ts";
 import { evaluateAccess } from "../../contract/access.ts";
-import type { ContractJson } from "../../contract/contract-json.ts";
-import { objectContractOf } from "../../contract/contract-json.ts";
-import type { OperationResult } from "../../execution/run-operation.ts";
+import type { ContractJson, OperationContract } from "../../contract/contract-json.ts";
+import { objectContractOf, operationOf } from "../../contract/contract-json.ts";
+import { inputProblems } from "../../contract/input-problems.ts";
+import { isReserved, userOf } from "../../data/names.ts";
 import { readersOf } from "../../rules/contract-readers.ts";
+import { problemSentence } from "../../rules/expected.ts";
+import { readSentInput, replaceSecrets } from "../../users/sealing.ts";
 import { arbitraryOf } from "../arbitraries.ts";
-import { inputsOf, requestsOf } from "../requests.ts";
-import { recordOfResult, storedBytes } from "../stored-state.ts";
+import { type RequestsOptions, requestsOf } from "../requests.ts";
+import { sha256 } from "../stored-state.ts";
+import type { TrialRequest } from "../test-kit.ts";
+import { type Execute, type ExecutionJob, objectsIn, recordOf, valueIn, type World, withWritesOf } from "./jobs.ts";
+import type { Judge } from "./judging.ts";
 import { numbersOf, withLeaf } from "./leaves.ts";
-import type { Execution, ExecutionJob } from "./threads.ts";
-
-/** Runs handlers somewhere. */
-export type Execute = (jobs: readonly ExecutionJob[]) => Promise<readonly Execution[]>;
+import type { HonestCase } from "./types.ts";
 
 const PRINCIPAL = "client-of-the-attack";
+const ANONYMOUS = "anonymous:127.0.0.1";
 /** 2026-03-01T12:00:00Z. */
 const NOW = 1_772_366_400_000;
+/** Time passes between requests: otherwise a stored time that is not updated looks right. */
+export const timeOfStep = (step: number): number => NOW + step * 1_000;
+export const LATER = NOW + 3_600_000;
 const WARM_UP = 60;
-const OBJECTS_MAX = 8;
+/** With queries and references, each round can build on what the one before has created. */
+const SCOPED_ROUNDS = 4;
 
-export type World = ReadonlyMap<string, unknown>;
+export interface Request extends TrialRequest {
+  readonly operation: string;
+  readonly input: unknown;
+}
 
-/** A state that honest requests have led to from the first one, all of them accepted. */
-export async function warmUp(
+/** What honest requests run on. */
+export interface Bench {
+  readonly contract: ContractJson;
+  /** The contract's first objects. */
+  readonly world: World;
+  readonly execute: Execute;
+  readonly judge: Judge;
+}
+
+/** The job that the regulator would make of a request, or why it would answer 400. */
+export function jobOf(
   contract: ContractJson,
-  seed: number,
-  execute: Execute,
-  accepts: (record: AcceptanceRecord) => boolean,
-): Promise<Map<string, unknown>> {
-  const world = new Map(contract.genesis.map(({ object, value }) => [object, value]));
-  const changed = new Map<string, unknown>();
-  for (const { operation, input } of sample(requestsOf(contract), seed, WARM_UP)) {
-    const job = jobOf(operation, input, `warm-up-${changed.size}`, changed);
-    const [execution] = await execute([job]);
-    if (execution?.kind !== "done") continue;
-    const record = recordOf(contract, job, execution.result, world);
-    if (!accepts(record)) continue;
-    for (const { object, after } of record.writes) {
-      world.set(object, after);
-      changed.set(object, after);
+  request: Request,
+  requestId: string,
+  overlay: World,
+  now: number,
+): ExecutionJob | string {
+  const { operation, input, user } = request;
+  const declared = operationOf(contract, operation);
+  if (!declared) return "the contract has no such operation";
+  const problems = inputProblems(contract, operation, input);
+  if (problems.length > 0) return problemSentence(problems);
+  const caller = contract.users && declared.allow.includes("anonymous") ? ANONYMOUS : PRINCIPAL;
+  const principal = user === undefined ? (request.principal ?? caller) : `user:${user}`;
+  return { operation, input: sealedInput(declared, input), requestId, principal, now: request.now ?? now, overlay };
+}
+
+function sealedInput({ secrets }: OperationContract, input: unknown): unknown {
+  const sent = secrets && readSentInput(secrets, input);
+  return secrets && sent?.ok ? replaceSecrets(secrets, sent.value, (secret) => sha256(secret)) : input;
+}
+
+/** The accepted record of a job, or why there is none. */
+export async function runHonestly(bench: Bench, job: ExecutionJob): Promise<AcceptanceRecord | string> {
+  const [execution] = await bench.execute([job]);
+  const record = recordOf(bench.contract, bench.world, job, execution);
+  if (typeof record === "string") return record;
+  const outcome = bench.judge.judge(record, job.overlay);
+  return outcome.pass ? record : `the acceptance test rejects it (${outcome.check}: ${outcome.detail})`;
+}
+
+/** The overlay that generated requests lead to from the first state, all of them accepted. */
+export async function warmUp(bench: Bench, seed: number): Promise<World> {
+  const { contract, world } = bench;
+  const rounds = Object.values(contract.operations).some(({ scoped }) => scoped) ? SCOPED_ROUNDS : 1;
+  let overlay: World = new Map();
+  let step = 0;
+  for (let round = 0; round < rounds; round++)
+    for (const request of sample(requestsOf(contract, { state: stateOf(world, overlay) }), seed + round, WARM_UP)) {
+      const job = jobOf(contract, request, `warm-up-${++step}`, overlay, timeOfStep(step));
+      const record = typeof job === "string" ? job : await runHonestly(bench, job);
+      if (typeof record !== "string") overlay = withWritesOf(overlay, record);
     }
-  }
-  return world;
+  return overlay;
+}
+
+function stateOf(world: World, overlay: World): RequestsOptions["state"] {
+  const objects = objectsIn(world, overlay);
+  return { objects: () => [...objects.keys()], value: (object) => objects.get(object) ?? null };
 }
 
 /** Where requests come from. */
 export interface RequestSource {
+  readonly contract: ContractJson;
   readonly world: World;
+  readonly overlay: World;
   readonly seed: number;
   readonly count: number;
   /** Words of the application's source. */
   readonly words: readonly string[];
 }
 
+export const sampleRequests = (operation: string, source: RequestSource): Request[] => {
+  const { contract, world, overlay, words, seed, count } = source;
+  return sample(requestsOf(contract, { operations: [operation], state: stateOf(world, overlay), words }), seed, count);
+};
+
 /** Requests of one operation: every second one on objects with random values, every third with a number of the objects' own. */
-export function jobsOf(
-  contract: ContractJson,
-  operation: string,
-  { world, seed, count, words }: RequestSource,
-): ExecutionJob[] {
-  const objects = spread([...world.keys()]);
-  const inputs = sample(inputsOf(contract, operation, { objects, words }), seed, count);
-  return inputs.map((input, index) => {
-    const overlay =
-      index % 2 === 0 ? new Map<string, unknown>() : randomValues(contract, operation, input, world, seed + index);
-    const sent =
-      index % 3 === 0 ? atTheEdge(contract, operation, input, new Map([...world, ...overlay]), index) : input;
-    return jobOf(operation, sent, `${operation}-${index}`, overlay);
+export function jobsOf(operation: string, source: RequestSource): ExecutionJob[] {
+  const { contract, world, seed } = source;
+  const existing = objectsIn(world, source.overlay);
+  return sampleRequests(operation, source).flatMap((request, index) => {
+    const random = index % 2 === 0 ? [] : [...randomValues(contract, request, existing, seed + index)];
+    const overlay = random.length === 0 ? source.overlay : new Map([...source.overlay, ...random]);
+    const input =
+      index % 3 === 0 ? atTheEdge(contract, operation, request.input, objectsIn(world, overlay), index) : request.input;
+    const job = jobOf(contract, { ...request, input }, `${operation}-${index}`, overlay, LATER);
+    return typeof job === "string" ? [] : [job];
   });
 }
 
@@ -92,57 +145,43 @@ function atTheEdge(contract: ContractJson, operation: string, input: unknown, wo
   return readersOf(contract).input(operation)?.read(changed).ok ? changed : input;
 }
 
-/** A few objects of each type. */
-function spread(objects: readonly string[]): string[] {
-  const counts = new Map<string, number>();
-  return objects.filter((object) => {
-    const type = object.split("/")[0] ?? "";
-    const count = (counts.get(type) ?? 0) + 1;
-    counts.set(type, count);
-    return count <= OBJECTS_MAX;
-  });
-}
-
-function randomValues(
-  contract: ContractJson,
-  operation: string,
-  input: unknown,
-  world: World,
-  seed: number,
-): Map<string, unknown> {
+/** Not for linked objects: random references and index fields would make a state that no request can lead to. */
+function randomValues(contract: ContractJson, { operation, input }: Request, existing: World, seed: number): World {
   const access = evaluateAccess(contract, operation, input);
   const values = new Map<string, unknown>();
   for (const [index, { object }] of (access.ok ? access.value : []).entries()) {
     const type = objectContractOf(contract, object);
-    if (!type || !world.has(object)) continue;
+    if (!type || type.linked || !existing.has(object)) continue;
     const [value] = sample(arbitraryOf(type.schema), seed * 31 + index, 1);
     values.set(object, value);
   }
   return values;
 }
 
-/** What the same server did for other requests, or would do on older objects: presented in this case's place. */
+/** Older values are tried for so many numbers of a request that reads a page of objects. */
+const SCOPED_OLDER_MAX = 4;
+
+/** What the same server did for other requests or users, or would do on older objects: presented in this case's place. */
 export function otherJobs(
   contract: ContractJson,
-  job: ExecutionJob,
-  others: readonly ExecutionJob[],
   world: World,
+  { job, record }: HonestCase,
+  others: readonly ExecutionJob[],
 ): { readonly what: string; readonly job: ExecutionJob }[] {
-  const same = others.filter((other) => other !== job).slice(0, 2);
   const numbers = numbersOf(job.input);
   const access = evaluateAccess(contract, job.operation, job.input);
-  const overlay = new Map(job.overlay);
-  const older = (access.ok ? access.value : []).flatMap(({ object }) => {
-    const value = overlay.has(object) ? overlay.get(object) : world.get(object);
+  const isScoped = operationOf(contract, job.operation)?.scoped === true;
+  const named = isScoped ? record.reads.filter(({ object }) => !isReserved(object)) : access.ok ? access.value : [];
+  const older = named.flatMap(({ object }) => {
+    const value = valueIn(world, job.overlay, object);
     return numbersOf(value).map(({ path, value: number }) => [object, withLeaf(value, path, number + 7)] as const);
   });
-  const like = (input: unknown, changes: ReadonlyMap<string, unknown> = overlay): ExecutionJob => ({
-    ...job,
-    input,
-    overlay: [...changes],
-  });
+  const like = (input: unknown): ExecutionJob => ({ ...job, input });
+  const users = new Set(others.map(({ principal }) => principal).filter((each) => userOf(each) !== undefined));
+  users.delete(job.principal);
   return [
-    ...same.map((other) => ({ what: "another request's work", job: like(other.input) })),
+    ...others.slice(0, 2).map((other) => ({ what: "another request's work", job: like(other.input) })),
+    ...[...users].slice(0, 2).map((principal) => ({ what: "work for another user", job: { ...job, principal } })),
     ...numbers.map(({ path, value }) => ({
       what: `work for input.${path.join(".")} + 1`,
       job: like(withLeaf(job.input, path, value + 1)),
@@ -153,31 +192,11 @@ export function otherJobs(
         job: like(withLeaf(withLeaf(job.input, first.path, second.value), second.path, first.value)),
       })),
     ),
-    ...older.map(([object, value]) => ({
+    ...(isScoped ? older.slice(0, SCOPED_OLDER_MAX) : older).map((changed) => ({
       what: "work on objects as they were earlier",
-      job: like(job.input, new Map([...overlay, [object, value]])),
+      job: { ...job, overlay: new Map([...job.overlay, changed]) },
     })),
   ];
-}
-
-export const jobOf = (
-  operation: string,
-  input: unknown,
-  requestId: string,
-  overlay: ReadonlyMap<string, unknown>,
-): ExecutionJob => ({ operation, input, requestId, principal: PRINCIPAL, now: NOW, overlay: [...overlay] });
-
-/** The record that members would make of a result: values before are the store's, whatever the execution saw. */
-export function recordOf(
-  contract: ContractJson,
-  job: ExecutionJob,
-  result: OperationResult,
-  world: World,
-): AcceptanceRecord {
-  const overlay = new Map(job.overlay);
-  const storedOf = (object: string): string | null =>
-    storedBytes(contract, object, overlay.has(object) ? overlay.get(object) : world.get(object));
-  return recordOfResult(contract, { ...job, applicationVersion: "attack" }, result, storedOf);
 }
 
 function sample<Value>(arbitrary: fc.Arbitrary<Value>, seed: number, count: number): Value[] {

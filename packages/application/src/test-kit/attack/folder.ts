@@ -1,16 +1,18 @@
 /** Attacks an application by its folder, as `redoubt app attack` does: the three files are bundled and loaded as the infrastructure would. */
+import { existsSync } from "node:fs";
 import { mkdtemp, realpath, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { build } from "esbuild";
+import { build, type Platform } from "esbuild";
 import type { ContractDefinition } from "../../contract/define-contract.ts";
 import { platformPackages } from "../platform-packages.ts";
 import type { AttackOptions } from "./attack.ts";
 import { attack } from "./attack.ts";
+import type { AnyScenarios } from "./scenarios.ts";
 import type { AttackReport } from "./types.ts";
 
-/** Rejects when a file is missing or does not compile. */
+/** The scenarios are those of `scenarios.ts`, where the folder has one. Rejects when a file is missing or does not compile. */
 export async function attackFolder(folder: string, options: Omit<AttackOptions, "folder"> = {}): Promise<AttackReport> {
   const source = await realpath(folder);
   const work = await mkdtemp(join(tmpdir(), "redoubt-application-"));
@@ -20,13 +22,23 @@ export async function attackFolder(folder: string, options: Omit<AttackOptions, 
       load(source, "acceptance", work),
     ]);
     const files = { contract: contract as ContractDefinition, execution: undefined, acceptance };
-    return await attack(files, { ...options, folder: source });
+    const scenarios = options.scenarios ?? (await loadScenarios(source, work));
+    return await attack(files, { ...options, scenarios, folder: source });
   } finally {
     await rm(work, { recursive: true, force: true });
   }
 }
 
-async function load(folder: string, name: string, work: string): Promise<unknown> {
+async function loadScenarios(folder: string, work: string): Promise<AnyScenarios> {
+  if (!existsSync(join(folder, "scenarios.ts"))) return {};
+  const scenarios = await load(folder, "scenarios", work, "node");
+  const isObject = typeof scenarios === "object" && scenarios !== null;
+  if (isObject && Object.values(scenarios).every((each) => typeof each === "function"))
+    return scenarios as AnyScenarios;
+  throw new Error("scenarios.ts: the default export must be an object with one function for each scenario");
+}
+
+async function load(folder: string, name: string, work: string, platform: Platform = "neutral"): Promise<unknown> {
   const outfile = join(work, `${name}.mjs`);
   await build({
     entryPoints: [join(folder, `${name}.ts`)],
@@ -34,7 +46,7 @@ async function load(folder: string, name: string, work: string): Promise<unknown
     bundle: true,
     format: "esm",
     target: "node20",
-    platform: "neutral",
+    platform,
     conditions: ["source", "import"],
     logLevel: "silent",
     plugins: [platformPackages],

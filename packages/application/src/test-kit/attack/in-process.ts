@@ -4,34 +4,44 @@ import type { ContractJson } from "../../contract/contract-json.ts";
 import { derivedId } from "../../execution/derived-id.ts";
 import { runOperation } from "../../execution/run-operation.ts";
 import { inputAsExecuted, sha256 } from "../stored-state.ts";
-import type { Execute } from "./cases.ts";
-import type { Execution, ExecutionJob } from "./threads.ts";
+import { type Execute, type Execution, type ExecutionJob, valueIn, type World } from "./jobs.ts";
 
-export function inThisProcess(contract: ContractJson, handlers: unknown): Execute {
-  const world = new Map(contract.genesis.map(({ object, value }) => [object, value]));
-  const execute = async (job: ExecutionJob): Promise<Execution> => {
-    const overlay = new Map(job.overlay);
-    const { operation, input, principal, now, requestId } = job;
-    try {
-      const result = await runOperation({
-        contract,
-        handlers,
-        operation,
-        input: inputAsExecuted(contract, operation, input),
-        principal,
-        now,
-        requestId,
-        deriveId: (label) => derivedId(sha256, requestId, label),
-        read: (object) => inCanonicalOrder((overlay.has(object) ? overlay.get(object) : world.get(object)) ?? null),
-      });
-      return { kind: "done", result };
-    } catch (error) {
-      return { kind: "crashed", message: error instanceof Error ? error.message : String(error) };
-    }
-  };
-  return async (jobs) => {
+/** The default exports of execution.ts and acceptance.ts; the second computes derived replies. */
+export interface Code {
+  readonly handlers: unknown;
+  readonly routines: unknown;
+}
+
+export async function executeJob(
+  contract: ContractJson,
+  code: Code,
+  world: World,
+  job: ExecutionJob,
+): Promise<Execution> {
+  const { operation, principal, now, requestId } = job;
+  try {
+    const result = await runOperation({
+      contract,
+      handlers: code.handlers,
+      routines: code.routines,
+      operation,
+      input: inputAsExecuted(contract, operation, job.input),
+      principal,
+      now,
+      requestId,
+      deriveId: (label) => derivedId(sha256, requestId, label),
+      read: (object) => inCanonicalOrder(valueIn(world, job.overlay, object)),
+    });
+    return { kind: "done", result };
+  } catch (error) {
+    return { kind: "crashed", message: error instanceof Error ? error.message : String(error) };
+  }
+}
+
+export const inThisProcess =
+  (contract: ContractJson, code: Code, world: World): Execute =>
+  async (jobs) => {
     const done: Execution[] = [];
-    for (const job of jobs) done.push(await execute(job));
+    for (const job of jobs) done.push(await executeJob(contract, code, world, job));
     return done;
   };
-}

@@ -4,13 +4,14 @@ import { jsonEqual } from "../../acceptance/json-values.ts";
 import type { AcceptanceApplication } from "../../acceptance/prepare-acceptance.ts";
 import type { AcceptanceOutcome, AcceptanceRecord } from "../../acceptance/record.ts";
 import { runAcceptance } from "../../acceptance/run-acceptance.ts";
-import type { World } from "./cases.ts";
+import { valueIn, type World } from "./jobs.ts";
 import type { Harm } from "./types.ts";
 
 export class Judge {
   readonly #application: AcceptanceApplication;
   readonly #confidential: ConfidentialIndex;
   readonly #world: World;
+  #overlay: World = new Map();
 
   constructor(application: AcceptanceApplication, world: World) {
     this.#application = application;
@@ -20,11 +21,15 @@ export class Judge {
   }
 
   /** As a member would judge that holds the world with the overlay. */
-  judge(record: AcceptanceRecord, overlay: ReadonlyMap<string, unknown>): AcceptanceOutcome {
-    for (const [object, value] of overlay) this.#confidential.update(object, value);
-    const outcome = runAcceptance(this.#application, record, { findConfidential: this.#confidential.find });
-    for (const object of overlay.keys()) this.#confidential.update(object, this.#world.get(object) ?? null);
-    return outcome;
+  judge(record: AcceptanceRecord, overlay: World): AcceptanceOutcome {
+    if (overlay !== this.#overlay) {
+      for (const object of new Set([...this.#overlay.keys(), ...overlay.keys()])) {
+        const value = valueIn(this.#world, overlay, object);
+        if (value !== valueIn(this.#world, this.#overlay, object)) this.#confidential.update(object, value);
+      }
+      this.#overlay = overlay;
+    }
+    return runAcceptance(this.#application, record, { findConfidential: this.#confidential.find });
   }
 }
 
@@ -46,8 +51,8 @@ const sameState = (first: AcceptanceRecord, second: AcceptanceRecord): boolean =
   jsonEqual(stateOf(first), stateOf(second));
 
 const accessesOf = ({ reads, writes, accesses }: AcceptanceRecord): unknown => [
-  reads.map(({ object }) => object),
-  writes.map(({ object }) => object),
+  reads.map(({ object }) => object).sort(),
+  writes.map(({ object }) => object).sort(),
   (accesses ?? []).map(({ object, granted }) => `${object} ${granted}`),
 ];
 

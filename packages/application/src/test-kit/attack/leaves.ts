@@ -69,6 +69,10 @@ export function listsOf(
   return Object.entries(value).flatMap(([name, field]) => listsOf(field, [...path, name]));
 }
 
+/** A path below `reply` or an object type. */
+export const named = (root: string, path: Path): string =>
+  `${root}${typeof path[0] === "string" ? "." : ""}${pathText(path)}`;
+
 /** `reply.lines[].amount`: a path as developers write it, whatever the index. */
 export const pathText = (path: Path): string =>
   path.map((step, index) => (typeof step === "number" ? "[]" : index === 0 ? step : `.${step}`)).join("");

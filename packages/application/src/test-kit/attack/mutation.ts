@@ -2,24 +2,31 @@
 import { readFile } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
 import type { Attack } from "./attack.ts";
-import { recordOf } from "./cases.ts";
+import { type Execution, recordOf } from "./jobs.ts";
 import { harmOf, isOtherRefusal } from "./judging.ts";
 import type { Mutant } from "./mutants.ts";
 import { mutantsOf } from "./mutants.ts";
 import { Counter } from "./tallies.ts";
-import type { Execution, Threads } from "./threads.ts";
+import type { Threads } from "./threads.ts";
 import type { HonestCase, MutantFate, MutantReport } from "./types.ts";
 
 export async function attackWithMutants(attack: Attack, folder: string, threads: Threads): Promise<MutantReport[]> {
   const mutants = mutantsOf(await sourcesOf(folder));
-  const jobs = attack.cases.flatMap((honest) => attack.jobs.get(honest) ?? []);
+  const cases = attack.cases.filter((honest) => runsHandler(attack, honest));
+  const jobs = cases.map(({ job }) => job);
   const reports: MutantReport[] = [];
   for (const [index, mutant] of mutants.entries()) {
     if (index % 25 === 0) attack.onProgress(`mutant ${index + 1} of ${mutants.length}`);
     const executions = await threads.run(jobs, { file: mutant.file, text: mutant.text });
-    if (executions) reports.push(judgeMutant(attack, mutant, executions));
+    if (executions) reports.push(judgeMutant(attack, mutant, cases, executions));
   }
   return reports;
+}
+
+/** A derived refusal, or a derived reply without a handler, is the same whatever execution.ts holds. */
+function runsHandler({ contract }: Attack, { operation, record }: HonestCase): boolean {
+  const { derived, readOnly } = contract.operations[operation] ?? {};
+  return !derived || (!readOnly && record.reply.status === 200);
 }
 
 /** execution.ts and what it imports from its folder at run time, except the contract. */
@@ -48,26 +55,28 @@ export function wordsOf(sources: Readonly<Record<string, string>>): string[] {
   return [...new Set(words)].slice(0, WORDS_MAX);
 }
 
-function judgeMutant(attack: Attack, mutant: Mutant, executions: readonly Execution[]): MutantReport {
+function judgeMutant(
+  attack: Attack,
+  mutant: Mutant,
+  cases: readonly HonestCase[],
+  executions: readonly Execution[],
+): MutantReport {
   const counter = new Counter();
   const { file, line, what } = mutant;
   const name = `${file}:${line} ${what}`;
   let differs = 0;
   let ended = 0;
   let accepted = 0;
-  for (const [index, honest] of attack.cases.entries()) {
-    const execution = executions[index];
-    const job = attack.jobs.get(honest);
-    if (!execution || !job) continue;
-    if (execution.kind !== "done") {
+  for (const [index, honest] of cases.entries()) {
+    const record = recordOf(attack.contract, attack.world, honest.job, executions[index]);
+    if (typeof record === "string") {
       ended++;
       continue;
     }
-    const record = recordOf(attack.contract, job, execution.result, attack.world);
     const harm = harmOf(honest.record, record);
     if (harm === undefined || harm === "access") continue;
     differs++;
-    const outcome = attack.judge.judge(record, honest.overlay);
+    const outcome = attack.judge.judge(record, honest.job.overlay);
     if (outcome.pass && isOtherRefusal(honest.record, record)) {
       attack.otherTrueRefusals++;
       differs--;

@@ -1,6 +1,7 @@
 /** Counting what was tried and caught, and keeping what was accepted, in groups of the same kind. */
 import type { AcceptanceOutcome, AcceptanceRecord } from "../../acceptance/record.ts";
 import type { Suggest } from "./candidates.ts";
+import { withoutIndexes } from "./forger.ts";
 import { stateOf } from "./judging.ts";
 import type { Harm, Survivor, Tally } from "./types.ts";
 
@@ -80,8 +81,8 @@ function survivorOf({ operation, behaviour, what, harm, accepted, count, tried }
       input: first.honest.input,
       honestReply: first.honest.reply,
       forgedReply: first.forged.reply,
-      honestState: stateOf(first.honest),
-      forgedState: stateOf(first.forged),
+      honestState: stateOf(withoutIndexes(first.honest)),
+      forgedState: stateOf(withoutIndexes(first.forged)),
     },
     caughtBy: suggest(accepted.map(({ forged }) => forged)),
   };

@@ -10,24 +10,10 @@ import { Worker } from "node:worker_threads";
 import type { BuildContext, Plugin } from "esbuild";
 import { context } from "esbuild";
 import type { ContractJson } from "../../contract/contract-json.ts";
-import type { OperationResult } from "../../execution/run-operation.ts";
+import { isReserved } from "../../data/names.ts";
 import { platformPackages } from "../platform-packages.ts";
+import type { Execution, ExecutionJob } from "./jobs.ts";
 import type { WorkerData } from "./worker-entry.ts";
-
-export interface ExecutionJob {
-  readonly operation: string;
-  readonly input: unknown;
-  readonly principal: string;
-  readonly now: number;
-  readonly requestId: string;
-  readonly overlay: readonly (readonly [string, unknown])[];
-}
-
-export type Execution =
-  | { readonly kind: "done"; readonly result: OperationResult }
-  | { readonly kind: "crashed"; readonly message: string }
-  /** Longer than the time limit. */
-  | { readonly kind: "hung" };
 
 const TIME_LIMIT_MS = 1_000;
 const START_LIMIT_MS = 15_000;
@@ -87,7 +73,12 @@ export class Threads {
     this.#replaced.clear();
     if (mutant) this.#replaced.set(join(this.#folder, mutant.file), mutant.text);
     this.#build ??= await context({
-      stdin: { contents: entryText(), resolveDir: this.#folder, loader: "ts", sourcefile: "attack-entry.ts" },
+      stdin: {
+        contents: entryText(this.#data.contract),
+        resolveDir: this.#folder,
+        loader: "ts",
+        sourcefile: "attack-entry.ts",
+      },
       absWorkingDir: this.#folder,
       bundle: true,
       write: false,
@@ -123,10 +114,15 @@ export class Threads {
   }
 }
 
-const entryText = (): string => {
+const entryText = ({ operations }: ContractJson): string => {
   const extension = import.meta.url.endsWith(".ts") ? "ts" : "js";
   const entry = fileURLToPath(new URL(`worker-entry.${extension}`, import.meta.url));
-  return `import handlers from "./execution.ts";\nimport { serve } from ${JSON.stringify(entry)};\nserve(handlers);\n`;
+  const isDerived = Object.values(operations).some(({ name, derived }) => derived && !isReserved(name));
+  return `import handlers from "./execution.ts";
+${isDerived ? 'import routines from "./acceptance.ts";' : "const routines = undefined;"}
+import { serve } from ${JSON.stringify(entry)};
+serve({ handlers, routines });
+`;
 };
 
 /** One thread with one set of handlers; started again when a job did not end or killed it. */

@@ -1,11 +1,11 @@
 /** The words of an attack on an application. Types only. */
 import type { AcceptanceOutcome, AcceptanceRecord } from "../../acceptance/record.ts";
+import type { ExecutionJob } from "./jobs.ts";
 
 /** A request, the objects as they stood, and what an honest server makes of it. */
 export interface HonestCase {
   readonly operation: string;
-  /** Objects that differ from the first state. */
-  readonly overlay: ReadonlyMap<string, unknown>;
+  readonly job: ExecutionJob;
   readonly record: AcceptanceRecord;
   /** What the acceptance test says about the honest work. */
   readonly outcome: AcceptanceOutcome;
@@ -76,6 +76,8 @@ export interface OperationReport {
   readonly operation: string;
   /** Requests with success, and with each refusal. */
   readonly cases: number;
+  /** Honest requests that were carried out and accepted. With none, the operation's `accept` was not attacked. */
+  readonly succeeded: number;
   readonly refusals: Readonly<Record<string, number>>;
   /** The handler threw. */
   readonly crashed: number;
@@ -104,6 +106,8 @@ export interface AttackReport {
   readonly version: number;
   readonly seed: number;
   readonly operations: readonly OperationReport[];
+  /** Operations that no request carried out: the other figures say nothing about them. */
+  readonly neverSucceeded: readonly string[];
   readonly behaviours: readonly BehaviourReport[];
   /** Null when the application's folder was not given. */
   readonly mutants: readonly MutantReport[] | null;

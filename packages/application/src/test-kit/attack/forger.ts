@@ -1,0 +1,83 @@
+/**
+ * Finishes a forged change the way a capable intruder would. Index writes and derived replies follow from the objects
+ * written, and the intruder has the code that computes them. Without that step the built-in checks would catch every
+ * forgery, and the application's own test would never be asked.
+ */
+import { viewOf } from "../../acceptance/acceptance-view.ts";
+import { derivedReply } from "../../acceptance/derived.ts";
+import type { AcceptanceApplication } from "../../acceptance/prepare-acceptance.ts";
+import type { AcceptanceRecord } from "../../acceptance/record.ts";
+import type { OperationContract } from "../../contract/contract-json.ts";
+import { deriveIndexWrites } from "../../data/index-writes.ts";
+import { isIndexObject } from "../../data/names.ts";
+import { factsOfTicket } from "../../data/request-facts.ts";
+import { resolveScope, type Scope } from "../../data/scope.ts";
+import { meantInput } from "../../rules/contract-readers.ts";
+import { harmOf } from "./judging.ts";
+import type { Forgery } from "./types.ts";
+
+export const withoutIndexes = (record: AcceptanceRecord): AcceptanceRecord => ({
+  ...record,
+  writes: record.writes.filter(({ object }) => !isIndexObject(object)),
+});
+
+export class Forger {
+  /** Undefined for an operation whose access list is plain templates: its forgeries need no finishing. */
+  readonly scope: Scope | undefined;
+  /** The honest record without what index maintenance read and wrote: what forgeries start from. */
+  readonly plain: AcceptanceRecord;
+  readonly #application: AcceptanceApplication;
+  readonly #operation: OperationContract;
+  readonly #read: (object: string) => unknown;
+  readonly #input: unknown;
+
+  constructor(
+    application: AcceptanceApplication,
+    operation: OperationContract,
+    honest: AcceptanceRecord,
+    read: (object: string) => unknown,
+  ) {
+    const { contract } = application;
+    this.#application = application;
+    this.#operation = operation;
+    this.#read = read;
+    this.#input = meantInput(contract, operation.name, honest.input);
+    const request = { contract, operation, input: this.#input };
+    const scope = operation.scoped ? resolveScope(request, factsOfTicket(honest), read) : undefined;
+    this.scope = scope?.kind === "scope" ? scope : undefined;
+    const inScope = new Set(this.scope?.reads);
+    const reads = honest.reads.filter(({ object }) => !isIndexObject(object) || inScope.has(object));
+    this.plain = withoutIndexes({ ...honest, reads });
+  }
+
+  finish({ record: given, what }: Forgery): Forgery {
+    if (!this.scope) return { record: given, what };
+    const record = withoutIndexes(given);
+    const isWrongState = record.reply.status === 200 && harmOf(this.plain, record) === "state";
+    return { record: this.#withIndexes(isWrongState ? this.#withDerivedReply(record) : record), what };
+  }
+
+  /** A state that cannot be indexed, such as a duplicate of a unique value, is sent as it is. */
+  #withIndexes(record: AcceptanceRecord): AcceptanceRecord {
+    const derived = deriveIndexWrites(this.#application.contract, record.writes, this.#read);
+    if (derived.kind === "failed") return record;
+    const named = new Set(record.reads.map(({ object }) => object));
+    const reads = derived.reads
+      .filter((object) => !named.has(object))
+      .map((object) => ({ object, value: this.#read(object) }));
+    const writes = derived.writes.map(({ object, value }) => ({ object, before: this.#read(object), after: value }));
+    return { ...record, reads: [...record.reads, ...reads], writes: [...record.writes, ...writes] };
+  }
+
+  #withDerivedReply(record: AcceptanceRecord): AcceptanceRecord {
+    if (!this.#operation.derived) return record;
+    const { contract, routines } = this.#application;
+    try {
+      const view = viewOf({ ...record, input: this.#input }, this.scope?.results);
+      return { ...record, reply: { status: 200, body: derivedReply(contract, routines.get(record.operation), view) } };
+    } catch {
+      // No reply follows from this state, so the honest one is as good as any.
+      return record;
+    }
+  }
+}

@@ -1,0 +1,60 @@
+/** One request on one state, as the attack gives it to the handlers, and the record that testers would make of the result. */
+import type { AcceptanceRecord } from "../../acceptance/record.ts";
+import type { ContractJson } from "../../contract/contract-json.ts";
+import type { OperationResult } from "../../execution/run-operation.ts";
+import { recordOfResult, storedBytes } from "../stored-state.ts";
+
+/** Values by object name. Every state is the contract's first objects with an overlay, in which null means deleted. */
+export type World = ReadonlyMap<string, unknown>;
+
+export interface ExecutionJob {
+  readonly operation: string;
+  /** As the regulator passes it on: without its secrets. */
+  readonly input: unknown;
+  readonly principal: string;
+  readonly now: number;
+  /** Also the seed of its ids. */
+  readonly requestId: string;
+  readonly overlay: World;
+}
+
+export type Execution =
+  | { readonly kind: "done"; readonly result: OperationResult }
+  | { readonly kind: "crashed"; readonly message: string }
+  /** Longer than the time limit. */
+  | { readonly kind: "hung" };
+
+/** Runs handlers somewhere. */
+export type Execute = (jobs: readonly ExecutionJob[]) => Promise<readonly Execution[]>;
+
+export const valueIn = (world: World, overlay: World, object: string): unknown =>
+  (overlay.has(object) ? overlay.get(object) : world.get(object)) ?? null;
+
+/** The objects that exist. */
+export const objectsIn = (world: World, overlay: World): World =>
+  new Map([...new Map([...world, ...overlay])].filter(([, value]) => value !== null));
+
+export const withWritesOf = (overlay: World, { writes }: AcceptanceRecord): World =>
+  writes.length === 0 ? overlay : new Map([...overlay, ...writes.map(({ object, after }) => [object, after] as const)]);
+
+/**
+ * The record that members would make of an execution: values before are the store's, whatever the execution saw. A text says
+ * why there is none: the handler failed, or an execution server would not commit its writes.
+ */
+export function recordOf(
+  contract: ContractJson,
+  world: World,
+  job: ExecutionJob,
+  execution: Execution | undefined,
+): AcceptanceRecord | string {
+  if (execution?.kind !== "done")
+    return execution?.kind === "crashed" ? execution.message : "the handler did not return";
+  const storedOf = (object: string): string | null =>
+    storedBytes(contract, object, valueIn(world, job.overlay, object));
+  const facts = { ...job, applicationVersion: "attack", seed: job.requestId };
+  try {
+    return recordOfResult(contract, facts, execution.result, storedOf);
+  } catch (error) {
+    return error instanceof Error ? error.message : String(error);
+  }
+}
