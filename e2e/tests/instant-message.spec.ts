@@ -6,15 +6,15 @@ import { openOtherAddress } from "../support/other-address.ts";
 import { expect, test } from "../support/test.ts";
 
 const ADA = "ada@localhost";
-const PASSWORD = "of a test";
+const PASSWORD = "grüße";
 const TEST_LIMIT_MS = 240_000;
 
 const setUpRow = (page: Page, name: string): Locator =>
-  page.getByRole("table", { name: "Set-up" }).getByRole("row").filter({ hasText: name });
+  page.getByRole("table", { name: "Settings" }).getByRole("row").filter({ hasText: name });
 
 async function nameConsole(page: Page, url: string): Promise<void> {
-  await page.getByRole("button", { name: "Change where links lead" }).click();
-  await page.getByLabel("Console address").fill(url);
+  await page.getByRole("button", { name: "Change the console address" }).click();
+  await page.getByRole("dialog").getByLabel("URL").fill(url);
   await page.getByRole("button", { name: "Save" }).click();
   await expect(page.getByRole("dialog")).toHaveCount(0);
 }
@@ -25,11 +25,11 @@ async function setUpXmpp(page: Page, server: string): Promise<void> {
   await dialog.getByLabel("Account").fill("redoubt@localhost");
   await dialog.getByLabel("Server").fill(server);
   await dialog.getByLabel("Password").fill("wrong");
-  await dialog.getByRole("button", { name: "Save and log in" }).click();
+  await dialog.getByRole("button", { name: "Save and connect" }).click();
   await expect(dialog.getByRole("alert")).toContainText("not-authorized");
   await dialog.getByLabel("Password").fill(PASSWORD);
-  await dialog.getByRole("button", { name: "Save and log in" }).click();
-  await expect(setUpRow(page, "XMPP account")).toContainText("Logged in");
+  await dialog.getByRole("button", { name: "Save and connect" }).click();
+  await expect(setUpRow(page, "XMPP account")).toContainText("Connected");
 }
 
 async function subscribe(page: Page, heard: readonly string[]): Promise<void> {
@@ -55,9 +55,9 @@ test("@long an instant message leads to the console where people use it, and ans
   try {
     await page.goto("/alerts");
     await waitUntilLive(page);
-    await expect(page.getByText("open on the cluster’s own machine only")).toBeVisible();
+    await expect(page.getByText("work only on the cluster’s own machine")).toBeVisible();
     await nameConsole(page, other.url);
-    await expect(setUpRow(page, "Links lead to")).toContainText(other.url);
+    await expect(setUpRow(page, "Console address")).toContainText(other.url);
     await setUpXmpp(page, server.server);
     await subscribe(page, heard);
 
@@ -84,7 +84,7 @@ test("@long an instant message leads to the console where people use it, and ans
 
     await page.getByRole("button", { name: `Remove ${ADA}` }).click();
     await nameConsole(page, "");
-    await expect(setUpRow(page, "Links lead to")).toContainText(run.console.url);
+    await expect(setUpRow(page, "Console address")).toContainText(run.console.url);
   } finally {
     await server.stop();
     other.close();

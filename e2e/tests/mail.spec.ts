@@ -1,8 +1,8 @@
 import { waitUntilLive } from "../support/log-in.mjs";
 import { openMailServer } from "../support/mail-server.ts";
-import { expect, test } from "../support/test.ts";
+import { expect, expectAccessible, test } from "../support/test.ts";
 
-const ADDRESS = "carol@example.org";
+const ADDRESS = "carol@localhost";
 
 test("@long an address gets its code by mail, then alerts, and ends them by the link in one without a log-in", async ({
   page,
@@ -14,11 +14,14 @@ test("@long an address gets its code by mail, then alerts, and ends them by the 
     await waitUntilLive(page);
     await page.getByRole("button", { name: "Set up the mail server" }).click();
     const dialog = page.getByRole("dialog");
-    await dialog.getByLabel("Security").selectOption("TLS if offered");
-    await dialog.getByLabel("Server").fill("127.0.0.1");
+    await dialog.getByLabel("Security").selectOption("Opportunistic TLS");
+    await dialog.getByLabel("Server", { exact: true }).fill("127.0.0.1");
     await dialog.getByLabel("Port").fill(String(server.port));
-    await dialog.getByLabel("Sender of the mails").fill("redoubt@example.org");
-    await dialog.getByRole("button", { name: "Save and log in" }).click();
+    await dialog.getByLabel("From address").fill("Redoubt <root@localhost>");
+    await expect(dialog.getByRole("option")).toHaveText(["STARTTLS", "Implicit TLS", "Opportunistic TLS", "None"]);
+    await dialog.getByText("Certificate options").click();
+    await expectAccessible(page, "the mail server");
+    await dialog.getByRole("button", { name: "Save and connect" }).click();
     await expect(dialog).toHaveCount(0);
 
     await page.getByLabel("E-mail address").fill(ADDRESS);

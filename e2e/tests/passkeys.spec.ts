@@ -42,7 +42,7 @@ test("a passkey opens the console, the password alone no longer does, a copied a
   await dialog.getByLabel("Name").fill("Telephone");
   await dialog.getByLabel("Your password").fill(`${password}!`);
   await dialog.getByRole("button", { name: "Add" }).click();
-  await expect(dialog.getByRole("alert")).toContainText("That is not your password.");
+  await expect(dialog.getByRole("alert")).toContainText("The password is incorrect.");
   await dialog.getByLabel("Your password").fill(password);
   await dialog.getByRole("button", { name: "Add" }).click();
   const row = page.getByRole("table", { name: "Your passkeys" }).getByRole("row", { name: /Telephone/ });
@@ -75,7 +75,7 @@ test("a passkey opens the console, the password alone no longer does, a copied a
   await logOut(page);
   await hold(copy);
   await page.getByRole("button", { name: "Use a passkey" }).click();
-  await expect(page.getByRole("alert").filter({ hasText: "does not fit" })).toBeVisible();
+  await expect(page.getByRole("alert").filter({ hasText: "could not be verified" })).toBeVisible();
   await hold(current);
   await page.getByRole("button", { name: "Use a passkey" }).click();
   await waitUntilLive(page);
@@ -87,6 +87,6 @@ test("a passkey opens the console, the password alone no longer does, a copied a
   await expect(row).toBeHidden();
   await logOut(page);
   await page.getByRole("button", { name: "Use a passkey" }).click();
-  await expect(page.getByRole("alert").filter({ hasText: "not known here" })).toBeVisible();
+  await expect(page.getByRole("alert").filter({ hasText: "not registered here" })).toBeVisible();
   await logIn(page, { url, email, password });
 });

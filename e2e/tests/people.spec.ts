@@ -14,7 +14,7 @@ async function invite(page: Page): Promise<string> {
   await dialog.getByLabel("Name").fill("Ines <b>bold</b>");
   await dialog.getByLabel("Role").selectOption("operator");
   await expectAccessible(page, "an invitation");
-  await dialog.getByRole("button", { name: "Make the link" }).click();
+  await dialog.getByRole("button", { name: "Create link" }).click();
   const made = page.getByRole("dialog", { name: `Link for ${EMAIL}` });
   const link = (await made.locator("code").textContent()) ?? "";
   await made.getByRole("button", { name: "Done" }).click();
@@ -24,10 +24,10 @@ async function invite(page: Page): Promise<string> {
 async function join(page: Page, link: string): Promise<void> {
   await page.goto(link);
   await page.getByLabel("New password").fill(PASSWORD);
-  await page.getByLabel("The same again").fill(`${PASSWORD}!`);
+  await page.getByLabel("Confirm password").fill(`${PASSWORD}!`);
   await page.getByRole("button", { name: "Set the password" }).click();
-  await expect(page.getByRole("alert").filter({ hasText: "not the same" })).toBeVisible();
-  await page.getByLabel("The same again").fill(PASSWORD);
+  await expect(page.getByRole("alert").filter({ hasText: "do not match" })).toBeVisible();
+  await page.getByLabel("Confirm password").fill(PASSWORD);
   await page.getByRole("button", { name: "Set the password" }).click();
   await page.getByRole("link", { name: "Log in" }).click();
 }
@@ -46,13 +46,13 @@ async function setUpSecondFactor(page: Page): Promise<{ key: string; recoveryCod
   await page.getByRole("button", { name: "Set up…" }).click();
   await dialog.getByLabel("Your password").fill(PASSWORD);
   await dialog.getByRole("button", { name: "Continue" }).click();
-  await expect(dialog.getByRole("img", { name: "Picture for the authenticator app" })).toBeVisible();
+  await expect(dialog.getByRole("img", { name: "QR code for the authenticator app" })).toBeVisible();
   await expectAccessible(page, "the set-up of a second factor");
   const key = ((await dialog.locator("code").textContent()) ?? "").replaceAll(" ", "");
   const recoveryCode = (await dialog.getByRole("listitem").first().textContent()) ?? "";
   await dialog.getByLabel("Code", { exact: true }).fill("000000");
   await dialog.getByRole("button", { name: "Turn on" }).click();
-  await expect(dialog.getByRole("alert")).toContainText("That code is not right");
+  await expect(dialog.getByRole("alert")).toContainText("That code is incorrect");
   await dialog.getByLabel("Code", { exact: true }).fill(oneTimeCode(key));
   await dialog.getByRole("button", { name: "Turn on" }).click();
   await expect(page.getByRole("button", { name: "Turn off…" })).toBeVisible();

@@ -41,7 +41,7 @@ async function planMaintenance(page: Page, node: string): Promise<void> {
 async function silence(page: Page, about: string): Promise<void> {
   await page.getByRole("button", { name: "Silence…" }).click();
   const dialog = page.getByRole("dialog");
-  await dialog.getByLabel("About").fill(about);
+  await dialog.getByLabel("Subject").fill(about);
   await dialog.getByLabel("Reason").fill("known");
   await dialog.getByRole("button", { name: "Silence" }).click();
   await expect(dialog).toHaveCount(0);
@@ -77,7 +77,7 @@ test("@long nobody is told of servers on a node that is worked on, nor of what i
     await page.getByRole("button", { name: `End the maintenance of ${worked.node}` }).click();
     await expect(page.getByText("No maintenance scheduled")).toBeVisible();
     await page.getByRole("button", { name: `End the silence about ${silenced.name}` }).click();
-    await expect(page.getByText("Nothing is silenced")).toBeVisible();
+    await expect(page.getByText("No active silences")).toBeVisible();
     await removeSubscription(run, subscriptionId);
   } finally {
     await receiver.close();

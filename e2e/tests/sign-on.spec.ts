@@ -17,16 +17,16 @@ async function setUp(page: Page, { issuer, client }: { issuer: string; client: {
   await dialog.getByLabel("Client ID").fill(client.clientId);
   await dialog.getByLabel("Client secret").fill("wrong");
   await dialog.getByRole("button", { name: "Test" }).click();
-  await expect(dialog.getByLabel("Client secret")).toHaveAccessibleDescription(/does not take this client/);
+  await expect(dialog.getByLabel("Client secret")).toHaveAccessibleDescription(/rejects this client/);
   await expectAccessible(page, "single sign-on");
   await dialog.getByLabel("Client secret").fill(client.secret);
   await dialog.getByLabel("Claim").fill("groups");
-  await dialog.getByLabel("Roles of the uninvited").fill("watch = operator");
-  await dialog.getByLabel("Its e-mail addresses count as verified").check();
+  await dialog.getByLabel("Role mapping").fill("watch = operator");
+  await dialog.getByLabel("Treat e-mail addresses as verified").check();
   await dialog.getByRole("button", { name: "Test" }).click();
-  await expect(dialog.getByText(`${issuer} knows this console.`)).toBeVisible();
+  await expect(dialog.getByText(`${issuer} accepts this client ID and secret.`)).toBeVisible();
   await dialog.getByRole("button", { name: "Save" }).click();
-  await expect(page.getByText(`People log in by ${issuer} as well.`)).toBeVisible();
+  await expect(page.getByText(`Users can log in with ${issuer}.`)).toBeVisible();
 }
 
 /** Somebody who has never been here. */
@@ -44,7 +44,11 @@ test("@long who logs in at an identity provider comes in with the role of a clai
   run,
 }) => {
   test.setTimeout(LIMIT_MS);
-  const provider = await startIdentityProvider(`${baseURL}/api/auth/single-sign-on/callback`, people);
+  const provider = await startIdentityProvider(
+    `${baseURL}/api/auth/single-sign-on/callback`,
+    people,
+    "client_secret_post",
+  );
   await page.goto("/people");
   await setUp(page, provider);
   const { value: shown } = await redoubtJson(run, ["people", "sign-on", "show"]);
@@ -59,13 +63,18 @@ test("@long who logs in at an identity provider comes in with the role of a clai
   await useSignOn(ada);
   await expect(ada.getByRole("heading", { name: "Nodes", level: 1 })).toBeVisible();
   await waitUntilLive(ada);
+  for (const path of ["/audit", "/people"]) {
+    await ada.goto(path);
+    await expect(ada.getByText("You do not have permission to view"), path).toBeVisible();
+  }
+  await expectAccessible(ada, "a page without permission");
   await ada.goto("/account");
   await expect(ada.getByText("have no password here")).toBeVisible();
   provider.visitor = "ben";
   const ben = await stranger(browser, baseURL);
   await ben.goto("/login");
   await useSignOn(ben);
-  await expect(ben.getByRole("alert").filter({ hasText: "you were not invited here" })).toBeVisible();
+  await expect(ben.getByRole("alert").filter({ hasText: "not been invited" })).toBeVisible();
 
   await page.reload();
   const row = page.getByRole("table", { name: "People" }).getByRole("row", { name: /ada@example\.org/ });
@@ -78,11 +87,11 @@ test("@long who logs in at an identity provider comes in with the role of a clai
   await expect(row).toContainText("disabled");
   await ada.goto("/login");
   await useSignOn(ada);
-  await expect(ada.getByRole("alert").filter({ hasText: "has disabled your log-in" })).toBeVisible();
+  await expect(ada.getByRole("alert").filter({ hasText: "Your account is disabled" })).toBeVisible();
 
   await page.getByRole("button", { name: "Change single sign-on…" }).click();
   await page.getByRole("dialog").getByRole("button", { name: "Remove" }).click();
-  await expect(page.getByText("People log in here only.")).toBeVisible();
+  await expect(page.getByText("Single sign-on is off.")).toBeVisible();
   await ada.goto("/login");
   await expect(ada.getByRole("link", { name: "Use single sign-on" })).toHaveCount(0);
   await ada.context().close();

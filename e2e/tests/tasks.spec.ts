@@ -144,7 +144,7 @@ const aboutOrder: Readonly<Record<string, Task>> = {
     await operator.press("Invite…");
     await operator.typeAtOnce("E-mail", "tilda@example.org");
     await operator.choose("Role", "operator");
-    await operator.pressInDialog("Make the link");
+    await operator.pressInDialog("Create link");
     await operator.pressInDialog("Copy link");
     await operator.page.keyboard.press("Escape");
     await expect(operator.row("People", "tilda@example.org")).toContainText("invited until");

@@ -18,9 +18,10 @@ const { privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
 /**
  * @param {string} callback the only address to which people are sent back
  * @param {Readonly<Record<string, Readonly<Record<string, unknown>>>>} people what is told of each
+ * @param {"client_secret_basic" | "client_secret_post"} [method] the only client authentication that it supports
  * @returns {Promise<IdentityProvider>}
  */
-export async function startIdentityProvider(callback, people) {
+export async function startIdentityProvider(callback, people, method = "client_secret_basic") {
   const http = createServer();
   http.listen(0, "127.0.0.1");
   await once(http, "listening");
@@ -30,8 +31,10 @@ export async function startIdentityProvider(callback, people) {
       {
         ...{ client_id: client.clientId, client_secret: client.secret, redirect_uris: [callback] },
         grant_types: ["authorization_code"],
+        token_endpoint_auth_method: method,
       },
     ],
+    clientAuthMethods: [method],
     claims: { openid: ["sub"], email: ["email", "email_verified"], profile: ["name", "groups"] },
     cookies: { keys: ["a key of this test"] },
     jwks: { keys: [/** @type {import("oidc-provider").JWK} */ (privateKey.export({ format: "jwk" }))] },

@@ -7,10 +7,11 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { pathToFileURL } from "node:url";
 import { migrateDeploy, migrationsDirectory } from "@redoubt/database/migrate";
 import { createLogger } from "./adapters/logging/index.ts";
 import { DatabaseKeeper } from "./adapters/postgres/index.ts";
-import { inheritedEnvironment, readServerEnvironment } from "./env.ts";
+import { inheritedEnvironment, readProxyEnvironment, readServerEnvironment } from "./env.ts";
 import { CONSOLE_ADMIN_FILE } from "./launch/prepare.ts";
 import { dataLayout } from "./runtime/data-layout.ts";
 import { externalDatabases } from "./runtime/databases.ts";
@@ -51,7 +52,10 @@ function firstAdministrator(): Record<string, string> {
 
 function runConsole(): void {
   const entry = join(import.meta.dirname, "..", "..", "console", ".next", "standalone", "apps", "console", "server.js");
-  child = spawn(process.execPath, [...engineFlags("console"), entry], {
+  const { http, https } = readProxyEnvironment();
+  const proxyFlags =
+    http || https ? ["--import", pathToFileURL(join(import.meta.dirname, "console-proxy.js")).href] : [];
+  child = spawn(process.execPath, [...engineFlags("console"), ...proxyFlags, entry], {
     stdio: ["ignore", "inherit", "inherit"],
     env: {
       ...inheritedEnvironment(),

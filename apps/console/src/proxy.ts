@@ -9,6 +9,7 @@ import { type NextRequest, NextResponse } from "next/server";
 import { managerToken } from "./server/auth";
 import { contentSecurityPolicy } from "./server/content-security-policy";
 import { consoleOrigins, managerUrl } from "./server/endpoints";
+import { wrongOriginSentence } from "./text/wrong-origin";
 
 /** Read by whoever sends people to the log-in (server/session.ts). */
 const PAGE_HEADER = "x-page";
@@ -26,9 +27,8 @@ export async function proxy(request: NextRequest): Promise<NextResponse> {
   // What was kept of a server, as a file.
   if (pathname.startsWith("/isolated/")) return toManager(request, pathname);
   // A call with an API token uses no cookie, so its origin does not matter.
-  if (pathname.startsWith(trpcPrefix) && apiTokenOf(request) === null && !(await isOurs(request))) {
-    return NextResponse.json({ error: "Changes are taken from the console's own pages only." }, { status: 403 });
-  }
+  if (pathname.startsWith(trpcPrefix) && apiTokenOf(request) === null && !(await isOurs(request)))
+    return refusal(403, wrongOriginSentence);
   if (pathname.startsWith(trpcPrefix)) return toManager(request, `/trpc/${pathname.slice(trpcPrefix.length)}${search}`);
   return page(request);
 }
@@ -41,22 +41,29 @@ async function isOurs(request: NextRequest): Promise<boolean> {
   return origin !== null && type === "application/json" && (await consoleOrigins()).includes(origin);
 }
 
+/** In the form of the manager's own errors, so that pages show the sentence. */
+function refusal(httpStatus: 403 | 503, message: string): NextResponse {
+  const [code, name] = httpStatus === 403 ? [-32003, "FORBIDDEN"] : [-32603, "SERVICE_UNAVAILABLE"];
+  const error = { json: { message, code, data: { code: name, httpStatus, fields: [] } } };
+  return NextResponse.json({ error }, { status: httpStatus });
+}
+
 const apiTokenOf = (request: NextRequest): string | null =>
   /^Bearer (rat_\S+)$/.exec(request.headers.get("authorization") ?? "")?.[1] ?? null;
 
 async function toManager(request: NextRequest, path: string): Promise<NextResponse> {
   const [url, token] = await Promise.all([
     managerUrl(),
-    apiTokenOf(request) ?? managerToken(request.headers).catch(() => null),
+    apiTokenOf(request) ?? managerToken(request.headers).catch(() => undefined),
   ]);
   const isUpgrade = request.headers.get("upgrade")?.toLowerCase() === "websocket";
-  if (url === null && !isUpgrade) {
-    return NextResponse.json({ error: "The configuration manager has no primary at the moment." }, { status: 503 });
-  }
+  if (url === null && !isUpgrade) return refusal(503, "The configuration manager has no primary at the moment.");
+  if (token === undefined && path.startsWith("/trpc/"))
+    return refusal(503, "Your session cannot be checked: the log-in database is unavailable.");
   const headers = new Headers(request.headers);
   headers.delete("cookie");
   headers.delete("authorization");
-  if (token !== null) headers.set("authorization", `Bearer ${token}`);
+  if (token) headers.set("authorization", `Bearer ${token}`);
   return NextResponse.rewrite(new URL(path, url ?? nowhere), { request: { headers } });
 }
 

@@ -34,6 +34,7 @@ export * from "./retry-after.ts";
 export * from "./roles.ts";
 export * from "./shell-word.ts";
 export * from "./single-sign-on.ts";
+export * from "./token-request.ts";
 export * from "./stored-value.ts";
 export * from "./trim-oldest.ts";
 export * from "./wire/messages.ts";

@@ -3,6 +3,7 @@ import { type Role, roles } from "@redoubt/shared";
 import { Argument, type Command, Option } from "commander";
 import { type Administration, administer } from "../administration.ts";
 import { note, print, printJson, printTable } from "../output.ts";
+import { registerConsoleAddress } from "./console-address.ts";
 import { type CommonOptions, duration, withCommonOptions } from "./shared-options.ts";
 import { registerSignOn } from "./sign-on.ts";
 
@@ -23,6 +24,7 @@ export function registerPeople(program: Command): void {
   );
   registerLinks(people);
   registerSignOn(people);
+  registerConsoleAddress(people);
   registerAccess(people);
 }
 

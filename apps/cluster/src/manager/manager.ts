@@ -177,6 +177,7 @@ export class Manager {
       database,
       localUrl: `http://127.0.0.1:${ports.console}`,
       file: layout.consoleUrl,
+      clientProxies: cluster.door?.trustedProxies ?? [],
     });
     this.alerts = new Alerts({
       ...{ database, feed, log, incidents, webhookKey, clusterName: cluster.name },

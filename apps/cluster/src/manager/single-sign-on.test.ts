@@ -5,6 +5,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
+import { startIdentityProvider } from "../../../../tooling/test/identity-provider.mjs";
 import { SingleSignOnDesk } from "./single-sign-on.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "redoubt-sign-on-"));
@@ -62,7 +63,7 @@ test("settings are kept for their owner alone, the secret is never shown, and st
 
 test("a test says which field the provider does not take", async () => {
   const given = { issuer, clientId: "redoubt", secret: "right" };
-  expect(await desk.test(given)).toEqual({ sentence: `${issuer} knows this console.` });
+  expect(await desk.test(given)).toEqual({ sentence: `${issuer} accepts this client ID and secret.` });
   await expect(desk.test({ ...given, secret: "wrong" })).rejects.toMatchObject({ field: "secret" });
   await expect(desk.test({ ...given, issuer: `${issuer}/nowhere` })).rejects.toMatchObject({
     ...{ field: "issuer", message: "no OpenID provider is there (status 404)" },
@@ -76,3 +77,13 @@ test("a test says which field the provider does not take", async () => {
   described = { hello: "world" };
   await expect(desk.test(given)).rejects.toMatchObject({ field: "issuer" });
 });
+
+test.each(["client_secret_basic", "client_secret_post"] as const)(
+  "a test passes at a provider that supports only %s, and only with the right secret",
+  async (method) => {
+    const { issuer: real, client, stop } = await startIdentityProvider(desk.show().callback, {}, method);
+    await expect(desk.test({ issuer: real, ...client })).resolves.toBeDefined();
+    await expect(desk.test({ issuer: real, ...client, secret: "wrong" })).rejects.toMatchObject({ field: "secret" });
+    stop();
+  },
+);

@@ -1,24 +1,29 @@
 /** The identity provider that people log in with: kept for the console among the secrets, and asked whether it would take us. */
 import { join } from "node:path";
 import {
-  beginningOf,
   inert,
+  isClientRejected,
+  requestToken,
   SINGLE_SIGN_ON_CALLBACK,
   SINGLE_SIGN_ON_FILE,
   type SingleSignOnSettings,
   singleSignOnSchema,
+  type TokenAnswer,
 } from "@redoubt/shared";
 import { z } from "zod";
+import { failureOf, requestOutbound } from "../adapters/webhook/index.ts";
 import { AdministrationError, type NewSingleSignOn, type SingleSignOn } from "../administration/index.ts";
 import { SecretSettings } from "./senders/secret-settings.ts";
 
 const ANSWER_MS = 5_000;
 const ANSWER_BYTES_MAX = 256 * 1024;
 const metadataSchema = z.object({
-  issuer: z.string(),
+  issuer: z.url(),
   authorization_endpoint: z.url(),
   token_endpoint: z.url(),
   jwks_uri: z.url(),
+  userinfo_endpoint: z.url().optional(),
+  token_endpoint_auth_methods_supported: z.array(z.string()).optional(),
 });
 
 export interface SingleSignOnParts {
@@ -52,19 +57,23 @@ export class SingleSignOnDesk {
 
   /** Whether the provider is one, and knows us by this name and secret. Refuses naming the field at fault. */
   async test(given: NewSingleSignOn): Promise<{ sentence: string }> {
-    const { issuer, clientId, secret } = this.#whole(given);
-    const { token_endpoint } = await this.#describe(issuer);
-    const basic = Buffer.from(`${encodeURIComponent(clientId)}:${encodeURIComponent(secret)}`).toString("base64");
-    const body = new URLSearchParams({
-      ...{ grant_type: "authorization_code", code: "a-test", code_verifier: "a".repeat(43) },
+    const client = this.#whole(given);
+    const { token_endpoint, token_endpoint_auth_methods_supported: methods } = await this.#describe(client.issuer);
+    const grant = new URLSearchParams({
+      grant_type: "authorization_code",
+      code: "a-test",
+      code_verifier: "a".repeat(43),
       redirect_uri: this.show().callback,
+    }).toString();
+    const answer = await requestToken({ client, methods, grant }, (headers, body) =>
+      ask(token_endpoint, { headers, body }),
+    ).catch((error: unknown) => {
+      throw invalid("issuer", failureOf(error));
     });
-    const headers = { authorization: `Basic ${basic}` };
-    const { status, text } = await ask(token_endpoint, { method: "POST", headers, body });
-    // A provider that knows the client goes on to the code, which is none.
-    if (/"invalid_grant"/.test(text)) return { sentence: `${issuer} knows this console.` };
-    if (status === 401 || /"invalid_client"|"unauthorized_client"/.test(text))
-      throw invalid("secret", "the provider does not take this client with this secret");
+    const { status, text } = answer;
+    if (isClientRejected(answer)) throw invalid("secret", "the provider rejects this client ID and secret");
+    // A provider that accepts the client goes on to the code, which is made up.
+    if (/"invalid_grant"/.test(text)) return { sentence: `${client.issuer} accepts this client ID and secret.` };
     throw invalid("issuer", `its token endpoint answers ${status}: ${text.slice(0, 200)}`);
   }
 
@@ -73,12 +82,15 @@ export class SingleSignOnDesk {
     if (status !== 200) throw invalid("issuer", `no OpenID provider is there (status ${status})`);
     const metadata = metadataSchema.safeParse(parsed(text));
     if (!metadata.success) throw invalid("issuer", "what answers there does not describe an OpenID provider");
-    if (metadata.data.issuer !== issuer)
+    // Compared as at a log-in, where a bare host name may have a trailing slash or not.
+    if (new URL(metadata.data.issuer).href !== new URL(issuer).href)
       throw invalid("issuer", `the provider there calls itself ${metadata.data.issuer}`);
     const { protocol } = new URL(issuer);
-    // The secret goes there.
-    if (!metadata.data.token_endpoint.startsWith(protocol))
-      throw invalid("issuer", `its token endpoint is ${metadata.data.token_endpoint}, expected ${protocol}//`);
+    // A log-in uses them all, and the secret goes to the token endpoint.
+    for (const name of ["authorization_endpoint", "token_endpoint", "jwks_uri", "userinfo_endpoint"] as const) {
+      const endpoint = metadata.data[name] ?? issuer;
+      if (!endpoint.startsWith(protocol)) throw invalid("issuer", `its ${name} is ${endpoint}, expected ${protocol}//`);
+    }
     return metadata.data;
   }
 
@@ -94,13 +106,12 @@ export class SingleSignOnDesk {
 /** Some of a sentence may be the provider's. */
 const invalid = (field: string, sentence: string) => new AdministrationError("invalid", inert(sentence), field);
 
-async function ask(url: string, init: RequestInit = {}): Promise<{ status: number; text: string }> {
+async function ask(url: string, post?: { headers: Record<string, string>; body: string }): Promise<TokenAnswer> {
   try {
-    const response = await fetch(url, { ...init, redirect: "manual", signal: AbortSignal.timeout(ANSWER_MS) });
-    return { status: response.status, text: await beginningOf(response, ANSWER_BYTES_MAX) };
+    const request = { url, method: post ? "POST" : "GET", headers: { accept: "application/json" }, ...post } as const;
+    return await requestOutbound(request, { timeoutMs: ANSWER_MS, bytesMax: ANSWER_BYTES_MAX });
   } catch (error) {
-    const { cause, message } = error as { readonly cause?: { readonly message?: string }; readonly message: string };
-    throw invalid("issuer", `${new URL(url).host} does not answer: ${cause?.message || message}`);
+    throw invalid("issuer", `${new URL(url).host} cannot be reached: ${failureOf(error)}`);
   }
 }
 

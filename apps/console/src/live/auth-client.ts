@@ -2,6 +2,7 @@
 import { passkeyClient } from "@better-auth/passkey/client";
 import { createAuthClient } from "better-auth/client";
 import { twoFactorClient } from "better-auth/client/plugins";
+import { wrongOriginSentence } from "../text/wrong-origin";
 
 export const authClient = createAuthClient({ plugins: [twoFactorClient(), passkeyClient()] });
 
@@ -11,19 +12,24 @@ interface AuthFailure {
 }
 
 const sentences: Readonly<Record<string, string>> = {
-  INVALID_PASSWORD: "That is not your password.",
-  INVALID_CODE: "That code is not right, or too old. Type the one that is shown now.",
-  INVALID_BACKUP_CODE: "That is none of your unused recovery codes.",
-  INVALID_TOKEN: "This link was used already, is too old, or was replaced. Ask an administrator for a new one.",
-  INVALID_TWO_FACTOR_COOKIE: "That took too long. Start again with your password.",
+  INVALID_ORIGIN: wrongOriginSentence,
+  MISSING_OR_NULL_ORIGIN: "The request has no Origin header. A proxy in front of the console may be removing it.",
+  BANNED_USER: "Your account is disabled. Ask an administrator.",
+  INVALID_EMAIL: "Enter a valid e-mail address.",
+  SESSION_NOT_FRESH: "This needs a recent log-in. Log out and log in again.",
+  INVALID_PASSWORD: "The password is incorrect.",
+  INVALID_CODE: "That code is incorrect or has expired. Enter the current one.",
+  INVALID_BACKUP_CODE: "That recovery code is incorrect or has been used.",
+  INVALID_TOKEN: "This link has been used, has expired or was replaced. Ask an administrator for a new one.",
+  INVALID_TWO_FACTOR_COOKIE: "The log-in timed out. Start again with your password.",
   TOO_MANY_ATTEMPTS_REQUEST_NEW_CODE: "Too many wrong codes. Start again with your password.",
-  ACCOUNT_TEMPORARILY_LOCKED: "Too many wrong codes. Wait a quarter of an hour, or use another way in.",
+  ACCOUNT_TEMPORARILY_LOCKED: "Too many wrong codes. Wait 15 minutes, or use another log-in method.",
   PASSWORD_TOO_SHORT: "That password is too short.",
-  PASSKEY_NOT_FOUND: "This passkey is not known here, or not any more. Use another, or your password.",
-  AUTHENTICATION_FAILED: "This passkey does not fit what is known of it. Use another, and ask an administrator.",
-  PASSWORD_FIRST: "This key asks for no PIN: give your password first.",
-  ERROR_INVALID_DOMAIN: "Passkeys need an address with a name. On this machine, open the console at localhost.",
-  ERROR_AUTHENTICATOR_PREVIOUSLY_REGISTERED: "This device has a passkey of yours already.",
+  PASSKEY_NOT_FOUND: "This passkey is not registered here. Use another one, or your password.",
+  AUTHENTICATION_FAILED: "This passkey could not be verified. Use another one, and notify an administrator.",
+  PASSWORD_FIRST: "This key has no PIN. Enter your password first.",
+  ERROR_INVALID_DOMAIN: "Passkeys need a host name. On this machine, open the console at localhost.",
+  ERROR_AUTHENTICATOR_PREVIOUSLY_REGISTERED: "This device already has a passkey for your account.",
   ERROR_CEREMONY_ABORTED: "No passkey was used.",
   AUTH_CANCELLED: "No passkey was used.",
   ERROR_PASSTHROUGH_SEE_CAUSE_PROPERTY: "No passkey was used.",
@@ -36,7 +42,8 @@ export function authSentence({ status, code }: AuthFailure): string {
   if (known !== undefined) return known;
   if (status === 401) return "Your session has ended. Log in again.";
   if (status === 429) return "Too many attempts. Wait a minute, then try again.";
-  return "The log-in service does not answer at the moment; the cluster itself is not affected.";
+  if (status >= 400 && status < 500) return `The log-in service rejected the request (${code ?? status}).`;
+  return "The log-in service is unavailable; the cluster itself is not affected.";
 }
 
 /** Null when it went well, else the sentence. */

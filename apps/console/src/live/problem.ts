@@ -6,6 +6,10 @@ export interface Problem {
   sentence: string;
   /** What was asked for does not exist: asking again will not help. */
   isMissing: boolean;
+  /** The role lacks the permission: neither will waiting. */
+  isForbidden: boolean;
+  /** The manager gave no answer, so the page recovers by itself. */
+  isTemporary: boolean;
   /** Per input field, for forms. */
   fields: Record<string, string>;
 }
@@ -14,10 +18,18 @@ export function problemOf(error: unknown): Problem {
   if (error instanceof TRPCClientError) {
     const known = error as TRPCClientError<AdministrationRouter>;
     const fields = Object.fromEntries((known.data?.fields ?? []).map(({ field, expected }) => [field, expected]));
-    const isMissing = known.data?.code === "NOT_FOUND";
-    if (known.data?.code === "UNAUTHORIZED")
-      return { sentence: "Your session has ended. Log in again.", isMissing, fields };
-    if (known.data !== undefined && known.data !== null) return { sentence: known.message, isMissing, fields };
+    const code = known.data?.code;
+    const sentence = code === "UNAUTHORIZED" ? "Your session has ended. Log in again." : known.message;
+    if (code !== undefined) {
+      const isTemporary = code === "SERVICE_UNAVAILABLE";
+      return { sentence, isMissing: code === "NOT_FOUND", isForbidden: code === "FORBIDDEN", isTemporary, fields };
+    }
   }
-  return { sentence: "The configuration manager cannot be reached.", isMissing: false, fields: {} };
+  return {
+    sentence: "The configuration manager cannot be reached.",
+    isMissing: false,
+    isForbidden: false,
+    isTemporary: true,
+    fields: {},
+  };
 }

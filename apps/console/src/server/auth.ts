@@ -13,8 +13,9 @@ import { jwt } from "better-auth/plugins/jwt";
 import { twoFactor } from "better-auth/plugins/two-factor";
 import { environment } from "../env";
 import { minPasswordLength } from "../text/password";
-import { consoleOrigins, publicAddress, singleSignOnSettings } from "./endpoints";
+import { consoleOrigins, publicAddress, singleSignOnSettings, trustedProxies } from "./endpoints";
 import { FailureGuard } from "./failure-guard";
+import { fromClient, hostOf } from "./forwarded";
 import { logInAudit, recordChosenPassword, recordStopped } from "./log-in-audit";
 import { passkeys } from "./passkeys";
 import { accessControl, people } from "./roles";
@@ -133,9 +134,15 @@ export function auth(address = environment().BETTER_AUTH_URL): Auth {
 }
 
 /** Answers a call of the log-in service. */
-export async function answerLogIn(request: Request): Promise<Response> {
-  const host = request.headers.get("x-forwarded-host") ?? request.headers.get("host");
-  const { handler, records } = auth((await consoleOrigins()).find((origin) => new URL(origin).host === host));
+export async function answerLogIn(received: Request): Promise<Response> {
+  const request = fromClient(received, await trustedProxies());
+  const { headers } = request;
+  const origins = await consoleOrigins();
+  // An inner proxy may replace the host with its own, but not the origin.
+  const address =
+    origins.find((origin) => origin === headers.get("origin")) ??
+    origins.find((origin) => new URL(origin).host === hostOf(headers));
+  const { handler, records } = auth(address);
   const response = await handler(request);
   await recordStopped(records, request, response);
   return withCookiesFor(request, response);

@@ -27,6 +27,12 @@ export async function managerUrl(): Promise<string | null> {
 const givenAddress = (): Promise<string> =>
   readFile(join(dirname(environment().REDOUBT_ENDPOINTS), "console-url"), "utf8").catch(() => "");
 
+/** Addresses and networks of the proxies whose X-Forwarded-For is trusted. */
+export async function trustedProxies(): Promise<string[]> {
+  const file = join(dirname(environment().REDOUBT_ENDPOINTS), "console-proxies");
+  return (await readFile(file, "utf8").catch(() => "")).split("\n").filter((line) => line !== "");
+}
+
 /** Where people may log in from. */
 export async function consoleOrigins(): Promise<string[]> {
   const own = ownOrigins(environment().BETTER_AUTH_URL);

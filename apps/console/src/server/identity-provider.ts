@@ -2,7 +2,7 @@
  * The identity provider that an administrator has set up: OpenID Connect's authorization code with PKCE, state and nonce. It is asked
  * for nothing else, within limits of time and size, and what it says of a person is text like any other.
  */
-import { beginningOf, inert, type SingleSignOnSettings } from "@redoubt/shared";
+import { beginningOf, inert, isClientRejected, requestToken, type SingleSignOnSettings } from "@redoubt/shared";
 import * as openId from "openid-client";
 import { z } from "zod";
 
@@ -88,8 +88,6 @@ export const isRefusal = (error: unknown): boolean => error instanceof openId.Au
 
 /** Why it failed, down to the cause: an administrator reads it in the audit log. */
 export function causesOf(error: unknown): string {
-  if (error instanceof openId.WWWAuthenticateChallengeError)
-    return "the provider does not take this client with this secret";
   const said: string[] = [];
   for (let each = error; each instanceof Error && said.length < 5; each = each.cause) {
     const code = "error" in each ? ` (${each.error})` : "";
@@ -98,13 +96,27 @@ export function causesOf(error: unknown): string {
   return said.length === 0 ? String(error) : [...new Set(said)].join(": ");
 }
 
-function describe({ issuer, clientId, secret }: SingleSignOnSettings): Promise<openId.Configuration> {
-  return openId.discovery(new URL(issuer), clientId, undefined, openId.ClientSecretBasic(secret), {
+async function describe(client: SingleSignOnSettings): Promise<openId.Configuration> {
+  const { issuer, clientId } = client;
+  // The client is authenticated below, by the code that the test of the settings uses too.
+  const configuration = await openId.discovery(new URL(issuer), clientId, undefined, () => undefined, {
     // Only on this machine, as the settings demand.
     execute: issuer.startsWith("http:") ? [openId.allowInsecureRequests] : [],
     timeout: ANSWER_SECONDS,
     [openId.customFetch]: ask,
   });
+  const methods = configuration.serverMetadata().token_endpoint_auth_methods_supported;
+  configuration[openId.customFetch] = async (url, options) => {
+    // The token request is the only POST of a log-in.
+    if (options.method !== "POST") return ask(url, options);
+    const answer = await requestToken({ client, methods, grant: String(options.body) }, async (headers, body) => {
+      const response = await ask(url, { ...options, headers: { ...options.headers, ...headers }, body });
+      return { status: response.status, text: await response.text() };
+    });
+    if (isClientRejected(answer)) throw new Error("the provider rejects this client ID and secret");
+    return new Response(answer.text, { status: answer.status, headers: { "content-type": "application/json" } });
+  };
+  return configuration;
 }
 
 const ask: openId.CustomFetch = async (url, options) => {

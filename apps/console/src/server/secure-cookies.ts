@@ -1,6 +1,8 @@
+import { firstForwarded } from "./forwarded";
+
 /** Whoever logs in over https, through a proxy in front of this console, gets cookies that never leave in clear. */
 export function withCookiesFor({ headers }: Request, response: Response): Response {
-  const isSecure = headers.get("x-forwarded-proto") === "https" || headers.get("origin")?.startsWith("https:");
+  const isSecure = firstForwarded(headers, "proto") === "https" || headers.get("origin")?.startsWith("https:");
   const cookies = response.headers.getSetCookie();
   if (!isSecure || cookies.length === 0) return response;
   response.headers.delete("set-cookie");

@@ -151,11 +151,22 @@ test("an answer of another log-in and a wrong secret let nobody in", async () =>
   expect(await visit(`${callback}?code=stolen&state=x`, new Map())).toBe(`${address}/login?problem=late`);
   settings = { issuer: provider.issuer, ...provider.client, secret: "another" };
   expect(await logIn("ada")).toBe("/login?problem=provider");
-  expect(told.at(-1)).toBe("single sign-on: the provider does not take this client with this secret");
+  expect(told.at(-1)).toContain("the provider rejects this client ID and secret");
   settings = undefined;
   expect(await logIn("ada")).toBe("/login?problem=provider");
   expect(told.at(-1)).toBe("single sign-on: it is not set up");
   expect(told.filter((sentence) => sentence.startsWith("ada"))).toEqual([]);
+});
+
+test("a provider that supports only client_secret_post lets people in", async () => {
+  await invite("ada@example.org");
+  const usual = provider;
+  provider = await startIdentityProvider(callback, people, "client_secret_post");
+  settings = { issuer: provider.issuer, ...provider.client };
+  const page = await logIn("ada");
+  provider.stop();
+  provider = usual;
+  expect(page).toBe("/audit");
 });
 
 test("a provider that never comes to an end is not listened to for ever", async () => {

@@ -8,6 +8,7 @@ import { APIError, createAuthEndpoint } from "better-auth/api";
 import { setSessionCookie } from "better-auth/cookies";
 import { z } from "zod";
 import { pageAfterLogIn } from "./after-log-in";
+import { hostOf } from "./forwarded";
 import {
   beginningSchema,
   causesOf,
@@ -114,9 +115,6 @@ export function singleSignOn({ settings, address, records }: SingleSignOnParts) 
     endpoints: { beginSingleSignOn: begin, endSingleSignOn: end },
   } satisfies BetterAuthPlugin;
 }
-
-/** Behind a proxy the request itself names another host. */
-const hostOf = (headers: Headers | undefined) => headers?.get("x-forwarded-host") ?? headers?.get("host");
 
 function refusalOf(error: unknown): { problem: SignOnProblem; sentence: string } {
   if (error instanceof Refused) return { problem: error.problem, sentence: error.message };

@@ -14,11 +14,13 @@ export interface UnavailableProps {
 
 export function Unavailable({ error, what, children }: UnavailableProps) {
   if (error === null || error === undefined) return <Banner tone="idle" title={`Loading ${what}…`} />;
-  const { sentence, isMissing } = problemOf(error);
+  const { sentence, isMissing, isForbidden, isTemporary } = problemOf(error);
   if (isMissing) return <Empty title={sentence}>{children}</Empty>;
+  if (isForbidden) return <Empty title={`You do not have permission to view ${what}`}>{sentence}</Empty>;
   return (
     <Banner tone="bad" title={sentence} urgent>
-      {what.charAt(0).toUpperCase() + what.slice(1)} cannot be shown now. It appears by itself once the manager answers.
+      {what.charAt(0).toUpperCase() + what.slice(1)} cannot be shown.
+      {isTemporary && " This page retries automatically."}
     </Banner>
   );
 }

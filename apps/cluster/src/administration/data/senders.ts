@@ -4,6 +4,8 @@ export interface ConsoleReach {
   url: string;
   /** Only people on the cluster's machine get there. */
   isLocal: boolean;
+  /** Addresses and networks of proxies in front of the console whose X-Forwarded-For is trusted. */
+  trustedProxies: string[];
   /** Why the cluster does not reach its console there; null: it does. */
   problem: string | null;
 }

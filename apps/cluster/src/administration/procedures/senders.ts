@@ -12,12 +12,18 @@ const isOrigin = (url: string): boolean => {
   const { username, password, pathname, search, hash } = new URL(url);
   return `${username}${password}${search}${hash}` === "" && pathname === "/";
 };
+const networkInput = z.union([z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()], {
+  error: "expected an address or a network, such as 10.0.0.1 or 10.0.0.0/8",
+});
+/** What is left out stays as it is. */
 const consoleInput = z.object({
   url: z
     .url({ protocol: /^https?$/, error: "expected an address such as https://redoubt.example.org" })
     .max(300)
     .refine((url) => !URL.canParse(url) || isOrigin(url), "expected an address without path, query or password")
-    .nullable(),
+    .nullable()
+    .optional(),
+  trustedProxies: z.array(networkInput).max(100, "expected at most 100 proxies").optional(),
 });
 
 const passwordInput = z.string().min(1).max(1_000, "expected at most 1000 characters").optional();
@@ -45,9 +51,9 @@ const xmppInput = z.object({
 
 export const senderProcedures = router({
   console: read("metadata.read").query(({ ctx }) => ctx.port.consoleAddress.show()),
-  nameConsole: change("alert.configure", consoleInput, ({ url }) => ({ subject: url ?? "this machine" })).mutation(
-    ({ ctx, input }) => ctx.port.consoleAddress.set(input.url, ctx.actor),
-  ),
+  nameConsole: change("alert.configure", consoleInput, ({ url }) => ({
+    subject: url === undefined ? "trusted proxies" : (url ?? "this machine"),
+  })).mutation(({ ctx, input }) => ctx.port.consoleAddress.set(input.url, ctx.actor, input.trustedProxies)),
   show: read("metadata.read").query(({ ctx }) => ctx.port.senders.show()),
   setMail: change("alert.configure", mailInput.nullable(), (server) => ({
     subject: server?.host ?? "no mail server",

@@ -5,12 +5,14 @@
  */
 import { randomUUID } from "node:crypto";
 import { mkdirSync, renameSync, writeFileSync } from "node:fs";
-import { dirname } from "node:path";
+import { dirname, join } from "node:path";
 import type { ManagerOpening } from "@redoubt/database";
+import { failureOf, requestOutbound } from "../../adapters/webhook/index.ts";
 import type { Actor, ConsoleReach } from "../../administration/index.ts";
 import type { ManagerDatabase } from "../database.ts";
 
 const SETTING = "console.address";
+const PROXIES_SETTING = "console.trustedProxies";
 const ANSWER_MS = 5_000;
 /** So long a finding holds: pages ask whenever somebody looks. */
 const KNOWN_MS = 30_000;
@@ -22,6 +24,8 @@ export interface ConsoleAddressParts {
   readonly localUrl: string;
   /** Read by the console for every log-in. */
   readonly file: string;
+  /** Proxies that are trusted in front of the client API are trusted in front of the console too. */
+  readonly clientProxies?: readonly string[];
 }
 
 export class ConsoleAddress {
@@ -29,6 +33,7 @@ export class ConsoleAddress {
   /** Questions to ourselves that are under way. */
   readonly #asked = new Set<string>();
   #named: string | null = null;
+  #proxies: string[] = [];
   #found: { readonly url: string; readonly untilMs: number; readonly problem: Promise<string | null> } | undefined;
 
   constructor(parts: ConsoleAddressParts) {
@@ -38,6 +43,8 @@ export class ConsoleAddress {
   open({ settings }: Pick<ManagerOpening, "settings">): void {
     const named = settings.get(SETTING);
     this.#name(typeof named === "string" ? named : null);
+    const proxies = settings.get(PROXIES_SETTING);
+    this.#trust(Array.isArray(proxies) ? proxies.map(String) : []);
   }
 
   get url(): string {
@@ -49,11 +56,18 @@ export class ConsoleAddress {
     return this.#named === null ? [] : [this.#named];
   }
 
-  /** `null`: back to this machine's own. */
-  async set(url: string | null, { name }: Actor): Promise<ConsoleReach> {
-    const origin = url === null ? null : new URL(url).origin;
-    await this.#parts.database.answering((store) => store.settings.set(SETTING, origin, name, new Date()));
-    this.#name(origin);
+  /** @param url null: back to this machine's own; undefined: unchanged */
+  async set(url: string | null | undefined, { name }: Actor, proxies?: string[]): Promise<ConsoleReach> {
+    const { database } = this.#parts;
+    if (url !== undefined) {
+      const origin = url === null ? null : new URL(url).origin;
+      await database.answering((store) => store.settings.set(SETTING, origin, name, new Date()));
+      this.#name(origin);
+    }
+    if (proxies !== undefined) {
+      await database.answering((store) => store.settings.set(PROXIES_SETTING, proxies, name, new Date()));
+      this.#trust(proxies);
+    }
     this.#found = undefined;
     return this.show();
   }
@@ -63,7 +77,8 @@ export class ConsoleAddress {
     const now = Date.now();
     if (this.#found?.url !== url || this.#found.untilMs < now)
       this.#found = { url, untilMs: now + KNOWN_MS, problem: this.#ask(url) };
-    return { url, isLocal: LOOPBACK.test(new URL(url).hostname), problem: await this.#found.problem };
+    const isLocal = LOOPBACK.test(new URL(url).hostname);
+    return { url, isLocal, trustedProxies: this.#proxies, problem: await this.#found.problem };
   }
 
   /** A question came in through the console. */
@@ -76,24 +91,30 @@ export class ConsoleAddress {
     const question = randomUUID();
     this.#asked.add(question);
     try {
-      const { status } = await fetch(`${url}/reached?by=${question}`, {
-        redirect: "manual",
-        signal: AbortSignal.timeout(ANSWER_MS),
-      });
+      const request = { url: `${url}/reached?by=${question}`, method: "GET", headers: {} } as const;
+      const { status } = await requestOutbound(request, { timeoutMs: ANSWER_MS, bytesMax: 0 });
       return this.#asked.has(question) ? `something else answers there (status ${status})` : null;
     } catch (error) {
-      const { cause, message } = error as { readonly cause?: { readonly message?: string }; readonly message: string };
-      return this.#asked.has(question) ? (cause?.message || message).slice(0, 300) : null;
+      return this.#asked.has(question) ? failureOf(error).slice(0, 300) : null;
     } finally {
       this.#asked.delete(question);
     }
   }
 
   #name(origin: string | null): void {
-    const { file } = this.#parts;
     this.#named = origin;
-    mkdirSync(dirname(file), { recursive: true });
-    writeFileSync(`${file}.tmp`, origin ?? "", { flush: true });
-    renameSync(`${file}.tmp`, file);
+    publish(this.#parts.file, origin ?? "");
   }
+
+  #trust(proxies: string[]): void {
+    const { file, clientProxies = [] } = this.#parts;
+    this.#proxies = proxies;
+    publish(join(dirname(file), "console-proxies"), [...clientProxies, ...proxies].join("\n"));
+  }
+}
+
+function publish(file: string, text: string): void {
+  mkdirSync(dirname(file), { recursive: true });
+  writeFileSync(`${file}.tmp`, text, { flush: true });
+  renameSync(`${file}.tmp`, file);
 }

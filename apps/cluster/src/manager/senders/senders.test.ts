@@ -23,6 +23,7 @@ const open = async (): Promise<ConsoleAddress> => {
     database: manager.database,
     localUrl: LOCAL,
     file: join(manager.folder, "run", "console-url"),
+    clientProxies: ["192.0.2.1"],
   });
   opened.open(await manager.database.readOpening());
   return opened;
@@ -47,12 +48,12 @@ afterAll(async () => {
 
 test("until an address is named, links lead to this machine, and that is said", async () => {
   expect(address.url).toBe(LOCAL);
-  expect(await address.show()).toEqual({ url: LOCAL, isLocal: true, problem: expect.any(String) });
+  expect(await address.show()).toEqual({ url: LOCAL, isLocal: true, trustedProxies: [], problem: expect.any(String) });
 });
 
 test("a named address holds over restarts, for links, log-ins and events, and is known to lead here or not", async () => {
   const url = `http://127.0.0.1:${port}`;
-  expect(await address.set(`${url}/`, ada)).toEqual({ url, isLocal: true, problem: null });
+  expect(await address.set(`${url}/`, ada)).toEqual({ url, isLocal: true, trustedProxies: [], problem: null });
   isConsole = false;
   expect((await address.set(url, ada)).problem).toContain("something else answers there");
   address = await open();
@@ -61,6 +62,14 @@ test("a named address holds over restarts, for links, log-ins and events, and is
   await address.set(null, ada);
   expect(address).toMatchObject({ url: LOCAL, origins: [] });
   expect(readFileSync(join(manager.folder, "run", "console-url"), "utf8")).toBe("");
+});
+
+test("trusted proxies hold over restarts and changes of the address, and reach the console with those of the client API", async () => {
+  await address.set(undefined, ada, ["10.0.0.0/8"]);
+  await address.set(`http://127.0.0.1:${port}`, ada);
+  address = await open();
+  expect((await address.show()).trustedProxies).toEqual(["10.0.0.0/8"]);
+  expect(readFileSync(join(manager.folder, "run", "console-proxies"), "utf8")).toBe("192.0.2.1\n10.0.0.0/8");
 });
 
 describe("an answer to an alert", () => {

@@ -11,7 +11,7 @@ export function AccountPanel({ account }: { account: OwnAccount }) {
   const { hasPassword, hasSecondFactor, passkeys, sessions } = account;
   return (
     <>
-      <PageHeader title="Your account" sentence="How you log in to this console, and where you are logged in." />
+      <PageHeader title="Your account" sentence="Your log-in methods and active sessions." />
       <div className="flex flex-col gap-8">
         {hasPassword ? (
           <>
@@ -23,7 +23,8 @@ export function AccountPanel({ account }: { account: OwnAccount }) {
           </>
         ) : (
           <p className="max-w-2xl text-ink-soft">
-            You log in by single sign-on and have no password here. An administrator can give you a link to choose one.
+            You log in with single sign-on and have no password here. An administrator can give you a link to choose
+            one.
           </p>
         )}
         <OwnSessions sessions={sessions} />

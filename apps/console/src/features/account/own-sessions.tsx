@@ -20,36 +20,36 @@ export function OwnSessions({ sessions }: { sessions: readonly OwnSession[] }) {
   return (
     <Section
       id="sessions"
-      title="Where you are logged in"
+      title="Active sessions"
       aside={
         sessions.length > 1 && (
           <Button size="sm" onClick={() => void end(authClient.revokeOtherSessions())}>
-            End all others
+            Revoke all others
           </Button>
         )
       }
     >
       <Table label="Your sessions" stacks>
-        <Head titles={["Browser", "From", "Since", { unseen: "Action" }]} />
+        <Head titles={["Browser", "IP address", "Started", { unseen: "Action" }]} />
         <tbody>
           {sessions.map(({ token, isThisOne, browser, address, since }) => (
             <Row key={token}>
               <RowHeader>
                 {inert(browserName(browser))}
-                {isThisOne && <span className="font-normal text-ink-faint"> (this one)</span>}
+                {isThisOne && <span className="font-normal text-ink-faint"> (current)</span>}
               </RowHeader>
-              <Cell data-label="From">{inert(address ?? "unknown")}</Cell>
-              <Cell data-label="Since" className="text-ink-soft">
+              <Cell data-label="IP address">{inert(address ?? "unknown")}</Cell>
+              <Cell data-label="Started" className="text-ink-soft">
                 <Time iso={since} />
               </Cell>
               <Cell className="text-right">
                 {!isThisOne && (
                   <Button
                     size="sm"
-                    aria-label={`End the session on ${browserName(browser)}`}
+                    aria-label={`Revoke the session on ${browserName(browser)}`}
                     onClick={() => void end(authClient.revokeSession({ token }))}
                   >
-                    End
+                    Revoke
                   </Button>
                 )}
               </Cell>

@@ -27,18 +27,18 @@ export function Passkeys({ passkeys }: { passkeys: readonly OwnPasskey[] }) {
   return (
     <Section id="passkeys" title="Passkeys" aside={add}>
       <p className="mb-2 max-w-2xl text-ink-soft">
-        Your telephone, computer or security key lets you in without a password. As soon as you have one, your password
-        alone does not.
+        Log in with your phone, computer or security key instead of a password. Once you have a passkey, your password
+        alone is no longer enough.
       </p>
       {passkeys.length > 0 && (
         <Table label="Your passkeys" stacks>
-          <Head titles={["Name", "Works at", "Since", "Last used", { unseen: "Action" }]} />
+          <Head titles={["Name", "Site", "Added", "Last used", { unseen: "Action" }]} />
           <tbody>
             {passkeys.map((passkey) => (
               <Row key={passkey.id}>
                 <RowHeader>{inert(passkey.name)}</RowHeader>
-                <Cell data-label="Works at">{passkey.address}</Cell>
-                <Cell data-label="Since" className="text-ink-soft">
+                <Cell data-label="Site">{passkey.address}</Cell>
+                <Cell data-label="Added" className="text-ink-soft">
                   <Time iso={passkey.since} />
                 </Cell>
                 <Cell data-label="Last used" className="text-ink-soft">
@@ -91,11 +91,11 @@ function AddDialog({ onClose }: { onClose: () => void }) {
       open
       onOpenChange={(open) => !open && onClose()}
       title="Add a passkey"
-      description="It works at the address where you are now. Your browser asks which device is to keep it."
+      description="The passkey works only at the current address of the console. Your browser asks where to store it."
     >
       <form onSubmit={(event) => void submit(event)} className="flex flex-col gap-4">
         {problem !== null && <Banner tone="bad" title={problem} urgent />}
-        <TextField label="Name" name="name" hint="By which you know it again." maxLength={60} required />
+        <TextField label="Name" name="name" hint="To help you recognise it later." maxLength={60} required />
         <TextField label="Your password" name="password" type="password" autoComplete="current-password" required />
         <div className="flex flex-wrap items-center justify-between gap-3">
           <Button onClick={onClose}>Cancel</Button>
@@ -125,7 +125,7 @@ function RemoveDialog({ passkey: { id, name }, onClose }: { passkey: OwnPasskey;
       open
       onOpenChange={(open) => !open && onClose()}
       title={`Remove ${inert(name)}`}
-      description="It opens the console no more. Sessions that it began go on."
+      description="You can no longer log in with this passkey. Existing sessions stay active."
     >
       <PasswordPrompt button="Remove" isDanger onPassword={remove} onClose={onClose} />
     </Dialog>

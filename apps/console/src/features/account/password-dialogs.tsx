@@ -21,7 +21,7 @@ export function TurnOffDialog({ onClose }: { onClose: () => void }) {
       open
       onOpenChange={(open) => !open && onClose()}
       title="Turn off the second factor"
-      description="Without a passkey, your password alone opens the console then. Your recovery codes are void."
+      description="Your recovery codes are revoked. Unless you have a passkey, your password alone will be enough to log in."
     >
       <PasswordPrompt button="Turn off" isDanger onPassword={turnOff} onClose={onClose} />
     </Dialog>
@@ -43,15 +43,15 @@ export function RecoveryCodesDialog({ onClose }: { onClose: () => void }) {
       open
       onOpenChange={(open) => !open && onClose()}
       title="New recovery codes"
-      description={codes === null ? "The ones you have are void then." : "The ones before are void."}
+      description={codes === null ? "Your current codes will be revoked." : "Your previous codes have been revoked."}
     >
       {codes === null ? (
-        <PasswordPrompt button="Make new ones" onPassword={make} onClose={onClose} />
+        <PasswordPrompt button="Generate codes" onPassword={make} onClose={onClose} />
       ) : (
         <div className="flex flex-col gap-4">
           <RecoveryCodes codes={codes} />
           <Button look="primary" className="self-end" onClick={onClose}>
-            I have kept them
+            I have saved them
           </Button>
         </div>
       )}

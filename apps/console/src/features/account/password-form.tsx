@@ -36,16 +36,16 @@ export function PasswordForm() {
       {outcome !== null && (
         <Banner
           tone={outcome.problem === null ? "good" : "bad"}
-          title={outcome.problem ?? "Your password is changed. Your other sessions have ended."}
+          title={outcome.problem ?? "Your password has been changed and your other sessions revoked."}
           urgent={outcome.problem !== null}
         />
       )}
-      <TextField label="Password now" name="current" type="password" autoComplete="current-password" required />
+      <TextField label="Current password" name="current" type="password" autoComplete="current-password" required />
       <NewPasswordFields />
       <div className="flex items-center justify-between gap-3">
-        <span className="text-ink-faint text-xs">{passwordHint} Ends your other sessions.</span>
+        <span className="text-ink-faint text-xs">{passwordHint} Revokes your other sessions.</span>
         <Button type="submit" disabled={busy}>
-          Change the password
+          Change password
         </Button>
       </div>
     </form>

@@ -5,7 +5,7 @@ export function RecoveryCodes({ codes }: { codes: readonly string[] }) {
   return (
     <section aria-label="Recovery codes" className="rounded-md border border-line bg-sunken py-1.5 pr-1 pl-3">
       <div className="flex items-center justify-between gap-2">
-        <p className="text-ink-soft text-xs">Keep these where your telephone is not. Each opens the console once.</p>
+        <p className="text-ink-soft text-xs">Store these recovery codes apart from your phone. Each works once.</p>
         <CopyButton text={codes.join("\n")} label="Copy recovery codes" />
       </div>
       <ul className="grid grid-cols-2 gap-x-6 py-1 font-mono text-xs sm:grid-cols-3">

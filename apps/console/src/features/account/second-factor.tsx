@@ -18,8 +18,8 @@ export function SecondFactor({ isOn }: { isOn: boolean }) {
           {isOn ? <Status tone="good">On</Status> : <Status tone="warn">Off</Status>}
           <p className="mt-0.5 max-w-2xl text-ink-soft">
             {isOn
-              ? "Besides your password, each log-in takes a code of your authenticator app."
-              : "Whoever learns your password can do all that you can. With an authenticator app they cannot."}
+              ? "Each log-in requires your password and a code from your authenticator app."
+              : "Add two-factor authentication so that a stolen password is not enough to log in."}
           </p>
         </div>
         <div className="flex flex-wrap gap-2">

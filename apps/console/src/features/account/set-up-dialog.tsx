@@ -35,7 +35,7 @@ export function SetUpDialog({ onClose }: { onClose: () => void }) {
       description={
         offer === null
           ? "You need an authenticator app, such as Aegis, Google Authenticator or your password manager."
-          : "Scan the picture with your authenticator app, then type the code that it shows."
+          : "Scan the QR code with your authenticator app, then enter the code it shows."
       }
     >
       {offer === null ? (
@@ -66,7 +66,7 @@ function FirstCode({ offer: { uri, codes }, onClose }: { offer: Offer; onClose: 
   return (
     <form onSubmit={(event) => void verify(event)} className="flex flex-col gap-4">
       <div className="flex flex-col items-center gap-4 sm:flex-row sm:items-start">
-        <QrCode text={uri} label="Picture for the authenticator app" />
+        <QrCode text={uri} label="QR code for the authenticator app" />
         <div className="flex min-w-0 flex-1 flex-col gap-4 self-stretch">
           <div>
             <p className="text-ink-soft text-xs">Or type this key into the app:</p>

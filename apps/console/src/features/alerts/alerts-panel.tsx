@@ -26,7 +26,7 @@ function objectionsIn(newestFirst: readonly Delivery[]): ReadonlyMap<string, str
 
 export function AlertsPanel() {
   const trpc = useTRPC();
-  const subscriptions = useQuery(trpc.subscriptions.list.queryOptions());
+  const subscriptions = useQuery({ ...trpc.subscriptions.list.queryOptions(), refetchInterval: beatMs });
   const deliveries = useQuery({
     ...trpc.subscriptions.deliveries.queryOptions(deliveriesInput),
     refetchInterval: beatMs,
@@ -35,7 +35,7 @@ export function AlertsPanel() {
     <>
       <PageHeader
         title="Alerts"
-        sentence="Who is told of incidents, and what became of every message. An address gets nothing but its code until it is verified."
+        sentence="Who is notified of incidents, and the status of every message. An address receives alerts once it is verified."
       />
       <LocalLinks />
       <div className="flex flex-col gap-8">
@@ -43,7 +43,7 @@ export function AlertsPanel() {
           {subscriptions.data === undefined ? (
             <Unavailable error={subscriptions.error} what="the subscriptions" />
           ) : subscriptions.data.length === 0 ? (
-            <Empty title="Nobody is told of anything yet">Add an address below, then enter the code it receives.</Empty>
+            <Empty title="No subscriptions">Add an address below, then enter the code it receives.</Empty>
           ) : (
             <SubscriptionsTable subscriptions={subscriptions.data} objections={objectionsIn(deliveries.data ?? [])} />
           )}
@@ -59,7 +59,7 @@ export function AlertsPanel() {
           {deliveries.data === undefined ? (
             <Unavailable error={deliveries.error} what="the deliveries" />
           ) : deliveries.data.length === 0 ? (
-            <Empty title="Nothing was sent yet" />
+            <Empty title="No deliveries yet" />
           ) : (
             <DeliveriesTable deliveries={deliveries.data} />
           )}

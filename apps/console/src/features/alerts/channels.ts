@@ -6,26 +6,27 @@ export type Channel = Subscription["channel"];
 interface ChannelText {
   readonly title: string;
   readonly label: string;
-  readonly type: "email" | "tel" | "url";
+  /** Not "email": browsers refuse addresses that mail and XMPP servers accept. */
+  readonly type: "text" | "tel" | "url";
   readonly placeholder: string;
   readonly hint?: string;
 }
 
 export const channelTexts: Readonly<Record<Channel, ChannelText>> = {
-  email: { title: "E-mail", label: "E-mail address", type: "email", placeholder: "on-call@example.org" },
+  email: { title: "E-mail", label: "E-mail address", type: "text", placeholder: "on-call@example.org" },
   xmpp: {
     title: "XMPP (Jabber)",
     label: "XMPP address",
-    type: "email",
+    type: "text",
     placeholder: "ada@example.org",
-    hint: "Whoever gets an alert takes the incident on by answering “ack” and its number.",
+    hint: "Reply “ack” and the number of an incident to acknowledge it.",
   },
   sms: {
     title: "SMS",
-    label: "Telephone number",
+    label: "Phone number",
     type: "tel",
     placeholder: "+49 151 12345678",
-    hint: "What happened and a link, in one or two text messages.",
+    hint: "A summary and a link, in at most two SMS parts.",
   },
   slack: {
     title: "Slack",
@@ -60,28 +61,28 @@ export const channelTexts: Readonly<Record<Channel, ChannelText>> = {
     label: "Bot and chat",
     type: "url",
     placeholder: "https://api.telegram.org/botTOKEN/sendMessage?chat_id=CHAT",
-    hint: "The token is @BotFather's. The bot must be in the chat.",
+    hint: "Get the token from @BotFather. The bot must be in the chat.",
   },
   matrix: {
     title: "Matrix",
     label: "Room and access token",
     type: "url",
     placeholder: "https://matrix.example.org/#/!room:example.org?TOKEN",
-    hint: "Room settings, Advanced, Internal room ID; the token is of an account that is in the room.",
+    hint: "Room settings, Advanced, Internal room ID; the token's account must be in the room.",
   },
   alertmanager: {
     title: "Alertmanager",
-    label: "Address of Alertmanager",
+    label: "Alertmanager URL",
     type: "url",
     placeholder: "http://alertmanager.example.org:9093",
-    hint: "Each incident is an alert there until it is over. The code comes as one, too.",
+    hint: "Each incident fires until it is resolved. The verification code arrives as an alert.",
   },
   webhook: {
     title: "Webhook",
     label: "Webhook URL",
     type: "url",
     placeholder: "https://example.org/hooks/redoubt",
-    hint: "Gets every event as signed JSON; the key for checking signatures comes with the code.",
+    hint: "Receives signed JSON. The signing key arrives with the verification code.",
   },
 };
 

@@ -19,6 +19,8 @@ export function ConsoleAddressDialog({ reach, onClose }: { reach: ConsoleReach; 
   const trpc = useTRPC();
   const queryClient = useQueryClient();
   const [url, setUrl] = useState(() => addressToPropose(reach));
+  const [proxies, setProxies] = useState(reach.trustedProxies.join(", "));
+  const trustedProxies = proxies.split(/[\s,]+/).filter((network) => network !== "");
   const save = useMutation(
     trpc.senders.nameConsole.mutationOptions({
       onSuccess(found) {
@@ -30,20 +32,20 @@ export function ConsoleAddressDialog({ reach, onClose }: { reach: ConsoleReach; 
   const objection = save.data?.problem;
   return (
     <FormDialog
-      title="Where links lead"
-      description="The address of this console as people type it, behind your proxy. Messages link there, and log-ins from there are taken."
-      action={save.isPending ? "Looking whether it answers…" : "Save"}
+      title="Console address"
+      description="The public URL of this console. Alerts link to it, and log-ins are accepted from it."
+      action={save.isPending ? "Checking…" : "Save"}
       sending={save}
-      onSend={() => save.mutate({ url: url.trim() === "" ? null : url.trim() })}
+      onSend={() => save.mutate({ url: url.trim() === "" ? null : url.trim(), trustedProxies })}
       onClose={onClose}
       leave={objection ? "Close" : "Cancel"}
     >
       {(problems) => (
         <>
           <TextField
-            label="Console address"
+            label="URL"
             placeholder="https://redoubt.example.org"
-            hint="Empty: this machine’s own address, which nobody else can open."
+            hint="Leave empty to use the local address, which works only on this machine."
             value={url}
             autoComplete="off"
             spellCheck={false}
@@ -51,9 +53,19 @@ export function ConsoleAddressDialog({ reach, onClose }: { reach: ConsoleReach; 
             onChange={(event) => setUrl(event.target.value)}
             error={problems.url}
           />
+          <TextField
+            label="Trusted proxies"
+            placeholder="10.0.0.5, 192.168.1.0/24"
+            hint="Load balancers in front of the proxy on this machine. Without them, everyone behind one shares its address and its log-in rate limit."
+            value={proxies}
+            autoComplete="off"
+            spellCheck={false}
+            onChange={(event) => setProxies(event.target.value)}
+            error={Object.entries(problems).find(([field]) => field.startsWith("trustedProxies"))?.[1]}
+          />
           {objection && (
-            <Banner tone="warn" title="Saved, but the cluster does not find itself there" urgent>
-              {inert(objection)}. If people can open it all the same, all is well.
+            <Banner tone="warn" title="Saved, but the cluster cannot reach the console at this URL" urgent>
+              {inert(objection)}. You can ignore this if users can open it.
             </Banner>
           )}
         </>

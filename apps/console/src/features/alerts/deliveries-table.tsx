@@ -11,7 +11,7 @@ const tones: Record<Delivery["state"], Tone> = { queued: "accent", sent: "good",
 export function DeliveriesTable({ deliveries }: { deliveries: readonly Delivery[] }) {
   return (
     <Table label="Deliveries" stacks>
-      <Head titles={["Queued", "Subject", "To", "State", { figures: "Attempts" }, "Last answer"]} />
+      <Head titles={["Queued", "Subject", "To", "Status", { figures: "Attempts" }, "Last response"]} />
       <tbody>
         {deliveries.map((delivery) => (
           <Row key={delivery.deliveryId}>
@@ -29,14 +29,14 @@ export function DeliveriesTable({ deliveries }: { deliveries: readonly Delivery[
               <Status tone={tones[delivery.state]}>{delivery.state}</Status>
               {delivery.nextAttemptAt !== null && (
                 <span className="block text-2xs text-ink-faint leading-[14px]">
-                  again at <Time iso={delivery.nextAttemptAt} />
+                  next attempt <Time iso={delivery.nextAttemptAt} />
                 </span>
               )}
             </Cell>
             <Cell numeric data-label="Attempts">
               {delivery.attempts.length}
             </Cell>
-            <Cell className="max-w-80 break-words" data-label="Last answer">
+            <Cell className="max-w-80 break-words" data-label="Last response">
               <span className="font-mono text-xs">{inert(delivery.attempts.at(-1)?.reply ?? "–")}</span>
             </Cell>
           </Row>

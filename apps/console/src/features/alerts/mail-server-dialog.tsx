@@ -8,9 +8,10 @@ import { SenderDialog } from "./sender-dialog";
 
 /** With the port that goes with it. */
 const securities = [
-  { value: "starttls", label: "STARTTLS, demanded", port: "587" },
-  { value: "tls", label: "TLS at once", port: "465" },
-  { value: "offered", label: "TLS if offered", port: "25" },
+  { value: "starttls", label: "STARTTLS", port: "587" },
+  { value: "tls", label: "Implicit TLS", port: "465" },
+  { value: "offered", label: "Opportunistic TLS", port: "25" },
+  { value: "none", label: "None", port: "25" },
 ] as const satisfies readonly { value: MailServer["security"]; label: string; port: string }[];
 
 /** As it is typed in. */
@@ -22,6 +23,7 @@ interface Draft {
   readonly user: string;
   readonly password: string;
   readonly authority: string;
+  readonly certificateName: string;
 }
 
 const draftOf = (server: MailServer | null): Draft => ({
@@ -32,15 +34,17 @@ const draftOf = (server: MailServer | null): Draft => ({
   user: server?.user ?? "",
   password: "",
   authority: server?.authorityPem ?? "",
+  certificateName: server?.certificateName ?? "",
 });
 
-const toServer = ({ host, port, security, from, user, password, authority }: Draft) => ({
+const toServer = ({ host, port, security, from, user, password, authority, certificateName }: Draft) => ({
   host,
   port: Number(port),
   security,
   from: from.trim(),
   user: user.trim() || null,
   authorityPem: authority.trim() || null,
+  ...(certificateName.trim() !== "" && { certificateName }),
   ...(password !== "" && { password }),
 });
 
@@ -59,7 +63,7 @@ export function MailServerDialog({ server, onClose }: { server: MailServer | nul
   return (
     <SenderDialog
       title="Mail server"
-      description="The SMTP server that alerts leave by. Subscriptions by e-mail need it."
+      description="The SMTP server that sends e-mail alerts."
       onClose={onClose}
       onSave={() => save.mutate(toServer(draft))}
       onRemove={server === null ? undefined : () => save.mutate(null)}
@@ -121,9 +125,8 @@ function ServerFields({ draft, problems, onChange }: FieldsProps) {
         />
       </div>
       <TextField
-        label="Sender of the mails"
-        type="email"
-        placeholder="redoubt@example.org"
+        label="From address"
+        placeholder="Redoubt <redoubt@example.org>"
         value={draft.from}
         onChange={(event) => onChange({ from: event.target.value })}
         error={problems.from}
@@ -138,8 +141,8 @@ function LogInFields({ draft, problems, onChange, hadPassword }: FieldsProps & {
     <>
       <div className="grid items-start gap-4 sm:grid-cols-2">
         <TextField
-          label="User"
-          hint="Empty: without a log-in."
+          label="User name"
+          hint="Leave empty for no authentication."
           value={draft.user}
           onChange={(event) => onChange({ user: event.target.value })}
           error={problems.user}
@@ -149,21 +152,30 @@ function LogInFields({ draft, problems, onChange, hadPassword }: FieldsProps & {
         <TextField
           label="Password"
           type="password"
-          hint={hadPassword ? "Empty: the one before." : undefined}
+          hint={hadPassword ? "Leave empty to keep the current one." : undefined}
           value={draft.password}
           onChange={(event) => onChange({ password: event.target.value })}
           error={problems.password}
           autoComplete="new-password"
         />
       </div>
-      <details>
-        <summary className="cursor-pointer text-ink-soft text-xs">The server has a certificate of its own</summary>
+      <details open={problems.authorityPem !== undefined || problems.certificateName !== undefined}>
+        <summary className="cursor-pointer text-ink-soft text-xs">Certificate options</summary>
         <TextArea
           className="mt-2"
-          label="Certificate or authority (PEM)"
+          label="CA certificate (PEM)"
           value={draft.authority}
           onChange={(event) => onChange({ authority: event.target.value })}
           error={problems.authorityPem}
+          spellCheck={false}
+        />
+        <TextField
+          className="mt-2"
+          label="Name in the certificate"
+          hint="Only if it differs from the host name above."
+          value={draft.certificateName}
+          onChange={(event) => onChange({ certificateName: event.target.value })}
+          error={problems.certificateName}
           spellCheck={false}
         />
       </details>

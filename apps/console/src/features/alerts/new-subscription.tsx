@@ -1,5 +1,4 @@
 "use client";
-import { type FeedSeverity, feedSeverities } from "@redoubt/shared";
 import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import { type FormEvent, useState } from "react";
 import { beatMs } from "@/live/freshness";
@@ -10,16 +9,7 @@ import { Banner } from "@/ui/banner";
 import { Button } from "@/ui/button";
 import { SelectField, TextField } from "@/ui/field";
 import { type Channel, channels, channelTexts } from "./channels";
-
-const severityTitles: Record<FeedSeverity, string> = {
-  info: "Everything",
-  notice: "Notices and worse",
-  warning: "Warnings and worse",
-  critical: "Critical only",
-};
-
-const waits = [0, 5, 15, 30, 60];
-const waitTitle = (minutes: number): string => (minutes === 0 ? "At once" : `If nobody has it after ${minutes} min`);
+import { type Filter, FilterFields } from "./filter-fields";
 
 /** What has to be set up before anything can go there. */
 const needs: Partial<Record<Channel, (senders: Senders) => unknown>> = {
@@ -31,9 +21,9 @@ const needs: Partial<Record<Channel, (senders: Senders) => unknown>> = {
 function Missing() {
   return (
     <span className="text-warn">
-      Nothing can be sent there until{" "}
+      Nothing can be sent until{" "}
       <a href="#set-up" className="underline">
-        its sender is set up
+        this channel is configured
       </a>
       .
     </span>
@@ -45,8 +35,7 @@ export function NewSubscription() {
   const queryClient = useQueryClient();
   const [channel, setChannel] = useState<Channel>("email");
   const [address, setAddress] = useState("");
-  const [minimumSeverity, setMinimumSeverity] = useState<FeedSeverity>("warning");
-  const [afterMinutes, setAfterMinutes] = useState(0);
+  const [filter, setFilter] = useState<Filter>({ minimumSeverity: "warning", afterMinutes: 0 });
   const add = useMutation(
     trpc.subscriptions.add.mutationOptions({
       onSuccess: () => setAddress(""),
@@ -59,11 +48,11 @@ export function NewSubscription() {
   const isMissing = senders !== undefined && needs[channel]?.(senders) === null;
   function submit(event: FormEvent) {
     event.preventDefault();
-    add.mutate({ channel, address: address.trim(), minimumSeverity, kinds: [], afterMinutes });
+    add.mutate({ channel, address: address.trim(), kinds: [], ...filter });
   }
   return (
     <form onSubmit={submit} className="flex max-w-5xl flex-col gap-3">
-      <div className="grid items-start gap-3 md:grid-cols-[130px_minmax(0,1fr)_170px_210px_auto]">
+      <div className="grid items-start gap-3 md:grid-cols-[130px_minmax(0,1fr)_170px_230px_auto]">
         <SelectField
           label="Channel"
           value={channel}
@@ -78,20 +67,7 @@ export function NewSubscription() {
           error={problem?.fields.address}
           required
         />
-        <SelectField
-          label="Tell about"
-          value={minimumSeverity}
-          onChange={(event) =>
-            setMinimumSeverity(feedSeverities.find((each) => each === event.target.value) ?? "warning")
-          }
-          options={feedSeverities.map((severity) => ({ value: severity, label: severityTitles[severity] }))}
-        />
-        <SelectField
-          label="When"
-          value={String(afterMinutes)}
-          onChange={(event) => setAfterMinutes(Number(event.target.value))}
-          options={waits.map((minutes) => ({ value: String(minutes), label: waitTitle(minutes) }))}
-        />
+        <FilterFields filter={filter} onChange={setFilter} />
         <Button type="submit" look="primary" className="md:mt-[21px]" disabled={add.isPending}>
           Subscribe
         </Button>

@@ -23,7 +23,7 @@ export interface SenderDialogProps {
 }
 
 export function SenderDialog(props: SenderDialogProps) {
-  const { save = "Save and log in", onSave, onRemove, saving, objection, children, ...frame } = props;
+  const { save = "Save and connect", onSave, onRemove, saving, objection, children, ...frame } = props;
   return (
     <FormDialog
       {...frame}
@@ -43,7 +43,7 @@ export function SenderDialog(props: SenderDialogProps) {
         <>
           {children(fields)}
           {objection !== null && !saving.isPending && (
-            <Banner tone="warn" title="Saved, but the server objects" urgent>
+            <Banner tone="warn" title="Saved, but the connection failed" urgent>
               <span className="break-words">{inert(objection)}</span>
             </Banner>
           )}

@@ -36,7 +36,7 @@ export function LocalLinks() {
         <Banner
           tone="warn"
           className="mb-6"
-          title="Links in messages open on the cluster’s own machine only"
+          title="Links in alerts work only on the cluster’s own machine"
           action={
             mayChange && (
               <Button size="sm" onClick={() => setOpen(true)}>
@@ -45,7 +45,7 @@ export function LocalLinks() {
             )
           }
         >
-          They lead to {inert(data.url)}. Tell the cluster under which address people reach this console.
+          They point to {inert(data.url)}. Set the public address of this console.
         </Banner>
       )}
       {isOpen && data !== undefined && <ConsoleAddressDialog reach={data} onClose={() => setOpen(false)} />}
@@ -58,12 +58,12 @@ export function SetUp() {
   const reach = useConsoleReach();
   const senders = useQuery({ ...trpc.senders.show.queryOptions(), refetchInterval: beatMs });
   return (
-    <Section id="set-up" title="Set-up" aside="for everybody’s alerts">
+    <Section id="set-up" title="Settings" aside="apply to all subscriptions">
       {senders.data === undefined ? (
-        <Unavailable error={senders.error} what="the set-up" />
+        <Unavailable error={senders.error} what="the settings" />
       ) : (
-        <Table label="Set-up" stacks>
-          <Head titles={["What", "Setting", "State", { unseen: "Action" }]} />
+        <Table label="Settings" stacks>
+          <Head titles={["Setting", "Value", "Status", { unseen: "Action" }]} />
           <tbody>
             {reach.data !== undefined && <ConsoleRow reach={reach.data} />}
             <MailRow server={senders.data.mail} />
@@ -80,15 +80,15 @@ function ConsoleRow({ reach }: { reach: ConsoleReach }) {
   const state =
     reach.problem !== null ? (
       <Status tone="bad" wrap>
-        Does not lead here: {inert(reach.problem)}
+        Unreachable: {inert(reach.problem)}
       </Status>
     ) : reach.isLocal ? (
-      <Status tone="warn">This machine only</Status>
+      <Status tone="warn">Local only</Status>
     ) : (
-      <Status tone="good">Leads here</Status>
+      <Status tone="good">Reachable</Status>
     );
   return (
-    <SetUpRow title="Links lead to" setting={inert(reach.url)} state={state} change="Change where links lead">
+    <SetUpRow title="Console address" setting={inert(reach.url)} state={state} change="Change the console address">
       {(onClose) => <ConsoleAddressDialog reach={reach} onClose={onClose} />}
     </SetUpRow>
   );
@@ -113,7 +113,7 @@ function XmppRow({ sender }: { sender: XmppSender | null }) {
     <SetUpRow
       title="XMPP account"
       setting={sender && inert(sender.account)}
-      state={<SenderState sender={sender} good="Logged in" />}
+      state={<SenderState sender={sender} good="Connected" />}
       change="Set up the XMPP account"
     >
       {(onClose) => <XmppDialog sender={sender} onClose={onClose} />}
@@ -135,7 +135,7 @@ function SmsRow({ gateway }: { gateway: SmsGateway | null }) {
 }
 
 function SenderState({ sender, good }: { sender: { readonly problem: string | null } | null; good: string }) {
-  if (sender === null) return <Status tone="idle">Not set up</Status>;
+  if (sender === null) return <Status tone="idle">Not configured</Status>;
   if (sender.problem === null) return <Status tone="good">{good}</Status>;
   return (
     <Status tone="bad" wrap>

@@ -44,7 +44,7 @@ export function SilenceDialog({ name: firstName = "", onClose }: SilenceDialogPr
   return (
     <FormDialog
       title="Silence alerts"
-      description="Nobody is told of incidents about it. They are still here, and what is wrong at the end is told then."
+      description="Suppresses alerts for one subject. Incidents are still recorded, and any that are open when the silence expires raise an alert."
       action="Silence"
       sending={add}
       onSend={send}
@@ -52,7 +52,7 @@ export function SilenceDialog({ name: firstName = "", onClose }: SilenceDialogPr
     >
       <div className="grid items-start gap-4 sm:grid-cols-[minmax(0,1fr)_160px]">
         <TextField
-          label="About"
+          label="Subject"
           placeholder="everything"
           hint={
             <span aria-live="polite">
@@ -66,7 +66,7 @@ export function SilenceDialog({ name: firstName = "", onClose }: SilenceDialogPr
           onChange={(event) => setAbout(event.target.value)}
         />
         <SelectField
-          label="For"
+          label="Duration"
           value={duration.label}
           onChange={(event) => setDuration(durations.find((each) => each.label === event.target.value) ?? durations[0])}
           options={durations.map(({ label }) => ({ value: label, label }))}

@@ -35,7 +35,7 @@ export function Silences() {
       {data === undefined ? (
         <Unavailable error={error} what="the silences" />
       ) : data.length === 0 ? (
-        <Empty title="Nothing is silenced">What is still wrong when a silence ends is told then.</Empty>
+        <Empty title="No active silences">Incidents that are still open when a silence expires raise an alert.</Empty>
       ) : (
         <SilencesTable silences={data} mayEnd={maySilence} />
       )}
@@ -55,14 +55,14 @@ function SilencesTable({ silences, mayEnd }: { silences: readonly Silence[]; may
   return (
     <>
       <Table label="Silences" stacks>
-        <Head titles={["About", "Why", "By", "Until", { unseen: "Action" }]} />
+        <Head titles={["Subject", "Reason", "Created by", "Expires", { unseen: "Action" }]} />
         <tbody>
           {silences.map(({ silenceId, about, reason, by, until }) => (
             <Row key={silenceId}>
               <RowHeader className="break-words">{about === null ? "Everything" : inert(about)}</RowHeader>
               <Cell className="min-w-44 max-w-96 break-words">{inert(reason)}</Cell>
-              <Cell data-label="By">{inert(by)}</Cell>
-              <Cell data-label="Until">
+              <Cell data-label="Created by">{inert(by)}</Cell>
+              <Cell data-label="Expires">
                 <Time iso={until} />
               </Cell>
               <Cell className="text-right">

@@ -15,6 +15,8 @@ export function SmsDialog({ gateway, onClose }: { gateway: SmsGateway | null; on
   const [method, setMethod] = useState<SmsGateway["method"]>(gateway?.method ?? "POST");
   const [header, setHeader] = useState("");
   const [body, setBody] = useState(gateway?.body ?? "");
+  const [successText, setSuccessText] = useState(gateway?.successText ?? "");
+  const given = { url: url.trim(), method, body, successText: successText.trim() || undefined };
   const save = useMutation(
     trpc.senders.setSms.mutationOptions({
       onSuccess(senders) {
@@ -26,10 +28,10 @@ export function SmsDialog({ gateway, onClose }: { gateway: SmsGateway | null; on
   return (
     <SenderDialog
       title="SMS gateway"
-      description="The service that turns a web request into a text message. Its documentation has an example of that request."
+      description="The HTTP API that sends text messages. Take the request format from your provider’s documentation."
       save="Save"
       onClose={onClose}
-      onSave={() => save.mutate({ url: url.trim(), method, body, ...(header.trim() !== "" && { header }) })}
+      onSave={() => save.mutate({ ...given, ...(header.trim() !== "" && { header }) })}
       onRemove={gateway === null ? undefined : () => save.mutate(null)}
       saving={save}
       objection={null}
@@ -44,7 +46,7 @@ export function SmsDialog({ gateway, onClose }: { gateway: SmsGateway | null; on
               options={methods.map((each) => ({ value: each, label: each }))}
             />
             <TextField
-              label="Address"
+              label="URL"
               type="url"
               placeholder="https://sms.example.org/messages"
               value={url}
@@ -57,7 +59,7 @@ export function SmsDialog({ gateway, onClose }: { gateway: SmsGateway | null; on
           <TextField
             label="Header"
             placeholder="Authorization: Bearer TOKEN"
-            hint={gateway?.header ? `Empty: ${gateway.header}, as before.` : "What proves to the gateway who sends."}
+            hint={gateway?.header ? `Leave empty to keep ${gateway.header}.` : "For authentication."}
             value={header}
             onChange={(event) => setHeader(event.target.value)}
             error={fields.header}
@@ -65,17 +67,36 @@ export function SmsDialog({ gateway, onClose }: { gateway: SmsGateway | null; on
             spellCheck={false}
           />
           <TextArea
-            label="Request"
+            label="Request body"
             placeholder={'{ "to": "{to}", "message": "{text}" }'}
-            hint="JSON or form fields, with {to} for the number and {text} for the message. By {id} a gateway can tell a repeated one."
+            hint="JSON or form fields, with {to} for the number and {text} for the message. {id} is an idempotency key."
             value={body}
             onChange={(event) => setBody(event.target.value)}
             error={fields.body}
             spellCheck={false}
             required
           />
+          <SuccessField value={successText} error={fields.successText} onChange={setSuccessText} />
         </>
       )}
     </SenderDialog>
+  );
+}
+
+interface SuccessFieldProps {
+  readonly value: string;
+  readonly error: string | undefined;
+  readonly onChange: (value: string) => void;
+}
+
+function SuccessField({ onChange, ...field }: SuccessFieldProps) {
+  return (
+    <TextField
+      {...field}
+      label="Success text"
+      hint="Text that every successful response contains. Leave empty to detect common error responses."
+      onChange={(event) => onChange(event.target.value)}
+      spellCheck={false}
+    />
   );
 }

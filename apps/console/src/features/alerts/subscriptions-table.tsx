@@ -10,6 +10,8 @@ import { Status } from "@/ui/status";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import type { Tone } from "@/ui/tone";
 import { channelTexts } from "./channels";
+import { EditSubscription } from "./edit-subscription";
+import { delayTitle, severityTitles } from "./filter-fields";
 
 const tones: Record<Subscription["state"], Tone> = { unverified: "warn", active: "good", flagged: "bad" };
 
@@ -22,7 +24,7 @@ export interface SubscriptionsTableProps {
 export function SubscriptionsTable({ subscriptions, objections }: SubscriptionsTableProps) {
   return (
     <Table label="Subscriptions" stacks>
-      <Head titles={["Address", "Channel", "From severity", "State", "Owner", { unseen: "Actions" }]} />
+      <Head titles={["Address", "Channel", "Severity", "Status", "Owner", { unseen: "Actions" }]} />
       <tbody>
         {subscriptions.map((subscription) => (
           <SubscriptionRow
@@ -48,24 +50,23 @@ function SubscriptionRow({ subscription, objection }: SubscriptionRowProps) {
   const onSettled = () => queryClient.invalidateQueries({ queryKey: trpc.subscriptions.pathKey() });
   const testSend = useMutation(trpc.subscriptions.testSend.mutationOptions({ onSettled }));
   const remove = useMutation(trpc.subscriptions.remove.mutationOptions({ onSettled }));
+  const [isEditing, setEditing] = useState(false);
   const failure = testSend.error ?? remove.error;
   return (
     <Row>
       <RowHeader className="break-all">{inert(address)}</RowHeader>
       <Cell>{channelTexts[subscription.channel].title}</Cell>
-      <Cell data-label="From severity">
-        {subscription.minimumSeverity}
+      <Cell data-label="Severity">
+        {severityTitles[subscription.minimumSeverity]}
         {subscription.afterMinutes > 0 && (
-          <span className="block text-2xs text-ink-faint leading-[14px]">
-            if nobody has it after {subscription.afterMinutes} min
-          </span>
+          <span className="block text-2xs text-ink-faint leading-[14px]">{delayTitle(subscription.afterMinutes)}</span>
         )}
       </Cell>
       <Cell>
-        <Status tone={tones[state]}>{state}</Status>
+        <Status tone={tones[state]}>{state === "flagged" ? "failing" : state}</Status>
         {(subscription.flaggedBecause ?? objection) !== undefined && (
           <span className="block max-w-72 break-words text-2xs text-bad">
-            Nothing gets through: {inert(subscription.flaggedBecause ?? objection ?? "")}
+            Last error: {inert(subscription.flaggedBecause ?? objection ?? "")}
           </span>
         )}
       </Cell>
@@ -73,8 +74,8 @@ function SubscriptionRow({ subscription, objection }: SubscriptionRowProps) {
       <Cell className="text-right">
         <span className="flex flex-wrap items-center gap-2 sm:justify-end">
           {failure !== null && <span className="text-bad text-xs">{problemOf(failure).sentence}</span>}
-          {testSend.isSuccess && <span className="text-ink-soft text-xs">Queued; see deliveries.</span>}
-          {state === "unverified" ? (
+          {testSend.isSuccess && <span className="text-ink-soft text-xs">Queued; see Deliveries.</span>}
+          {subscription.verifiedAt === null ? (
             <VerifyForm subscriptionId={subscriptionId} address={address} />
           ) : (
             <Button
@@ -86,6 +87,9 @@ function SubscriptionRow({ subscription, objection }: SubscriptionRowProps) {
               Send test
             </Button>
           )}
+          <Button size="sm" aria-label={`Edit ${address}`} onClick={() => setEditing(true)}>
+            Edit…
+          </Button>
           <Button
             size="sm"
             look="ghost"
@@ -96,6 +100,7 @@ function SubscriptionRow({ subscription, objection }: SubscriptionRowProps) {
             Remove
           </Button>
         </span>
+        {isEditing && <EditSubscription subscription={subscription} onClose={() => setEditing(false)} />}
       </Cell>
     </Row>
   );

@@ -24,7 +24,7 @@ export function XmppDialog({ sender, onClose }: { sender: XmppSender | null; onC
   return (
     <SenderDialog
       title="XMPP account"
-      description="The account that alerts come from as instant messages, and that hears the answers. Make one for the cluster alone."
+      description="The account that sends alerts and receives replies. Use a dedicated account."
       onClose={onClose}
       onSave={() => save.mutate({ ...given, ...(password !== "" && { password }) })}
       onRemove={sender === null ? undefined : () => save.mutate(null)}
@@ -47,7 +47,7 @@ export function XmppDialog({ sender, onClose }: { sender: XmppSender | null; onC
             <TextField
               label="Password"
               type="password"
-              hint={sender === null ? undefined : "Empty: the one before."}
+              hint={sender === null ? undefined : "Leave empty to keep the current one."}
               value={password}
               onChange={(event) => setPassword(event.target.value)}
               error={fields.password}
@@ -58,7 +58,7 @@ export function XmppDialog({ sender, onClose }: { sender: XmppSender | null; onC
           <TextField
             label="Server"
             placeholder="xmpps://xmpp.example.org:5223"
-            hint="Empty: found by the account’s name."
+            hint="Leave empty to look it up in DNS."
             value={server}
             onChange={(event) => setServer(event.target.value)}
             error={fields.server}

@@ -14,7 +14,7 @@ export function NewPasswordFields() {
         maxLength={128}
         required
       />
-      <TextField label="The same again" name="again" type="password" autoComplete="new-password" required />
+      <TextField label="Confirm password" name="again" type="password" autoComplete="new-password" required />
     </>
   );
 }
@@ -23,5 +23,5 @@ export function NewPasswordFields() {
 export function newPasswordIn(fields: FormData): { newPassword: string; fault: string | null } {
   const newPassword = String(fields.get("new"));
   const isSame = newPassword === fields.get("again");
-  return { newPassword, fault: isSame ? null : "The two are not the same. Type the new password again." };
+  return { newPassword, fault: isSame ? null : "The passwords do not match." };
 }

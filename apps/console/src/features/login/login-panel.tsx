@@ -8,10 +8,11 @@ import { FrontForm, FrontPage } from "./front-page";
 import { SecondStep } from "./second-step";
 
 /** Says what to do, never whether the address exists. */
-function sentenceFor(status: number): string {
+function sentenceFor(error: Parameters<typeof authSentence>[0]): string {
+  const { status } = error;
   if (status === 401) return "E-mail address or password is wrong.";
   if (status === 0 || status >= 500) return "Log-in is not possible at the moment; the cluster itself is not affected.";
-  return authSentence({ status });
+  return authSentence(error);
 }
 
 export interface LoginPanelProps {
@@ -23,12 +24,12 @@ export interface LoginPanelProps {
 }
 
 const signOnSentences: Readonly<Record<string, string>> = {
-  provider: "Single sign-on does not work at the moment. An administrator finds the cause in the audit log.",
-  refused: "Your identity provider did not let you in.",
-  late: "That took too long, or was another browser. Begin again.",
-  unverified: "Your identity provider names no verified e-mail address of yours. Ask whoever runs it.",
-  uninvited: "Your identity provider knows you, but you were not invited here. Ask an administrator.",
-  disabled: "An administrator has disabled your log-in.",
+  provider: "Single sign-on failed. An administrator can find the cause in the audit log.",
+  refused: "Your identity provider denied access.",
+  late: "The log-in timed out or was started in another browser. Try again.",
+  unverified: "Your identity provider did not supply a verified e-mail address. Ask its administrator.",
+  uninvited: "You have not been invited to this console. Ask an administrator.",
+  disabled: "Your account is disabled. Ask an administrator.",
 };
 
 export function LoginPanel({ page, hasSingleSignOn, signOnProblem }: LoginPanelProps) {
@@ -47,7 +48,7 @@ export function LoginPanel({ page, hasSingleSignOn, signOnProblem }: LoginPanelP
       .catch(() => ({ data: null, error: { status: 0 } }));
     if (error !== null) {
       setBusy(false);
-      setProblem(sentenceFor(error.status));
+      setProblem(sentenceFor(error));
     } else if (data !== null && "twoFactorRedirect" in data)
       setFactors((data as { twoFactorMethods?: string[] }).twoFactorMethods ?? []);
     else enter();
@@ -72,11 +73,7 @@ export function LoginPanel({ page, hasSingleSignOn, signOnProblem }: LoginPanelP
       {factors !== null ? (
         <SecondStep hasApp={factors.includes("totp")} onDone={enter} onStartAgain={startAgain} />
       ) : (
-        <FrontForm
-          title="Log in to the console"
-          sentence="Health, degrees and quarantine of one cluster."
-          onSubmit={logIn}
-        >
+        <FrontForm title="Log in to the console" sentence="Monitor and manage your cluster." onSubmit={logIn}>
           {problem !== null && <Banner tone="bad" title={problem} urgent />}
           <TextField label="E-mail" name="email" type="email" autoComplete="username" required autoFocus />
           <TextField label="Password" name="password" type="password" autoComplete="current-password" required />

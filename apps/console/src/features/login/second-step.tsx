@@ -47,11 +47,7 @@ export function SecondStep({ hasApp, onDone, onStartAgain }: SecondStepProps) {
 
   if (!hasApp)
     return (
-      <FrontForm
-        title="Second factor"
-        sentence="You have a passkey: your password alone does not open the console."
-        onSubmit={byPasskey}
-      >
+      <FrontForm title="Second factor" sentence="Confirm the log-in with your passkey." onSubmit={byPasskey}>
         {problem !== null && <Banner tone="bad" title={problem} urgent />}
         <Button type="submit" look="primary" disabled={busy} className="w-full" autoFocus>
           Use a passkey
@@ -66,8 +62,8 @@ export function SecondStep({ hasApp, onDone, onStartAgain }: SecondStepProps) {
       title="Second factor"
       sentence={
         usesRecovery
-          ? "One of the codes that you kept when you set up your second factor. Each works once."
-          : "The six digits that your authenticator app shows now."
+          ? "Enter one of your recovery codes. Each works once."
+          : "Enter the six-digit code from your authenticator app."
       }
       onSubmit={verify}
     >

@@ -22,8 +22,8 @@ export function RoleDialog({ person: { email, role: before }, onClose }: AccessD
   return (
     <OrderFrame
       title={`Role of ${email}`}
-      description="Their sessions end, and they log in again with the new role."
-      button="Change the role"
+      description="Their sessions are revoked, and they log in again with the new role."
+      button="Change role"
       command={peopleCommand("role", email, role)}
       order={setRole}
       onSubmit={() => setRole.mutate({ email, role })}
@@ -45,7 +45,7 @@ export function DisableDialog({ person: { email }, onClose }: AccessDialogProps)
   return (
     <OrderFrame
       title={`Disable ${email}`}
-      description="Their sessions end at once and they cannot log in until somebody enables them again. What they did stays in the audit log."
+      description="Their sessions are revoked, and they cannot log in until the account is enabled again. Their audit entries are kept."
       button="Disable"
       isDanger
       command={peopleCommand("disable", email, "--reason", "…")}
@@ -78,7 +78,7 @@ export function SecondFactorDialog({ person: { email }, onClose }: AccessDialogP
   return (
     <OrderFrame
       title={`Reset the second factor of ${email}`}
-      description="For somebody who lost their telephone and their recovery codes. Their password alone opens the console until they set up another."
+      description="For a user who has lost their device and recovery codes. They log in with their password alone until they set up a new second factor."
       button="Reset"
       isDanger
       command={peopleCommand("reset-second-factor", email)}
@@ -94,7 +94,7 @@ export function LogOutDialog({ person: { email, sessions }, onClose }: AccessDia
   return (
     <OrderFrame
       title={`Log out ${email}`}
-      description={`Ends ${sessions.length === 1 ? "their session" : `all their ${sessions.length} sessions`}. They can log in again.`}
+      description={`Revokes ${sessions.length === 1 ? "their session" : `all their ${sessions.length} sessions`}. They can log in again.`}
       button="Log out"
       command={peopleCommand("log-out", email)}
       order={end}

@@ -18,7 +18,7 @@ type Validity = (typeof validities)[number];
 function ValidityField({ value, onChange }: { value: Validity; onChange: (validity: Validity) => void }) {
   return (
     <SelectField
-      label="Link can be used for"
+      label="Link expires after"
       value={value.label}
       onChange={(event) => onChange(validities.find(({ label }) => label === event.target.value) ?? value)}
       options={validities.map(({ label }) => ({ value: label, label }))}
@@ -40,9 +40,9 @@ export function InviteDialog({ onClose }: { onClose: () => void }) {
   const fault = invite.error === null ? undefined : problemOf(invite.error).fields.email;
   return (
     <OrderFrame
-      title="Invite somebody"
-      description="You get a link to send them. With it they choose their password; nothing is sent by the cluster."
-      button="Make the link"
+      title="Invite a user"
+      description="Creates a link with which the user sets a password. Send it to them yourself; the cluster sends nothing."
+      button="Create link"
       command={peopleCommand("invite", address || "ADDRESS", "--role", role, "--valid", validity.flag)}
       order={invite}
       onSubmit={() => invite.mutate({ email: address, name: name.trim() || called, role, forMs: validity.forMs })}
@@ -54,7 +54,7 @@ export function InviteDialog({ onClose }: { onClose: () => void }) {
           type="email"
           value={email}
           onChange={(event) => setEmail(event.target.value)}
-          hint="They log in with it."
+          hint="Used to log in."
           error={fault}
           autoComplete="off"
           maxLength={254}
@@ -89,8 +89,8 @@ export function PasswordLinkDialog({ email, onClose }: { email: string; onClose:
   return (
     <OrderFrame
       title={`New password link for ${email}`}
-      description="With it they choose a new password, which ends all their sessions. Until then the old one works. Links made before are void."
-      button="Make the link"
+      description="Setting a new password with this link revokes all their sessions. The old password works until then. Earlier links are revoked."
+      button="Create link"
       command={peopleCommand("password", email, "--valid", validity.flag)}
       order={link}
       onSubmit={() => link.mutate({ email, forMs: validity.forMs })}
@@ -109,7 +109,8 @@ function LinkShown({ made: { email, link, until }, onClose }: { made: PasswordLi
       title={`Link for ${email}`}
       description={
         <>
-          Shown this once. Whoever opens it first, until <Time iso={until} />, becomes {email}: send it only to them.
+          This link is shown only once and expires at <Time iso={until} />. Anyone who opens it can log in as {email},
+          so send it only to them.
         </>
       }
     >

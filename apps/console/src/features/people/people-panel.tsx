@@ -23,7 +23,7 @@ export function PeoplePanel() {
     <>
       <PageHeader
         title="People"
-        sentence="Who may enter this console, what they may do, and who is in it now."
+        sentence="Users of this console, their roles and their active sessions."
         actions={
           mayManage && (
             <Button look="primary" onClick={() => setInviting(true)}>
@@ -33,13 +33,13 @@ export function PeoplePanel() {
         }
       />
       {data === undefined ? (
-        <Unavailable error={error} what="the people" />
+        <Unavailable error={error} what="the users" />
       ) : (
         <div className="flex flex-col gap-8">
           <PeopleTable people={data} />
-          <Section id="sessions" title="Sessions" aside="ended ones cannot do anything more, in any tab">
+          <Section id="sessions" title="Sessions" aside="revoking takes effect in every tab">
             {data.every(({ sessions }) => sessions.length === 0) ? (
-              <Empty title="Nobody is logged in" />
+              <Empty title="No active sessions" />
             ) : (
               <SessionsTable people={data} />
             )}

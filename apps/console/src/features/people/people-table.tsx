@@ -26,8 +26,8 @@ function ordersFor(person: Person, isSelf: boolean): readonly (readonly [string,
   const isDisabled = person.state === "disabled";
   return [
     ...(isDisabled ? [["Enable…", EnableDialog] as const] : [["New password link…", LinkDialog] as const]),
-    ["Change the role…", RoleDialog],
-    ...(person.hasSecondFactor ? [["Reset the second factor…", SecondFactorDialog] as const] : []),
+    ["Change role…", RoleDialog],
+    ...(person.hasSecondFactor ? [["Reset second factor…", SecondFactorDialog] as const] : []),
     ...(person.sessions.length > 0 ? [["Log out everywhere…", LogOutDialog] as const] : []),
     ...(isDisabled || isSelf ? [] : [["Disable…", DisableDialog] as const]),
   ];
@@ -40,7 +40,7 @@ export function PeopleTable({ people }: { people: readonly Person[] }) {
   return (
     <>
       <Table label="People" stacks>
-        <Head titles={["Who", "Role", "State", "Second factor", "Sessions", mayManage && { unseen: "Action" }]} />
+        <Head titles={["User", "Role", "Status", "Second factor", "Sessions", mayManage && { unseen: "Action" }]} />
         <tbody>
           {people.map((person) => (
             <Row key={person.email} className="hover:bg-hover/60">
@@ -50,7 +50,7 @@ export function PeopleTable({ people }: { people: readonly Person[] }) {
                 <span className="block font-normal text-ink-soft text-xs">{inert(person.email)}</span>
               </RowHeader>
               <Cell data-label="Role">{person.role}</Cell>
-              <Cell data-label="State">
+              <Cell data-label="Status">
                 <StateOf person={person} />
               </Cell>
               <Cell data-label="Second factor">
@@ -86,7 +86,7 @@ export function PeopleTable({ people }: { people: readonly Person[] }) {
 function StateOf({ person: { state, linkUntil } }: { person: Person }) {
   if (state === "active") return <Status tone="good">active</Status>;
   if (state === "disabled") return <Status tone="bad">disabled</Status>;
-  if (linkUntil === null) return <Status tone="warn">invitation ran out</Status>;
+  if (linkUntil === null) return <Status tone="warn">invitation expired</Status>;
   return (
     <Status tone="accent">
       invited until <Time iso={linkUntil} />

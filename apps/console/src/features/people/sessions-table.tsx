@@ -20,7 +20,7 @@ export function SessionsTable({ people }: { people: readonly Person[] }) {
   return (
     <>
       <Table label="Sessions" stacks>
-        <Head titles={["Who", "Browser", "From", "Since", "Until", mayEnd && { unseen: "Action" }]} />
+        <Head titles={["User", "Browser", "IP address", "Started", "Expires", mayEnd && { unseen: "Action" }]} />
         <tbody>
           {sessions.map(({ email, sessionId, browser, address, since, until }) => (
             <Row key={sessionId} className="hover:bg-hover/60">
@@ -28,22 +28,22 @@ export function SessionsTable({ people }: { people: readonly Person[] }) {
               <Cell data-label="Browser" title={browser === null ? undefined : inert(browser)}>
                 {inert(browserName(browser))}
               </Cell>
-              <Cell data-label="From">{inert(address ?? "unknown")}</Cell>
-              <Cell data-label="Since" className="text-ink-soft">
+              <Cell data-label="IP address">{inert(address ?? "unknown")}</Cell>
+              <Cell data-label="Started" className="text-ink-soft">
                 <Time iso={since} />
               </Cell>
-              <Cell data-label="Until" className="text-ink-soft">
+              <Cell data-label="Expires" className="text-ink-soft">
                 <Time iso={until} />
               </Cell>
               {mayEnd && (
                 <Cell className="text-right">
                   <Button
                     size="sm"
-                    aria-label={`End the session of ${email} on ${browserName(browser)}`}
+                    aria-label={`Revoke the session of ${email} on ${browserName(browser)}`}
                     disabled={end.isPending}
                     onClick={() => end.mutate({ email, sessionId })}
                   >
-                    End
+                    Revoke
                   </Button>
                 </Cell>
               )}

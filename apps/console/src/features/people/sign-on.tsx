@@ -20,11 +20,11 @@ export function SignOnSection() {
   const [isOpen, setOpen] = useState(false);
   if (data === undefined) return null;
   const { provider, problem } = data;
-  const state = provider === null ? "People log in here only." : `People log in by ${inert(provider.issuer)} as well.`;
+  const state = provider === null ? "Single sign-on is off." : `Users can log in with ${inert(provider.issuer)}.`;
   return (
     <Section id="single-sign-on" title="Single sign-on">
       <div className="flex flex-wrap items-center justify-between gap-3 rounded-md border border-line bg-surface px-3 py-2.5">
-        <p>{problem === null ? state : `The settings are wrong: ${inert(problem)}`}</p>
+        <p>{problem === null ? state : `The settings are invalid: ${inert(problem)}`}</p>
         <Button onClick={() => setOpen(true)}>
           {provider === null ? "Set up single sign-on…" : "Change single sign-on…"}
         </Button>
@@ -99,7 +99,7 @@ function SignOnDialog({ signOn: { callback, provider }, onClose }: { signOn: Sin
   return (
     <FormDialog
       title="Single sign-on"
-      description="An OpenID Connect provider says who people are, and asks for any second factor itself. Passwords go on working beside it."
+      description="An OpenID Connect provider authenticates users, including any second factor. Password log-in stays available."
       action="Save"
       sending={test.error === null ? save : test}
       onSend={send(() => save.mutate(settingsIn(typed)))}
@@ -112,7 +112,7 @@ function SignOnDialog({ signOn: { callback, provider }, onClose }: { signOn: Sin
             </Button>
           )}
           <Button disabled={test.isPending} onClick={send(() => test.mutate(settingsIn(typed)))}>
-            {test.isPending ? "Asking…" : "Test"}
+            {test.isPending ? "Testing…" : "Test"}
           </Button>
         </>
       }
@@ -121,9 +121,9 @@ function SignOnDialog({ signOn: { callback, provider }, onClose }: { signOn: Sin
         <>
           <div className="flex items-start gap-1 text-ink-soft text-xs">
             <p className="min-w-0 flex-1 break-words">
-              Register this console there with the address <code>{callback}</code>
+              Redirect URI to register with the provider: <code>{callback}</code>
             </p>
-            <CopyButton text={callback} label="Copy address" />
+            <CopyButton text={callback} label="Copy redirect URI" />
           </div>
           <SignOnFields typed={typed} change={change} faults={faults} hasSecret={provider !== null} />
           {test.data !== undefined && <Banner tone="good" title={inert(test.data.sentence)} />}
@@ -155,24 +155,24 @@ function SignOnFields({ typed, change, faults, hasSecret }: SignOnFieldsProps) {
         label="Client secret"
         type="password"
         autoComplete="off"
-        hint={hasSecret ? "Empty: as before, at the same issuer." : undefined}
+        hint={hasSecret ? "Leave empty to keep the current secret for the same issuer." : undefined}
         {...field("secret")}
       />
       <TextField
         label="Claim"
         placeholder="groups"
-        hint="Empty: only people who were invited may log in."
+        hint="Leave empty to admit invited users only."
         {...field("claim")}
       />
       <TextArea
-        label="Roles of the uninvited"
+        label="Role mapping"
         placeholder={"operations = operator\nsecurity = reviewer"}
-        hint="A value of the claim and a role in each line."
+        hint="For users without an invitation: one “value = role” per line."
         {...field("roles")}
       />
       <CheckField
-        label="Its e-mail addresses count as verified"
-        hint="For a provider that does not say whether they are. Only where nobody can enter another's address: whoever does would log in here as that person."
+        label="Treat e-mail addresses as verified"
+        hint="For providers that send no email_verified claim. Use it only if users cannot choose their address there, or they could log in as someone else."
         checked={typed.trustsAddresses}
         onChange={({ target }) => change({ trustsAddresses: target.checked })}
       />

@@ -9,7 +9,7 @@ test.each([
   ],
   ["Mozilla/5.0 (iPhone; CPU iPhone OS 18_0 like Mac OS X) Version/18.0 Safari/604.1", "Safari on iOS"],
   ["curl/8.0", "curl/8.0"],
-  [null, "unknown program"],
+  [null, "unknown client"],
 ])("%s is shown as %s", (agent, name) => expect(browserName(agent)).toBe(name));
 
 test("a command can be pasted whatever an address has in it", () => {

@@ -2,12 +2,12 @@
 import { type Role, roles, shellWord } from "@redoubt/shared";
 
 const rights: Readonly<Record<Role, string>> = {
-  viewer: "sees health and metadata",
-  operator: "rolls back, renews servers, answers alerts",
-  reviewer: "reads payloads, decides about quarantined requests",
-  approver: "also second person for grave releases; blocks",
-  admin: "everything but reading payloads unasked and approving",
-  auditor: "sees what viewers see, and the audit log",
+  viewer: "views health and metadata",
+  operator: "rolls back, rejuvenates servers, acknowledges incidents",
+  reviewer: "reads payloads, reviews quarantined requests",
+  approver: "also approves high-severity releases, manages blocks",
+  admin: "everything except approvals; payloads only with a reason",
+  auditor: "views health, metadata and the audit log",
 };
 
 export const roleOptions = roles.map((role) => ({ value: role, label: `${role} – ${rights[role]}` }));
@@ -15,9 +15,9 @@ export const roleOf = (value: string): Role => roles.find((role) => role === val
 
 const HOUR_MS = 3_600_000;
 export const validities = [
-  { label: "an hour", forMs: HOUR_MS, flag: "1h" },
-  { label: "a day", forMs: 24 * HOUR_MS, flag: "1d" },
-  { label: "a week", forMs: 7 * 24 * HOUR_MS, flag: "7d" },
+  { label: "1 hour", forMs: HOUR_MS, flag: "1h" },
+  { label: "1 day", forMs: 24 * HOUR_MS, flag: "1d" },
+  { label: "1 week", forMs: 7 * 24 * HOUR_MS, flag: "7d" },
 ] as const;
 
 const browsers = [
@@ -40,7 +40,7 @@ const firstOf = (list: readonly (readonly [RegExp, string])[], text: string): st
 
 /** "Firefox on Linux"; what names neither is shown as it came. */
 export function browserName(agent: string | null): string {
-  if (agent === null) return "unknown program";
+  if (agent === null) return "unknown client";
   const [browser, system] = [firstOf(browsers, agent), firstOf(systems, agent)];
   if (browser === undefined) return agent.slice(0, 60);
   return system === undefined ? browser : `${browser} on ${system}`;

@@ -8,7 +8,7 @@ type Outcome = "unsubscribed" | "unknown" | "unavailable";
 
 const sentences: Record<Outcome, string> = {
   unsubscribed: "Done: this address gets no more alerts.",
-  unknown: "This link leads to no subscription. It may have ended already.",
+  unknown: "No subscription matches this link. It may have been removed already.",
   unavailable: "That is not possible at the moment. Try again in a minute.",
 };
 
@@ -34,8 +34,10 @@ export function UnsubscribePanel() {
         Redoubt
       </div>
       <div>
-        <h1 className="font-semibold text-xl tracking-tight">No more alerts?</h1>
-        <p className="mt-1 text-ink-soft">The address that got this link is told of nothing more. Others still are.</p>
+        <h1 className="font-semibold text-xl tracking-tight">Unsubscribe from alerts</h1>
+        <p className="mt-1 text-ink-soft">
+          Alerts to the address that received this link will stop. Other subscriptions are not affected.
+        </p>
       </div>
       {outcome !== null && (
         <Banner tone={outcome === "unsubscribed" ? "good" : "warn"} title={sentences[outcome]} urgent />

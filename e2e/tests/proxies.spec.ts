@@ -1,0 +1,51 @@
+import { redoubtJson } from "../cluster/place.mjs";
+import { logIn } from "../support/log-in.mjs";
+import { openOtherAddress } from "../support/other-address.ts";
+import { expect, expectAccessible, test } from "../support/test.ts";
+
+const CLIENT = "203.0.113.7";
+
+test("@long behind two proxies: a wrong address is explained, and the audit log has the client's own address", async ({
+  browser,
+  run,
+}) => {
+  const other = await openOtherAddress(run.console.url);
+  const configure = (...args: string[]) => redoubtJson(run, ["people", "console-address", ...args]);
+  const page = await browser.newPage({
+    storageState: { cookies: [], origins: [] },
+    extraHTTPHeaders: { "x-forwarded-for": `198.51.100.1, ${CLIENT}:4711, 10.0.0.5` },
+  });
+  try {
+    await page.goto(`${other.url}/login`);
+    await page.getByLabel("E-mail").fill(run.console.email);
+    await page.getByLabel("Password").fill(run.console.password);
+    await page.getByRole("button", { name: "Log in" }).click();
+    const explanation = page.getByRole("alert").filter({ hasText: "not configured for this address" });
+    await expect(explanation).toBeVisible();
+    await expectAccessible(page, "a log-in at a wrong address");
+
+    const { value } = await configure(other.url, "--trust-proxy", "10.0.0.0/8");
+    expect(value).toMatchObject({ url: other.url, trustedProxies: ["10.0.0.0/8"], problem: null });
+    await logIn(page, { ...run.console, url: other.url });
+    await page.goto(`${other.url}/account`);
+    await expect(page.getByRole("row", { name: /\(current\)/ })).toContainText(CLIENT);
+    const audited = async () => JSON.stringify((await redoubtJson(run, ["audit", "list", "--action", "login"])).value);
+    await expect.poll(audited).toContain(CLIENT);
+
+    await page.goto(`${other.url}/alerts`);
+    await page.getByRole("button", { name: "Change the console address" }).click();
+    const dialog = page.getByRole("dialog");
+    await expect(dialog.getByLabel("Trusted proxies")).toHaveValue("10.0.0.0/8");
+    await dialog.getByLabel("Trusted proxies").fill("10.0.0.0/33");
+    await dialog.getByRole("button", { name: "Save" }).click();
+    await expect(dialog.getByLabel("Trusted proxies")).toHaveAccessibleDescription(/expected an address or a network/);
+    await expectAccessible(page, "the console's address");
+    await configure("none");
+    await dialog.getByRole("button", { name: "Save" }).click();
+    await expect(explanation, "a change from an address that is no longer the console's").toBeVisible();
+  } finally {
+    await configure("none", "--trust-proxy", "none");
+    await page.close();
+    other.close();
+  }
+});

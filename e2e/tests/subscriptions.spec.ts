@@ -1,0 +1,41 @@
+import { addSubscription, removeSubscription, verifySubscription } from "../cluster/scenes.mjs";
+import { waitUntilLive } from "../support/log-in.mjs";
+import { expect, expectAccessible, test } from "../support/test.ts";
+import { openWebhookReceiver } from "../support/webhook-receiver.mjs";
+
+test("a subscription is edited in place, and a new address has to be verified", async ({ page, run }) => {
+  const receiver = await openWebhookReceiver();
+  try {
+    const { subscriptionId } = await addSubscription(run, receiver.url);
+    await expect.poll(() => receiver.received.length).toBe(1);
+    await verifySubscription(run, subscriptionId, receiver.received[0]?.code ?? "");
+    await page.goto("/alerts");
+    await waitUntilLive(page);
+    const row = page.getByRole("table", { name: "Subscriptions" }).getByRole("row").filter({ hasText: receiver.url });
+    const dialog = page.getByRole("dialog", { name: "Edit subscription" });
+
+    await row.getByRole("button", { name: "Edit" }).click();
+    await dialog.getByLabel("Severity").selectOption("Critical only");
+    await dialog.getByLabel("Notify").selectOption("If unacknowledged for 15 min");
+    await expect(dialog.getByLabel("New address"), "another owner's address").toHaveCount(0);
+    await dialog.getByRole("button", { name: "Save" }).click();
+    await expect(row).toContainText(/Critical only.*15 min.*active/);
+    await removeSubscription(run, subscriptionId);
+
+    await page.getByLabel("Channel").selectOption("Webhook");
+    await page.getByLabel("Webhook URL").fill(`${receiver.url}?old`);
+    await page.getByRole("button", { name: "Subscribe" }).click();
+    await row.getByRole("button", { name: `Edit ${receiver.url}?old` }).click();
+    await dialog.getByLabel("New address").fill("ftp://localhost/");
+    await dialog.getByRole("button", { name: "Save" }).click();
+    await expect(dialog.getByLabel("New address")).toHaveAccessibleDescription("expected an http or https URL");
+    await expectAccessible(page, "a subscription being edited");
+    await dialog.getByLabel("New address").fill(`${receiver.url}?new`);
+    await dialog.getByRole("button", { name: "Save" }).click();
+    await expect(row).toContainText([/\?new.*unverified/]);
+    await row.getByRole("button", { name: "Remove" }).click();
+    await expect(row).toHaveCount(0);
+  } finally {
+    await receiver.close();
+  }
+});
