@@ -207,6 +207,21 @@ test("an edited subscription stays verified, and an escalation that was waiting 
   await waitUntil(() => hook.accepted.length === 1, "the alert");
 });
 
+test("an incident that is resolved but may still recur counts as unacknowledged", async () => {
+  const now = new Date();
+  const saved = [null, now.getTime()].map((closedAtMs, index) => ({
+    id: `90${index}`,
+    state: { closedAtMs },
+    openedAt: now,
+    closedAt: now,
+  }));
+  const unanswered = await manager.database.answering(async ({ incidentGroups }) => {
+    await incidentGroups.advance({ saved, removed: [], deliveries: [], cursor: { key: "test", value: 0 } }, now);
+    return [await incidentGroups.isUnanswered(900n), await incidentGroups.isUnanswered(901n)];
+  });
+  expect(unanswered).toEqual([true, false]);
+});
+
 test("only its owner changes the address of a subscription, which then has to be verified again", async () => {
   const hook = await openWebhook();
   const subscriptionId = await subscribe("webhook", hook.url);

@@ -64,6 +64,7 @@ function conditionsOf({
 }
 
 const keptMax = 2_000;
+const notFinished = { OR: [{ closedAt: null }, { state: { path: ["closedAtMs"], equals: Prisma.JsonNull } }] };
 
 export class IncidentGroupRepository {
   readonly #client: PrismaClient;
@@ -95,8 +96,7 @@ export class IncidentGroupRepository {
 
   /** Open incidents and resolved ones whose last message is still to come, oldest first. */
   async unfinished(): Promise<GroupRow[]> {
-    const where = { OR: [{ closedAt: null }, { state: { path: ["closedAtMs"], equals: Prisma.JsonNull } }] };
-    return this.#client.incidentGroup.findMany({ where, orderBy: { id: "asc" }, take: keptMax });
+    return this.#client.incidentGroup.findMany({ where: notFinished, orderBy: { id: "asc" }, take: keptMax });
   }
 
   /** Those that are not over, oldest first. */
@@ -129,8 +129,8 @@ export class IncidentGroupRepository {
     return count === 1;
   }
 
-  /** It is open, and nobody has taken it on. */
+  /** Nobody has acknowledged it, and it is open or may still recur: a flapping server must be escalated too. */
   async isUnanswered(id: bigint): Promise<boolean> {
-    return (await this.#client.incidentGroup.count({ where: { id, acknowledgedAt: null, closedAt: null } })) === 1;
+    return (await this.#client.incidentGroup.count({ where: { id, acknowledgedAt: null, ...notFinished } })) === 1;
   }
 }
