@@ -147,6 +147,7 @@ export const usualParts = [
 /** @type {Part[]} what `npm run test:full` adds */
 export const furtherParts = [
   { name: "wipe", limitMs: 3 * minuteMs, run: clusterProgram("e2e/cluster/wipe.mjs", "wipe") },
+  { name: "users", limitMs: 5 * minuteMs, run: clusterProgram("e2e/cluster/users.mjs", "users") },
   { name: "backup", limitMs: 8 * minuteMs, run: clusterProgram("e2e/cluster/backup.mjs", "backup") },
   { name: "upgrade", limitMs: 20 * minuteMs, run: clusterProgram("e2e/cluster/upgrade.mjs", "upgrade") },
   { name: "versions", limitMs: 4 * minuteMs, run: clusterProgram("e2e/cluster/versions.mjs", "versions") },

@@ -14,6 +14,8 @@ import { checkScope } from "../data/check-scope.ts";
 import { isIndexObject } from "../data/names.ts";
 import type { Scope } from "../data/scope.ts";
 import { meantInput, readersOf, valueProblem } from "../rules/contract-readers.ts";
+import { hasAccount } from "../users/account-part.ts";
+import { checkAccount } from "../users/credentials.ts";
 import { MissingEvidence, viewOf } from "./acceptance-view.ts";
 import type { FindConfidential } from "./confidentiality.ts";
 import { checkConfidentiality } from "./confidentiality.ts";
@@ -35,7 +37,7 @@ export interface AcceptanceHelpers {
  * Decides whether a change is accepted. Stable names of the built-in checks: `operation`, `access-template`, `access-log`, `read-only`,
  * `reply-status`, `reply-schema`, `object-schema`, `completeness`, `refusal-unknown`, `refusal-with-writes`,
  * `refusal-unproved`, `missing-evidence`, `acceptance-error`, `confidentiality`, `index`, `unique`, `limit`,
- * `reply-derived`, `refusal-missed`; of the combinators `conserves`,
+ * `credential`, `reply-derived`, `refusal-missed`; of the combinators `conserves`,
  * `only-changes`, `unchanged`; `must` gives its own.
  */
 export function runAcceptance(
@@ -150,7 +152,9 @@ function checkAccess(
 }
 
 function checkSuccess(application: AcceptanceApplication, change: Change): CheckFailure | undefined {
-  const { operation, access, record, results } = change;
+  const { operation, access, results } = change;
+  const record = hasAccount(operation) ? checkAccount(operation, change.record) : change.record;
+  if ("check" in record) return record;
   const { contract } = application;
   const readers = readersOf(contract);
   const wrongReply = valueProblem(readers.output(operation.name), record.reply.body);

@@ -7,6 +7,7 @@ import type { AcceptanceRoutine, CheckFailure } from "../acceptance/define-accep
 import type { AcceptanceRecord } from "../acceptance/record.ts";
 import type { ContractJson, OperationContract } from "../contract/contract-json.ts";
 import type { ContractDefinition } from "../contract/define-contract.ts";
+import { CREDENTIALS } from "../users/credentials.ts";
 
 export interface BuiltIn {
   /** Adds its object types, operations and access entries to a contract that uses the feature, before that is compiled. */
@@ -26,7 +27,7 @@ export interface JudgedChange {
   readonly view: AcceptanceView;
 }
 
-export const BUILT_INS: readonly BuiltIn[] = [];
+export const BUILT_INS: readonly BuiltIn[] = [CREDENTIALS];
 
 export const withBuiltIns = (definition: ContractDefinition): ContractDefinition =>
   BUILT_INS.reduce((extended, { extend }) => extend?.(extended) ?? extended, definition);

@@ -17,6 +17,8 @@ import { userOf } from "../data/names.ts";
 import { newIdOf, newNumberOf } from "../data/request-facts.ts";
 import { resolveScope, type Scope } from "../data/scope.ts";
 import { meantValue, readersOf } from "../rules/contract-readers.ts";
+import { hasAccount } from "../users/account-part.ts";
+import { withAccount } from "../users/credentials.ts";
 import type { ExecutionContext, Transaction } from "./define-execution.ts";
 import { plainJson } from "./plain-json.ts";
 import { Refusal, refusalNameOf } from "./refusal.ts";
@@ -75,7 +77,8 @@ export async function runOperation(run: OperationRun): Promise<OperationResult> 
     const body = derived
       ? derivedReply(run.contract, routine, viewOfRun(run, derived, writes))
       : plainJson(given, "the reply");
-    return { reply: { status: 200, body }, reads: reads(), writes };
+    const result = { reply: { status: 200, body }, reads: reads(), writes };
+    return hasAccount(operation) ? withAccount(operation, run.input, loaded?.before ?? new Map(), result) : result;
   } catch (thrown) {
     const reply = refusalReply(run.contract, operation, thrown);
     if (!reply) throw thrown;

@@ -6,6 +6,7 @@ import { canonicalJson, composeStored, FIRST_SCHEMA_VERSION } from "@redoubt/sha
 import type { ContractJson } from "../contract/contract-json.ts";
 import { objectContractOf } from "../contract/contract-json.ts";
 import { meantValue, readersOf } from "../rules/contract-readers.ts";
+import { keepingAccountPart } from "../users/account-part.ts";
 import type { OperationResult } from "./run-operation.ts";
 
 export interface StoredOutput {
@@ -22,7 +23,8 @@ export function storedOutput(
   { reply, reads, writes }: OperationResult,
 ): StoredOutput {
   const readers = readersOf(contract);
-  const body = reply.status === 200 ? meantValue(readers.output(operation), reply.body) : reply.body;
+  const meantReply = (given: unknown): unknown => meantValue(readers.output(operation), given);
+  const body = reply.status === 200 ? keepingAccountPart(contract, operation, reply.body, meantReply) : reply.body;
   return {
     reply: { status: reply.status, body: canonicalJson(body) },
     reads,

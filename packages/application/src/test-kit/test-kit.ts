@@ -16,6 +16,7 @@ import { inputProblems } from "../contract/input-problems.ts";
 import { derivedId } from "../execution/derived-id.ts";
 import { runOperation } from "../execution/run-operation.ts";
 import { problemSentence } from "../rules/expected.ts";
+import { type ClientReply, clientReplyOf, sealForTrial } from "./accounts.ts";
 import { indexWritesOf, inputAsExecuted, recordOfResult, sha256, storedBytes } from "./stored-state.ts";
 
 /** The default exports of the application's three files. */
@@ -36,9 +37,8 @@ export interface TrialRequest {
 }
 
 /** One request's way through the kit. */
-export interface Trial {
+export interface Trial extends ClientReply {
   readonly record: AcceptanceRecord;
-  readonly reply: { readonly status: number; readonly body: unknown };
   /**
    * As a cluster would judge it. Besides the checks of the acceptance test: `input` (a client would get 400, and nothing runs) and
    * `oversize`.
@@ -101,12 +101,13 @@ export class TestKit {
     const record = await this.execute(operation, input, request);
     const outcome = this.#excess(record) ?? this.judge(record);
     if (outcome.pass) for (const { object, after } of record.writes) this.#store(object, after);
-    return { record, reply: record.reply, outcome };
+    return { record, ...clientReplyOf(this.contract, record, input), outcome };
   }
 
   /** Runs an operation without judging or applying it. */
-  async execute(operation: string, input: unknown, request: TrialRequest = {}): Promise<AcceptanceRecord> {
+  async execute(operation: string, sent: unknown, request: TrialRequest = {}): Promise<AcceptanceRecord> {
     const { contract } = this;
+    const input = sealForTrial(contract, operation, sent);
     const facts = factsOf(operation, input, request);
     const requestId = sha256(`request ${++this.#requests}`);
     const result = await runOperation({

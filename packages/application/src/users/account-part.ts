@@ -1,5 +1,6 @@
 /** The part of a reply that is meant for the regulator: testers derive it, and no client gets it. */
-import { isUserId } from "@redoubt/shared";
+import { isUserId, SESSION_OPERATION } from "@redoubt/shared";
+import { type ContractJson, type OperationContract, operationOf } from "../contract/contract-json.ts";
 
 /** Its name in the body of the reply. */
 export const ACCOUNT_PART = "$account";
@@ -24,6 +25,22 @@ export function splitAccountPart(body: unknown): SplitBody {
   const { user, verifier } = Object(part) as Readonly<Record<string, unknown>>;
   const isValid = (user === null || isUserId(user)) && (verifier === null || typeof verifier === "string");
   return { body: rest, account: isValid ? { user, verifier } : undefined };
+}
+
+export const hasAccount = ({ name, account }: OperationContract): boolean =>
+  account !== undefined || name === SESSION_OPERATION;
+
+/** Applies `change` to the application's own part of a reply. */
+export function keepingAccountPart(
+  contract: ContractJson,
+  name: string,
+  given: unknown,
+  change: (body: unknown) => unknown,
+): unknown {
+  const operation = operationOf(contract, name);
+  if (!operation || !hasAccount(operation)) return change(given);
+  const { body, account } = splitAccountPart(given);
+  return account ? { ...(change(body) as object), [ACCOUNT_PART]: account } : change(body);
 }
 
 /** A copy of the body with the token at a path such as `user.token`. */

@@ -15,6 +15,7 @@ const MEMBERS: Readonly<Record<AccountContract["action"], { required: string[]; 
   login: { required: ["user", "password", "token", "refusal"], optional: [] },
   update: { required: ["password"], optional: ["token"] },
   session: { required: ["token"], optional: [] },
+  delete: { required: [], optional: [] },
 };
 
 /** The contract with its users, accounts and secrets. A contract that has none of them is returned as it is. */
@@ -69,11 +70,12 @@ function checkAccount(operation: OperationContract, account: AccountContract, re
   if (operation.allow.join() !== role) report("allow", `must be ["${role}"] for account action "${action}"`);
   if (action === "login" && !operation.readOnly)
     report("readOnly", "must be true for a login: the password is checked after the operation has run");
-  if ((action === "register" || action === "update") && operation.readOnly)
-    report("readOnly", `must be false for account action "${action}", which stores a password`);
+  if (action !== "login" && action !== "session" && operation.readOnly)
+    report("readOnly", `must be false for account action "${action}", which changes a credential`);
   if (action === "login" && !Object.hasOwn(operation.refusals, account.refusal))
     report("account", `refusal "${account.refusal}" is not one of the operation's refusals`);
-  if (action !== "session") checkPassword(operation, account.password, action !== "update", report);
+  if (action === "login" && account.user.includes("[]")) report("account", `user "${account.user}" must name one user`);
+  if ("password" in account) checkPassword(operation, account.password, action !== "update", report);
   if (account.token !== undefined) checkToken(operation.output, account.token, report);
   if (operation.output.type !== "object") report("output", "must be an object in an operation with `account`");
 }
@@ -85,7 +87,7 @@ function checkPassword(operation: OperationContract, path: string, isRequired: b
     report("account", `password "${path}" must be the path of a secret() field of the input, outside arrays`);
     return;
   }
-  if (JSON.stringify(operation.access).includes(`{${path}}`))
+  if (JSON.stringify(operation.access.map(({ when: _, unless: __, ...entry }) => entry)).includes(`{${path}}`))
     report("access", `{${path}} is a password and cannot name an object`);
   const found = schemaAt(operation.input, stepsOf(path.split(".")));
   if (isRequired && (!found.ok || found.value.type !== "string"))

@@ -12,7 +12,7 @@ export const USERS_SHAPE = z.strictObject({
 });
 
 export const ACCOUNT_SHAPE = z.strictObject({
-  action: z.enum(["register", "login", "update", "session"]),
+  action: z.enum(["register", "login", "update", "session", "delete"]),
   user: z.string().optional(),
   password: z.string().optional(),
   token: z.string().optional(),

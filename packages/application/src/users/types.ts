@@ -28,7 +28,9 @@ export type AccountContract =
   /** Changes the caller's password when the input has one. */
   | { readonly action: "update"; readonly password: string; readonly token?: string }
   /** Adds the caller's token to the reply. */
-  | { readonly action: "session"; readonly token: string };
+  | { readonly action: "session"; readonly token: string }
+  /** Deletes the caller's credential. */
+  | { readonly action: "delete"; readonly token?: undefined };
 
 export interface SecretsContract {
   /** Paths of the secret fields: `user.password`, `cards[].number`. */

@@ -54,6 +54,13 @@ export class Accounts {
   }
 
   async run(call: Call): Promise<Answer> {
+    const answer = await this.#run(call);
+    if (call.operation.account?.action === "delete" && call.signedIn)
+      this.#parts.sessions.forget(call.signedIn.identity.user);
+    return answer;
+  }
+
+  async #run(call: Call): Promise<Answer> {
     const { request, operation, signedIn } = call;
     const { account, secrets } = operation;
     if (request.inputProblem) return this.#submit(call, "").then(({ answer }) => answer);
@@ -61,7 +68,7 @@ export class Accounts {
     const read = readSentInput(secrets, JSON.parse(request.inputText));
     if (!read.ok) {
       const inputProblem = { status: 400, detail: describeProblems(read.problems), errors: read.problems } as const;
-      return this.run({ ...call, request: { ...request, inputProblem } });
+      return this.#run({ ...call, request: { ...request, inputProblem } });
     }
     const passwordPath = passwordPathOf(operation);
     const { digests } = this.#parts.keys();

@@ -1,5 +1,5 @@
 /** A gate in front of a scripted core that keeps accounts the way testers derive them, and records all that reaches it. */
-import { compileContract, type ContractJson, refusalProblem, secret, valueAtPath } from "@redoubt/application";
+import { compileContract, refusalProblem, secret, valueAtPath } from "@redoubt/application";
 import { type AdmitRequest, problemResponse } from "@redoubt/protocol";
 import { canonicalJson, SESSION_OPERATION } from "@redoubt/shared";
 import { z } from "zod";
@@ -45,10 +45,7 @@ const compiled = compileContract({
   },
 });
 if (!compiled.ok) throw new Error(JSON.stringify(compiled.error));
-const contract: ContractJson = {
-  ...compiled.value,
-  operations: { [SESSION_OPERATION]: compiled.value.operations.me as never, ...compiled.value.operations },
-};
+const contract = compiled.value;
 
 const json = (body: unknown, status = 200): Answer => ({
   status,
