@@ -7,7 +7,7 @@ import { endCommands, readPlace, until } from "./place.mjs";
 
 /**
  * @param {string[]} flags of `redoubt up`
- * @param {(run: { checks: Checks, place: import("./place.mjs").Place, caller: import("./http.mjs").Caller }) => Promise<void>} body
+ * @param {(run: { checks: Checks, place: import("./place.mjs").Place, caller: import("./http.mjs").Caller, access: import("../support/log-in.mjs").ConsoleAccess }) => Promise<void>} body
  */
 export async function runSession(flags, body) {
   const place = readPlace();
@@ -22,14 +22,16 @@ export async function runSession(flags, body) {
   try {
     /** @type {import("./http.mjs").Caller | undefined} */
     let caller;
+    let access = { url: "", email: "", password: "" };
     await checks.check("a first start on an empty folder", async () => {
       const { started, seconds } = await start(place, flags);
       assert.deepEqual(Object.keys(started).sort(), ["client", "console", "data"]);
       assert.equal(typeof started.console.password, "string");
       caller = started.client;
+      access = started.console;
       return `ready after ${seconds.toFixed(1)} s`;
     });
-    if (caller !== undefined) await body({ checks, place, caller });
+    if (caller !== undefined) await body({ checks, place, caller, access });
     if (caller !== undefined) await checkStop(checks, place);
   } catch (error) {
     await checks.check("the run itself", () => Promise.reject(error));

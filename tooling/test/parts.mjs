@@ -178,6 +178,7 @@ export const furtherParts = [
     limitMs: 12 * minuteMs,
     run: clusterProgram("e2e/cluster/rejuvenation.mjs", "rejuvenation"),
   },
+  { name: "effects", limitMs: 8 * minuteMs, run: clusterProgram("e2e/cluster/effects.mjs", "effects") },
   { name: "isolation", limitMs: 5 * minuteMs, run: clusterProgram("e2e/cluster/isolation.mjs", "isolation") },
   {
     name: "degrees",

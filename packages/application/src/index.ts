@@ -32,6 +32,8 @@ export { isIndexObject, isReserved, objectName, userOf } from "./data/names.ts";
 export type { RequestValues } from "./data/request-facts.ts";
 export { StoredData } from "./data/stored-data.ts";
 export * from "./effects/effect-contract.ts";
+export type { Effect } from "./effects/emitted.ts";
+export { emits } from "./effects/judge-effects.ts";
 export * from "./effects/outbox.ts";
 export * from "./execution/define-execution.ts";
 export { derivedId } from "./execution/derived-id.ts";

@@ -10,6 +10,7 @@ const titles: Readonly<Record<string, string>> = {
   "only-changes": "nothing else is changed",
   unchanged: "what must stay is unchanged",
   "plain-text": "a reply in words hides nothing",
+  emits: "exactly the expected effects are emitted",
   // Built into every acceptance test.
   operation: "the operation exists",
   "access-template": "the input names its objects",
@@ -25,6 +26,9 @@ const titles: Readonly<Record<string, string>> = {
   "missing-evidence": "the evidence is complete",
   "acceptance-error": "the acceptance test ends well",
   confidentiality: "no secret leaves with the reply",
+  effects: "effects are within the contract",
+  "effects-unjudged": "the acceptance test judges the effects",
+  outbox: "deliveries are recorded as asked",
   // Of the regulator and the replicas.
   "equal-changes": "all replicas got the same change",
   "incomplete-change": "every replica got the change",

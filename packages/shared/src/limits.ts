@@ -9,6 +9,8 @@ export const LIMITS = {
   replyBytesMax: 256 * 1024,
   /** One stored object, encoded. */
   objectBytesMax: 256 * 1024,
+  /** The stored payload of one effect. */
+  effectBytesMax: 64 * 1024,
   /** Levels of arrays and objects in a reply or stored object; an input may have 64. */
   valueDepthMax: 128,
   /** Objects that one request may name through its input, and through one reference. */

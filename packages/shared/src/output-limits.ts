@@ -16,12 +16,17 @@ export interface GivenOutput {
 /** Ticket, references and links of a change. */
 const OVERHEAD_BYTES = 256 * 1024;
 
+const limitOf = (object: string): { readonly what: string; readonly bytesMax: number } =>
+  object.startsWith("$effect/")
+    ? { what: "an effect", bytesMax: LIMITS.effectBytesMax }
+    : { what: object, bytesMax: LIMITS.objectBytesMax };
+
 /** Why it is too much, as a sentence for the developer; undefined when it is not. */
 export function excessOf({ input, reply, writes }: GivenOutput): string | undefined {
-  const { changeBytesMax, objectBytesMax, replyBytesMax, valueDepthMax } = LIMITS;
+  const { changeBytesMax, replyBytesMax, valueDepthMax } = LIMITS;
   let sum = utf8(input).length;
   const parts = [{ what: "the reply", text: reply, bytesMax: replyBytesMax as number }];
-  for (const { object, value } of writes) parts.push({ what: object, text: value, bytesMax: objectBytesMax });
+  for (const { object, value } of writes) parts.push({ text: value, ...limitOf(object) });
   for (const { what, text, bytesMax } of parts) {
     const bytes = utf8(text).length;
     if (bytes > bytesMax) return `${what} has ${bytes} bytes; at most ${bytesMax} expected`;
@@ -53,10 +58,11 @@ export function limitWarningOf(operation: string, output: GivenOutput, objectsRe
 }
 
 function nearestOf({ input, reply, writes }: GivenOutput, objectsRead: number): LimitWarning | undefined {
-  const { objectBytesMax, versionsPerChangeMax, replyBytesMax } = LIMITS;
+  const { versionsPerChangeMax, replyBytesMax } = LIMITS;
   let length = input.length + reply.length;
   for (const { object, value } of writes) {
-    const near = nearValue("object", object, value, objectBytesMax);
+    const { what, bytesMax } = limitOf(object);
+    const near = nearValue("object", what, value, bytesMax);
     if (near) return near;
     length += value.length;
   }
@@ -88,6 +94,7 @@ function nearValue(limit: "object" | "reply", what: string, text: string, bytesM
 const SENTENCES: readonly (readonly [report: RegExp, sentence: string])[] = [
   [/ levels deep/, `An object or the reply would be nested more than ${LIMITS.valueDepthMax} levels deep`],
   [/the reply has \d+ bytes/, `The reply would be larger than ${LIMITS.replyBytesMax} bytes`],
+  [/an effect has \d+ bytes/, `An effect would be larger than ${LIMITS.effectBytesMax} bytes`],
   [/ has \d+ bytes/, `An object would be larger than ${LIMITS.objectBytesMax} bytes`],
   [
     /reply and changes|a message of/,

@@ -7,6 +7,7 @@ import { NO_DATA, namedData } from "../data/named-data.ts";
 import { isReserved, userOf } from "../data/names.ts";
 import { factsOfTicket, newIdOf, newNumberOf, type RequestValues } from "../data/request-facts.ts";
 import type { StepResult } from "../data/scope.ts";
+import { type Effect, effectsIn } from "../effects/emitted.ts";
 import type { ObjectName } from "../execution/define-execution.ts";
 import type { AcceptanceRecord } from "./record.ts";
 
@@ -21,6 +22,7 @@ export interface AcceptanceView<
   Input = unknown,
   Output = unknown,
   Data = unknown,
+  Emitted = Effect,
 > extends RequestValues<Data> {
   readonly operation: string;
   readonly input: Input;
@@ -29,6 +31,8 @@ export interface AcceptanceView<
   /** Names of the objects read, and of the application's objects that were read or written. */
   readonly reads: ReadonlySet<string>;
   readonly touched: readonly string[];
+  /** In the order in which they were emitted. The test of an operation that may emit must look at them. */
+  readonly effects: readonly Emitted[];
   readonly reply: { readonly status: number; readonly body: Output };
 }
 
@@ -69,6 +73,7 @@ export function viewOf(
     reply,
     reads,
     touched: [...after.keys()].filter((object) => !isReserved(object)),
+    effects: effectsIn(record.writes, id),
     before: objectsView(before),
     after: objectsView(after),
   };

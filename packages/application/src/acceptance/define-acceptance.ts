@@ -4,6 +4,7 @@
  */
 import type { ContractDefinition, InputOf, OperationName, OutputOf, RefusalName } from "../contract/define-contract.ts";
 import type { DataOf, IsDerived } from "../data/data-types.ts";
+import type { EmittedEffect } from "../effects/effect-contract.ts";
 import type { AcceptanceView } from "./acceptance-view.ts";
 
 /** A failed check: its stable name and a sentence for administrators. */
@@ -19,7 +20,8 @@ export type ViewOf<Contract extends ContractDefinition, Name extends OperationNa
   Contract,
   InputOf<Contract, Name>,
   OutputOf<Contract, Name>,
-  DataOf<Contract, Name>
+  DataOf<Contract, Name>,
+  EmittedEffect<Contract>
 >;
 
 /** The view from which a reply is derived. */

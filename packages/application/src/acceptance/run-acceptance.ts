@@ -13,6 +13,7 @@ import { BUILT_INS } from "../data/built-ins.ts";
 import { checkScope } from "../data/check-scope.ts";
 import { isIndexObject } from "../data/names.ts";
 import type { Scope } from "../data/scope.ts";
+import { acceptWithEffects } from "../effects/judge-effects.ts";
 import { meantInput, readersOf, valueProblem } from "../rules/contract-readers.ts";
 import { hasAccount } from "../users/account-part.ts";
 import { checkAccount } from "../users/credentials.ts";
@@ -37,7 +38,7 @@ export interface AcceptanceHelpers {
  * Decides whether a change is accepted. Stable names of the built-in checks: `operation`, `access-template`, `access-log`, `read-only`,
  * `reply-status`, `reply-schema`, `object-schema`, `completeness`, `refusal-unknown`, `refusal-with-writes`,
  * `refusal-unproved`, `missing-evidence`, `acceptance-error`, `confidentiality`, `index`, `unique`, `limit`,
- * `credential`, `reply-derived`, `refusal-missed`; of the combinators `conserves`,
+ * `credential`, `reply-derived`, `refusal-missed`, `effects`, `effects-unjudged`; of the combinators `conserves`,
  * `only-changes`, `unchanged`; `must` gives its own.
  */
 export function runAcceptance(
@@ -178,7 +179,7 @@ function checkSuccess(application: AcceptanceApplication, change: Change): Check
     const failure = check?.({ contract, operation, record, view });
     if (failure) return failure;
   }
-  const failure = routine?.accept?.(view);
+  const failure = operation.effects ? acceptWithEffects(routine, view) : routine?.accept?.(view);
   if (failure || !operation.derived || jsonEqual(derivedReply(contract, routine, view), record.reply.body))
     return failure;
   return { check: "reply-derived", detail: "the reply is not the one that follows from the state" };

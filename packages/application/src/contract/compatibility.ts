@@ -4,7 +4,10 @@
  * acceptance tests are right is for the trial to show.
  */
 import { compareUsers } from "../users/compare-users.ts";
+import { isOutboxOperation } from "@redoubt/shared";
 import { compareIndexes, isAllLinked } from "../data/compare-data.ts";
+import { compareEffects } from "../effects/compare-effects.ts";
+import { isOutboxType } from "../effects/outbox.ts";
 import type { ContractProblem } from "./compile-contract.ts";
 import type { ContractJson, ObjectContract, OperationContract } from "./contract-json.ts";
 import { compareHttp, compareRoutes } from "./http-compatibility.ts";
@@ -46,16 +49,17 @@ export function compareContracts(
       compareOperation(operation, next, where, problem, note);
       if (!isAllLinked(before, operation) || !isAllLinked(after, next))
         compareHome(operation, next, where, problem, note);
-    } else if (isInUse(operation.name))
-      problem(where, "", "is missing, and clients have called it within the last day");
+    } else if (isOutboxOperation(operation.name)) continue;
+    else if (isInUse(operation.name)) problem(where, "", "is missing, and clients have called it within the last day");
     else note(where, "", "is missing; nobody has called it within the last day");
   }
   for (const object of Object.values(before.objects)) {
     const next = Object.hasOwn(after.objects, object.type) ? after.objects[object.type] : undefined;
     if (next) compareObject(object, next, `object ${object.type}`, problem, note);
-    else problem(`object ${object.type}`, "", "is missing, and objects of it exist");
+    else if (!isOutboxType(object.type)) problem(`object ${object.type}`, "", "is missing, and objects of it exist");
   }
   compareHttp(before, after, isInUse, note);
+  compareEffects(before, after, problem, note);
   compareUsers(before, after, problem, note);
   const known = new Set(before.genesis.map(({ object }) => object));
   const added = after.genesis.filter(({ object }) => !known.has(object));

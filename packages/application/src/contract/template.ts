@@ -32,7 +32,7 @@ export interface FieldProblem {
 }
 
 const FIELD_PATH = /^[A-Za-z_][A-Za-z0-9_-]*(\[\])?(\.[A-Za-z_][A-Za-z0-9_-]*(\[\])?)*$/;
-const TICKET_FIELD = /^\$(user|new|newNumber|now)$/;
+const TICKET_FIELD = /^\$(user|new|newNumber|now|effect\d\d?)$/;
 const TYPE = /^\$?[a-z][a-z0-9-]{0,63}$/;
 const LITERAL = /^[A-Za-z0-9._~/-]*$/;
 

@@ -7,6 +7,7 @@ import type { AcceptanceRoutine, CheckFailure } from "../acceptance/define-accep
 import type { AcceptanceRecord } from "../acceptance/record.ts";
 import type { ContractJson, OperationContract } from "../contract/contract-json.ts";
 import type { ContractDefinition } from "../contract/define-contract.ts";
+import { OUTBOX_BUILT_IN } from "../effects/outbox-built-in.ts";
 import { CREDENTIALS } from "../users/credentials.ts";
 
 export interface BuiltIn {
@@ -27,7 +28,7 @@ export interface JudgedChange {
   readonly view: AcceptanceView;
 }
 
-export const BUILT_INS: readonly BuiltIn[] = [CREDENTIALS];
+export const BUILT_INS: readonly BuiltIn[] = [CREDENTIALS, OUTBOX_BUILT_IN];
 
 export const withBuiltIns = (definition: ContractDefinition): ContractDefinition =>
   BUILT_INS.reduce((extended, { extend }) => extend?.(extended) ?? extended, definition);

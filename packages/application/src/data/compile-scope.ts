@@ -27,6 +27,8 @@ type Kind = keyof typeof KEYS_BY_KIND;
 const RESULT_NAME = /^[A-Za-z][A-Za-z0-9]{0,63}$/;
 const TICKET_SCHEMAS: Readonly<Record<string, JsonSchema>> = {
   $user: { type: "string" },
+  /** Followed by a position: the key of one of the request's effects. */
+  $effect: { type: "string" },
   $new: { type: "string" },
   $newNumber: { type: "integer" },
   $now: { type: "integer" },
@@ -249,7 +251,7 @@ const listOf = (items: JsonSchema): JsonSchema => ({ type: "array", items });
 
 function sourceOf({ input, results }: Surroundings, steps: readonly PathStep[]): Result<Source, string> {
   const root = steps[0]?.name ?? "";
-  const fromTicket = root.startsWith("$") ? TICKET_SCHEMAS[root] : undefined;
+  const fromTicket = root.startsWith("$") ? TICKET_SCHEMAS[root.replace(/\d+$/, "")] : undefined;
   if (fromTicket) return ok({ schema: fromTicket, needs: [] });
   const result = results.get(root);
   const found = fieldAt(result ? { properties: { [root]: result.schema } } : input, steps);

@@ -241,6 +241,7 @@ export function ticketValues(name: string, facts: RequestFacts): unknown[] {
   if (name === "$new") return [newIdOf(facts)];
   if (name === "$newNumber") return [newNumberOf(facts)];
   if (name === "$now") return [facts.now];
+  if (name.startsWith("$effect")) return [facts.id(name)];
   const user = userOf(facts.principal);
   return user === undefined ? [] : [user];
 }

@@ -5,6 +5,8 @@ import type { OperationContract } from "../contract/contract-json.ts";
 import type { ContractDefinition, OperationDefinition } from "../contract/define-contract.ts";
 import { checkShape } from "../contract/definition-shape.ts";
 import { nearestName } from "../contract/nearest.ts";
+import { isReserved } from "../data/names.ts";
+import { hasSecrets } from "../users/secret.ts";
 import { EFFECT_LIMITS, type EffectAllowances, type EffectContract, type EffectDefinition } from "./effect-contract.ts";
 
 type Report = (field: string, message: string) => void;
@@ -69,13 +71,16 @@ function compileEffect(
 ): EffectContract | undefined {
   if (effect.kind !== "operation") {
     const schema = compileSchema(effect.kind === "mail" ? MAIL_PAYLOAD : effect.payload, "payload", report);
+    if (schema && hasSecrets(schema.rules))
+      report("payload", "cannot have secret() fields: payloads are stored as they are");
     return schema && { name, kind: effect.kind, payload: schema.json, rules: schema.rules };
   }
   const names = Object.keys(definition.operations);
   if (!names.includes(effect.operation)) report("operation", unknownName(effect.operation, names, "operation"));
   const target = Object.hasOwn(operations, effect.operation) ? operations[effect.operation] : undefined;
   if (!target?.rules) return undefined;
-  if (target.readOnly) report("operation", `"${target.name}" is read-only, so running it later would do nothing`);
+  if (isReserved(target.name)) report("operation", "names that begin with $ are reserved");
+  else if (target.readOnly) report("operation", `"${target.name}" is read-only, so running it later would do nothing`);
   return { name, kind: "operation", operation: target.name, payload: target.input, rules: target.rules.input };
 }
 

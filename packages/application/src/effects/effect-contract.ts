@@ -7,8 +7,8 @@ import type { ValueRules } from "../rules/value-rules.ts";
 export const EFFECT_LIMITS = {
   /** Effects of all names that one request may emit. */
   perRequestMax: 64,
-  /** One payload as JSON text. */
-  payloadBytesMax: 64 * 1024,
+  /** Levels of arrays and objects in a payload: as many as an input may have. */
+  payloadDepthMax: 64,
   /** The latest time for which an effect can be scheduled: the end of the year 9999. */
   atMax: 253_402_300_799_999,
 } as const;

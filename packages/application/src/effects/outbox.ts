@@ -2,11 +2,13 @@
  * The outbox as stored objects and built-in operations. An effect is two objects: `$effect/<id>` holds its payload and never changes,
  * `$outbox/<id>` holds the state of its delivery. A failed attempt therefore appends little, however large the payload is.
  */
+import { canonicalJson } from "@redoubt/shared";
 import { z } from "zod";
 import { EFFECT_LIMITS } from "./effect-contract.ts";
 
 export const OUTBOX_TYPE = "$outbox";
 export const PAYLOAD_TYPE = "$effect";
+export const isOutboxType = (type: string): boolean => type === OUTBOX_TYPE || type === PAYLOAD_TYPE;
 /** Effects that one built-in operation reads or updates. */
 export const OUTBOX_BATCH_MAX = 32;
 export const OUTBOX_ERROR_LENGTH_MAX = 500;
@@ -64,3 +66,6 @@ export type OutboxEffect = OutboxEntry & { readonly payload: unknown };
 export type OutboxOperation = keyof typeof OUTBOX_OPERATIONS;
 export type OutboxInput<Name extends OutboxOperation> = z.output<(typeof OUTBOX_OPERATIONS)[Name]["input"]>;
 export type OutboxOutput<Name extends OutboxOperation> = z.output<(typeof OUTBOX_OPERATIONS)[Name]["output"]>;
+
+/** The size of a value as it is stored or sent. */
+export const jsonBytes = (value: unknown): number => new TextEncoder().encode(canonicalJson(value)).length;

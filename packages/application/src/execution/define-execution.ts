@@ -13,6 +13,7 @@ import type {
 } from "../contract/define-contract.ts";
 import type { DataOf, IsDerived } from "../data/data-types.ts";
 import type { RequestValues } from "../data/request-facts.ts";
+import type { EffectName, PayloadOf } from "../effects/effect-contract.ts";
 
 /** Name of an object of the given type. */
 export type ObjectName<Type extends string> = `${Type}/${string}`;
@@ -32,6 +33,12 @@ export interface Transaction<Contract extends ContractDefinition> {
     object: ObjectName<Type>,
     item: ValueOf<Contract, Type> extends readonly (infer Item)[] ? Item : never,
   ): Promise<void>;
+  /** Adds an effect, which is delivered after the change is verified; with `at` (milliseconds since 1970) not before that time. */
+  emit<Name extends EffectName<Contract>>(
+    name: Name,
+    payload: PayloadOf<Contract, Name>,
+    options?: { readonly at?: number },
+  ): void;
 }
 
 /** What the request is about besides its input; the same on every attempt. */

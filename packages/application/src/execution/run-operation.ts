@@ -16,6 +16,7 @@ import { NO_DATA, namedData } from "../data/named-data.ts";
 import { userOf } from "../data/names.ts";
 import { newIdOf, newNumberOf } from "../data/request-facts.ts";
 import { resolveScope, type Scope } from "../data/scope.ts";
+import { emitterOf } from "../effects/emitted.ts";
 import { meantValue, readersOf } from "../rules/contract-readers.ts";
 import { hasAccount } from "../users/account-part.ts";
 import { withAccount } from "../users/credentials.ts";
@@ -59,7 +60,10 @@ export async function runOperation(run: OperationRun): Promise<OperationResult> 
   const handler = (builtInHandler(run.operation) as AnyHandler | undefined) ?? handlerOf(run.handlers, run.operation);
   if (!operation || (!handler && needsHandler(operation)))
     throw new Error(`the application has no operation "${run.operation}"`);
-  const buffer = new TransactionBuffer(run.read);
+  const buffer = new TransactionBuffer(
+    run.read,
+    emitterOf({ contract: run.contract, operation }, { now: run.now, id: run.deriveId }),
+  );
   const loaded = operation.scoped ? await loadScope(run, operation, buffer) : undefined;
   const reads = (): string[] => (loaded ? [...new Set([...loaded.scope.reads, ...buffer.reads()])] : buffer.reads());
   const derived = operation.derived ? loaded : undefined;

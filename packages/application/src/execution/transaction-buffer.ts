@@ -1,5 +1,6 @@
 /** The transaction of one request: reads go to the caller, and writes are buffered. Every value handed out is a copy. */
 import type { ContractDefinition } from "../contract/define-contract.ts";
+import type { Emit } from "../effects/emitted.ts";
 import type { Transaction } from "./define-execution.ts";
 import { plainJson } from "./plain-json.ts";
 
@@ -11,7 +12,7 @@ export class TransactionBuffer {
   readonly #open = new Set<Promise<unknown>>();
   readonly transaction: Transaction<ContractDefinition>;
 
-  constructor(read: (object: string) => unknown) {
+  constructor(read: (object: string) => unknown, emit: Emit) {
     this.#read = read;
     this.transaction = {
       get: (object) => this.#opened(this.#get(object)),
@@ -19,6 +20,9 @@ export class TransactionBuffer {
       create: (object, value) => this.#opened(this.#create(object, value)),
       delete: (object) => this.#opened(this.#delete(object)),
       append: (object, item) => this.#opened(this.#append(object, item)),
+      emit: (name, payload, options) => {
+        for (const { object, value } of emit(name, payload, options)) this.#set(object, value);
+      },
     };
   }
 

@@ -13,10 +13,13 @@ import { compileContract } from "../contract/compile-contract.ts";
 import { type ContractJson, operationOf } from "../contract/contract-json.ts";
 import type { ContractDefinition } from "../contract/define-contract.ts";
 import { inputProblems } from "../contract/input-problems.ts";
+import { factsOfTicket } from "../data/request-facts.ts";
+import { type Effect, effectsIn } from "../effects/emitted.ts";
 import { derivedId } from "../execution/derived-id.ts";
 import { runOperation } from "../execution/run-operation.ts";
 import { problemSentence } from "../rules/expected.ts";
 import { type ClientReply, clientReplyOf, sealForTrial } from "./accounts.ts";
+import { outboxOf, runScheduled } from "./outbox.ts";
 import { indexWritesOf, inputAsExecuted, recordOfResult, sha256, storedBytes } from "./stored-state.ts";
 
 /** The default exports of the application's three files. */
@@ -44,6 +47,8 @@ export interface Trial extends ClientReply {
    * `oversize`.
    */
   readonly outcome: AcceptanceOutcome;
+  /** What it emitted. They reach the outbox only if the change was accepted. */
+  readonly effects: readonly Effect[];
 }
 
 export class TestKit {
@@ -101,7 +106,18 @@ export class TestKit {
     const record = await this.execute(operation, input, request);
     const outcome = this.#excess(record) ?? this.judge(record);
     if (outcome.pass) for (const { object, after } of record.writes) this.#store(object, after);
-    return { record, ...clientReplyOf(this.contract, record, input), outcome };
+    const effects = effectsIn(record.writes, factsOfTicket(record).id);
+    return { record, ...clientReplyOf(this.contract, record, input), outcome, effects };
+  }
+
+  /** The effects in the outbox, earliest first. */
+  effects(): Effect[] {
+    return outboxOf(this).map(({ name, payload, due }) => ({ name, payload, at: due }));
+  }
+
+  /** Runs the scheduled operations that are due at this time, each once, and removes those that were accepted from the outbox. */
+  runScheduled(now: number): Promise<Trial[]> {
+    return runScheduled(this, now);
   }
 
   /** Runs an operation without judging or applying it. */
@@ -147,7 +163,7 @@ export class TestKit {
     const detail = problemSentence(errors);
     const reply = { status: 400, body: { title: "The request is malformed", status: 400, detail, errors } };
     const record = { ...factsOf(operation, input, request), reads: [], writes: [], reply };
-    return { record, reply, outcome: { pass: false, check: "input", detail } };
+    return { record, reply, outcome: { pass: false, check: "input", detail }, effects: [] };
   }
 }
 

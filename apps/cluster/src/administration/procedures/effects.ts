@@ -1,6 +1,7 @@
 /** The application's effects: their destinations, and the deliveries that are pending or have failed. */
 import { OUTBOX_STATES } from "@redoubt/application";
 import { z } from "zod";
+import { mailboxSchema } from "../../adapters/mail/index.ts";
 import { nameInput as name, reasonInput } from "../inputs.ts";
 import { change, read, router } from "../trpc.ts";
 
@@ -26,7 +27,7 @@ const domain = z
   .max(253, "expected at most 253 characters")
   .regex(/^(\*|[a-z0-9-]+(\.[a-z0-9-]+)+)$/, "expected a domain such as example.org, or * for all");
 const mailInput = named.extend({
-  from: z.email("expected an e-mail address").max(254).nullable(),
+  from: mailboxSchema.nullable(),
   domains: z
     .array(domain)
     .min(1, "expected at least one domain, or * for all")

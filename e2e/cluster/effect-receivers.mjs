@@ -1,0 +1,66 @@
+/** An SMTP server and a webhook receiver on loopback. They record what arrives, and can withhold their acknowledgements. */
+import { createHmac } from "node:crypto";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import { createRequire } from "node:module";
+
+// It is a dependency of the cluster's own tests.
+const { SMTPServer } = createRequire(new URL("../../apps/cluster/package.json", import.meta.url))("smtp-server");
+
+/** @typedef {{ order: number, key: string }} Arrival */
+
+export class EffectReceivers {
+  /** @type {(Arrival & { from: string, to: string[] })[]} */
+  mails = [];
+  /** @type {(Arrival & { isSigned: boolean })[]} */
+  webhooks = [];
+  /** The signing secret, as the operator was given it. */
+  secret = "";
+  /** While true, what arrives is recorded and never acknowledged. */
+  isStalling = false;
+  #http = createServer((request, response) => void this.#takeWebhook(request, response).catch(() => undefined));
+  #smtp = new SMTPServer({
+    authOptional: true,
+    disabledCommands: ["STARTTLS"],
+    disableReverseLookup: true,
+    closeTimeout: 100,
+    onData: (stream, { envelope }, acknowledge) =>
+      void this.#takeMail(stream, envelope, acknowledge).catch(acknowledge),
+  });
+
+  async open() {
+    // Killed senders reset their connections.
+    this.#smtp.on("error", () => undefined);
+    const servers = [this.#http.listen(0, "127.0.0.1"), this.#smtp.listen(0, "127.0.0.1")];
+    await Promise.all(servers.map((server) => once(server, "listening")));
+    const [http, smtp] = servers.map((server) => server.address().port);
+    return { webhookUrl: `http://127.0.0.1:${http}/hooks/token-in-the-path`, smtpPort: smtp };
+  }
+
+  close() {
+    this.#http.closeAllConnections();
+    this.#http.close();
+    this.#smtp.close();
+  }
+
+  /** @param {import("node:stream").Readable} stream @param {any} envelope @param {() => void} acknowledge */
+  async #takeMail(stream, { mailFrom, rcptTo }, acknowledge) {
+    const text = Buffer.concat(await stream.toArray()).toString();
+    const order = Number(/^Subject: Order (\d+)/m.exec(text)?.[1]);
+    const key = /^Message-ID: <(.+)>/m.exec(text)?.[1] ?? "";
+    this.mails.push({ order, key, from: mailFrom.address, to: rcptTo.map(({ address }) => address) });
+    if (!this.isStalling) acknowledge();
+  }
+
+  /** @param {import("node:http").IncomingMessage} request @param {import("node:http").ServerResponse} response */
+  async #takeWebhook(request, response) {
+    const body = Buffer.concat(await request.toArray()).toString();
+    const { "webhook-id": key, "webhook-timestamp": timestamp, "webhook-signature": signatures } = request.headers;
+    const signature = createHmac("sha256", Buffer.from(this.secret.replace("whsec_", ""), "base64"))
+      .update(`${key}.${timestamp}.${body}`)
+      .digest("base64");
+    const isSigned = String(signatures).split(" ").includes(`v1,${signature}`);
+    this.webhooks.push({ order: JSON.parse(body).data.order, key: String(key), isSigned });
+    if (!this.isStalling) response.writeHead(204).end();
+  }
+}
