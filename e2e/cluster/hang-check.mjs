@@ -14,6 +14,8 @@ const DEADLINE_MS = 1_000;
 const TOLERANCE = 0.1;
 /** Until the node agent has said what the process could do, and the feed has told of it. */
 const TOLD_MS = 750;
+/** The replicas of an idle cluster are probed this long before a missed deadline counts. */
+const PROBED_MS = 500;
 /** Whoever looks at a busy machine at the wrong moment looks again after half of the time that has passed. */
 const SECOND_LOOK = 1.5;
 
@@ -59,7 +61,10 @@ export async function checkHang(checks, place, caller) {
       // The limit follows what requests have lately taken on this machine, and the cause names it.
       const [, limitMs] = event.cause.match(/no change within (\d+) ms, and its process was stopped/) ?? [];
       const detail = `found after ${foundAfter} ms: ${event.cause}`;
-      assert.ok(foundAfter >= Number(limitMs) && foundAfter <= SECOND_LOOK * Number(limitMs) + TOLD_MS, detail);
+      assert.ok(
+        foundAfter >= Number(limitMs) && foundAfter <= SECOND_LOOK * Number(limitMs) + PROBED_MS + TOLD_MS,
+        detail,
+      );
       for (const reply of replies) assert.equal(reply.status, 200, reply.text);
       await until(`pid ${pid} gone and ${holder.name} replaced`, 15_000, async () => {
         const now = serversOf(await status(place)).find(({ name }) => name === holder.name);

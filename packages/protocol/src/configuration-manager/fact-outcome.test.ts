@@ -105,6 +105,16 @@ describe("what facts mean for people", () => {
     expect(closed.events[0]).toMatchObject({ kind: "server.discarded", verdict: "convicted" });
   });
 
+  test.each([
+    ["acceptance-test", "critical"],
+    ["checksum-vote", "critical"],
+    ["deadline", "warning"],
+    ["crash", "warning"],
+  ])("a server confirmed faulty after the detector %s is %s", (detector, severity) => {
+    const about = { server: "execution-server-1", incarnation: "1.a", requestId, evidence: "passed" };
+    expect(outcome({ kind: "serverConvicted", ...about, detector }).events).toMatchObject([{ severity }]);
+  });
+
   test("a request that failed by itself exonerates the server that was discarded over it", () => {
     expect(outcome(quarantined).exonerates?.requestId).toBe(requestId);
   });

@@ -23,7 +23,7 @@ import {
 import { restoreCheckpoint, takeCheckpoint } from "./checkpoint.ts";
 import { append, sendTo } from "./context.ts";
 import { admit, lookUp } from "./door/index.ts";
-import { onKeyAsked, sendWishes } from "./leases/index.ts";
+import { noteHeard, onKeyAsked, sendWishes } from "./leases/index.ts";
 import { onConfiguration, onQuarantineOrder, onReadLog, restoreConfiguration } from "./orders.ts";
 import { begin, replay } from "./recovery.ts";
 import { openRegulator, type Regulator } from "./state.ts";
@@ -207,7 +207,7 @@ function routeMessage(regulator: Regulator, refusals: RefusalTally, from: Sender
   regulator.traffic.countEdge(from.component, "traffic-regulator");
   switch (from.component) {
     case "state-replica":
-      regulator.leases.heard.set(from.server, regulator.turn.now);
+      noteHeard(regulator, from.server);
       if (message.kind === "answer") onAnswer(regulator, from, message);
       else if (message.kind === "askTicketKey") onKeyAsked(regulator, from.server, message);
       else if (message.kind === "askTester") onTesterAsked(regulator, from.server, message);

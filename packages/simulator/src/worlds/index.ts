@@ -19,6 +19,7 @@ import { powerCuts } from "./power-cuts.ts";
 import { refused } from "./refusals.ts";
 import { regroupings } from "./regroupings.ts";
 import { replacements } from "./replacements.ts";
+import { replicaOutages } from "./replica-outages.ts";
 import { returns } from "./returns.ts";
 import { slowHosts } from "./slow-hosts.ts";
 import { staleReaders } from "./stale-reads.ts";
@@ -50,6 +51,7 @@ export const WORLDS: Readonly<Record<string, Alter>> = {
   refusals: refused,
   regroupings,
   replacements,
+  "replica-outages": replicaOutages,
   returns,
   "slow-hosts": slowHosts,
   "stale-reads": staleReaders,

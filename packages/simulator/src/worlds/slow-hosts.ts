@@ -10,7 +10,7 @@ import { seededRandom } from "../random.ts";
 import type { WorldPlan } from "../world-plan.ts";
 
 const HICCUPS = 5;
-const APART_MS = 1_600;
+const APART_MS = 2_200;
 /** Requests at a time, all of one client. */
 const AT_A_TIME = 10;
 /** More than disposable workers could serve in {@link RECOVERED_WITHIN_MS}. */
@@ -26,7 +26,7 @@ export function slowHosts(plan: WorldPlan): WorldPlan {
   const events = Array.from({ length: HICCUPS }, (_, index) =>
     hosts.map((server): FaultEvent => {
       const isRunner = componentOf(server) === "execution-server";
-      const lastsMs = isRunner ? random.between(650, 800) : random.between(5, 120);
+      const lastsMs = isRunner ? random.between(1_300, 1_450) : random.between(5, 120);
       return { kind: "freeze", server, atMs: 450 + index * APART_MS + random.between(0, 40), lastsMs };
     }),
   ).flat();

@@ -252,7 +252,7 @@ function onRaceLost(
   reason: string,
   detail: string,
 ): void {
-  if (++request.softFailures > SOFT_FAILURES_MAX) {
+  if (!attempt.sawOutage && ++request.softFailures > SOFT_FAILURES_MAX) {
     request.softFailures = 0;
     failAttempt(regulator, request, { detector: "refusal", check: reason, detail, reads: [] });
     return;

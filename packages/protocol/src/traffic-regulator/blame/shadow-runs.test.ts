@@ -1,6 +1,6 @@
 import { ZERO_DIGEST } from "@redoubt/shared";
 import { expect, test } from "vitest";
-import { type Dispatched, fails, PASS, Stage } from "../stage.test-support.ts";
+import { type Dispatched, fails, MEMBERS, PASS, Stage } from "../stage.test-support.ts";
 
 const READ = { object: "a", number: 1, epoch: 1, c1: ZERO_DIGEST };
 
@@ -18,6 +18,25 @@ test("a request that passes on the versions it failed on before convicts the ser
   stage.shadowVerdicts(nextRun(), PASS);
   expect(stage.factsOf("serverConvicted")).toMatchObject([{ server: request.server }]);
 });
+
+test.each([
+  ["restart again and again", 600, 1],
+  ["answer all the time", 0, 2],
+])(
+  "a shadow run without a result while the replicas %s (pauses of %i ms): %i discarded",
+  (_how, pauseMs, discarded) => {
+    const stage = new Stage();
+    stage.answerAll(stage.dispatch("bob", { object: "b" }));
+    stage.answerAll(stage.dispatch("alice", { object: "a" }), { verdict: fails(), reads: [READ] });
+    expect(stage.shadowRuns).toHaveLength(1);
+    for (let passedMs = 0; passedMs < 6_000; passedMs += 100) {
+      stage.decide();
+      if (passedMs % 800 >= pauseMs) for (const member of MEMBERS) stage.signOfLife(member);
+      stage.pass(100);
+    }
+    expect(stage.factsOf("discardServer")).toHaveLength(discarded);
+  },
+);
 
 test("one that passes on newer versions only is served, and nobody is convicted", () => {
   const { stage, request, nextRun } = failing();

@@ -29,6 +29,7 @@ import { noteFabrication, noteUnorderedResult } from "./misbehaviour.ts";
 import type { Regulator } from "./room.ts";
 import { attribute, noteAttribution } from "./shadow-outcomes.ts";
 import type { ShadowRun } from "./shadow-registry.ts";
+import { hasWitnesses, ORDER_AGAIN_MS, orderAgain } from "./shadow-witnesses.ts";
 import { detectorOf, isStruckOut, strikeKind } from "./strikes.ts";
 import { noteJudgement, noteShadowRun } from "./trail.ts";
 import { isUnproven, PROCESSES_OF_A_FAULT } from "./trial.ts";
@@ -45,8 +46,6 @@ const PAUSE_MS = 100;
 const FRESH_PROCESS_MS = 2_000;
 /** What starting a run's worker may take. */
 const WORKER_START_MS = 2_000;
-/** A run nothing is heard of is ordered again after this long: the order, the result or the verdicts may be lost. */
-const ORDER_AGAIN_MS = 200;
 /** Until a look at the process that a run needs has come; then it is judged without. */
 const LOOK_PATIENCE_MS = 500;
 const LOOK_MS = 20;
@@ -264,13 +263,10 @@ export function onLooked(
 export function expireRuns(regulator: Regulator): void {
   for (const run of [...regulator.blame.shadows.active.values()]) {
     if (regulator.turn.now < run.deadlineAt) {
-      if (regulator.turn.now < run.againAt || run.failure !== undefined) continue;
-      run.againAt = regulator.turn.now + ORDER_AGAIN_MS;
-      sendTo(regulator, "execution-server", run.server, run.order);
-      continue;
-    }
-    if (run.failure !== undefined) conclude(regulator, run, false);
+      if (run.failure === undefined) orderAgain(regulator, run);
+    } else if (run.failure !== undefined) conclude(regulator, run, false);
     else if (!isStateFarmHeard(regulator, run.testers, run.needed)) again(regulator, run, 0);
+    else if (!hasWitnesses(regulator, run)) orderAgain(regulator, run);
     else if (isRunLate(regulator, run)) conclude(regulator, run, true);
   }
 }

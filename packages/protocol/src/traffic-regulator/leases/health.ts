@@ -10,15 +10,48 @@ const PING_AFTER_MS = 500;
 export const isHeard = (regulator: Regulator, server: ServerName): boolean =>
   regulator.leases.lastReleased === undefined || isHeardWithin(regulator, server, HEARD_WITHIN_MS);
 
-/** Silent since before an attempt began, a member cannot testify that it did not get the change. */
-export const isWitness = (
+/** A member that answers its probes never pauses this long; one that restarts does. */
+const GAP_MS = 250;
+const PROBE_MS = 50;
+/** Time for an execution server to send a change again, or to fetch again, once a member is back. */
+const STEADY_MS = 500;
+/** On a machine so busy that members never answer steadily, any recent answer has to do after this long. */
+const STEADY_WAIT_MAX_MS = 10_000;
+
+export function noteHeard({ leases: { heard, steadySince }, turn: { now } }: Regulator, member: ServerName): void {
+  if (now - (heard.get(member) ?? Number.NEGATIVE_INFINITY) > GAP_MS) steadySince.set(member, now);
+  heard.set(member, now);
+}
+
+/**
+ * Whether a member's not having a result says something about the execution server: the member has answered without a gap, either since
+ * before the work began or for long enough after its deadline, and it still does. A member that was restarting cannot testify.
+ */
+export function isWitness(
   regulator: Regulator,
-  server: ServerName,
-  { startedAt }: Pick<Attempt, "startedAt">,
-): boolean =>
-  isHeard(regulator, server) &&
-  (regulator.leases.lastReleased === undefined ||
-    (regulator.leases.heard.get(server) ?? Number.NEGATIVE_INFINITY) > startedAt);
+  member: ServerName,
+  { startedAt, limitMs }: Pick<Attempt, "startedAt" | "limitMs">,
+): boolean {
+  const { lastReleased, heard, steadySince } = regulator.leases;
+  if (lastReleased === undefined) return true;
+  const dueAt = startedAt + limitMs;
+  const heardAt = heard.get(member) ?? Number.NEGATIVE_INFINITY;
+  if (regulator.turn.now - dueAt >= STEADY_WAIT_MAX_MS) return isHeard(regulator, member);
+  if (heardAt < dueAt || !isHeardWithin(regulator, member, GAP_MS)) return false;
+  const since = steadySince.get(member) ?? heardAt;
+  return since <= startedAt - STEADY_MS || heardAt - Math.max(since, dueAt) >= STEADY_MS;
+}
+
+/** Asks members often enough that a gap in their answers means something. */
+export function probe(regulator: Regulator, members: readonly ServerName[]): void {
+  const { lastReleased, probedAt } = regulator.leases;
+  const { now } = regulator.turn;
+  for (const member of members) {
+    if (!lastReleased || now - (probedAt.get(member) ?? Number.NEGATIVE_INFINITY) < PROBE_MS) continue;
+    probedAt.set(member, now);
+    askMember(regulator, member, { ...lastReleased, test: false, reply: false, escalate: false });
+  }
+}
 
 export const isHeardWithin = (regulator: Regulator, server: ServerName, ms: number): boolean =>
   regulator.turn.now - (regulator.leases.heard.get(server) ?? Number.NEGATIVE_INFINITY) <= ms;

@@ -10,7 +10,16 @@
 export { type Access, findAccess, isSameWay } from "./access.ts";
 export { assign, exportAssignments, forgetAmbiguous, restoreAssignments } from "./assignments.ts";
 export { reviewPlacement, sendWishes, wishEpoch } from "./epoch-wishes.ts";
-export { HEARD_WITHIN_MS, isHeard, isHeardWithin, isStateFarmHeard, isWitness, ping } from "./health.ts";
+export {
+  HEARD_WITHIN_MS,
+  isHeard,
+  isHeardWithin,
+  isStateFarmHeard,
+  isWitness,
+  noteHeard,
+  ping,
+  probe,
+} from "./health.ts";
 export { moveLeases } from "./lease-moves.ts";
 export type { Domain } from "./placement.ts";
 export { type Ask, askMember, domainOf, isUsable, openLeases, type Regulator, sendToMasters } from "./room.ts";

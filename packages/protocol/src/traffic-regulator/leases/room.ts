@@ -21,6 +21,9 @@ export interface Leases {
   readonly moves: LeaseMoves;
   /** When each member was heard from last. */
   readonly heard: Map<ServerName, number>;
+  /** Since when each member has answered without a gap. */
+  readonly steadySince: Map<ServerName, number>;
+  readonly probedAt: Map<ServerName, number>;
   readonly keySentAt: Map<ServerName, number>;
   /** A request that every member holds: asking for it again shows who is alive. */
   lastReleased: { readonly requestId: RequestId; readonly attempt: number } | undefined;
@@ -47,6 +50,8 @@ export const openLeases = (
   wishes: new EpochWishes(),
   moves: new LeaseMoves(overload),
   heard: new Map(),
+  steadySince: new Map(),
+  probedAt: new Map(),
   keySentAt: new Map(),
   lastReleased: undefined,
   asks: new Map(),

@@ -143,6 +143,8 @@ export interface Attempt {
   /** Asked for at once, not only by the retry timer; never twice, or each answer would cause the next question. */
   escalated: boolean;
   replyAsked: boolean;
+  /** Too few replicas, or no masters, were reachable while it was overdue. */
+  sawOutage: boolean;
 }
 
 /** What failed, until attribution says who was at fault. */

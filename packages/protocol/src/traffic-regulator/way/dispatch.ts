@@ -203,5 +203,6 @@ export function makeAttempt(options: {
     divergence: undefined,
     escalated: false,
     replyAsked: false,
+    sawOutage: false,
   };
 }

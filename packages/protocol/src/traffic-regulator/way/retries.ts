@@ -8,15 +8,9 @@ import { nextBeat } from "../../beat.ts";
 import { put } from "../../core.ts";
 import {
   expireRuns,
-  failAttempt,
-  judgeDeadline,
   judgeDivergenceNow,
-  judgeLate,
   keepLateness,
-  type Lateness,
   lookAt,
-  noteMisbehaviour,
-  noteStarved,
   noteWithheldVerdicts,
   reportVersions,
   reviewBreaker,
@@ -26,15 +20,11 @@ import { isPrimary, respond } from "../context.ts";
 import {
   type Ask,
   askMember,
-  HEARD_WITHIN_MS,
-  isHeard,
-  isWitness,
   moveLeases,
   ping,
   reviewPlacement,
   sendTicketKey,
   sendToMasters,
-  wishEpoch,
 } from "../leases/index.ts";
 import { type Attempt, note, type PendingRequest } from "../logs/index.ts";
 import { problemResponse } from "../problems.ts";
@@ -45,25 +35,18 @@ import { dispatchAgain, dispatchWaiting } from "./dispatch.ts";
 import { startGenesis } from "./genesis.ts";
 import { keepHeld } from "./holding.ts";
 import { advance } from "./lifecycle.ts";
+import { onDeadline } from "./missed-deadlines.ts";
 import { askOutcome, askToClose } from "./outcomes.ts";
 import { watchQuorum } from "./quorum.ts";
 import type { ReleaseJudgement } from "./release.ts";
 import { type Regulator, retryAfter, retryAtPace, schedule } from "./room.ts";
 
 const RETRY_MAX_MS = 500;
-const DEADLINE_EXTENSION_MS = 500;
-/** Until a look that was asked for has come. */
-const LOOK_MS = 20;
 /** Part of its limit after which a request gives reason to look at its server. */
 const SUSPICIOUS_SHARE = 0.25;
-/** What is late and nobody's fault is judged again after half the time it has taken so far, within these bounds. */
-const POSTPONED_MIN_MS = 250;
-const POSTPONED_MAX_MS = 5_000;
 const STUCK_READ_MS = 600;
 /** The same where verdicts are missing: tests take longer than messages. */
 const UNJUDGED_READ_MS = 2_000;
-/** A change that is neither released nor dead after this long: a new epoch's settlement decides it (docs/PROTOCOL.md §4). */
-const STUCK_CHANGE_MS = 5_000;
 const REPLY_REPEAT_MS = 300;
 /** Members do not store what a read-only request replied: after this long nobody has it any more. */
 const LOST_REPLY_MS = 1_200;
@@ -238,87 +221,6 @@ function designateNext(regulator: Regulator, request: PendingRequest, attempt: A
   const next = candidates.find((server) => !attempt.designated.includes(server));
   // With all designated, everybody is told again: messages get lost.
   designate(regulator, request, attempt, next === undefined ? attempt.designated : [next]);
-}
-
-function onDeadline(regulator: Regulator, request: PendingRequest, attempt: Attempt): void {
-  const judgement = judgeDeadline({
-    faultsTolerated: Math.floor((attempt.homeMembers.length - 1) / 2),
-    homeMembers: attempt.homeMembers,
-    votes: attempt.votes,
-    isHeard: (member) => isWitness(regulator, member, attempt),
-    mastersHeard: regulator.leases.link.isHeard(regulator.turn.now, HEARD_WITHIN_MS),
-  });
-  const isServers = judgement === "held" || judgement === "incomplete";
-  const lateness = isServers ? judgeAttempt(regulator, attempt) : undefined;
-  if (isServers && (lateness === undefined || lateness === "starved")) {
-    attempt.deadlineAt = regulator.turn.now + (lateness ? postpone(regulator, request, attempt) : LOOK_MS);
-    return;
-  }
-  switch (judgement) {
-    case "held":
-      failAttempt(regulator, request, {
-        detector: "deadline",
-        check: "deadline",
-        detail: `no change within ${Math.round(attempt.limitMs)} ms, and its process ${DID[lateness ?? "stood-still"]}`,
-        reads: [],
-      });
-      return;
-    case "incomplete":
-      notePartialMulticast(regulator, request, attempt);
-      failAttempt(regulator, request, {
-        detector: "checksum-vote",
-        check: "incomplete-change",
-        detail: "too few members received the change",
-        reads: [],
-      });
-      return;
-    case "delivered":
-      attempt.deadlineAt = regulator.turn.now + request.deadlineMs;
-      if (regulator.turn.now - attempt.startedAt >= STUCK_CHANGE_MS)
-        wishEpoch(
-          regulator,
-          regulator.leases.placement.domainOf(request.home),
-          `a change of ${attempt.server} is stuck`,
-        );
-      return;
-    case "infrastructure":
-      attempt.deadlineAt = regulator.turn.now + DEADLINE_EXTENSION_MS;
-      return;
-  }
-}
-
-const DID: Readonly<Record<Lateness, string>> = {
-  frozen: "was stopped",
-  "stood-still": "could have answered",
-  starved: "waited for a processor",
-};
-
-const judgeAttempt = (regulator: Regulator, attempt: Attempt): Lateness | undefined =>
-  judgeLate(regulator, attempt, {
-    startedAt: attempt.startedAt,
-    limitMs: attempt.limitMs,
-    isOvertaken: (regulator.leases.servers.get(attempt.server)?.served ?? 0) >= attempt.overtakenAt,
-  });
-
-/** Late, and nobody is at fault: the attempt goes on. Returns for how long before it is judged again. */
-function postpone(regulator: Regulator, request: PendingRequest, { startedAt }: Attempt): number {
-  noteStarved(regulator, request);
-  return Math.min(POSTPONED_MAX_MS, Math.max(POSTPONED_MIN_MS, (regulator.turn.now - startedAt) / 2));
-}
-
-/** Fewer than t+1 members hold the change, and those in hearing that lack it did not get it within the deadline. */
-function notePartialMulticast(regulator: Regulator, { requestId }: PendingRequest, attempt: Attempt): void {
-  const lacking = attempt.homeMembers.filter((member) => !attempt.votes.has(member) && isHeard(regulator, member));
-  noteMisbehaviour(regulator, {
-    server: attempt.server,
-    component: "execution-server",
-    act: "partial-multicast",
-    reporter: regulator.settings.self,
-    requestId,
-    attempt: attempt.number,
-    changeDigests: [...attempt.votes.values()].map((vote) => vote.changeDigest).slice(0, 8),
-    detail: `not at ${lacking.join(", ")}`,
-  });
 }
 
 /** Everything that does not belong to one request. */
