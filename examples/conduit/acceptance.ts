@@ -2,7 +2,7 @@
  * The trusted part. For each operation: when it is refused (the first true predicate), what it may change, and its reply as a
  * function of the state. Replicas run this on their own copies before anything reaches a client.
  */
-import { type AcceptanceView, defineAcceptance, resultsIn, type ValueOf } from "@redoubt/application";
+import { type AcceptanceView, all, defineAcceptance, emits, resultsIn, type ValueOf } from "@redoubt/application";
 import type contract from "./contract.ts";
 import { FOLLOWING_MAX, present, slugOf, timeOf } from "./contract.ts";
 
@@ -39,6 +39,9 @@ const theProfile = (view: View<{ person: User | null }>) => ({
   profile: profileOf(view, present(view.data.person).id),
 });
 const theArticle = (view: View<{ post: Article | null }>) => articleOf(view, present(view.data.post).id);
+
+/** Everything that the access list names is gone. */
+const scopeDeleted = ({ touched }: View) => Object.fromEntries(touched.map((object) => [object, null]));
 
 const noAccount = { "no-account": ({ data }: View<{ viewer: User | null }>) => data.viewer === null };
 const noProfile = { "no-profile": ({ data }: View<{ person: User | null }>) => data.person === null };
@@ -139,8 +142,19 @@ export default defineAcceptance<Conduit>({
   },
   "delete-article": {
     refusals: { ...noArticle, ...notAuthor },
-    // Everything in its scope is deleted: the article, its body, its comments and its favorites.
-    accept: resultsIn(({ touched }) => Object.fromEntries(touched.map((object) => [object, null]))),
+    accept: all(
+      resultsIn(scopeDeleted),
+      emits(({ data }) => [{ name: "purge", payload: { article: present(data.post).id } }]),
+    ),
+    reply: () => null,
+  },
+  purge: {
+    accept: all(
+      resultsIn(scopeDeleted),
+      emits(({ input, data }) =>
+        data.comments.next || data.favorites.next ? [{ name: "purge", payload: input }] : [],
+      ),
+    ),
     reply: () => null,
   },
 

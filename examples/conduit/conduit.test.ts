@@ -65,6 +65,10 @@ test("only its author changes or deletes an article, and its comments and favori
   const { kit, call, publish, titles } = conduit();
   const slug = await publish("ada", "Café, world!");
   expect(slug).toMatch(/^cafe-world-[0-9a-f]{12}$/);
+  const article = kit
+    .objects()
+    .find((object) => object.startsWith("article/"))
+    ?.slice("article/".length);
   await call("bob", "favorite", { slug });
   await call("bob", "add-comment", { slug, comment: { body: "Nice" } });
   expect((await call("bob", "update-article", { slug, article: { body: "Mine" } })).status).toBe(403);
@@ -76,6 +80,7 @@ test("only its author changes or deletes an article, and its comments and favori
   expect((await call("ada", "delete-article", { slug })).status).toBe(200);
   expect((await call(undefined, "get-article", { slug })).status).toBe(404);
   expect(await titles("bob", "list-articles", { favorited: "bob" })).toEqual(["", 0]);
+  await call(undefined, "purge", { article });
   expect(kit.objects().filter((object) => !object.startsWith("$"))).toEqual(["user/ada", "user/bob"]);
 });
 

@@ -88,6 +88,7 @@ export default defineContract({
     unauthenticated: { status: 401, body: errorBody("{detail}") },
     other: { body: errorBody("{title}") },
   },
+  effects: { purge: { kind: "operation", operation: "purge" } },
   objects: {
     user: { key: "{id}", schema: user, unique: [["email"], ["username"]] },
     article: {
@@ -286,10 +287,22 @@ export default defineContract({
       access: [
         { ...post, mode: "delete" },
         { ...postBody, mode: "delete" },
-        { query: "comment", where: { article: "{post.id}" }, limit: 100, mode: "delete", as: "comments" },
         { query: "favorite", where: { article: "{post.id}" }, limit: 20, mode: "delete", as: "favorites" },
       ],
+      effects: { purge: { max: 1 } },
       refusals: { ...noArticle, ...notAuthor },
+    },
+    // A request changes a bounded number of objects, so this one schedules itself until nothing is left.
+    purge: {
+      title: "Delete the comments and favorites of the deleted article {article}",
+      allow: ["scheduler"],
+      input: z.object({ article: id }),
+      output: z.null(),
+      access: [
+        { query: "comment", where: { article: "{article}" }, limit: 100, mode: "delete", as: "comments" },
+        { query: "favorite", where: { article: "{article}" }, limit: 20, mode: "delete", as: "favorites" },
+      ],
+      effects: { purge: { max: 1 } },
     },
     favorite: {
       title: "Favorite the article {slug}",

@@ -58,7 +58,13 @@ export default defineExecution<typeof contract>({
   async "delete-article"(transaction, _input, { data, nameOf }) {
     const post = present(data.post);
     await transaction.delete(`body/${post.id}`);
-    for (const row of [post, ...data.comments, ...data.favorites]) await transaction.delete(nameOf(row));
+    for (const row of [post, ...data.favorites]) await transaction.delete(nameOf(row));
+    transaction.emit("purge", { article: post.id });
+  },
+
+  async purge(transaction, { article }, { data, nameOf }) {
+    for (const row of [...data.comments, ...data.favorites]) await transaction.delete(nameOf(row));
+    if (data.comments.next || data.favorites.next) transaction.emit("purge", { article });
   },
 
   async favorite(transaction, _input, { data, user }) {
