@@ -33,7 +33,7 @@ export const boundaries = [
   {
     folder: "packages/simulator/",
     ours: ["@redoubt/shared", "@redoubt/protocol", "@redoubt/application", "@redoubt/adversary"],
-    external: [],
+    external: ["zod"],
     node: false,
   },
   { folder: "packages/client/", ours: ["@redoubt/shared"], external: [], node: true },

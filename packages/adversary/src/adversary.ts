@@ -18,6 +18,7 @@ export interface ExecutionContext {
   readonly operation: string;
   /** Canonical JSON text. */
   readonly input: string;
+  readonly principal?: string;
   /** Every object this process has been given so far: what an intruder could have stolen. */
   readonly loot: ReadonlyMap<string, string>;
   /** Replies by which the contract lets this operation refuse; JSON text. Known to drills only. */

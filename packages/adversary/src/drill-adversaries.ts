@@ -39,6 +39,7 @@ import {
   wrongValues,
 } from "./replica-adversaries.ts";
 import { impersonateOthers, malformedFrames } from "./role-adversaries.ts";
+import { SERVICE_ADVERSARIES } from "./service-adversaries.ts";
 import { malformedChanges, undeclaredWrites } from "./shape-adversaries.ts";
 import { frameOneClient, writeOutsideScope } from "./shell-adversaries.ts";
 import { forgedRequestIds } from "./ticket-adversaries.ts";
@@ -79,6 +80,7 @@ const EXECUTION_DRILLS: Readonly<Record<string, SeededAdversaryFactory>> = {
   A36: deepResult,
   A37: refuseWithReasons,
   A38: omitFromResult,
+  ...SERVICE_ADVERSARIES,
 };
 
 const both = (one: Adversary, other: Adversary): Adversary => ({

@@ -59,6 +59,20 @@ const OTHERS: readonly DrillTitle[] = [
   drill("B8", "a client that replays, floods, squats ids, smuggles, forges its address and poisons signatures"),
 ];
 
+/** These need a cluster that serves examples/conduit. All others need the bank. */
+const SERVICES: readonly DrillTitle[] = [
+  drill("C1", "a query result with a row omitted"),
+  drill("C2", "a query result with a row added"),
+  drill("C3", "a query result with its rows reordered"),
+  drill("C4", "a phantom: a query answered as before a row was inserted"),
+  drill("C5", "a unique value stored twice"),
+  drill("C6", "a reference outside the declared scope"),
+  drill("C7", "a change made under another user's identity"),
+  drill("C8", "a forged credential"),
+  drill("C9", "an effect that the acceptance test does not accept"),
+  drill("C10", "an object left out of an index"),
+];
+
 const FAULTS: readonly DrillTitle[] = [
   drill("F1", "crash of the execution server that holds the leases"),
   drill("F2", "crash of as many state replicas as are tolerated, at once"),
@@ -76,7 +90,7 @@ const FAULTS: readonly DrillTitle[] = [
   drill("F14", "rolling upgrade, membership change and rejuvenation under load"),
 ];
 
-export const DRILL_TITLES: readonly DrillTitle[] = [...EXECUTION, ...OTHERS, ...FAULTS];
+export const DRILL_TITLES: readonly DrillTitle[] = [...EXECUTION, ...OTHERS, ...SERVICES, ...FAULTS];
 
 export function titleOfDrill(name: string): DrillTitle {
   const found = DRILL_TITLES.find((each) => each.name === name);

@@ -16,7 +16,7 @@ export interface ClientPlan {
   /** Mixed in among the honest operations, by a client whose name does not start with "honest". */
   readonly attacks: readonly BankOperation[];
   /** What it asks first, word for word; `operations` counts these too. */
-  readonly script?: readonly { readonly operation: BankOperation; readonly input: BankInput; readonly key: string }[];
+  readonly script?: readonly { readonly operation: string; readonly input: BankInput; readonly key: string }[];
 }
 
 export interface Response {
@@ -71,7 +71,7 @@ export class SimulatedClient {
     const attackNow = this.#attacks.length > 0 && (this.#remaining < this.#attacks.length || this.#random.chance(0.4));
     const chosen = attackNow ? (this.#attacks.shift() as BankOperation) : this.#honestOperation();
     const operation = scripted?.operation ?? chosen;
-    const input = scripted?.input ?? this.#input(operation, `${this.#plan.name}-${id}`);
+    const input = scripted?.input ?? this.#input(chosen, `${this.#plan.name}-${id}`);
     const entry: ClientOperation = {
       id,
       client: this.name,

@@ -1,5 +1,6 @@
 /** Builds the cores of a simulated cluster, and knows the few shapes of theirs that the world has to know. */
 import type { AdversaryTools } from "@redoubt/adversary";
+import { userOf } from "@redoubt/application";
 import {
   type ApplicationPort,
   composeReply,
@@ -28,7 +29,8 @@ import {
   type RequestId,
   type ServerName,
 } from "@redoubt/shared";
-import { ACCOUNTS, accountName, bankPort, FIRST_VERSION, isHeld, SECOND_VERSION } from "./bank.ts";
+import { ACCOUNTS, accountName, bankPort, isHeld, SECOND_VERSION } from "./bank.ts";
+import { boardGenesis, boardPort } from "./board/application.ts";
 import type { HostCore, HostPlan } from "./host.ts";
 import type { ManagerPlan } from "./manager.ts";
 import type { StoredChange } from "./observation.ts";
@@ -38,6 +40,8 @@ import type { SeededRandom } from "./random.ts";
 const OVERLOAD = { running: 2, sustainedMs: 100, requestsMin: 6 };
 
 export interface ClusterShape {
+  /** What it serves; the bank where absent. */
+  readonly application?: "board";
   readonly profile: "optimized" | "basic";
   readonly faultsTolerated: number;
   readonly executionServers: number;
@@ -114,16 +118,21 @@ function drawMemory(random: SeededRandom): ReplicaMemory {
 
 /** The second one is known to everybody from the start; the regulator admits under it when the manager says so. */
 const versionsOf = (shape: ClusterShape, hasher: Hasher) => ({
-  application: bankPort(hasher),
+  application: shape.application === "board" ? boardPort(hasher) : bankPort(hasher),
   otherVersions: shape.changesVersions ? [bankPort(hasher, SECOND_VERSION)] : [],
 });
 
 /** As the regulator sees it. */
-const regulate = (port: ApplicationPort, { holdMs }: ClusterShape): RegulatedApplication => ({
+const regulate = (port: ApplicationPort, { holdMs, application }: ClusterShape): RegulatedApplication => ({
   ...port,
-  operationOf: (name) => (holdMs !== undefined && isHeld(name) ? { allow: [], holdMs } : { allow: [] }),
+  operationOf: (name) => ({
+    allow: application === "board" ? ["user"] : [],
+    ...(holdMs !== undefined && isHeld(name) ? { holdMs } : {}),
+  }),
   validate: () => [],
-  genesisObjects: Array.from({ length: ACCOUNTS }, (_, account) => accountName(account)),
+  hasUsers: application === "board",
+  genesisObjects:
+    application === "board" ? boardGenesis() : Array.from({ length: ACCOUNTS }, (_, account) => accountName(account)),
 });
 
 export function buildCluster(
@@ -199,7 +208,7 @@ export function buildCluster(
       wantedMembers: shape.wantedMembers ?? shape.replicas,
       faultsTolerated: shape.faultsTolerated,
       profile: shape.profile,
-      versions: shape.changesVersions ? [FIRST_VERSION, SECOND_VERSION] : [FIRST_VERSION],
+      versions: [application, ...otherVersions].map(({ version }) => version),
       clients: clients.map((name) => ({ id: name, name, keyHash: credentialOf(name), roles: ["client"] })),
     },
     toolsOf: (process) => ({ hasher, sign: (digest) => signatureOf(process, digest) }),
@@ -214,10 +223,11 @@ export function buildCluster(
     requestIdOf: (client, key, operation, inputText) =>
       computeRequestId(hasher, client, key, operation, digestInput(hasher, inputText)),
     digestReplyBody: (status, bodyText) => digestReply(hasher, composeReply(status, bodyText)),
-    admission: (exchange, client, address, operation, key, inputText) =>
-      ({ kind: "admit", exchange, credentialDigest: credentialOf(client), address, operation, key, inputText }) as {
-        kind: string;
-      },
+    admission: (exchange, client, address, operation, key, inputText) => {
+      const id = userOf(client);
+      const sender = id === undefined ? { credentialDigest: credentialOf(client) } : { endUser: { id } };
+      return { kind: "admit", exchange, ...sender, address, operation, key, inputText };
+    },
   };
 }
 

@@ -4,11 +4,13 @@
  */
 import { digestText, type Hasher } from "@redoubt/protocol";
 import type { Digest } from "@redoubt/shared";
+import { servingBoard } from "./board/plan.ts";
 import { castMixed, castUsual } from "./casting.ts";
 import { checkAccusations } from "./checkers/accusations.ts";
 import { checkAgreement } from "./checkers/agreement.ts";
 import { checkAppendOnly } from "./checkers/append-only.ts";
 import { checkBankSum } from "./checkers/bank-sum.ts";
+import { checkBoard } from "./checkers/board.ts";
 import { checkC2 } from "./checkers/c2.ts";
 import { checkClosings } from "./checkers/closings.ts";
 import { checkEpochExclusion } from "./checkers/epoch-exclusion.ts";
@@ -65,6 +67,17 @@ export interface SeedOptions {
   readonly schedule?: boolean;
 }
 
+const BANK_CHECKERS: ReadonlySet<Checker> = new Set([
+  checkReplay,
+  checkSerializability,
+  checkBankSum,
+  checkOneEffect,
+  checkLinearizability,
+]);
+
+/** Every so many seeds serve the board, with its queries, users and effects, instead of the bank. */
+const BOARD_EVERY = 10;
+
 const CHECKERS: readonly Checker[] = [
   checkAgreement,
   checkRequests,
@@ -105,8 +118,11 @@ export function runSeed(
 ): SeedResult {
   const schedule = isHeard ? new Schedule(hasher) : undefined;
   const wrap = schedule?.listen ?? wrapCore;
-  const plan = planWorld(seed, hasher, alter ? "plain" : adversaries);
-  const world = new World({ ...(alter ? alter(plan) : plan), ...(wrap ? { wrapCore: wrap } : {}) });
+  const usual = planWorld(seed, hasher, alter ? "plain" : adversaries);
+  const plan = alter ? alter(usual) : seed % BOARD_EVERY === 0 ? servingBoard(usual) : usual;
+  const isBoard = plan.shape.application === "board";
+  const checkers = isBoard ? [...CHECKERS.filter((each) => !BANK_CHECKERS.has(each)), checkBoard] : CHECKERS;
+  const world = new World({ ...plan, ...(wrap ? { wrapCore: wrap } : {}) });
   const violations: Violation[] = [];
   let history = "";
   try {
@@ -118,7 +134,7 @@ export function runSeed(
       });
     const observation = world.observation();
     history = describe(observation);
-    for (const checker of CHECKERS) violations.push(...checker(observation));
+    for (const checker of checkers) violations.push(...checker(observation));
   } catch (error) {
     const detail = error instanceof Error ? (error.stack ?? error.message) : String(error);
     violations.push({ invariant: "I11", detail });

@@ -15,6 +15,7 @@ import {
   canonical,
   execute,
 } from "./bank.ts";
+import { BOARD_VERSION, executeBoard, testBoard } from "./board/application.ts";
 
 export type ExecuteEffect = Extract<ExecutionServerEffect, { kind: "execute" }>;
 
@@ -43,21 +44,27 @@ function compute(
   adversary: Adversary | undefined,
   loot: Map<string, string>,
 ): { readonly kind: string } {
-  const { execution, operation } = effect;
-  const provided = new Map(effect.provided.map(({ object, bytes }) => [object, parse(bytes)]));
+  const { execution, operation, input, principal } = effect;
   for (const { object, bytes } of effect.provided) if (bytes !== null) loot.set(object, bytes);
+  const honest = effect.applicationVersion === BOARD_VERSION ? executeBoard(effect) : executeBank(effect);
+  const outcome = adversary?.bendExecution?.({ operation, input, principal, loot }, honest) ?? honest;
+  return { kind: "finished", execution, ...outcome } as { kind: string };
+}
+
+function executeBank(effect: ExecuteEffect): ExecutionOutcome {
+  const { operation } = effect;
+  const provided = new Map(effect.provided.map(({ object, bytes }) => [object, parse(bytes)]));
   const result = execute(operation, JSON.parse(effect.input) as BankInput, provided, effect.applicationVersion);
-  const honest: ExecutionOutcome = {
+  return {
     reply: { status: result.reply.status, body: canonical(result.reply.body) },
     reads: [...provided.keys()],
     writes: result.writes.map(({ object, value }) => ({ object, value: canonical(value) })),
   };
-  const outcome = adversary?.bendExecution?.({ operation, input: effect.input, loot }, honest) ?? honest;
-  return { kind: "finished", execution, ...outcome } as { kind: string };
 }
 
 /** The acceptance worker's verdict. */
 export function runTest(effect: AcceptanceTestEffect): Verdict {
+  if (effect.applicationVersion === BOARD_VERSION) return testBoard(effect);
   const denied = effect.accesses.find(({ granted }) => !granted);
   if (denied) return { kind: "fail", check: "access-log", detail: `asked for ${denied.object}` };
   try {

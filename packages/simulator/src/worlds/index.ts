@@ -6,6 +6,7 @@ import type { WorldPlan } from "../world-plan.ts";
 import { acquitted } from "./acquittals.ts";
 import { admissions } from "./admissions.ts";
 import { ambushed } from "./ambush.ts";
+import { BOARD_WORLDS } from "./board-attacks.ts";
 import { closings } from "./closings.ts";
 import { collidingKeys } from "./colliding-keys.ts";
 import { denied } from "./denials.ts";
@@ -38,6 +39,7 @@ export const WORLDS: Readonly<Record<string, Alter>> = {
   acquittals: acquitted,
   admissions,
   ambush: ambushed,
+  ...BOARD_WORLDS,
   closings,
   "colliding-keys": collidingKeys,
   denials: denied,

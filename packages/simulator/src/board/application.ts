@@ -1,0 +1,106 @@
+/** The board as the cores see it, its execution worker and its acceptance worker. */
+import type { ExecutionOutcome } from "@redoubt/adversary";
+import {
+  correlationOf,
+  emitterOf,
+  factsOfTicket,
+  namedData,
+  type OperationContract,
+  type QueryRows,
+  recordOfStored,
+  refusalProblem,
+  resolveScope,
+  runAcceptance,
+  StoredData,
+  userOf,
+} from "@redoubt/application";
+import {
+  type AcceptanceTestEffect,
+  type ApplicationPort,
+  GENESIS_OPERATION,
+  type Hasher,
+  objectClusterOf,
+} from "@redoubt/protocol";
+import { canonicalJson, fail, ok, type Verdict } from "@redoubt/shared";
+import type { ExecuteEffect } from "../workers.ts";
+import { board, type Post } from "./contract.ts";
+
+export interface BoardInput {
+  readonly stamp: string;
+  readonly author?: string;
+  readonly offset?: number;
+  readonly rank?: number;
+  readonly code?: string;
+  /** Sealed, as the regulator's driver hands it to the core. */
+  readonly password?: string;
+}
+
+export const BOARD_VERSION = "board";
+
+export const boardGenesis = (): string[] => board().contract.genesis.map(({ object }) => object);
+
+export function boardPort(hasher: Hasher): ApplicationPort {
+  const { contract } = board();
+  const data = new StoredData(contract);
+  const genesis = new Map(contract.genesis.map(({ object, value }) => [object, canonicalJson(value)]));
+  const linked = objectClusterOf(hasher, "board");
+  return {
+    version: BOARD_VERSION,
+    data,
+    evaluateAccess(operation, inputText, ticket) {
+      const input = JSON.parse(inputText) as { readonly objects?: readonly string[] };
+      if (operation !== GENESIS_OPERATION) return data.declare(operation, input, ticket);
+      const { objects = [] } = input;
+      if (!objects.every((object) => genesis.has(object))) return fail("objects: only first objects expected");
+      return ok(objects.map((object) => ({ object, mode: "create" as const })));
+    },
+    clusterOf: (object) => (correlationOf(contract, object) === undefined ? undefined : linked),
+    isReadOnly: (operation) => operation === "read",
+    homeOf: () => undefined,
+    deadlineMsOf: () => 500,
+    genesisValue: (object) => genesis.get(object),
+  };
+}
+
+/** What an honest worker computes. The product's own worker is asynchronous, which nothing in the simulator may be. */
+export function executeBoard(effect: ExecuteEffect): ExecutionOutcome {
+  const { contract } = board();
+  const operation = contract.operations[effect.operation] as OperationContract;
+  const input = JSON.parse(effect.input) as BoardInput;
+  const values = new Map(effect.provided.map(({ object, bytes }) => [object, JSON.parse(bytes ?? "null") as unknown]));
+  const facts = factsOfTicket(effect);
+  const scope = resolveScope({ contract, operation, input }, facts, (object) => values.get(object));
+  if (scope.kind === "failed" || scope.missing.length > 0) throw new Error("the scope was not provided");
+  const data = namedData(scope.results, (object) => values.get(object)).data as Readonly<Record<string, unknown>>;
+  const outcome = (body: unknown, writes: readonly { object: string; value: unknown }[] = [], status = 200) => ({
+    reply: { status, body: canonicalJson(body) },
+    reads: scope.reads,
+    writes: writes.map(({ object, value }) => ({ object, value: canonicalJson(value) })),
+  });
+  const user = userOf(effect.principal);
+  if (operation.name === "read") {
+    const page = data.page as QueryRows<Post, number>;
+    const nameOf = (author: string) => (values.get(`member/${author}`) as { name: string } | null)?.name;
+    return outcome({ rows: page.map(({ id, author }) => `${id} by ${nameOf(author)}`), count: page.count });
+  }
+  if (operation.name === "password")
+    return outcome({}, [{ object: `$credential/${user}`, value: { verifier: input.password } }]);
+  if (operation.name === "prune") {
+    const own = data.own as readonly Post[];
+    return outcome(
+      own.length,
+      own.map(({ id }) => ({ object: `post/${id}`, value: null })),
+    );
+  }
+  if (data.holder) return outcome(refusalProblem(contract, operation, "taken"), [], 422);
+  const made = { id: facts.id("$new"), code: input.code ?? input.stamp };
+  const effects = operation.effects ? emitterOf({ contract, operation }, facts)("posted", { id: made.id }) : [];
+  return outcome(made, [{ object: `post/${made.id}`, value: { ...made, author: user, rank: input.rank } }, ...effects]);
+}
+
+export function testBoard(effect: AcceptanceTestEffect): Verdict {
+  const record = recordOfStored(board().contract, effect);
+  if (!record) return { kind: "fail", check: "malformed", detail: "reply or state is not JSON" };
+  const outcome = runAcceptance(board(), record);
+  return outcome.pass ? { kind: "pass" } : { kind: "fail", check: outcome.check, detail: outcome.detail };
+}

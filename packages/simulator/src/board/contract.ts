@@ -1,0 +1,152 @@
+/**
+ * A message board for the simulator. Unlike its bank it is a real application: contract, queries, index maintenance and the
+ * acceptance test with its built-in checks are the code that clusters run. Its own test leaves to the built-in checks whatever
+ * they are responsible for, so that a broken one shows.
+ */
+import {
+  type AcceptanceApplication,
+  all,
+  compileContract,
+  defineAcceptance,
+  defineContract,
+  emits,
+  prepareAcceptance,
+  resultsIn,
+  secret,
+} from "@redoubt/application";
+import { z } from "zod";
+
+export const MEMBERS = Array.from({ length: 6 }, (_, index) => `honest-${index + 1}`);
+/** No post refers to this member, so no execution server may ever be given it. */
+export const HIDDEN_MEMBER = "member/hidden";
+export const PAGE = 4;
+export const PRUNED_MAX = 7;
+
+export interface Post {
+  readonly id: string;
+  readonly author: string;
+  readonly code: string;
+  readonly rank: number;
+}
+
+/** Enough for indexes of several pages, which split and merge during a run. */
+export const FIRST_POSTS: readonly Post[] = Array.from({ length: 44 }, (_, index) => ({
+  id: `first-${index}`,
+  author: MEMBERS[index % MEMBERS.length] as string,
+  code: `code-${index}`,
+  rank: index * 2,
+}));
+
+const stamp = z.string();
+const made = z.strictObject({ id: z.string(), code: z.string() });
+const newPost = { object: "post/{$new}", mode: "create" } as const;
+
+const definition = defineContract({
+  name: "board",
+  title: "Board",
+  version: 1,
+  derived: true,
+  users: {},
+  effects: { posted: { kind: "webhook", payload: z.strictObject({ id: z.string() }) } },
+  objects: {
+    member: { key: "{id}", schema: z.strictObject({ name: z.string() }), linked: true },
+    post: {
+      key: "{id}",
+      schema: made.extend({ author: z.string(), rank: z.int() }),
+      unique: [["code"]],
+      indexes: { all: { order: ["-rank"] }, byAuthor: { by: ["author"], order: ["-rank"] } },
+    },
+  },
+  operations: {
+    read: {
+      title: "List posts",
+      readOnly: true,
+      input: z.object({ author: z.string().optional(), offset: z.int() }),
+      output: z.strictObject({ rows: z.array(z.string()), count: z.int() }),
+      access: [
+        { query: "post", where: { author: "{author}" }, limit: PAGE, offset: "{offset}", count: true, as: "page" },
+        { object: "member/{page[].author}", mode: "read" },
+      ],
+    },
+    post: {
+      title: "Post under a code that the handler chooses",
+      input: z.strictObject({ rank: z.int(), stamp }),
+      output: made,
+      access: [newPost],
+      effects: { posted: { max: 1 } },
+    },
+    claim: {
+      title: "Post under a code that may be taken",
+      input: z.strictObject({ rank: z.int(), code: z.string(), stamp }),
+      output: made,
+      access: [
+        { find: "post", where: { code: "{code}" }, as: "holder" },
+        { object: "member/{holder.author}", mode: "read" },
+        newPost,
+      ],
+      refusals: { taken: { status: 422, title: "Taken", detail: "The code is taken." } },
+    },
+    prune: {
+      title: "Delete one's highest posts",
+      input: z.strictObject({ stamp }),
+      output: z.int(),
+      access: [{ query: "post", where: { author: "{$user}" }, limit: PRUNED_MAX, mode: "delete", as: "own" }],
+    },
+    password: {
+      title: "Change one's password",
+      allow: ["user"],
+      account: { action: "update", password: "password" },
+      input: z.strictObject({ password: secret(z.string()), stamp }),
+      output: z.strictObject({}),
+      access: [],
+    },
+  },
+  genesis: [
+    ...MEMBERS.map((id) => ({ object: `member/${id}`, value: { name: id.toUpperCase() } })),
+    ...MEMBERS.map((id) => ({ object: `$credential/${id}`, value: { verifier: "first" } })),
+    { object: HIDDEN_MEMBER, value: { name: "Hidden" } },
+    ...FIRST_POSTS.map((post) => ({ object: `post/${post.id}`, value: post })),
+  ],
+});
+
+const routines = defineAcceptance<typeof definition>({
+  read: {
+    reply: ({ data: { page }, before }) => ({
+      rows: page.map(({ id, author }) => `${id} by ${before.get(`member/${author}`)?.name}`),
+      count: page.count,
+    }),
+  },
+  post: {
+    accept: all(
+      resultsIn(({ newId, user, input, after }) => ({
+        [`post/${newId()}`]: { id: newId(), author: user, rank: input.rank, code: after.get(`post/${newId()}`)?.code },
+      })),
+      emits(({ newId }) => [{ name: "posted", payload: { id: newId() } }]),
+    ),
+    reply: ({ newId, after }) => ({ id: newId(), code: after.get(`post/${newId()}`)?.code ?? "" }),
+  },
+  claim: {
+    refusals: { taken: ({ data }) => data.holder !== null },
+    accept: resultsIn(({ newId, user, input: { rank, code } }) => ({
+      [`post/${newId()}`]: { id: newId(), author: user, rank, code },
+    })),
+    reply: ({ newId, input }) => ({ id: newId(), code: input.code }),
+  },
+  prune: {
+    accept: resultsIn(({ data }) => Object.fromEntries(data.own.map(({ id }) => [`post/${id}`, null]))),
+    reply: ({ data }) => data.own.length,
+  },
+  password: { accept: resultsIn(() => ({})), reply: () => ({}) },
+});
+
+let prepared: AcceptanceApplication | undefined;
+
+/** Compiled when the first world needs it. */
+export function board(): AcceptanceApplication {
+  if (prepared) return prepared;
+  const contract = compileContract(definition);
+  const application = contract.ok ? prepareAcceptance(contract.value, routines) : contract;
+  if (!application.ok) throw new Error(`the board's contract: ${JSON.stringify(application.error)}`);
+  prepared = application.value;
+  return prepared;
+}

@@ -1,0 +1,106 @@
+/**
+ * I2 and I6 for the board, against a model without any index: the verified changes are applied in order to a list of posts.
+ * Every reply, write, credential and effect must be what the model gives for the client that asked, and every query result
+ * must be the model's at some moment while the query was under way.
+ */
+import { canonicalJson, type ChangeRecord } from "@redoubt/shared";
+import type { BoardInput } from "../board/application.ts";
+import { FIRST_POSTS, PAGE, type Post, PRUNED_MAX } from "../board/contract.ts";
+import { type Checker, type ClientOperation, type Violation, verifiedChanges } from "../observation.ts";
+
+const sorted = (posts: readonly Post[], author: string | undefined): Post[] =>
+  posts
+    .filter((post) => author === undefined || post.author === author)
+    .sort((left, right) => right.rank - left.rank || (left.id < right.id ? -1 : 1));
+
+export const checkBoard: Checker = (observation) => {
+  const violations: Violation[] = [];
+  const asked = new Map(observation.operations.map((operation) => [operation.requestId, operation]));
+  const states: (readonly Post[])[] = [FIRST_POSTS];
+  const writers: ClientOperation[] = [];
+  for (const { record, requestId } of verifiedChanges(observation)) {
+    const operation = asked.get(requestId);
+    if (!record || !operation) continue;
+    const { posts, flaw } = apply(states.at(-1) ?? [], operation, record);
+    if (flaw)
+      violations.push({ invariant: "I2", detail: `${operation.operation} ${requestId} was accepted with ${flaw}` });
+    states.push(posts);
+    writers.push(operation);
+  }
+  for (const read of observation.operations) {
+    if (read.operation !== "read" || read.status !== 200) continue;
+    const first =
+      writers.findLastIndex(({ completedAt = Number.POSITIVE_INFINITY }) => completedAt < read.invokedAt) + 1;
+    const later = writers.findIndex(({ invokedAt }) => invokedAt > (read.completedAt ?? 0));
+    const possible = states.slice(first, later < 0 ? undefined : later + 1);
+    if (!possible.some((posts) => pageOf(posts, read.input) === canonicalJson(JSON.parse(read.replyText ?? ""))))
+      violations.push({
+        invariant: "I6",
+        detail: `read ${read.id} got ${read.replyText}, which no state meanwhile gives`,
+      });
+  }
+  return violations;
+};
+
+function pageOf(posts: readonly Post[], { author, offset = 0 }: BoardInput): string {
+  const all = sorted(posts, author);
+  const rows = all.slice(offset, offset + PAGE).map((post) => `${post.id} by ${post.author.toUpperCase()}`);
+  return canonicalJson({ rows, count: all.length });
+}
+
+interface Expected {
+  readonly status: number;
+  readonly body?: unknown;
+  /** Of posts and credentials. */
+  readonly writes: Readonly<Record<string, unknown>>;
+  readonly effects?: readonly unknown[];
+  /** The member that it may read. */
+  readonly member?: string;
+}
+
+function expectedOf(
+  posts: readonly Post[],
+  { operation, client, input }: ClientOperation,
+  made: Post | undefined,
+): Expected {
+  const { rank, password, code = made?.code } = input as BoardInput;
+  if (operation === "password")
+    return { status: 200, body: {}, writes: { [`$credential/${client}`]: { verifier: password } } };
+  if (operation === "prune") {
+    const own = sorted(posts, client).slice(0, PRUNED_MAX);
+    return { status: 200, body: own.length, writes: Object.fromEntries(own.map(({ id }) => [`post/${id}`, null])) };
+  }
+  const holder = posts.find((post) => post.code === code);
+  if (holder) return { status: 422, writes: {}, member: `member/${holder.author}` };
+  const id = made?.id;
+  const effects = operation === "post" ? [{ payload: { id } }] : [];
+  return { status: 200, body: { id, code }, writes: { [`post/${id}`]: { id, code, rank, author: client } }, effects };
+}
+
+function apply(
+  before: readonly Post[],
+  operation: ClientOperation,
+  record: ChangeRecord,
+): { posts: Post[]; flaw?: string } {
+  const written = (pattern: RegExp): [string, unknown][] =>
+    record.writes.filter(({ object }) => pattern.test(object)).map(({ object, bytes }) => [object, JSON.parse(bytes)]);
+  const changed = new Map(written(/^post\//) as [string, Post | null][]);
+  const made = [...changed.values()].filter((post) => post !== null);
+  const posts = [...before.filter(({ id }) => !changed.has(`post/${id}`)), ...made];
+  const expected = expectedOf(before, operation, made[0]);
+  const { status, body } = JSON.parse(record.reply) as { status: number; body: unknown };
+  const differs = (one: unknown, other: unknown): boolean => canonicalJson(one) !== canonicalJson(other);
+  const flaws = {
+    "a duplicate unique value": new Set(posts.map(({ code }) => code)).size < posts.length,
+    "a wrong reply": status !== expected.status || (status === 200 && differs(body, expected.body)),
+    "wrong values": differs(Object.fromEntries(written(/^(post|member|\$credential)\//)), expected.writes),
+    "a wrong effect": differs(
+      written(/^\$effect\//).map(([, value]) => value),
+      expected.effects ?? [],
+    ),
+    "a read outside its scope": record.reads.some(
+      ({ object }) => object.startsWith("member/") && object !== expected.member,
+    ),
+  };
+  return { posts, flaw: Object.entries(flaws).find(([, isFound]) => isFound)?.[0] };
+}
