@@ -101,6 +101,7 @@ ${sorted.map(row).join("\n")}
 - A5 and A18 are found when a deadline passes (2 s unless the contract says otherwise), B6 when the replica next scrubs (15 s here).
 - A36: a result nested too deeply for the acceptance tests; members refuse it before.
 - F4 has a second regulator for its time. F14 loads another version, adds two replicas for a while and replaces every process but the manager's.
+- C1 to C10 run on a cluster that serves \`examples/conduit\`, all others on the bank. \`redoubt drill all\` runs those that suit the application.
 - B1 to B7 are drills of the optimized profile. B1 and B5 wait until the captured replica tests a lying execution server's request.
 `;
 }

@@ -1,8 +1,11 @@
 /**
  * `npm run drills -- [names] [--requests <n>] [--write]`: brings up a cluster of its own, orders all drills (or those named) in one run and judges
- * what each reports. `--write` makes docs/DRILLS.md of it. Ends with a line of JSON with the counts.
+ * what each reports. The drills of services (C…) get a second cluster, which serves examples/conduit.
+ * `--write` makes docs/DRILLS.md of it. Ends with a line of JSON with the counts.
  */
 import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { LoadGenerator } from "@redoubt/bench/measure";
 import { drillsPage, summarize } from "../docs/drills-page.mjs";
@@ -12,6 +15,7 @@ import { lastJson } from "./count.mjs";
 const startLimitMs = 5 * 60_000;
 const drillLimitMs = 20 * 60_000;
 const stopLimitMs = 60_000;
+const conduit = fileURLToPath(new URL("../../examples/conduit", import.meta.url));
 const page = new URL("../../docs/DRILLS.md", import.meta.url);
 
 /** @param {{ url: string, key: string }} client @param {number} requests */
@@ -26,6 +30,30 @@ async function transfer({ url, key }, requests) {
   }
 }
 
+/** @typedef {import("../docs/drills-page.mjs").DrillReport} DrillReport */
+
+/**
+ * Runs drills on a cluster of their own.
+ * @param {{ data: string, flags: string[], names: string, requests: number }} run
+ * @returns {Promise<{ drills: DrillReport[], seconds: number, reason: string | undefined }>}
+ */
+async function runOnCluster({ data, flags, names, requests }) {
+  try {
+    const { client } = await startCluster(["--data", data, ...flags, "--degree", "execution-server=4"], startLimitMs);
+    if (requests > 0) await transfer(client, requests);
+    const startedAt = performance.now();
+    const { output, reason } = await redoubt(["drill", names, "--data", data], drillLimitMs);
+    const last = lastJson(output);
+    const drills = /** @type {DrillReport[]} */ (last?.drills ?? (last?.drill === undefined ? [] : [last]));
+    const seconds = Math.round((performance.now() - startedAt) / 1_000);
+    return { drills, seconds, reason: reason ?? (drills.length === 0 ? "no drill reported" : undefined) };
+  } catch (error) {
+    return { drills: [], seconds: 0, reason: /** @type {Error} */ (error).message };
+  } finally {
+    await redoubt(["down", "--data", data], stopLimitMs);
+  }
+}
+
 async function main() {
   const { values, positionals } = parseArgs({
     allowPositionals: true,
@@ -37,36 +65,28 @@ async function main() {
       write: { type: "boolean" },
     },
   });
-  const place = ["--data", values.data ?? ""];
-  /** @type {import("../docs/drills-page.mjs").DrillReport[]} */
-  let drills = [];
-  /** @type {string | undefined} */
-  let reason;
-  let seconds = 0;
-  try {
-    const requests = Number(values.requests);
-    if (!Number.isSafeInteger(requests) || requests < 0) throw new Error("--requests: a whole number from 0 expected");
-    const { client } = await startCluster(
-      [...place, "--port-base", values["port-base"] ?? "", "--degree", "execution-server=4"],
-      startLimitMs,
+  const requests = Number(values.requests);
+  const isValid = Number.isSafeInteger(requests) && requests >= 0;
+  const ports = ["--port-base", values["port-base"] ?? ""];
+  const runs = [];
+  for (const isService of isValid ? [false, true] : []) {
+    const named = positionals.filter((name) => /^c/i.test(name) === isService);
+    if (positionals.length > 0 && named.length === 0) continue;
+    runs.push(
+      await runOnCluster({
+        data: isService ? join(values.data ?? "", "conduit") : (values.data ?? ""),
+        flags: isService ? [...ports, "--app", conduit, "--production"] : ports,
+        names: named.join(",") || "all",
+        requests: isService ? 0 : requests,
+      }),
     );
-    if (requests > 0) await transfer(client, requests);
-    const startedAt = performance.now();
-    const names = positionals.length === 0 ? "all" : positionals.join(",");
-    const ended = await redoubt(["drill", names, ...place], drillLimitMs);
-    seconds = Math.round((performance.now() - startedAt) / 1_000);
-    reason = ended.reason;
-    const last = lastJson(ended.output);
-    drills = /** @type {typeof drills} */ (last?.drills ?? (last?.drill === undefined ? [] : [last]));
-  } catch (error) {
-    reason = /** @type {Error} */ (error).message;
-  } finally {
-    await redoubt(["down", ...place], stopLimitMs);
   }
+  const drills = runs.flatMap((run) => run.drills);
+  const seconds = runs.reduce((sum, run) => sum + run.seconds, 0);
+  const problem = isValid ? runs.find(({ reason }) => reason)?.reason : "--requests: a whole number from 0 expected";
   for (const { drill, verdict, by } of drills) process.stderr.write(`drill ${drill}: ${verdict} (${by ?? "–"})\n`);
   if (values.write && drills.length > 0) writeFileSync(page, drillsPage(drills));
   const { failed, ...counts } = summarize(drills);
-  const problem = reason ?? (drills.length === 0 ? "no drill reported" : undefined);
   const passed = drills.length - failed;
   process.stdout.write(`${JSON.stringify({ passed, failed, ...counts, seconds, ...(problem ? { problem } : {}) })}\n`);
   process.exitCode = failed === 0 && problem === undefined ? 0 : 1;

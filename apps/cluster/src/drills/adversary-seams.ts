@@ -63,10 +63,10 @@ export function adversarySeams(
         }
         trimOldest(loot, LOOT_MAX);
       },
-      finished({ operation, input }, finished) {
+      finished({ operation, input, principal }, finished) {
         if (!beginning.hasBegun) return finished;
         const { reply, reads, writes } = finished;
-        const context = { operation, input, loot, refusals: refusals.get(operation) ?? [] };
+        const context = { operation, input, principal, loot, refusals: refusals.get(operation) ?? [] };
         const bent = adversary.bendExecution?.(context, { reply, reads, writes });
         return bent === undefined ? finished : { ...finished, ...bent };
       },

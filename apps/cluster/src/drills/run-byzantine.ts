@@ -36,16 +36,24 @@ export async function runByzantine(stage: Stage, drill: ByzantineDrill, lane: nu
   const { operations } = drill;
   const plan = { customers: customersOf(lane), operations, ratePerSecond: RATE_PER_SECOND, reading: stage.reading };
   return withClients(stage.channel, stage.clientUrl, [`drill-${drill.name.toLowerCase()}`], (clients) =>
-    withTraffic(clients, plan, async (traffic) => {
-      if (!(await traffic.answered(WARM_UP_REQUESTS, ANSWERS_LIMIT_MS))) throw new Error("the cluster does not answer");
-      const rounds: Round[] = [];
-      await traffic.rest();
-      if (drill.prelude !== undefined) await runPrelude(stage, drill.prelude, traffic);
-      for (const variant of drill.rounds ?? [""]) rounds.push(await runRound(stage, drill, variant, traffic));
-      const seen = await traffic.finish();
-      return conclude(drill, rounds, stage.seenBy(drill.name, seen, startedAt));
-    }),
+    withTraffic(clients, plan, (traffic) => runRounds(stage, drill, traffic, startedAt)),
   );
+}
+
+/** Runs the drill under this traffic, and finishes the traffic. */
+export async function runRounds(
+  stage: Stage,
+  drill: ByzantineDrill,
+  traffic: DrillTraffic,
+  startedAt: number,
+): Promise<DrillResult> {
+  if (!(await traffic.answered(WARM_UP_REQUESTS, ANSWERS_LIMIT_MS))) throw new Error("the cluster does not answer");
+  const rounds: Round[] = [];
+  await traffic.rest();
+  if (drill.prelude !== undefined) await runPrelude(stage, drill.prelude, traffic);
+  for (const variant of drill.rounds ?? [""]) rounds.push(await runRound(stage, drill, variant, traffic));
+  const seen = await traffic.finish();
+  return conclude(drill, rounds, stage.seenBy(drill.name, seen, startedAt));
 }
 
 /** An accomplice that passes on what it hears while it holds the leases. */

@@ -103,13 +103,13 @@ async function runOnReplica(
   }
 }
 
-function notCarriedOut(drill: Drill, error: unknown): DrillResult {
+export function notCarriedOut(drill: Drill, error: unknown): DrillResult {
   const reason = error instanceof Error ? error.message : String(error);
   return reportFailed(drill, `not carried out: ${reason}`);
 }
 
 /** Drills on a cluster that is short of something would say little. */
-const awaitWhole = async (channel: ManagerChannel): Promise<boolean> =>
+export const awaitWhole = async (channel: ManagerChannel): Promise<boolean> =>
   (await until(WHOLE_LIMIT_MS, async () => (isWhole(await channel.status()) ? true : undefined))) ?? false;
 
 const countExecutionServers = async (channel: ManagerChannel): Promise<number> =>

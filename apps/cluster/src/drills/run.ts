@@ -1,24 +1,36 @@
 /** Process of one run of drills, started by the manager on an audited order. Says what it found over the channel and ends. */
+import type { DrillResult } from "../administration/index.ts";
 import type { DrillAssignment } from "../manager/drill-orders.ts";
-import { DRILLS } from "./catalogue.ts";
+import { DRILLS, type Drill } from "./catalogue.ts";
 import { ManagerChannel } from "./channel.ts";
 import { runDrills } from "./run-drills.ts";
+import { runServiceDrills, SERVICE_DRILLS, servesConduit } from "./run-service-drills.ts";
 import { holdScene, SCENES } from "./scenes.ts";
 
 const REASON_MAX = 1_000;
 
 const assignment = JSON.parse(process.argv[2] ?? "{}") as DrillAssignment;
 const channel = new ManagerChannel(assignment);
+
+/** The ordered drills, out of those that suit the application. */
+function chosen<Known extends Drill>(suitable: readonly Known[], application: string): readonly Known[] {
+  if (assignment.drill === "ALL") return suitable;
+  return assignment.drill.split(",").map((name) => {
+    const drill = suitable.find((known) => known.name === name);
+    if (drill) return drill;
+    const names = suitable.map((known) => known.name).join(", ");
+    const hint = "drills C1 to C10 need a cluster that serves examples/conduit, and all others the bank";
+    throw new Error(`drill: ALL, or some of ${names} expected, which are made for ${application}; ${hint}`);
+  });
+}
+
 try {
   const scene = SCENES.find(({ name }) => name === assignment.drill);
   if (scene) await holdScene(channel, scene);
-  const names = assignment.drill === "ALL" ? DRILLS.map(({ name }) => name) : assignment.drill.split(",");
-  const drills = names.map((name) => {
-    const drill = DRILLS.find((known) => known.name === name);
-    if (!drill) throw new Error(`drill: ALL, or some of ${DRILLS.map((known) => known.name).join(", ")} expected`);
-    return drill;
-  });
-  await runDrills(channel, assignment, drills, (result) => void channel.tell({ kind: "result", result }));
+  const report = (result: DrillResult): void => void channel.tell({ kind: "result", result });
+  if (await servesConduit(assignment.clientUrl))
+    await runServiceDrills(channel, assignment, chosen(SERVICE_DRILLS, "examples/conduit"), report);
+  else await runDrills(channel, assignment, chosen(DRILLS, "examples/bank"), report);
   await channel.tell({ kind: "done" });
 } catch (error) {
   const reason = error instanceof Error ? error.message : String(error);
