@@ -40,6 +40,27 @@ export const workloads = {
     };
   },
 
+  /** Conduit: articles of equal size with two tags each, numbered from `from`; so many in all. */
+  publish: ({ from, requests }) => ({
+    next() {
+      if (requests-- <= 0) return undefined;
+      const title = `Article ${String(from++).padStart(7, "0")}`;
+      const tagList = [`topic-${10 + random(20)}`, `place-${10 + random(20)}`];
+      const article = { title, description: "d".repeat(80), body: "b".repeat(1_000), tagList };
+      return { operation: "publish", input: { article } };
+    },
+    isRight: ({ input }, body) => JSON.parse(body).article.title === input.article.title,
+  }),
+
+  /** Conduit: a page of 20 articles, among the first `pages` pages of all articles or of one tag. */
+  articles: ({ pages, byTag = false }) => ({
+    next: () => ({
+      operation: "list-articles",
+      input: { offset: 20 * (random(pages) - 1), ...(byTag ? { tag: `topic-${10 + random(20)}` } : {}) },
+    }),
+    isRight: (_, body) => JSON.parse(body).articles.length === 20,
+  }),
+
   /** A given amount of computation, each caller on a record of its own. */
   work: ({ units }) => ({
     next: (caller) => ({ operation: "work", input: { name: `record-${1 + caller}`, units } }),

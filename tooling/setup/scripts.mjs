@@ -91,6 +91,7 @@ export const scripts = {
   "bench:state": { prepares: "no-console", program: ["bench/state.mjs"] },
   "bench:explorer": { prepares: "no-console", program: ["bench/explorer.mjs"] },
   "bench:execution": { prepares: "all", program: ["bench/execution.mjs"], takesScratch: true },
+  "bench:queries": { prepares: "all", program: ["bench/queries.mjs"], takesScratch: true },
   bench: { prepares: "all", program: ["bench/run.mjs"], takesScratch: true },
   screenshots: {
     prepares: "all",

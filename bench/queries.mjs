@@ -1,0 +1,149 @@
+/**
+ * `npm run bench:queries`: whether a query or an insert costs more in a large index than in a small one. Two clusters serve
+ * examples/conduit with different numbers of articles, and are measured in turn.
+ */
+import { mkdirSync, readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { readFlags } from "./flags.mjs";
+import { mediansOf, Session } from "./session.mjs";
+import { startRedoubt } from "./systems.mjs";
+
+const USAGE = `usage: npm run bench:queries -- [--small 1000] [--large 100000] [--seconds 3] [--rounds 5] [--json]
+Fills two clusters with so many articles, then compares the CPU time of a page of 20 and the bytes that publishing appends.
+`;
+const CONDUIT = fileURLToPath(new URL("../examples/conduit", import.meta.url));
+const AUTHORS = 10;
+const PUBLISHERS = 50;
+const READERS = 10;
+const WARM_UP_SECONDS = 15;
+/** Articles over which the appended bytes are averaged. */
+const SAMPLE = 500;
+const BATCH_MAX = 5_000;
+
+const { flags, refuse } = readFlags("bench:queries", USAGE, {
+  small: { type: "string", default: "1000" },
+  large: { type: "string", default: "100000" },
+  seconds: { type: "string", default: "3" },
+  rounds: { type: "string", default: "5" },
+  data: { type: "string", default: "" },
+  "port-base": { type: "string", default: "" },
+  json: { type: "boolean", default: false },
+});
+/** @param {"small" | "large" | "seconds" | "rounds"} name @param {number} min */
+const whole = (name, min) =>
+  Number.isSafeInteger(Number(flags[name])) && Number(flags[name]) >= min
+    ? Number(flags[name])
+    : refuse(`--${name}: a whole number from ${min} expected`);
+const sizes = { small: whole("small", 1_000), large: whole("large", 1_000) };
+const [seconds, rounds] = [whole("seconds", 1), whole("rounds", 1)];
+const session = new Session(flags.data, Number(flags["port-base"]));
+
+/** @param {string} name @param {"portBase" | "peerPortBase"} ports @returns {Promise<string[]>} the tokens of its authors */
+async function start(name, ports) {
+  await session.start(
+    "queries",
+    { folder: CONDUIT, computes: false },
+    {
+      [name]: (application, place) => {
+        const folder = join(place.folder, name);
+        mkdirSync(folder);
+        return startRedoubt(application, { ...place, folder, portBase: place[ports] }, ["--production"]);
+      },
+    },
+  );
+  const tokens = [];
+  for (let author = 0; author < AUTHORS; author++) {
+    const user = { username: `author-${author}`, email: `author-${author}@example.org`, password: "benchmark" };
+    const request = { method: "POST", headers: { "content-type": "application/json" }, body: JSON.stringify({ user }) };
+    const answer = await fetch(`${session.system(name).url}/api/users`, request);
+    if (!answer.ok) throw new Error(`registering: ${answer.status} ${await answer.text()}`);
+    tokens.push(/** @type {{ user: { token: string } }} */ (await answer.json()).user.token);
+  }
+  return tokens;
+}
+
+/** Publishes until there are `total` articles. @param {string} name @param {string[]} tokens @param {number} from @param {number} total */
+async function publish(name, tokens, from, total) {
+  const batch = Math.min(BATCH_MAX, Math.ceil((total - from) / AUTHORS));
+  for (let done = from, turn = 0; done < total; turn++) {
+    const options = { from: done, requests: Math.min(batch, total - done) };
+    const key = tokens[turn % AUTHORS];
+    const { statuses, wrong, elapsedMs } = await session.load(name, {
+      key,
+      callers: PUBLISHERS,
+      seconds: 0,
+      workload: "publish",
+      options,
+    });
+    if (!statuses["200"]) throw new Error(`${name}: publishing fails: ${wrong.join("; ")}`);
+    done += statuses["200"];
+    if (batch === BATCH_MAX)
+      session.tell(
+        `${name}: ${done} articles, ${Math.round((1_000 * statuses["200"]) / elapsedMs)}/s ${JSON.stringify(statuses)}`,
+      );
+  }
+}
+
+/** How far the journal of the first replica is written, before any compression. Segments are filled with zeros ahead. @param {string} name */
+function journalBytes(name) {
+  const nodes = join(flags.data, "queries", name, "cluster", "nodes");
+  const segments = readdirSync(nodes, { recursive: true, encoding: "utf8" }).filter((path) =>
+    /state-replica-1\/.*\d+\.segment$/.test(path),
+  );
+  const newest = segments.sort().at(-1) ?? "";
+  const bytes = readFileSync(join(nodes, newest));
+  return Number(/(\d+)\.segment$/.exec(newest)?.[1]) * bytes.length + bytes.findLastIndex((byte) => byte !== 0);
+}
+
+/** @param {Record<"small" | "large", number>} figures */
+const compared = ({ small, large }) => ({
+  small: Math.round(small),
+  large: Math.round(large),
+  ratio: Number((large / small).toFixed(3)),
+});
+
+async function measure() {
+  const tokens = { small: await start("small", "portBase"), large: await start("large", "peerPortBase") };
+  const names = /** @type {const} */ (["large", "small"]);
+  for (const name of names) await publish(name, tokens[name], 0, sizes[name]);
+  const page = (/** @type {object} */ options) => ({ callers: READERS, seconds, workload: "articles", options });
+  const loads = {
+    "newest page": page({ pages: 1 }),
+    "one of the first 50 pages": page({ pages: 50 }),
+    "page of a tag": page({ pages: 1, byTag: true }),
+  };
+  for (const name of names)
+    await session.load(name, { ...loads["one of the first 50 pages"], seconds: WARM_UP_SECONDS });
+  const points = mediansOf(await session.measure("queries", loads, rounds));
+  const cpu = (/** @type {string} */ name, /** @type {string} */ label) =>
+    points[name]?.[label]?.cpuMicrosecondsPerRequest.total ?? Number.NaN;
+  const appended = { small: 0, large: 0 };
+  for (const name of names) {
+    const before = journalBytes(name);
+    await publish(name, tokens[name], sizes[name], sizes[name] + SAMPLE);
+    appended[name] = (journalBytes(name) - before) / SAMPLE;
+  }
+  const pages = Object.keys(loads).map((label) => [
+    label,
+    compared({ small: cpu("small", label), large: cpu("large", label) }),
+  ]);
+  return {
+    articles: sizes,
+    cpuMicrosecondsPerPage: Object.fromEntries(pages),
+    bytesPerPublishAndReplica: compared(appended),
+  };
+}
+
+try {
+  const report = await measure();
+  const rows = { ...report.cpuMicrosecondsPerPage, "bytes per publish and replica": report.bytesPerPublishAndReplica };
+  process.stdout.write(`CPU µs per page, and bytes, with ${sizes.small} and with ${sizes.large} articles:\n`);
+  for (const [label, { small, large, ratio }] of Object.entries(rows))
+    process.stdout.write(
+      `${label.padEnd(32)}${String(small).padStart(8)}${String(large).padStart(8)}   ratio ${ratio}\n`,
+    );
+  if (flags.json) process.stdout.write(`${JSON.stringify(report)}\n`);
+} finally {
+  await session.close();
+}
