@@ -25,6 +25,7 @@ const titles: Readonly<Record<string, string>> = {
   "refusal-unproved": "the state proves the refusal",
   "missing-evidence": "the evidence is complete",
   "acceptance-error": "the acceptance test ends well",
+  credential: "passwords and identities are the regulator's",
   confidentiality: "no secret leaves with the reply",
   effects: "effects are within the contract",
   "effects-unjudged": "the acceptance test judges the effects",

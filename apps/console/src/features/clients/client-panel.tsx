@@ -1,5 +1,6 @@
 "use client";
 /** One client: its keys, its newest requests and its events. */
+import { isEndUser, isUserPrincipal, shellWord } from "@redoubt/shared";
 import { useQuery } from "@tanstack/react-query";
 import Link from "next/link";
 import { beatMs } from "@/live/freshness";
@@ -31,6 +32,8 @@ export function ClientPanel({ name }: { name: string }) {
       />
       {account ? (
         <Client account={account} />
+      ) : isEndUser(name) ? (
+        <EndUser principal={name} />
       ) : data ? (
         <Empty title="There is no client with this name" />
       ) : (
@@ -64,13 +67,34 @@ function Client({ account }: { account: ClientAccount }) {
           ],
         ]}
       />
+      <Activity client={client} />
+    </div>
+  );
+}
+
+/** End users are not in the list of clients and have no keys. */
+function EndUser({ principal }: { principal: string }) {
+  return (
+    <div className="flex flex-col gap-6">
+      <p>
+        {isUserPrincipal(principal) ? "An end user of the application." : "All anonymous callers at this address."}{" "}
+        <NameLink href="/blocks">View blocks</NameLink>
+      </p>
+      <Activity client={principal} />
+    </div>
+  );
+}
+
+function Activity({ client }: { client: string }) {
+  return (
+    <>
       <Requests client={client} log="L2" title="Verified requests" />
       <Requests client={client} log="L1" title="Quarantined and invalid requests" />
       <EventsAbout kind="client" name={client} />
       <div className="max-w-md">
-        <CommandLine command={`npx redoubt log L2 --client ${client}`} />
+        <CommandLine command={`npx redoubt log L2 --client ${shellWord(client)}`} />
       </div>
-    </div>
+    </>
   );
 }
 

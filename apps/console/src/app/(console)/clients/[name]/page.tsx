@@ -10,7 +10,7 @@ export default async function ClientPage({ params }: { params: Promise<{ name: s
   await queryClient.prefetchQuery(trpc.clients.list.queryOptions());
   return (
     <HydrationBoundary state={dehydrate(queryClient)}>
-      <ClientPanel name={(await params).name} />
+      <ClientPanel name={decodeURIComponent((await params).name)} />
     </HydrationBoundary>
   );
 }
