@@ -89,7 +89,7 @@ test("a network is blocked, found by the filters and unblocked; a refused block 
   await page.getByLabel("Type").selectOption("End user");
   await expect(names).toHaveText(["user:7user"]);
   await page.getByRole("button", { name: "Clear" }).click();
-  await page.getByRole("search").getByLabel("Search").fill("127.9.8.200");
+  await page.getByPlaceholder("name, address or reason").fill("127.9.8.200");
   await expect(names).toHaveText(["127.9.8.0/24network"]);
   await page.reload();
   await waitUntilLive(page);

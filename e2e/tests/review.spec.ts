@@ -72,7 +72,14 @@ test("one payload from four clients is one review and one incident: released, re
     await expect(row).toContainText("Confirmed attack");
     await expect(row).not.toContainText("New");
   });
-  const { value: entries } = await redoubtJson(run, ["audit", "list", "--text", "Release for the four"]);
+  const { value: entries } = await redoubtJson(run, [
+    "audit",
+    "list",
+    "--action",
+    "quarantine.release",
+    "--text",
+    "Release for the four",
+  ]);
   expect(entries).toMatchObject([
     { outcome: "succeeded", summary: expect.stringMatching(/unblocked ana-shop, ben-shop.*removed 1 signature/) },
   ]);

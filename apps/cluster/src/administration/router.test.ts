@@ -130,6 +130,12 @@ describe("audit (I12)", () => {
     expect(endings).toEqual([{ outcome, error, summary: "Replicas 3 → 5" }]);
   });
 
+  it("records a bulk decision under the action of its kind", async () => {
+    const { caller, audited } = callerFor(person("reviewer"), recordingPort({ quarantineDecide: decided }));
+    await caller.quarantine.decide({ decision: "release", requestIds: [requestId, "cd".repeat(32)], reason: "a test" });
+    expect(audited).toMatchObject([{ action: "quarantine.release", subject: "2 requests" }]);
+  });
+
   it("keeps verification codes out of the log", async () => {
     const own = recordingPort({ subscriptions: async () => [{ subscriptionId: "s1" } as never] });
     const { caller, audited } = callerFor(person("viewer"), own);

@@ -111,6 +111,8 @@ export function read(permission: Permission) {
 
 /** What an audit entry says a change is about. */
 interface Described {
+  /** Default: the name of the procedure. */
+  action?: string;
   subject: string;
   reason?: string | undefined;
   /** One line for readers. The procedure can replace it with `ctx.summarise` once it knows what it did. */
@@ -139,9 +141,14 @@ export function change<Schema extends ZodType>(
     .meta({ permission, audited: true })
     .input(schema)
     .use(async ({ ctx, input, path, next }) => {
-      const { subject, reason = null, summary } = await describeChange(input as Schema["_output"], ctx.port);
+      const {
+        action = path,
+        subject,
+        reason = null,
+        summary,
+      } = await describeChange(input as Schema["_output"], ctx.port);
       const detail = JSON.stringify(input, hideSecrets).slice(0, detailLengthMax);
-      const entry = await ctx.port.audit.append({ actor: ctx.actor, action: path, subject, reason, detail, summary });
+      const entry = await ctx.port.audit.append({ actor: ctx.actor, action, subject, reason, detail, summary });
       let finalSummary = summary;
       const summarise = (text: string): void => {
         finalSummary = text;

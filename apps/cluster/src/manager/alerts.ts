@@ -15,7 +15,7 @@ import {
   type NewSubscription,
   type Subscription,
 } from "../administration/index.ts";
-import type { AuditLog } from "./administration-port/audit.ts";
+import { type AuditLog, audited } from "./administration-port/audit.ts";
 import { type AlertContent, AlertDeliverer } from "./alert-deliverer.ts";
 import { AlertQueue, CURSOR } from "./alert-queue.ts";
 import { AlertResender } from "./alert-resender.ts";
@@ -125,8 +125,8 @@ export class Alerts {
     const { owner, address } = await this.holderOf(link);
     const actor = { name: owner, role: "viewer", via: "console" } as const;
     const detail = JSON.stringify({ by: "the link of a message" });
-    await audit.append({ actor, action: "subscriptions.unsubscribe", subject: address, reason: null, detail });
-    await this.remove(link.subscriptionId);
+    const record = { actor, action: "subscriptions.unsubscribe", subject: address, reason: null, detail };
+    await audited(audit, record, () => this.remove(link.subscriptionId));
   }
 
   /** Of one owner, or of everybody when `owner` is null. */

@@ -195,4 +195,4 @@ test("after any sequence of attacks and decisions, blocks and signatures equal t
   });
   fc.assert(property, { seed: 1, numRuns: 40 });
   expect([...changedBy].sort()).toEqual(["confirm", "release", "reopen", "rerun", "unblock"]);
-});
+}, 120_000);

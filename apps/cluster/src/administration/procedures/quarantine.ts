@@ -82,6 +82,7 @@ export const quarantineProcedures = router({
     .input(decisionInput)
     .mutation(({ ctx, input }) => ctx.port.quarantine.preview(decisionOf(input), ctx.actor)),
   decide: change("quarantine.claim", decisionInput.extend(reasoned), ({ decision, requestIds, reason }) => ({
+    action: `quarantine.${decision}`,
     subject: requestIds.length === 1 ? requestIds.join() : requestsText(requestIds),
     reason,
     summary: `${VERBS[decision]} ${requestsText(requestIds)}`,

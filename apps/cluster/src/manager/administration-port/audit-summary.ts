@@ -58,11 +58,14 @@ const PHRASES: Readonly<Record<string, string>> = {
   "silences.add": "Silence alerts about %",
   "silences.end": "End silence %",
   "state.corrupt": "Corrupt % as a drill",
+  "state.value": "Read the value of %",
   "subscriptions.add": "Subscribe %",
   "subscriptions.remove": "Remove subscription %",
   "subscriptions.testSend": "Send a test alert to subscription %",
   "subscriptions.unsubscribe": "Unsubscribe %",
   "subscriptions.verify": "Verify subscription %",
+  "tokens.create": "Create API token %",
+  "tokens.revoke": "Revoke API token %",
 };
 
 /** The value that a change sets, where the subject does not name it. */

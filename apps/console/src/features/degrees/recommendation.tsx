@@ -4,6 +4,7 @@ import { groupTitles } from "@/features/overview/tolerance";
 import { problemOf } from "@/live/problem";
 import { useTRPC } from "@/live/trpc";
 import type { DegreeDetail } from "@/live/types";
+import { plural } from "@/text/format";
 import { Banner } from "@/ui/banner";
 import { SelectField } from "@/ui/field";
 import { Status } from "@/ui/status";
@@ -16,7 +17,8 @@ export function Recommendation({ degree }: { degree: DegreeDetail }) {
   if (recommended === null || recommended.faults <= faultsToleratedByDesign) return null;
   return (
     <Status tone="accent" wrap>
-      Recommended: {recommended.servers} servers. {recommended.sentence}
+      Recommended: {recommended.servers} servers, to tolerate {plural(recommended.faults, "fault")}.{" "}
+      {recommended.sentence.replace(/: tolerate \d+\.$/, ".")}
     </Status>
   );
 }

@@ -52,7 +52,7 @@ export function QuarantinePanel() {
         </>
       )}
       <div className="mt-6 max-w-md">
-        <CommandLine command="npx redoubt quarantine list" />
+        <CommandLine command="npx redoubt quarantine groups" />
       </div>
     </>
   );

@@ -44,6 +44,16 @@ describe("an attack", () => {
     expect(told.at(70, decide("confirmed", "b")).pass(71).stages).toEqual(["opened", "over"]);
   });
 
+  test("with one payload from four clients is one message, and one more when all four are decided", () => {
+    const digits = ["a", "b", "c", "d"];
+    const told = new Told();
+    for (const [index, digit] of digits.entries())
+      told.at(index * 20 * MINUTE, { ...quarantine(digit, `client-${digit}`), payloadKey: "f".repeat(64) } as FeedFact);
+    expect(told.pass(90 * MINUTE).stages).toEqual(["opened"]);
+    told.at(91 * MINUTE, ...digits.map((digit) => decide("confirmed", digit)));
+    expect(told.pass(92 * MINUTE).stages).toEqual(["opened", "over"]);
+  });
+
   test("by somebody else, or much later, is another one", () => {
     expect(attack().at(5, quarantine("b", "oscar")).pass(6).stages).toEqual(["opened", "opened"]);
     expect(
