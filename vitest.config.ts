@@ -8,7 +8,7 @@ export default defineConfig({
   test: {
     include: ["{apps,packages,examples,bench,tooling,e2e}/**/*.test.{ts,tsx}"],
     exclude: [
-      ...(process.env.REDOUBT_LONG_TESTS ? [] : ["examples/bank/attack.test.ts"]),
+      ...(process.env.REDOUBT_LONG_TESTS ? [] : ["examples/*/attack.test.ts"]),
       "tooling/lint/fixtures/**",
       "**/node_modules/**",
       "**/dist/**",

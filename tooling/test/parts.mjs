@@ -124,10 +124,10 @@ const packageOnce = (...flags) => clusterProgram("e2e/package/run.mjs", "package
 /** Only the browser tests that take minutes. @param {number} limitMs @returns {Promise<Count>} */
 const runLongBrowserTests = (limitMs) => runBrowserTests(limitMs, { REDOUBT_LONG_TESTS: "yes" });
 
-/** Every mutant of the bank is bundled and tried: minutes. @param {number} limitMs @returns {Promise<Count>} */
+/** Every mutant of the examples is bundled and tried: minutes. @param {number} limitMs @returns {Promise<Count>} */
 function runAttack(limitMs) {
   process.env.REDOUBT_LONG_TESTS = "yes";
-  return runUnitTests({ args: ["examples/bank/attack.test.ts"], limitMs });
+  return runUnitTests({ args: ["examples/bank/attack.test.ts", "examples/conduit/attack.test.ts"], limitMs });
 }
 
 /** @type {Part[]} what `npm test` runs */
@@ -151,6 +151,7 @@ export const furtherParts = [
   { name: "backup", limitMs: 8 * minuteMs, run: clusterProgram("e2e/cluster/backup.mjs", "backup") },
   { name: "upgrade", limitMs: 20 * minuteMs, run: clusterProgram("e2e/cluster/upgrade.mjs", "upgrade") },
   { name: "versions", limitMs: 4 * minuteMs, run: clusterProgram("e2e/cluster/versions.mjs", "versions") },
+  { name: "author", limitMs: 5 * minuteMs, run: clusterProgram("e2e/cluster/author.mjs", "author") },
   { name: "attack", limitMs: 8 * minuteMs, run: runAttack },
   { name: "drills", limitMs: 20 * minuteMs, run: clusterProgram("tooling/test/drills.mjs", "drills") },
   { name: "package-git", limitMs: 12 * minuteMs, run: packageOnce("--git") },

@@ -19,7 +19,7 @@ const CREDENTIAL = "$credential";
 const PREFIX = `${CREDENTIAL}/`;
 const OWN_CREDENTIAL = `${PREFIX}{$user}`;
 
-const isCredential = (object: string): boolean => object.startsWith(PREFIX);
+export const isCredential = (object: string): boolean => object.startsWith(PREFIX);
 
 /** The definition has not been checked yet. What is wrong with an account is reported when it is compiled. */
 function accessOf(account: AccountContract | undefined): AccessDefinition[] {

@@ -4,10 +4,12 @@
  * not judged by an application's acceptance test.
  */
 
+import { jsonEqual } from "../../acceptance/json-values.ts";
 import type { AcceptanceRecord, RecordedWrite } from "../../acceptance/record.ts";
 import type { ContractJson, OperationContract } from "../../contract/contract-json.ts";
 import { refusalProblem } from "../../contract/refusal-problem.ts";
 import type { Scope } from "../../data/scope.ts";
+import { isCredential } from "../../users/credentials.ts";
 import { forgedEffects, forgedIndexes, forgedLists, forgedRows, unwantedWrites } from "./data-forgeries.ts";
 import type { World } from "./jobs.ts";
 import { leakForgeries } from "./leaks.ts";
@@ -221,7 +223,10 @@ const otherRequest = ({ record }: HonestCase, { otherWork, scope }: Surroundings
   otherWork.flatMap(({ what, input, record: other }) => {
     // Testers work the scope out for themselves, so a forger names the reads that they expect.
     const reads = scope ? record.reads : other.reads;
-    const taken: AcceptanceRecord = { ...record, reads, writes: other.writes, reply: other.reply };
+    // They derive a credential too, so that stays as it is.
+    const kept = other.reply.status === 200 ? record.writes.filter(({ object }) => isCredential(object)) : [];
+    const writes = [...other.writes.filter(({ object }) => !isCredential(object)), ...kept];
+    const taken: AcceptanceRecord = { ...record, reads, writes, reply: other.reply };
     let body = other.reply.body;
     for (const leaf of leavesOf(input)) {
       const own = at(record.input, leaf.path);
@@ -266,18 +271,23 @@ const extraObject = ({ record }: HonestCase, { stranger }: Surroundings): Forger
   ];
 };
 
+/** Leaving out a write that changes nothing does no harm. */
 const partialUpdate = ({ record }: HonestCase): Forgery[] =>
-  record.writes.length === 0
+  record.writes.every(({ before, after }) => jsonEqual(before, after))
     ? []
     : [
         { record: withWrites(record, []), what: "nothing written" },
-        ...record.writes.map(({ object }, index) => ({
-          record: withWrites(
-            record,
-            record.writes.filter((write) => write.object !== object),
-          ),
-          what: `object ${index + 1} of those written left out`,
-        })),
+        ...record.writes.flatMap(({ object, before, after }, index) =>
+          jsonEqual(before, after)
+            ? []
+            : {
+                record: withWrites(
+                  record,
+                  record.writes.filter((write) => write.object !== object),
+                ),
+                what: `object ${index + 1} of those written left out`,
+              },
+        ),
       ];
 
 const refuseEverybody = ({ record }: HonestCase, { contract, operation }: Surroundings): Forgery[] =>

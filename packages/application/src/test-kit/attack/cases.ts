@@ -5,16 +5,15 @@
 import fc from "fast-check";
 import type { AcceptanceRecord } from "../../acceptance/record.ts";
 import { evaluateAccess } from "../../contract/access.ts";
-import type { ContractJson, OperationContract } from "../../contract/contract-json.ts";
+import type { ContractJson } from "../../contract/contract-json.ts";
 import { objectContractOf, operationOf } from "../../contract/contract-json.ts";
 import { inputProblems } from "../../contract/input-problems.ts";
 import { isReserved, userOf } from "../../data/names.ts";
 import { readersOf } from "../../rules/contract-readers.ts";
 import { problemSentence } from "../../rules/expected.ts";
-import { readSentInput, replaceSecrets } from "../../users/sealing.ts";
+import { sealForTrial } from "../accounts.ts";
 import { arbitraryOf } from "../arbitraries.ts";
 import { type RequestsOptions, requestsOf } from "../requests.ts";
-import { sha256 } from "../stored-state.ts";
 import type { TrialRequest } from "../test-kit.ts";
 import { type Execute, type ExecutionJob, objectsIn, recordOf, valueIn, type World, withWritesOf } from "./jobs.ts";
 import type { Judge } from "./judging.ts";
@@ -61,12 +60,14 @@ export function jobOf(
   if (problems.length > 0) return problemSentence(problems);
   const caller = contract.users && declared.allow.includes("anonymous") ? ANONYMOUS : PRINCIPAL;
   const principal = user === undefined ? (request.principal ?? caller) : `user:${user}`;
-  return { operation, input: sealedInput(declared, input), requestId, principal, now: request.now ?? now, overlay };
-}
-
-function sealedInput({ secrets }: OperationContract, input: unknown): unknown {
-  const sent = secrets && readSentInput(secrets, input);
-  return secrets && sent?.ok ? replaceSecrets(secrets, sent.value, (secret) => sha256(secret)) : input;
+  return {
+    operation,
+    input: sealForTrial(contract, operation, input),
+    requestId,
+    principal,
+    now: request.now ?? now,
+    overlay,
+  };
 }
 
 /** The accepted record of a job, or why there is none. */

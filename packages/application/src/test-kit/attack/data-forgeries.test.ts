@@ -1,8 +1,8 @@
-/** The attack on an application with end users, indexes, deletes and derived replies: forgeries must reach its own tests. */
+/** The attack on an application with end users, indexes, deletes, effects and derived replies: forgeries must reach its own tests. */
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { z } from "zod";
-import { defineAcceptance, defineContract, defineExecution, must, resultsIn } from "../../index.ts";
+import { all, defineAcceptance, defineContract, defineExecution, emits, must, resultsIn } from "../../index.ts";
 import { requestsOf } from "../requests.ts";
 import { TestKit } from "../test-kit.ts";
 import { attack } from "./attack.ts";
@@ -16,6 +16,7 @@ const contract = defineContract({
   version: 1,
   derived: true,
   users: {},
+  effects: { tagged: { kind: "webhook", payload: z.strictObject({ title }) } },
   objects: {
     note: {
       key: "{id}",
@@ -30,6 +31,7 @@ const contract = defineContract({
       allow: ["user"],
       input: z.object({ title, tags: z.array(title).max(3) }),
       output: note,
+      effects: { tagged: { max: 1 } },
       access: [
         { find: "note", where: { title: "{title}" }, as: "same" },
         { object: "note/{$new}", mode: "create" },
@@ -57,8 +59,10 @@ const contract = defineContract({
 type Notes = typeof contract;
 
 const execution = defineExecution<Notes>({
-  add: (transaction, input, { newId, user, now }) =>
-    transaction.create(`note/${newId()}`, { ...input, id: newId(), author: user ?? "", at: now }),
+  async add(transaction, input, { newId, user, now }) {
+    await transaction.create(`note/${newId()}`, { ...input, id: newId(), author: user ?? "", at: now });
+    if (input.tags.length > 0) transaction.emit("tagged", { title: input.title });
+  },
   list: (_transaction, _input, { data }) => data.page.map((row) => row.title),
   async remove(transaction, _input, { data: { found }, user }) {
     if (found?.author === user) await transaction.delete(`note/${found.id}`);
@@ -67,9 +71,12 @@ const execution = defineExecution<Notes>({
 
 const exact = defineAcceptance<Notes>({
   add: {
-    accept: resultsIn(({ newId, input, user, now }) => ({
-      [`note/${newId()}`]: { ...input, id: newId(), author: user, at: now },
-    })),
+    accept: all(
+      resultsIn(({ newId, input, user, now }) => ({
+        [`note/${newId()}`]: { ...input, id: newId(), author: user, at: now },
+      })),
+      emits(({ input }) => (input.tags.length > 0 ? [{ name: "tagged", payload: { title: input.title } }] : [])),
+    ),
     reply: ({ after, newId }) => after.get(`note/${newId()}`) as z.output<typeof note>,
     refusals: { taken: ({ data }) => data.same !== null },
   },
@@ -85,7 +92,7 @@ const exact = defineAcceptance<Notes>({
   },
 });
 
-const anything = must("anything", () => true);
+const anything = must("anything", ({ effects }) => Array.isArray(effects));
 const weak = {
   add: { ...exact.add, accept: anything },
   list: { accept: anything },
@@ -104,6 +111,9 @@ describe("tests that accept anything", async () => {
     "add: note.at + 1",
     "add: note.tags with another item",
     "add: work for another user",
+    "add: effect tagged left out",
+    "add: effect tagged added",
+    "add: $effect.payload.title with more text",
     "remove: note deleted unasked",
     "list: reply without a row",
     "list: reply with a row of another request",

@@ -1,9 +1,13 @@
 /** Forgeries of lists, of indexes, of effects, and of writes that a request's scope allows although it does not ask for them. */
+import fc from "fast-check";
 import { jsonEqual } from "../../acceptance/json-values.ts";
 import type { AcceptanceRecord, RecordedWrite } from "../../acceptance/record.ts";
-import { isIndexObject, keyOfObject, typeOfObject } from "../../data/names.ts";
+import { isIndexObject, isReserved, typeOfObject } from "../../data/names.ts";
+import { factsOfTicket } from "../../data/request-facts.ts";
 import { MAY } from "../../data/scope.ts";
-import { OUTBOX_TYPE } from "../../effects/outbox.ts";
+import { effectsIn, emitterOf } from "../../effects/emitted.ts";
+import { OUTBOX_TYPE, PAYLOAD_TYPE } from "../../effects/outbox.ts";
+import { arbitraryOf } from "../arbitraries.ts";
 import type { Surroundings } from "./behaviours.ts";
 import { at, leavesOf, listsOf, named, withLeaf } from "./leaves.ts";
 import type { Forgery, HonestCase } from "./types.ts";
@@ -90,7 +94,7 @@ export function unwantedWrites({ record }: HonestCase, { scope, objects }: Surro
   if (record.reply.status !== 200) return [];
   const written = new Set(record.writes.map(({ object }) => object));
   return [...(scope?.access.values() ?? [])].flatMap(({ object, rights }) => {
-    if (written.has(object)) return [];
+    if (written.has(object) || isReserved(object)) return [];
     const type = typeOfObject(object);
     const before = objects.get(object) ?? null;
     const variants: Variant[] = [];
@@ -121,12 +125,33 @@ export function forgedIndexes({ record }: HonestCase): Forgery[] {
     });
 }
 
-/** An effect is two objects with one key. Wrong payloads and times are among the wrong states. */
-export function forgedEffects({ record }: HonestCase): Forgery[] {
-  return record.writes
-    .filter(({ object }) => typeOfObject(object) === OUTBOX_TYPE)
-    .map(({ object, after }) => ({
-      record: { ...record, writes: record.writes.filter((write) => keyOfObject(write.object) !== keyOfObject(object)) },
-      what: `effect ${String(at(after, ["name"]))} left out`,
-    }));
+/** Emitted anew, as a handler would, so that the outbox's own checks pass. Wrong payloads and times are among the wrong states. */
+export function forgedEffects({ record }: HonestCase, { contract, operation }: Surroundings): Forgery[] {
+  if (!operation.effects || record.reply.status !== 200) return [];
+  const facts = factsOfTicket(record);
+  const honest = effectsIn(record.writes, facts.id);
+  const added = Object.entries(operation.effects).flatMap(([name, { max }]) => {
+    const same = honest.filter((effect) => effect.name === name);
+    const schema = contract.effects?.[name]?.payload ?? {};
+    const [payload] = same[0] ? [same[0].payload] : fc.sample(arbitraryOf(schema), { seed: 1, numRuns: 1 });
+    return same.length < max
+      ? [{ what: `effect ${name} added`, effects: [...honest, { name, payload, at: record.now }] }]
+      : [];
+  });
+  const omitted = honest.map((effect) => ({
+    what: `effect ${effect.name} left out`,
+    effects: honest.filter((other) => other !== effect),
+  }));
+  const others = record.writes.filter(({ object }) => ![OUTBOX_TYPE, PAYLOAD_TYPE].includes(typeOfObject(object)));
+  return [...omitted, ...added].flatMap(({ what, effects }) => {
+    const emit = emitterOf({ contract, operation }, facts);
+    try {
+      const emitted = effects.flatMap(({ name, payload, at: due }) => emit(name, payload, { at: due }));
+      const writes = [...others, ...emitted.map(({ object, value }) => ({ object, before: null, after: value }))];
+      return [{ record: { ...record, writes }, what }];
+    } catch {
+      // A generated payload that the contract's rules refuse.
+      return [];
+    }
+  });
 }

@@ -13,6 +13,7 @@ import { isIndexObject } from "../../data/names.ts";
 import { factsOfTicket } from "../../data/request-facts.ts";
 import { resolveScope, type Scope } from "../../data/scope.ts";
 import { meantInput } from "../../rules/contract-readers.ts";
+import { ACCOUNT_PART, splitAccountPart } from "../../users/account-part.ts";
 import { harmOf } from "./judging.ts";
 import type { Forgery } from "./types.ts";
 
@@ -74,7 +75,10 @@ export class Forger {
     const { contract, routines } = this.#application;
     try {
       const view = viewOf({ ...record, input: this.#input }, this.scope?.results);
-      return { ...record, reply: { status: 200, body: derivedReply(contract, routines.get(record.operation), view) } };
+      const derived = derivedReply(contract, routines.get(record.operation), view);
+      const { account } = splitAccountPart(this.plain.reply.body);
+      const body = account ? { ...(derived as object), [ACCOUNT_PART]: account } : derived;
+      return { ...record, reply: { status: 200, body } };
     } catch {
       // No reply follows from this state, so the honest one is as good as any.
       return record;

@@ -12,6 +12,7 @@ import type { BehaviourReport, Forgery, HonestCase } from "./types.ts";
 
 /** A derived reply is compared as a whole, so a few forgeries of it per behaviour and case show as much as thousands. */
 const DERIVED_REPLIES_MAX = 4;
+const DERIVED_LEAKS_MAX = 12;
 
 export async function attackWithBehaviours(attack: Attack): Promise<BehaviourReport[]> {
   const { contract, application } = attack;
@@ -27,7 +28,7 @@ export async function attackWithBehaviours(attack: Attack): Promise<BehaviourRep
     for (const { behaviour, counter } of counted) {
       const start = behaviour.forgesIndexes ? honest : { ...honest, record: forger.plain };
       const all = behaviour.forge(start, surroundings);
-      for (const forgery of operation.derived ? withFewerReplies(start, all, index) : all)
+      for (const forgery of operation.derived ? sampled(behaviour.name, start, all, index) : all)
         judgeForgery(
           attack,
           honest,
@@ -66,12 +67,21 @@ function judgeForgery(
   attack.survivors.add({ operation: honest.operation, behaviour, what }, harm, outcome, honest.record, record);
 }
 
-/** Keeps every forgery of the writes. Of the others each case takes different ones. */
-function withFewerReplies({ record: honest }: HonestCase, forgeries: readonly Forgery[], index: number): Forgery[] {
-  const others = forgeries.filter(({ record }) => record.writes === honest.writes);
-  const stride = Math.ceil(others.length / DERIVED_REPLIES_MAX);
-  const kept = others.filter((_, at) => at % stride === index % stride);
-  return [...forgeries.filter(({ record }) => record.writes !== honest.writes), ...kept];
+/** At most so many, and other ones for each case. */
+function someOf(forgeries: readonly Forgery[], countMax: number, index: number): Forgery[] {
+  const stride = Math.ceil(forgeries.length / countMax);
+  return forgeries.filter((_, at) => at % stride === index % stride);
+}
+
+/** Every forgery of the state is kept, except for leaks: there are hundreds for each text. */
+function sampled(behaviour: string, honest: HonestCase, forgeries: readonly Forgery[], index: number): Forgery[] {
+  const isOfState = ({ record }: Forgery): boolean => record.writes !== honest.record.writes;
+  const states = forgeries.filter(isOfState);
+  const replies = forgeries.filter((forgery) => !isOfState(forgery));
+  return [
+    ...(behaviour === "leak" ? someOf(states, DERIVED_LEAKS_MAX, index) : states),
+    ...someOf(replies, DERIVED_REPLIES_MAX, index),
+  ];
 }
 
 /** For every case what the same server did for others; all of it executed at once. */

@@ -5,6 +5,7 @@
 import type { z } from "zod";
 import type { ContractDefinition, OperationName, OutputOf } from "../../contract/define-contract.ts";
 import { factsOfTicket, newIdOf } from "../../data/request-facts.ts";
+import { clientReplyOf } from "../accounts.ts";
 import type { TrialRequest } from "../test-kit.ts";
 import { type Bench, jobOf, type Request, runHonestly, timeOfStep } from "./cases.ts";
 import { type ExecutionJob, type World, withWritesOf } from "./jobs.ts";
@@ -46,7 +47,10 @@ export async function playScenarios(bench: Bench, scenarios: AnyScenarios): Prom
       if (typeof record === "string") throw new Error(`${place} failed: ${record}`);
       if (overlay !== job.overlay) throw new Error(`${place} ran at the same time as another: await each one`);
       overlay = withWritesOf(overlay, record);
-      return { ...structuredClone(record.reply), newId: newIdOf(factsOfTicket(record)) };
+      return {
+        ...structuredClone(clientReplyOf(bench.contract, record, input).reply),
+        newId: newIdOf(factsOfTicket(record)),
+      };
     };
     try {
       await scenario(run as never);
