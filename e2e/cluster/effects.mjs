@@ -53,8 +53,8 @@ async function undelivered(place) {
   return opened.map(({ subject }) => subject).sort();
 }
 
-/** @param {Run} run @param {import("../support/log-in.mjs").ConsoleAccess} access */
-async function checkOperators({ checks, place, caller }, access) {
+/** @param {Run} run */
+async function checkOperators({ checks, place, caller }) {
   await checks.check("clients can neither see nor call the outbox's operations", async () => {
     const input = { name: "placed", state: "pending", nonce: "" };
     for (const name of ["$outbox-list", "%24outbox-list"]) assert.equal((await call(caller, name, input)).status, 404);
@@ -83,12 +83,30 @@ async function checkOperators({ checks, place, caller }, access) {
     const first = receivers.mails.find(({ order }) => order === 1);
     assert.deepEqual([first?.from, first?.to], ["shop@example.org", ["buyer1@example.org"]]);
   });
-  await checks.check("the console sets a webhook destination, discards and retries", async () => {
-    await useEffectsPage(place, access, receivers, webhookUrl);
+  await checks.check("the command line sets a webhook destination, and the incidents close", async () => {
+    receivers.secret = (await redoubtJson(place, ["effects", "webhook", "placed", webhookUrl])).value.secret;
+    await command(place, "effects.retry", { name: "placed" });
     await awaitCounts(place, { receipt: [0, 0], placed: [0, 0], reminder: [2, 0] });
-    const arrived = receivers.webhooks.map(({ order, isSigned }) => ({ order, isSigned }));
-    assert.ok(arrived.length === 1 && arrived[0]?.isSigned, JSON.stringify(arrived));
+    assert.deepEqual(
+      receivers.webhooks.map(({ isSigned }) => isSigned),
+      [true, true],
+    );
     await soon("no incident", LIMIT_MS, async () => (await undelivered(place)).length === 0 || undefined);
+  });
+}
+
+/** @param {Run} run @param {import("../support/log-in.mjs").ConsoleAccess} access */
+async function checkConsole({ checks, place, caller }, access) {
+  await checks.check("the console sets a webhook destination, discards and retries", async () => {
+    await command(place, "effects.removeDestination", { name: "placed" });
+    const before = receivers.webhooks.length;
+    for (const order of [3, 4]) assert.equal((await placeOrder(caller, "place", order, HOUR_MS)).status, 200);
+    await useEffectsPage(place, access, receivers, webhookUrl);
+    await awaitCounts(place, { receipt: [0, 0], placed: [0, 0], reminder: [4, 0] });
+    assert.deepEqual(
+      receivers.webhooks.slice(before).map(({ isSigned }) => isSigned),
+      [true],
+    );
   });
 }
 
@@ -177,8 +195,9 @@ async function checkKills(run) {
 
 try {
   await runSession(FLAGS, async (run) => {
-    await checkOperators(run, run.access);
+    await checkOperators(run);
     await checkKills(run);
+    await checkConsole(run, run.access);
   });
 } finally {
   receivers.close();
