@@ -99,7 +99,7 @@ export function MailDialog({ effect: { name, destination }, onClose }: Props) {
   return (
     <FormDialog
       title={`Mail of ${name}`}
-      description="It is sent through the mail server that alerts use. Mail to any other domain fails."
+      description="It is sent through the mail server that alerts use. Mail to a domain that is not listed fails."
       action="Save"
       sending={save}
       onSend={() => save.mutate({ name, from: from.trim() || null, domains })}
