@@ -111,6 +111,9 @@ async function takeAll(place, started) {
     await pause(SETTLE_MS);
     await take(page, "overview-dark");
     await page.emulateMedia({ colorScheme: "light" });
+    // The scrub repairs it while the next pictures are taken.
+    const object = `account/${SHOWN_CUSTOMER}`;
+    await redoubtJson(place, ["state", "corrupt", "--server", "state-replica-2", "--object", object]);
     await page.goto(`${started.console.url}/quarantine`);
     await waitUntilLive(page);
     await page
@@ -130,13 +133,6 @@ async function takeAll(place, started) {
     await waitUntilLive(page);
     await page.getByRole("table", { name: "Hops" }).waitFor();
     await take(page, "request");
-    const object = `account/${SHOWN_CUSTOMER}`;
-    await redoubtJson(place, ["state", "corrupt", "--server", "state-replica-2", "--object", object]);
-    await page.goto(`${started.console.url}/state/${encodeURIComponent(object)}`);
-    await waitUntilLive(page);
-    await page.getByText("repaired", { exact: true }).first().waitFor({ timeout: SCRUB_LIMIT_MS });
-    await pause(SETTLE_MS);
-    await take(page, "state");
     // Masters are compared at one and the same slot, which a busy machine hardly gives them under load.
     await load.abandon();
     await page.goto(`${started.console.url}/masters`);
@@ -151,6 +147,11 @@ async function takeAll(place, started) {
     await page.goto(`${started.console.url}/applications`);
     await waitUntilLive(page);
     await take(page, "applications");
+    await page.goto(`${started.console.url}/state/${encodeURIComponent(object)}`);
+    await waitUntilLive(page);
+    await page.getByText("repaired", { exact: true }).first().waitFor({ timeout: SCRUB_LIMIT_MS });
+    await pause(SETTLE_MS);
+    await take(page, "state");
   } finally {
     await load.abandon();
     await browser.close();

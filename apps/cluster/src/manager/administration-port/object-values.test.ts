@@ -49,3 +49,8 @@ test("a credential is refused even when it is asked for unmasked and the replica
   const asked = show([account, account], { object: "$credential/ada", unmask: true });
   await expect(asked).rejects.toMatchObject({ code: "refused" });
 });
+
+test("another system object is masked entirely until it is unmasked", async () => {
+  expect((await show([account, account], { object: "$effect/1" })).text).not.toContain("Ada");
+  expect((await show([account, account], { object: "$effect/1", unmask: true })).text).toBe(account);
+});

@@ -8,6 +8,10 @@ import type { StateLink } from "../state-link.ts";
 
 const MASK = "••••••";
 
+type Masked = Pick<ObjectValue, "text" | "maskedFields">;
+
+const ALL_MASKED: Masked = { text: JSON.stringify(MASK), maskedFields: ["whole value"] };
+
 export interface ObjectValuesParts {
   readonly state: Pick<StateLink, "describe">;
   readonly degrees: Pick<Degrees, "statusOf">;
@@ -34,7 +38,7 @@ export class ObjectValues {
     const { bytes, servers } = await this.#read(object, number, c1 as Digest);
     const { schemaVersion, text } = parseStored(bytes);
     const deleted = text === "null";
-    const shown = unmask || deleted ? { text, maskedFields: [] } : mask(text, await this.#confidentialFields(object));
+    const shown = unmask || deleted ? { text, maskedFields: [] } : await this.#mask(object, text);
     return { object, number, deleted, schemaVersion, ...shown, confirmedBy: servers };
   }
 
@@ -54,6 +58,11 @@ export class ObjectValues {
     throw new AdministrationError("unavailable", message);
   }
 
+  /** System objects copy application data, such as indexed fields and effect payloads, under other names. */
+  async #mask(object: string, text: string): Promise<Masked> {
+    return object.startsWith("$") ? ALL_MASKED : mask(text, await this.#confidentialFields(object));
+  }
+
   /** A field stays masked if any deployed version of the application declared it confidential. */
   async #confidentialFields(object: string): Promise<ReadonlySet<string>> {
     const { versions } = await this.#parts.applications.overview();
@@ -63,7 +72,7 @@ export class ObjectValues {
 }
 
 /** An invalid version can hold any text. What cannot be masked field by field is masked entirely. */
-function mask(text: string, confidential: ReadonlySet<string>): Pick<ObjectValue, "text" | "maskedFields"> {
+function mask(text: string, confidential: ReadonlySet<string>): Masked {
   const masked = new Set<string>();
   try {
     const value: unknown = JSON.parse(text, (name, field: unknown) => {
@@ -73,6 +82,6 @@ function mask(text: string, confidential: ReadonlySet<string>): Pick<ObjectValue
     });
     return { text: masked.size === 0 ? text : JSON.stringify(value), maskedFields: [...masked] };
   } catch {
-    return { text: JSON.stringify(MASK), maskedFields: ["whole value"] };
+    return ALL_MASKED;
   }
 }

@@ -18,7 +18,6 @@ import { CreateTokenDialog, RevokeTokenDialog } from "./token-dialogs";
 const tones = { active: "good", expired: "warn", revoked: "idle" } as const;
 
 export function TokensPanel() {
-  const mayRead = usePermission("token.read");
   const mayManage = usePermission("token.manage");
   const { data, error } = useQuery({ ...useTRPC().tokens.list.queryOptions(), refetchInterval: beatMs });
   const [isCreating, setCreating] = useState(false);
@@ -36,9 +35,7 @@ export function TokensPanel() {
           )
         }
       />
-      {!mayRead && error?.data?.code === "FORBIDDEN" ? (
-        <Empty title="API tokens require the admin or auditor role" />
-      ) : data === undefined ? (
+      {data === undefined ? (
         <Unavailable error={error} what="the tokens" />
       ) : data.length === 0 ? (
         <Empty title="No API tokens" />
