@@ -9,8 +9,7 @@ const program = fileURLToPath(new URL("../../apps/cli/bin/redoubt.mjs", import.m
 /** @typedef {{ data: string, portBase: number }} Place */
 /** @typedef {{ code: number, stdout: string, seconds: number }} Ended */
 
-/** @returns {Place} from the flags, else from the environment */
-export function readPlace() {
+export function readFlags() {
   const { values } = parseArgs({
     options: {
       data: { type: "string" },
@@ -19,8 +18,15 @@ export function readPlace() {
       attempts: { type: "string" },
       requests: { type: "string" },
       cases: { type: "string" },
+      spec: { type: "string" },
     },
   });
+  return values;
+}
+
+/** @returns {Place} from the flags, else from the environment */
+export function readPlace() {
+  const values = readFlags();
   const data = values.data ?? process.env.REDOUBT_DATA;
   const portBase = Number(values["port-base"] ?? process.env.REDOUBT_PORT_BASE);
   if (data === undefined || !Number.isInteger(portBase)) {

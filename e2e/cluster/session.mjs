@@ -8,8 +8,9 @@ import { endCommands, readPlace, until } from "./place.mjs";
 /**
  * @param {string[]} flags of `redoubt up`
  * @param {(run: { checks: Checks, place: import("./place.mjs").Place, caller: import("./http.mjs").Caller, access: import("../support/log-in.mjs").ConsoleAccess }) => Promise<void>} body
+ * @param {(run: { checks: Checks, place: import("./place.mjs").Place }) => Promise<void>} [afterStop]
  */
-export async function runSession(flags, body) {
+export async function runSession(flags, body, afterStop) {
   const place = readPlace();
   const checks = new Checks();
   for (const signal of /** @type {const} */ (["SIGTERM", "SIGINT", "SIGHUP"])) {
@@ -33,6 +34,7 @@ export async function runSession(flags, body) {
     });
     if (caller !== undefined) await body({ checks, place, caller, access });
     if (caller !== undefined) await checkStop(checks, place);
+    if (caller !== undefined) await afterStop?.({ checks, place });
   } catch (error) {
     await checks.check("the run itself", () => Promise.reject(error));
   } finally {

@@ -140,6 +140,7 @@ export const usualParts = [
   { name: "basic", limitMs: 4 * minuteMs, run: clusterProgram("e2e/cluster/basic.mjs", "basic") },
   { name: "containment", limitMs: 5 * minuteMs, run: clusterProgram("e2e/cluster/containment.mjs", "containment") },
   { name: "confinement", limitMs: 4 * minuteMs, run: clusterProgram("e2e/cluster/confinement.mjs", "confinement") },
+  { name: "conduit", limitMs: 4 * minuteMs, run: clusterProgram("e2e/conduit/run.mjs", "conduit") },
   { name: "package", limitMs: 5 * minuteMs, run: packageOnce() },
   { name: "browser", limitMs: 7 * minuteMs, run: (limitMs) => runBrowserTests(limitMs) },
 ];
