@@ -56,9 +56,6 @@ function isWithin(address: string, range: string): boolean {
   return Math.floor(number / size) === Math.floor(network / size);
 }
 
-export const isWithinAny = (address: string, ranges: readonly string[]): boolean =>
-  ranges.some((range) => isWithin(address, range));
-
 /** True for addresses whose block is withheld; `exempt` lists nodes, trusted proxies and what the administrator adds. */
 export const isExempt = (address: string, exempt: readonly string[]): boolean =>
   isWithin(address, ALWAYS_EXEMPT) || exempt.some((range) => isWithin(address, range));

@@ -24,7 +24,7 @@
  * Beside them: what the manager asks (`orders.ts`), the journal read again (`recovery.ts`, `checkpoint.ts`), and how a backup gets
  * the logs and its turn (`backup/`).
  */
-export { covers, exemptWithin, isExempt, isWithinAny, normaliseAddress, normaliseRange } from "./addresses.ts";
+export { covers, exemptWithin, normaliseAddress, normaliseRange } from "./addresses.ts";
 export { decideSuccession, LogCopy, LogFeed, type LogSource, type Succession } from "./backup/index.ts";
 export { BREAKER_OPEN_MS, BREAKER_PRINCIPALS } from "./blame/index.ts";
 export { isSameState as isSameRegulatorState } from "./checkpoint.ts";
