@@ -81,3 +81,14 @@ describe("a peer that broke the rules of the links", () => {
     expect(told).not.toContain("incident.closed");
   });
 });
+
+it.each([
+  [false, ["server.state", "opened: execution-server-1 is down"]],
+  [true, ["server.state"]],
+])("a process that exits (on order: %s) gives %j", async (isOrdered, expected) => {
+  const { feed, incidents, told } = parts();
+  const report = { state: "exited", lastExit: { isOrdered } } as ServerView["report"];
+  tellServerState({ feed, incidents }, { ...view("down"), report }, "up");
+  await incidents.close("nothing", "waits for earlier reports");
+  expect(told).toEqual(expected);
+});

@@ -15,12 +15,15 @@ export function tellServerState(
   from: ServerState,
 ): void {
   const { server, component, node, state: to, cause } = view;
-  const severity = to === "down" ? "warning" : to === "suspect" ? "notice" : "info";
+  // Rejuvenation and upgrades replace processes on purpose.
+  const isReplaced = view.report?.state === "exited" && view.report.lastExit?.isOrdered === true;
+  const isFailure = to === "down" && !isReplaced;
+  const severity = isFailure ? "warning" : to === "suspect" ? "notice" : "info";
   void feed.record({ kind: "server.state", severity, server, component, node, from, to, cause: sentence(cause) });
   // A violation by the next process of that name is a new incident.
   if (to === "down") void incidents.closeAbout(LINK_VIOLATION, server, "the process has exited");
   const key = `server-down:${server}`;
-  if (to === "down" && (from === "up" || from === "suspect") && cause !== STOPPED_BY_ORDER)
+  if (isFailure && (from === "up" || from === "suspect") && cause !== STOPPED_BY_ORDER)
     void incidents.report({
       key,
       kind: "server-down",

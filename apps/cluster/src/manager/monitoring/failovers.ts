@@ -21,6 +21,8 @@ export class Failovers {
   readonly #run: Run;
   /** When each open incident was reported, by the server that failed. */
   readonly #open = new Map<ServerName, number>();
+  /** When the primary regulator was last seen failing. */
+  #failedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(parts: FailoverParts, run: Run) {
     this.#parts = parts;
@@ -39,12 +41,19 @@ export class Failovers {
     this.#run.manager = undefined;
   }
 
+  serverFailed(server: ServerName, nowMs: number): void {
+    if (server === this.#run.regulator) this.#failedAtMs = nowMs;
+  }
+
+  /** A crash is reported even if it happens during planned work. */
   regulatorIs(primary: ServerName, isPlanned: boolean, nowMs: number): void {
     const former = this.#run.regulator;
     if (former === primary) return;
     this.#run.regulator = primary;
     this.#parts.memory.changed();
-    if (former !== undefined && !isPlanned) this.#report(former, primary, nowMs);
+    const hasFailed = nowMs - this.#failedAtMs < STABLE_MS;
+    this.#failedAtMs = Number.NEGATIVE_INFINITY;
+    if (former !== undefined && (hasFailed || !isPlanned)) this.#report(former, primary, nowMs);
   }
 
   /** Continues an incident that an earlier manager reported. */

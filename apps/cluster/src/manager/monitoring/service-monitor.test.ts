@@ -201,8 +201,10 @@ test("a crash loop is critical from the fifth crash, and resolved after a minute
 });
 
 describe("a failover", () => {
-  test("of the regulator is reported", async () => {
+  test.each([false, true])("of a crashed regulator is reported (during planned work: %s)", async (isPlanned) => {
     const cluster = await healthy();
+    cluster.isPlanned = isPlanned;
+    cluster.crash("traffic-regulator-1");
     cluster.primary = "traffic-regulator-2";
     expect(cluster.run(40).log).toEqual([
       "warning Failover from traffic-regulator-1 to traffic-regulator-2",

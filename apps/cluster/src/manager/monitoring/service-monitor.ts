@@ -88,6 +88,7 @@ export class ServiceMonitor {
   /** A process failed. One that the regulator discarded has an incident of its own, and so has an outage. */
   failed(server: ServerName, cause: string, nowMs: number): void {
     const { registry, incidents } = this.#parts;
+    this.#failovers.serverFailed(server, nowMs);
     const view = registry.server(server);
     if (view === undefined || cause === DISCARDED || this.#outage.isOpen) return;
     const crashes = this.#loops.crashed(server, nowMs);

@@ -89,6 +89,11 @@ describe("one state, one duration", () => {
   });
 });
 
+test("a process that is replaced on purpose opens no incident", () => {
+  const replaced = { ...server("e-1", "up", "down"), severity: "info" } as FeedFact;
+  expect(new Told().at(0, replaced).pass(HOUR).saved.size).toBe(0);
+});
+
 describe("critical incidents", () => {
   test("an outage is reported and resolved without further delay", () => {
     const told = new Told().at(0, opened("1", "outage", "critical")).at(20, closed("1", "outage"));

@@ -184,7 +184,8 @@ function serverState({ server, node, from, to, cause, severity }: FeedEventOf<"s
   const thread = serverThread(server);
   if (to === "up")
     return { threads: [thread], text: null, ends: thread, end: `${server} is up again`, quietMs: FLAP_QUIET_MS };
-  if (to !== "down" || cause === STOPPED_BY_ORDER) return null;
+  // A process that is replaced on purpose goes down with severity "info".
+  if (to !== "down" || severity === "info" || cause === STOPPED_BY_ORDER) return null;
   const text = `${server} is down: ${plain(cause)}`;
   const signal: Signal = { threads: [thread], text, holds: thread, subjects: [server, node] };
   if (from !== "up" && from !== "suspect") return signal;
