@@ -243,3 +243,14 @@ test.each([
 ] as const)("the %s address %s is accepted as %s", async (channel, address, stored) => {
   expect(await callerFor(ada).add({ channel, address, minimumSeverity: "info" })).toMatchObject({ address: stored });
 });
+
+test("the error body of an unverified plain HTTP address is shown to administrators only", async () => {
+  const receiver = await openHttpReceiver(() => [403, "internal details"]);
+  cleanUps.push(() => receiver.close());
+  const request = { channel: "webhook", address: receiver.url, minimumSeverity: "critical", afterMinutes: 0 } as const;
+  await alerts.add({ ...request, kinds: [] }, ada);
+  const replyFor = async (owner: string | null) => (await alerts.deliveries(owner, 1))[0]?.attempts[0]?.reply;
+  await waitUntil(async () => (await replyFor(null)) === "403 Forbidden: internal details", "the refusal");
+  expect(await replyFor(ada.name)).toBe("403 Forbidden");
+  expect(JSON.stringify(await alerts.list(ada.name))).not.toContain("internal details");
+});

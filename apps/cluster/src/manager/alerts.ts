@@ -132,7 +132,10 @@ export class Alerts {
   /** Of one owner, or of everybody when `owner` is null. */
   async list(owner: string | null): Promise<Subscription[]> {
     const rows = await this.#parts.database.answering((store) => store.subscriptions.list(owner));
-    return rows.map(toSubscription);
+    return rows.map((row) => ({
+      ...toSubscription(row),
+      flaggedBecause: row.flaggedBecause && replyFor(owner, row, row.flaggedBecause),
+    }));
   }
 
   /** Sends a verification code through the channel itself. */
@@ -248,7 +251,7 @@ export class Alerts {
         state: isWaiting ? (attempts.length > 0 ? "delayed" : "queued") : row.state === "sent" ? "sent" : "failed",
         queuedAt: row.createdAt.toISOString(),
         nextAttemptAt: isWaiting ? row.nextAttemptAt.toISOString() : null,
-        attempts,
+        attempts: attempts.map((each) => ({ ...each, reply: replyFor(owner, row.subscription, each.reply) })),
       };
     });
   }
@@ -296,4 +299,17 @@ function toSubscription(row: AlertSubscription): Subscription {
     verifiedAt: row.verifiedAt?.toISOString() ?? null,
     flaggedBecause: row.flaggedBecause,
   };
+}
+
+/**
+ * Anybody can subscribe any URL. Without this, the error body of an internal service could be read that way. Administrators
+ * (`owner` null) see everything.
+ */
+function replyFor(
+  owner: string | null,
+  { address, verifiedAt }: { readonly address: string; readonly verifiedAt: Date | null },
+  reply: string,
+): string {
+  const isWithheld = owner !== null && verifiedAt === null && /^http:/i.test(address);
+  return isWithheld ? reply.replace(/\b(\d{3}(?: [A-Za-z' -]+)?): .*/s, "$1") : reply;
 }
