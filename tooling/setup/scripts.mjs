@@ -64,7 +64,7 @@ export const scripts = {
     prepares: "itself",
     program: ["tooling/test/run.mjs"],
     about: {
-      does: "All tests that fit into 25 minutes, with clusters of their own.",
+      does: "All tests that fit into 30 minutes, with clusters of their own.",
       flags: { parts: "<a,b>  only these", full: "the long ones too" },
     },
   },

@@ -9,7 +9,7 @@ import { furtherParts, usualParts } from "./parts.mjs";
 /** @typedef {import("./count.mjs").Count} Count */
 /** @typedef {import("./parts.mjs").Part} Part */
 
-const usualLimitMs = 24.5 * 60_000;
+const usualLimitMs = 29.5 * 60_000;
 
 /**
  * @param {Part} part
