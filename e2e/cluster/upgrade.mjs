@@ -1,12 +1,12 @@
 /**
- * A data folder of the first release, 47233a7, and a running cluster of it: both go over to this version with one `up`, the second
- * one while clients are served. Everything that people and clients had is there afterwards. The release is built from this
+ * A data folder of an earlier release, a running cluster of it and a backup made by it: each goes over to this version with one `up`,
+ * the running one while clients are served. Everything that people and clients had is there afterwards. The release is built from this
  * repository's history, which takes some minutes, unless `--old` names a folder where that is done.
- * Called with `--data <empty folder> --port-base <number> [--only running|stopped] [--json]`.
+ * Called with `--data <empty folder> --port-base <number> [--release <commit>] [--only running|stopped|backed-up] [--json]`.
  */
 import { strict as assert } from "node:assert";
 import { execFile } from "node:child_process";
-import { mkdirSync, readFileSync } from "node:fs";
+import { mkdirSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { parseArgs, promisify } from "node:util";
 import { assertAnswered, deposited, Load, repeatedCount, sumOfBalances } from "./bank.mjs";
@@ -22,7 +22,8 @@ import { checkMasters } from "./state-checks.mjs";
 /** @typedef {(...args: string[]) => Promise<any>} Command of the release */
 /** @typedef {{ client: Caller, console: { url: string, email: string, password: string } }} Started */
 
-const RELEASE = "47233a7";
+/** It had no backup command. */
+const FIRST_RELEASE = "47233a7";
 const run = promisify(execFile);
 const CUSTOMERS = { first: 601, last: 660 };
 const RATE_PER_SECOND = 20;
@@ -36,12 +37,14 @@ const { values } = parseArgs({
     data: { type: "string" },
     "port-base": { type: "string" },
     json: { type: "boolean" },
+    release: { type: "string", default: FIRST_RELEASE },
     old: { type: "string" },
     only: { type: "string" },
   },
 });
 const data = /** @type {string} */ (values.data);
 const portBase = Number(values["port-base"]);
+const RELEASE = values.release;
 const checks = new Checks();
 
 async function buildRelease() {
@@ -187,6 +190,15 @@ const upgrades = {
     await old("down");
     await start(place);
   },
+  async "backed-up"(old, place, load) {
+    await load.finish();
+    const file = join(data, "release.backup");
+    await old("backup", file);
+    await old("down");
+    rmSync(place.data, { recursive: true });
+    await redoubtJson(place, ["restore", file], { limitMs: COMMAND_LIMIT_MS });
+    await start(place);
+  },
 };
 
 for (const signal of /** @type {const} */ (["SIGTERM", "SIGINT", "SIGHUP"])) {
@@ -202,6 +214,7 @@ try {
     folder ??= await buildRelease();
   });
   for (const [name, upgrade] of Object.entries(upgrades)) {
+    if (name === "backed-up" && RELEASE === FIRST_RELEASE) continue;
     if (folder !== undefined && (values.only ?? name) === name) await session(folder, name, upgrade);
   }
 } catch (error) {

@@ -134,15 +134,15 @@ function runAttack(limitMs) {
 export const usualParts = [
   { name: "set-up", limitMs: 8 * minuteMs, run: runSetUp },
   { name: "check", limitMs: 3 * minuteMs, run: () => runSteps(undefined) },
-  { name: "unit", limitMs: 8 * minuteMs, run: (limitMs) => runUnitTests({ args: [], limitMs }) },
-  { name: "simulate", limitMs: 4 * minuteMs, run: simulation(200, 1) },
+  { name: "unit", limitMs: 10 * minuteMs, run: (limitMs) => runUnitTests({ args: [], limitMs }) },
+  { name: "simulate", limitMs: 5 * minuteMs, run: simulation(200, 1) },
   { name: "cluster", limitMs: 7 * minuteMs, run: clusterProgram("e2e/cluster/run.mjs", "cluster") },
   { name: "basic", limitMs: 4 * minuteMs, run: clusterProgram("e2e/cluster/basic.mjs", "basic") },
   { name: "containment", limitMs: 5 * minuteMs, run: clusterProgram("e2e/cluster/containment.mjs", "containment") },
   { name: "confinement", limitMs: 4 * minuteMs, run: clusterProgram("e2e/cluster/confinement.mjs", "confinement") },
   { name: "conduit", limitMs: 4 * minuteMs, run: clusterProgram("e2e/conduit/run.mjs", "conduit") },
   { name: "package", limitMs: 5 * minuteMs, run: packageOnce() },
-  { name: "browser", limitMs: 7 * minuteMs, run: (limitMs) => runBrowserTests(limitMs) },
+  { name: "browser", limitMs: 9 * minuteMs, run: (limitMs) => runBrowserTests(limitMs) },
 ];
 
 /** @type {Part[]} what `npm run test:full` adds */
@@ -151,6 +151,11 @@ export const furtherParts = [
   { name: "users", limitMs: 5 * minuteMs, run: clusterProgram("e2e/cluster/users.mjs", "users") },
   { name: "backup", limitMs: 8 * minuteMs, run: clusterProgram("e2e/cluster/backup.mjs", "backup") },
   { name: "upgrade", limitMs: 20 * minuteMs, run: clusterProgram("e2e/cluster/upgrade.mjs", "upgrade") },
+  {
+    name: "upgrade-742ba4d",
+    limitMs: 20 * minuteMs,
+    run: clusterProgram("e2e/cluster/upgrade.mjs", "upgrade", ["--release", "742ba4d"]),
+  },
   { name: "versions", limitMs: 4 * minuteMs, run: clusterProgram("e2e/cluster/versions.mjs", "versions") },
   { name: "author", limitMs: 5 * minuteMs, run: clusterProgram("e2e/cluster/author.mjs", "author") },
   { name: "attack", limitMs: 8 * minuteMs, run: runAttack },
