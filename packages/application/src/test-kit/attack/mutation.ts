@@ -12,15 +12,30 @@ import type { HonestCase, MutantFate, MutantReport } from "./types.ts";
 
 export async function attackWithMutants(attack: Attack, folder: string, threads: Threads): Promise<MutantReport[]> {
   const mutants = mutantsOf(await sourcesOf(folder));
-  const cases = attack.cases.filter((honest) => runsHandler(attack, honest));
+  const cases = casesForMutants(attack);
   const jobs = cases.map(({ job }) => job);
+  const honest = (await attack.execute(jobs)).map((execution) => JSON.stringify(execution));
   const reports: MutantReport[] = [];
   for (const [index, mutant] of mutants.entries()) {
     if (index % 25 === 0) attack.onProgress(`mutant ${index + 1} of ${mutants.length}`);
     const executions = await threads.run(jobs, { file: mutant.file, text: mutant.text });
-    if (executions) reports.push(judgeMutant(attack, mutant, cases, executions));
+    const differing = cases.flatMap((each, at) =>
+      JSON.stringify(executions?.[at]) === honest[at] ? [] : [[each, executions?.[at]] as const],
+    );
+    if (executions) reports.push(judgeMutant(attack, mutant, differing));
   }
   return reports;
+}
+
+/** A request with queries and indexes costs many times as much as a plain one, and each mutant repeats it. */
+const SCOPED_CASES_MAX = 20;
+
+function casesForMutants(attack: Attack): HonestCase[] {
+  return Object.values(attack.contract.operations).flatMap(({ name, scoped }) => {
+    const cases = attack.cases.filter((honest) => honest.operation === name && runsHandler(attack, honest));
+    const stride = scoped ? Math.ceil(cases.length / SCOPED_CASES_MAX) : 1;
+    return cases.filter((_, at) => at % stride === 0);
+  });
 }
 
 /** A derived refusal, or a derived reply without a handler, is the same whatever execution.ts holds. */
@@ -58,8 +73,7 @@ export function wordsOf(sources: Readonly<Record<string, string>>): string[] {
 function judgeMutant(
   attack: Attack,
   mutant: Mutant,
-  cases: readonly HonestCase[],
-  executions: readonly Execution[],
+  differing: readonly (readonly [HonestCase, Execution | undefined])[],
 ): MutantReport {
   const counter = new Counter();
   const { file, line, what } = mutant;
@@ -67,8 +81,8 @@ function judgeMutant(
   let differs = 0;
   let ended = 0;
   let accepted = 0;
-  for (const [index, honest] of cases.entries()) {
-    const record = recordOf(attack.contract, attack.world, honest.job, executions[index]);
+  for (const [honest, execution] of differing) {
+    const record = recordOf(attack.contract, attack.world, honest.job, execution);
     if (typeof record === "string") {
       ended++;
       continue;
