@@ -8,6 +8,7 @@ import { cpSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } 
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { ask } from "../torture/administration.mjs";
+import { stop } from "./cluster.mjs";
 import { callUntilAnswered } from "./http.mjs";
 import { projectRoot, until } from "./place.mjs";
 import { runSession } from "./session.mjs";
@@ -57,6 +58,8 @@ async function checkProduction(checks, place, sign) {
 
 /** @param {Checks} checks @param {Place} place @param {Sign} sign */
 async function checkDev(checks, place, sign) {
+  // `redoubt dev` starts the cluster itself.
+  await stop(place);
   const folder = mkdtempSync(join(tmpdir(), "redoubt-author-"));
   cpSync(APPLICATION, folder, { recursive: true });
   const program = join(projectRoot, "apps/cli/bin/redoubt.mjs");
