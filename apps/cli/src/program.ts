@@ -81,8 +81,12 @@ function allowWords(program: Command, group: string, defaultCommand: string): vo
 
 /** Wherever a command takes a request, the same texts name one. */
 function checkRequestIds(command: Command): void {
-  for (const argument of command.registeredArguments)
-    if (argument.name() === "requestId") argument.argParser(requestIdText);
+  for (const argument of command.registeredArguments) {
+    if (argument.name() !== "requestId") continue;
+    // Commander leaves it to the parser of a variadic argument to collect the values.
+    if (argument.variadic) argument.argParser((text, previous: string[] = []) => [...previous, requestIdText(text)]);
+    else argument.argParser(requestIdText);
+  }
   for (const child of command.commands) checkRequestIds(child);
 }
 
