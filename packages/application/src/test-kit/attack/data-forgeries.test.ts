@@ -92,7 +92,7 @@ const exact = defineAcceptance<Notes>({
   },
 });
 
-const anything = must("anything", ({ effects }) => Array.isArray(effects));
+const anything = must("anything", ({ effects }: { effects: unknown }) => Array.isArray(effects));
 const weak = {
   add: { ...exact.add, accept: anything },
   list: { accept: anything },
