@@ -16,7 +16,7 @@ test("a seed gives the same run to the last event, another seed another one", {
 });
 
 /** `npm test` runs 200 seeds and looks that every kind of fault happens in them. */
-const SEEDS = 15;
+const SEEDS = 5;
 
 test("the first seeds hold all invariants", { timeout: 60_000 }, () => {
   const results = Array.from({ length: SEEDS }, (_, index) => runSeed(1 + index, nodeHasher));

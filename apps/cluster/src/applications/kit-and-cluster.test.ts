@@ -140,7 +140,8 @@ function inputsOf(contract: ContractJson, { name, values }: GeneratedApplication
 /** Of a refused input the first field is compared, of a thrown error its sentence; the cluster also says where it was thrown. */
 function comparable(end: End): End {
   if (end.startsWith("input: ")) return /^input: [^:,]*/.exec(end)?.[0] ?? end;
-  return end.startsWith("thrown: ") ? (end.split("\n")[0] ?? end) : end;
+  // Only the cluster adds the source line.
+  return /^(thrown|acceptance-error): /.test(end) ? (end.split("\n")[0] ?? end) : end;
 }
 
 const seen = new Set<string>();

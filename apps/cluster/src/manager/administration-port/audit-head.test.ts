@@ -24,6 +24,7 @@ function logWith(head: AuditHead, asked: unknown[]): AuditLog {
       asked.push(known);
       return { intact: true, entries: 4, firstBad: null, sentence: "whole" };
     },
+    list: async () => [],
     endAfter: async () => ({ sequence: 4n, hash: Buffer.from(hash, "hex") }),
   };
   const database = { answering: (work: (store: unknown) => unknown) => work({ audit }) };
