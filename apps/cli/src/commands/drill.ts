@@ -1,5 +1,5 @@
 /** `redoubt drill`: misbehaviour and faults in a running cluster, and what came of them. */
-import { DRILL_TITLES } from "@redoubt/adversary";
+import { DRILL_TITLES } from "@redoubt/adversary/drill-titles";
 import { TRPCClientError } from "@trpc/client";
 import { Argument, type Command, InvalidArgumentError } from "commander";
 import { type Administration, administer } from "../administration.ts";
