@@ -1,5 +1,6 @@
 import { availableParallelism } from "node:os";
 import { defineConfig } from "vitest/config";
+import { ATTACK_TESTS, SLOW_UNIT_TESTS } from "./tooling/test/long-tests.mjs";
 
 /** What takes minutes is run by `npm run test:full` alone, which sets REDOUBT_LONG_TESTS. Unit tests read every workspace package from its sources (the "source" export condition), so no build is needed first. */
 export default defineConfig({
@@ -8,7 +9,7 @@ export default defineConfig({
   test: {
     include: ["{apps,packages,examples,bench,tooling,e2e}/**/*.test.{ts,tsx}"],
     exclude: [
-      ...(process.env.REDOUBT_LONG_TESTS ? [] : ["examples/*/attack.test.ts"]),
+      ...(process.env.REDOUBT_LONG_TESTS ? [] : [...ATTACK_TESTS, ...SLOW_UNIT_TESTS]),
       "tooling/lint/fixtures/**",
       "**/node_modules/**",
       "**/dist/**",

@@ -12,6 +12,7 @@ import { prepare } from "../setup/prepare.mjs";
 import { closeScratch, openScratch, redoubtProgram, scratchEnvironment, scratchFlags } from "../setup/scratch.mjs";
 import { projectRoot } from "../setup/workspaces.mjs";
 import { countFromLastLine } from "./count.mjs";
+import { ATTACK_TESTS, SLOW_UNIT_TESTS } from "./long-tests.mjs";
 import { countPlaywright } from "./playwright.mjs";
 import { runGroup } from "./process-group.mjs";
 import { countSimulation } from "./simulation.mjs";
@@ -124,10 +125,10 @@ const packageOnce = (...flags) => clusterProgram("e2e/package/run.mjs", "package
 /** Only the browser tests that take minutes. @param {number} limitMs @returns {Promise<Count>} */
 const runLongBrowserTests = (limitMs) => runBrowserTests(limitMs, { REDOUBT_LONG_TESTS: "yes" });
 
-/** Every mutant of the examples is bundled and tried: minutes. @param {number} limitMs @returns {Promise<Count>} */
-function runAttack(limitMs) {
+/** @param {string[]} files @param {number} limitMs @returns {Promise<Count>} */
+function runLongUnitTests(files, limitMs) {
   process.env.REDOUBT_LONG_TESTS = "yes";
-  return runUnitTests({ args: ["examples/bank/attack.test.ts", "examples/conduit/attack.test.ts"], limitMs });
+  return runUnitTests({ args: files, limitMs });
 }
 
 /** @type {Part[]} what `npm test` runs */
@@ -137,16 +138,17 @@ export const usualParts = [
   { name: "unit", limitMs: 12 * minuteMs, run: (limitMs) => runUnitTests({ args: [], limitMs }) },
   { name: "simulate", limitMs: 5 * minuteMs, run: simulation(200, 1) },
   { name: "cluster", limitMs: 7 * minuteMs, run: clusterProgram("e2e/cluster/run.mjs", "cluster") },
-  { name: "basic", limitMs: 4 * minuteMs, run: clusterProgram("e2e/cluster/basic.mjs", "basic") },
-  { name: "containment", limitMs: 5 * minuteMs, run: clusterProgram("e2e/cluster/containment.mjs", "containment") },
   { name: "confinement", limitMs: 4 * minuteMs, run: clusterProgram("e2e/cluster/confinement.mjs", "confinement") },
   { name: "conduit", limitMs: 4 * minuteMs, run: clusterProgram("e2e/conduit/run.mjs", "conduit") },
-  { name: "package", limitMs: 5 * minuteMs, run: packageOnce() },
   { name: "browser", limitMs: 9 * minuteMs, run: (limitMs) => runBrowserTests(limitMs) },
 ];
 
 /** @type {Part[]} what `npm run test:full` adds */
 export const furtherParts = [
+  { name: "unit-more", limitMs: 8 * minuteMs, run: (limitMs) => runLongUnitTests(SLOW_UNIT_TESTS, limitMs) },
+  { name: "basic", limitMs: 4 * minuteMs, run: clusterProgram("e2e/cluster/basic.mjs", "basic") },
+  { name: "containment", limitMs: 5 * minuteMs, run: clusterProgram("e2e/cluster/containment.mjs", "containment") },
+  { name: "package", limitMs: 5 * minuteMs, run: packageOnce() },
   { name: "wipe", limitMs: 3 * minuteMs, run: clusterProgram("e2e/cluster/wipe.mjs", "wipe") },
   { name: "users", limitMs: 5 * minuteMs, run: clusterProgram("e2e/cluster/users.mjs", "users") },
   { name: "backup", limitMs: 8 * minuteMs, run: clusterProgram("e2e/cluster/backup.mjs", "backup") },
@@ -158,7 +160,7 @@ export const furtherParts = [
   },
   { name: "versions", limitMs: 4 * minuteMs, run: clusterProgram("e2e/cluster/versions.mjs", "versions") },
   { name: "author", limitMs: 5 * minuteMs, run: clusterProgram("e2e/cluster/author.mjs", "author") },
-  { name: "attack", limitMs: 8 * minuteMs, run: runAttack },
+  { name: "attack", limitMs: 12 * minuteMs, run: (limitMs) => runLongUnitTests(ATTACK_TESTS, limitMs) },
   { name: "drills", limitMs: 20 * minuteMs, run: clusterProgram("tooling/test/drills.mjs", "drills") },
   { name: "package-git", limitMs: 12 * minuteMs, run: packageOnce("--git") },
   { name: "package-node-22", limitMs: 6 * minuteMs, run: packageOnce("--node", "22") },
