@@ -48,8 +48,7 @@ test("an attack is on the open quarantine page within two seconds of its 403, wi
   const events = page.getByRole("list", { name: "Recent events" });
   await expect(events.getByText(/Quarantined .*mallory from 127\.9\.0\.7/)).toBeVisible();
   await expect(events.getByText(/Blocked 127\.9\.0\.7 and client mallory/)).toBeVisible();
-  const malformed = page.locator("dl > div").filter({ has: page.getByText("Malformed (L1)", { exact: true }) });
-  await expect(malformed).toContainText(/[1-9]/);
+  await expect(page.getByRole("region", { name: "Topology" })).toContainText(/L1 malformed\s*[1-9]/);
 });
 
 /** Markup, a terminal's escape sequence and a right-to-left override. */
@@ -72,6 +71,7 @@ test("a payload is evidence and nothing else; a confirmation and a release are l
     await page.goto("/quarantine");
     await rowOf(page, "trudy").getByRole("link").click();
     await expect(page.getByRole("region", { name: "Verdict" })).toBeVisible();
+    await expect(page).toHaveTitle(/^Quarantined request/);
     return page.title();
   });
 
@@ -187,7 +187,10 @@ async function rollBackByKeyboard(page: Page, run: BrowserRun): Promise<void> {
   }
 }
 
-test("a request is found and judged, and a version rolled back, with the keyboard alone", async ({ page, run }) => {
+test("a request is found and judged, and a version rolled back, with the keyboard alone @long", async ({
+  page,
+  run,
+}) => {
   const client = "eve";
   const decision = page.getByRole("complementary", { name: "Decision" });
   const reply = await attack(run, run.client.url, { client, address: "127.9.0.27", body: reworded(client) });
@@ -210,7 +213,7 @@ test("a request is found and judged, and a version rolled back, with the keyboar
   await rollBackByKeyboard(page, run);
 });
 
-test("a held request says until when; its page rejects one for good, and releases one, which fails again", async ({
+test("a held request says until when; its page rejects one for good, and releases one, which fails again @long", async ({
   page,
   context,
   run,

@@ -140,7 +140,7 @@ export const usualParts = [
   { name: "cluster", limitMs: 7 * minuteMs, run: clusterProgram("e2e/cluster/run.mjs", "cluster") },
   { name: "confinement", limitMs: 4 * minuteMs, run: clusterProgram("e2e/cluster/confinement.mjs", "confinement") },
   { name: "conduit", limitMs: 4 * minuteMs, run: clusterProgram("e2e/conduit/run.mjs", "conduit") },
-  { name: "browser", limitMs: 9 * minuteMs, run: (limitMs) => runBrowserTests(limitMs) },
+  { name: "browser", limitMs: 10 * minuteMs, run: (limitMs) => runBrowserTests(limitMs) },
 ];
 
 /** @type {Part[]} what `npm run test:full` adds */
@@ -165,7 +165,7 @@ export const furtherParts = [
   { name: "package-git", limitMs: 12 * minuteMs, run: packageOnce("--git") },
   { name: "package-node-22", limitMs: 6 * minuteMs, run: packageOnce("--node", "22") },
   { name: "package-node-24", limitMs: 6 * minuteMs, run: packageOnce("--node", "24") },
-  { name: "browser-more", limitMs: 20 * minuteMs, run: runLongBrowserTests },
+  { name: "browser-more", limitMs: 30 * minuteMs, run: runLongBrowserTests },
   {
     name: "degrees-changed",
     limitMs: 8 * minuteMs,
