@@ -46,3 +46,10 @@ test("nothing is shown that the application would not take", () => {
   const strange = { ...take, title: "Take", input: z.strictObject({ sku, code: z.string().regex(/^Q{7}$/) }) };
   expect(exampleRequest(contractOf({ take: strange }))).toBeUndefined();
 });
+
+test("an operation of the platform is never the example", () => {
+  const contract = contractOf({ take });
+  const internal = { ...contract.operations.take, name: "$outbox-list", readOnly: true };
+  const operations = { "$outbox-list": internal, ...contract.operations };
+  expect(exampleRequest({ ...contract, operations } as never)?.operation).toBe("take");
+});

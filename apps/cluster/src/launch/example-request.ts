@@ -15,7 +15,9 @@ export interface ExampleRequest {
 /** Undefined when no input could be thought of that the contract accepts. */
 export function exampleRequest(contract: ContractJson): ExampleRequest | undefined {
   const validators = createValidators(contract);
-  const open = Object.values(contract.operations).filter(({ allow }) => allow.length === 0);
+  const open = Object.values(contract.operations).filter(
+    ({ name, allow }) => allow.length === 0 && !name.startsWith("$"),
+  );
   for (const operation of open.sort((a, b) => Number(b.readOnly) - Number(a.readOnly))) {
     const input = sampleOf(operation.input, knownKeys(contract, operation.access));
     if (validators.validateInput(operation.name, input).ok)
