@@ -36,6 +36,7 @@ const SERVERS_MAX = 64;
 const USUAL_FROM = 3;
 const WORDS_MAX = 2_048;
 const OPERATIONS_MAX = 256;
+const SEPARATORS = /[\s,;:!?()"']+|\.(?=\s|$)/;
 
 interface Fragment {
   readonly text: string;
@@ -73,11 +74,9 @@ export class ReplyWatch {
     if (isPlain(body, usual)) return "";
     const values: string[] = [];
     collectText(body, values, values);
-    const own: string[] = [];
-    collectText(explained, own, own);
-    const known = new Set(own.flatMap((text) => wordsOf(text)));
     const words = values.flatMap((text) => wordsOf(text));
-    const unusual = words.filter((word) => !known.has(word) && (usual.get(word) ?? 0) < USUAL_FROM);
+    const rare = words.filter((word) => (usual.get(word) ?? 0) < USUAL_FROM);
+    const unusual = withoutWordsOf(explained, rare);
     for (const word of new Set(words)) {
       if (usual.size >= WORDS_MAX && !usual.has(word)) continue;
       usual.set(word, (usual.get(word) ?? 0) + 1);
@@ -97,13 +96,15 @@ export class ReplyWatch {
   #leakIn(fragments: readonly Fragment[]): PartedLeak | undefined {
     const named = new Set(fragments.flatMap((fragment) => [...fragment.named]));
     // What one reply shows alone is for its acceptance test to find.
-    const alone = fragments.map(({ text }) => decodedForms([text], []));
+    let alone: (readonly string[])[] | undefined;
     let leak: PartedLeak | undefined;
     const joined = fragments.map(({ text }) => text).join("");
     for (const form of decodedForms([joined], []))
       this.#find(form, ({ text, owners }) => {
         const isNamed = [...owners.keys()].some((object) => named.has(object));
-        if (isNamed || alone.some((forms) => forms.some((each) => each.includes(text)))) return false;
+        if (isNamed) return false;
+        alone ??= fragments.map((fragment) => decodedForms([fragment.text], []));
+        if (alone.some((forms) => forms.some((each) => each.includes(text)))) return false;
         const [owner] = owners;
         if (!owner) return false;
         leak = { object: owner[0], field: owner[1], replies: fragments.length };
@@ -122,5 +123,13 @@ function isPlain(value: unknown, usual: ReadonlyMap<string, number>): boolean {
   return true;
 }
 
+function withoutWordsOf(values: readonly unknown[], words: string[]): string[] {
+  if (words.length === 0) return words;
+  const texts: string[] = [];
+  collectText(values, texts, texts);
+  const known = new Set(texts.flatMap((text) => text.split(SEPARATORS)));
+  return words.filter((word) => !known.has(word));
+}
+
 const wordsOf = (text: string): string[] =>
-  text.split(/[\s,;:!?()"']+|\.(?=\s|$)/).filter((word) => normalise(word) !== "" && !/^[\d.-]+$/.test(word));
+  text.split(SEPARATORS).filter((word) => normalise(word) !== "" && !/^[\d.-]+$/.test(word));
