@@ -14,7 +14,8 @@ Fills two clusters with so many articles, then compares the CPU time of a page o
 `;
 const CONDUIT = fileURLToPath(new URL("../examples/conduit", import.meta.url));
 const AUTHORS = 10;
-const PUBLISHERS = 50;
+/** Below the limit of undecided requests for one user. */
+const PUBLISHERS = 20;
 const READERS = 10;
 const WARM_UP_SECONDS = 15;
 /** Articles over which the appended bytes are averaged. */

@@ -8,6 +8,7 @@
  * @property {() => any} [outcome]
  */
 
+const SENTENCE = "This is one of the sentences in a long blog post. ";
 const random = (/** @type {number} */ below) => 1 + Math.floor(Math.random() * below);
 
 /** @type {Record<string, (options: any) => Workload>} */
@@ -46,7 +47,7 @@ export const workloads = {
       if (requests-- <= 0) return undefined;
       const title = `Article ${String(from++).padStart(7, "0")}`;
       const tagList = [`topic-${10 + random(20)}`, `place-${10 + random(20)}`];
-      const article = { title, description: "d".repeat(80), body: "b".repeat(1_000), tagList };
+      const article = { title, description: SENTENCE, body: SENTENCE.repeat(20), tagList };
       return { operation: "publish", input: { article } };
     },
     isRight: ({ input }, body) => JSON.parse(body).article.title === input.article.title,
