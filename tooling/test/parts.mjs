@@ -138,7 +138,6 @@ export const usualParts = [
   { name: "unit", limitMs: 12 * minuteMs, run: (limitMs) => runUnitTests({ args: [], limitMs }) },
   { name: "simulate", limitMs: 5 * minuteMs, run: simulation(200, 1) },
   { name: "cluster", limitMs: 7 * minuteMs, run: clusterProgram("e2e/cluster/run.mjs", "cluster") },
-  { name: "confinement", limitMs: 4 * minuteMs, run: clusterProgram("e2e/cluster/confinement.mjs", "confinement") },
   { name: "conduit", limitMs: 4 * minuteMs, run: clusterProgram("e2e/conduit/run.mjs", "conduit") },
   { name: "browser", limitMs: 10 * minuteMs, run: (limitMs) => runBrowserTests(limitMs) },
 ];
@@ -148,6 +147,7 @@ export const furtherParts = [
   { name: "unit-more", limitMs: 8 * minuteMs, run: (limitMs) => runLongUnitTests(SLOW_UNIT_TESTS, limitMs) },
   { name: "basic", limitMs: 4 * minuteMs, run: clusterProgram("e2e/cluster/basic.mjs", "basic") },
   { name: "containment", limitMs: 5 * minuteMs, run: clusterProgram("e2e/cluster/containment.mjs", "containment") },
+  { name: "confinement", limitMs: 4 * minuteMs, run: clusterProgram("e2e/cluster/confinement.mjs", "confinement") },
   { name: "package", limitMs: 5 * minuteMs, run: packageOnce() },
   { name: "wipe", limitMs: 3 * minuteMs, run: clusterProgram("e2e/cluster/wipe.mjs", "wipe") },
   { name: "users", limitMs: 5 * minuteMs, run: clusterProgram("e2e/cluster/users.mjs", "users") },
