@@ -46,7 +46,7 @@ const cpuMs = (/** @type {number} */ pid) => (cpuMicroseconds(pid) ?? 0) / 1_000
 
 function measureWorkers() {
   tell("the workers alone");
-  const run = path("../apps/cluster/dist/measuring/execution-run.js");
+  const run = path("./dist/execution-run.js");
   const args = [run, APPLICATION, join(data, "bundles"), values.work, values.seconds];
   const { stdout, status } = spawnSync(process.execPath, args, {
     encoding: "utf8",

@@ -18,7 +18,7 @@ const USAGE = `npm run bench:explorer -- [--versions 1000000] [--per-slot 10] [-
   --folder    where the temporary folder is made; default: the system's
   --json      only the line of JSON, no progress
 `;
-const CHILD = fileURLToPath(new URL("../apps/cluster/dist/measuring/explorer-run.js", import.meta.url));
+const CHILD = fileURLToPath(new URL("./dist/explorer-run.js", import.meta.url));
 
 const { flags, refuse } = readFlags("bench:explorer", USAGE, {
   versions: { type: "string", default: "1000000" },

@@ -22,7 +22,7 @@ const USAGE = `npm run bench:state -- [--versions 1000000,10000000] [--objects 1
   --folder    where the temporary folder is made; default: the system's
   --json      only the line of JSON, no progress
 `;
-const CHILD = fileURLToPath(new URL("../apps/cluster/dist/measuring/replica-run.js", import.meta.url));
+const CHILD = fileURLToPath(new URL("./dist/replica-run.js", import.meta.url));
 /** What grows to many versions is a part of the objects, as in a bank: cold ones are measured by themselves. */
 const HOT_OBJECTS = 10_000;
 /** Versions that a transfer writes. */

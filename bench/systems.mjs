@@ -1,6 +1,6 @@
 /**
  * What is measured, each started on its own and ended with everything it started: a cluster, and the servers it is measured beside
- * (apps/cluster/src/measuring/peers).
+ * (bench/src/peers).
  */
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
@@ -33,7 +33,7 @@ import { componentsOf, redoubtOn } from "./processes.mjs";
 
 const path = (/** @type {string} */ relative) => fileURLToPath(new URL(relative, import.meta.url));
 const BUNDLE = path("../apps/cluster/dist/bundle-command.js");
-const PEERS = path("../apps/cluster/dist/measuring/peers");
+const PEERS = path("./dist/peers");
 
 /** @param {Application} application @param {Place} place @param {string[]} flags of `redoubt up` @returns {Promise<System>} */
 export async function startRedoubt(application, place, flags) {

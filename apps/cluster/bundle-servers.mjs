@@ -10,7 +10,7 @@ import { readFile } from "node:fs/promises";
 import { basename, dirname, join, relative } from "node:path";
 import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
-import { engineFlags } from "./dist/start/engine.js";
+import { engineFlags } from "./dist/engine-flags.js";
 import { ownPlaces } from "./own-places.mjs";
 
 const folder = dirname(fileURLToPath(import.meta.url));
@@ -84,9 +84,9 @@ async function importThroughLoader(name) {
 rmSync(outdir, { recursive: true, force: true });
 mkdirSync(outdir, { recursive: true });
 await bundle("main.cjs", { entryPoints: [join(dist, "start", "main.js")] });
-await bundle("scrub-thread.cjs", { entryPoints: [join(dist, "scrub", "scrub-thread.js")] });
+await bundle("scrub-thread.cjs", { entryPoints: [join(dist, "state-replica", "scrub", "scrub-thread.js")] });
 const programs = [
-  ...Object.entries(components).map(([name, run]) => ({ name, run, from: "components", component: name })),
+  ...Object.entries(components).map(([name, run]) => ({ name, run, from: name, component: name })),
   // A run of all drills starts it some sixty times.
   { name: "compromised-server", run: "runCompromisedServer", from: "drills", component: "execution-server" },
 ];

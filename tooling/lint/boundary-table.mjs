@@ -80,7 +80,14 @@ export const boundaries = [
   { folder: "examples/", ours: ["@redoubt/application"], external: ["zod"], node: false },
   {
     folder: "bench/",
-    ours: ["@redoubt/shared", "@redoubt/application", "@redoubt/client"],
+    ours: [
+      "@redoubt/shared",
+      "@redoubt/application",
+      "@redoubt/client",
+      "@redoubt/protocol",
+      "@redoubt/database",
+      "@redoubt/cluster/bench",
+    ],
     external: "any",
     node: true,
   },
@@ -98,4 +105,28 @@ export const componentFolders = [
   "state-master",
   "configuration-manager",
   "health-monitor",
+];
+
+/** The folders and shared files of apps/cluster/src. Each may import only those that follow it. */
+export const clusterLayers = [
+  "drills",
+  "backup",
+  "launch",
+  "configuration-manager",
+  "node-agent",
+  "traffic-regulator",
+  "execution-server",
+  "state-replica",
+  "state-master",
+  "acceptance-test-server",
+  "isolation",
+  "archive",
+  "server-base",
+  "start",
+  "workers",
+  "applications",
+  "runtime",
+  "adapters",
+  "env.ts",
+  "engine-flags.ts",
 ];

@@ -13,6 +13,7 @@ import { rule as dependencies } from "./rules/dependencies.mjs";
 import { rule as documents } from "./rules/documents.mjs";
 import { rule as drills } from "./rules/drills.mjs";
 import { rule as environment } from "./rules/environment.mjs";
+import { rule as layers } from "./rules/layers.mjs";
 import { rule as length, linesMax, longFiles, ratchetPath } from "./rules/length.mjs";
 import { rule as purity } from "./rules/purity.mjs";
 import { rule as rooms } from "./rules/rooms.mjs";
@@ -28,6 +29,7 @@ export const rules = [
   documents,
   drills,
   environment,
+  layers,
   length,
   purity,
   rooms,

@@ -67,6 +67,7 @@ const expectedMessages: Record<string, Record<string, string>> = {
     "in-a-package": "only in env.ts",
     "in-the-cluster": "only in env.ts",
   },
+  layers: { unlisted: "add extras to clusterLayers", upwards: "runtime may not import launch" },
   length: {
     grown: "411 lines, allowed are 410",
     shrunk: "packages/shared/src/long.ts has shrunk",

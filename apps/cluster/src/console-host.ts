@@ -11,12 +11,12 @@ import { pathToFileURL } from "node:url";
 import { migrateDeploy, migrationsDirectory } from "@redoubt/database/migrate";
 import { createLogger } from "./adapters/logging/index.ts";
 import { DatabaseKeeper } from "./adapters/postgres/index.ts";
+import { engineFlags } from "./engine-flags.ts";
 import { inheritedEnvironment, readProxyEnvironment, readServerEnvironment } from "./env.ts";
 import { CONSOLE_ADMIN_FILE } from "./launch/prepare.ts";
 import { dataLayout } from "./runtime/data-layout.ts";
 import { externalDatabases } from "./runtime/databases.ts";
 import { recordProcess } from "./runtime/record-process.ts";
-import { engineFlags } from "./start/engine.ts";
 import { collectGarbage } from "./start/tidy.ts";
 
 const RESTART_PAUSE_MS = 500;

@@ -4,7 +4,7 @@
  */
 import { COMPONENTS } from "@redoubt/shared";
 import { z } from "zod";
-import { ALLOCATOR_ENVIRONMENT } from "./start/engine.ts";
+import { ALLOCATOR_ENVIRONMENT } from "./engine-flags.ts";
 
 const port = z.coerce.number().int().min(1).max(65_535);
 

@@ -11,7 +11,7 @@ import type { ContractJson, ContractProblem } from "@redoubt/application";
 import { needsHandler, upgradeProblems } from "@redoubt/application";
 import type { Result } from "@redoubt/shared";
 import { fail, ok } from "@redoubt/shared";
-import { nodePermissionFlags } from "../workers/sandbox.ts";
+import { nodePermissionFlags } from "../runtime/permission-flags.ts";
 import { bundleEntry } from "./bundle-entry.ts";
 
 const run = promisify(execFile);

@@ -11,7 +11,7 @@ import { type ApplicationFiles, arbitraryOf, TestKit } from "@redoubt/applicatio
 import { canonicalJson, excessOf, type Verdict } from "@redoubt/shared";
 import fc from "fast-check";
 import { afterAll, expect, test } from "vitest";
-import { finishedInput, startOf } from "../components/execution-values.ts";
+import { finishedInput, startOf } from "../execution-server/execution-values.ts";
 import { createHasher } from "../runtime/hasher.ts";
 import { createAcceptanceWorker, createExecutionPool } from "../workers/index.ts";
 import { bundleApplication } from "./bundle-application.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { notesContract } from "../client-api/routes-contract.test-support.ts";
+import { notesContract } from "../traffic-regulator/http/routing/routes-contract.test-support.ts";
 import { openApiOf } from "./openapi.ts";
 import { servingProblems } from "./served-contract.ts";
 

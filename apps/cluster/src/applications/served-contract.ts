@@ -5,11 +5,11 @@
 import { type ContractJson, type ContractProblem, type JsonSchema, sealedInputProblems } from "@redoubt/application";
 import type { Hasher, RegulatedApplication, RegulatedOperation } from "@redoubt/protocol";
 import { LIMITS } from "@redoubt/shared";
-import { RouteTable } from "../client-api/route-table.ts";
-import { createApplicationPort } from "../components/application-port.ts";
 import { createHasher } from "../runtime/hasher.ts";
+import { createApplicationPort } from "./application-port.ts";
 import type { LoadedApplication } from "./load-application.ts";
 import { openApiOf } from "./openapi.ts";
+import { RouteTable } from "./routes/route-table.ts";
 import { schemaCompiler } from "./schema-validators.ts";
 import { createValidators } from "./validators.ts";
 

@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { type TemporaryDirectory, temporaryDirectory } from "../adapters/testing/temporary-directory.ts";
-import { readArchive } from "./archive-reader.ts";
-import { type Content, writeArchive } from "./archive-writer.ts";
-import { ABOUT_FILE, type About, BACKUP_FORMAT } from "./format.ts";
+import { readArchive } from "../archive/archive-reader.ts";
+import { type Content, writeArchive } from "../archive/archive-writer.ts";
+import { ABOUT_FILE, type About, BACKUP_FORMAT } from "../archive/format.ts";
 
 const about: About = {
   kind: "redoubt-backup",

@@ -5,7 +5,7 @@
 import { spawn } from "node:child_process";
 import { isAlive, listProcessRecords, type ProcessRecord, signalProcess } from "../adapters/supervisor/index.ts";
 import { isStopped } from "../adapters/supervisor/process-identity.ts";
-import { RefusedError } from "../launch/options.ts";
+import { RefusedError } from "../runtime/command-errors.ts";
 
 /** Agents too: they would start a server that has ended. */
 const KEEPERS = /^(node-\d+|(state-replica|state-master|traffic-regulator|configuration-manager)-\d+)$/;

@@ -10,15 +10,15 @@ import { pipeline } from "node:stream/promises";
 import { DatabaseLoader } from "@redoubt/database/dump";
 import { migrationsDirectory, type SchemaName } from "@redoubt/database/migrate";
 import { type RunningPostgres, startPostgres } from "../adapters/postgres/index.ts";
-import { type ClusterFile, readClusterFile, writeClusterFile } from "../launch/cluster-file.ts";
+import { type ArchiveVisitor, readArchive, verifyArchive } from "../archive/archive-reader.ts";
+import { newFile } from "../archive/archive-writer.ts";
+import { type About, damagedFile, ROWS_FOLDER } from "../archive/format.ts";
 import { checkAnswers, checkNames, recordDatabases } from "../launch/external-databases.ts";
-import { RefusedError } from "../launch/options.ts";
 import { nodesHere } from "../launch/prepare.ts";
+import { RefusedError } from "../runtime/command-errors.ts";
+import { type ClusterFile, readClusterFile, writeClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 import type { ExternalDatabases } from "../runtime/databases.ts";
-import { type ArchiveVisitor, readArchive, verifyArchive } from "./archive-reader.ts";
-import { newFile } from "./archive-writer.ts";
-import { type About, damagedFile, ROWS_FOLDER } from "./format.ts";
 
 type Say = (line: string) => void;
 

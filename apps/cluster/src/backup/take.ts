@@ -4,13 +4,13 @@ import { dirname, join } from "node:path";
 import { DatabaseMoment } from "@redoubt/database/dump";
 import { startPostgres } from "../adapters/postgres/index.ts";
 import { takeLock } from "../adapters/supervisor/process-lock.ts";
-import { type ClusterFile, readClusterFile } from "../launch/cluster-file.ts";
+import { type Content, writeArchive } from "../archive/archive-writer.ts";
+import { ABOUT_FILE, type About, BACKUP_FORMAT, ROWS_FOLDER } from "../archive/format.ts";
 import { lockFolder } from "../launch/folder-lock.ts";
-import { RefusedError } from "../launch/options.ts";
+import { RefusedError } from "../runtime/command-errors.ts";
+import { type ClusterFile, readClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 import { type ClusterDatabase, databasesOf, databaseUrl, externalDatabases } from "../runtime/databases.ts";
-import { type Content, writeArchive } from "./archive-writer.ts";
-import { ABOUT_FILE, type About, BACKUP_FORMAT, ROWS_FOLDER } from "./format.ts";
 import { filesBelow, holdFiles } from "./held-files.ts";
 import { atOneMoment, keepers } from "./one-moment.ts";
 

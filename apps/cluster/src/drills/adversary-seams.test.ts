@@ -1,7 +1,7 @@
 import { leakForeignSecret, type SeededAdversaryFactory, wrongReplyRightState } from "@redoubt/adversary";
 import type { ContractJson } from "@redoubt/application";
 import { describe, expect, test } from "vitest";
-import type { ExecutionServerSeams } from "../components/execution-server.ts";
+import type { ExecutionServerSeams } from "../execution-server/execution-server.ts";
 import { adversarySeams } from "./adversary-seams.ts";
 import { Beginning } from "./beginning.ts";
 

@@ -11,9 +11,9 @@ import {
 } from "@redoubt/adversary";
 import { type ContractJson, operationOf, refusalProblem } from "@redoubt/application";
 import { canonicalJson, type ToExecutionServer, trimOldest } from "@redoubt/shared";
-import { secureRandom } from "../components/component.ts";
-import type { SeamsFactory } from "../components/execution-server.ts";
+import type { SeamsFactory } from "../execution-server/execution-server.ts";
 import { createHasher } from "../runtime/hasher.ts";
+import { secureRandom } from "../server-base/component.ts";
 import type { Beginning } from "./beginning.ts";
 
 /** Objects an intruder keeps of what passed through the process; the oldest are forgotten first. */

@@ -1,7 +1,7 @@
 /** Entry of scene S2: a captured execution server that replies wrongly to one client, at first asking (drills A1, A31). */
 import { aimAt } from "@redoubt/adversary";
-import { runExecutionServer, type SeamsFactory } from "../components/execution-server.ts";
 import { readServerEnvironment } from "../env.ts";
+import { runExecutionServer, type SeamsFactory } from "../execution-server/execution-server.ts";
 import { createHasher } from "../runtime/hasher.ts";
 
 /** The test gives its client this name. */

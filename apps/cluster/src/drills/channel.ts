@@ -1,8 +1,13 @@
 /** The drill's side of what it and the manager say to each other: orders that are answered, and the feed's events. */
 import type { FeedEvent } from "@redoubt/shared";
 import { z } from "zod";
-import { writeWord } from "../manager/drill-ledger.ts";
-import type { DrillAssignment, DrillOrder, FromDrill, ToDrill } from "../manager/drill-orders.ts";
+import { writeWord } from "../configuration-manager/drill-control/drill-ledger.ts";
+import type {
+  DrillAssignment,
+  DrillOrder,
+  FromDrill,
+  ToDrill,
+} from "../configuration-manager/drill-control/drill-orders.ts";
 
 const POLL_MS = 10;
 /** All who wait for something share one status, which the manager is asked for no more often than this. */

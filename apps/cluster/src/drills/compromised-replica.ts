@@ -4,10 +4,10 @@
  * that is going on.
  */
 import { type Adversary, replicaDrill, together } from "@redoubt/adversary";
-import { secureRandom } from "../components/component.ts";
-import { runStateReplica } from "../components/state-replica.ts";
 import { readServerEnvironment } from "../env.ts";
 import { createHasher } from "../runtime/hasher.ts";
+import { secureRandom } from "../server-base/component.ts";
+import { runStateReplica } from "../state-replica/state-replica.ts";
 import { openActs } from "./acts.ts";
 
 const environment = readServerEnvironment();

@@ -1,7 +1,7 @@
 /** The program of compromised.ts: an execution server with one of the adversary's behaviours at its seams. */
 import { executionDrill, type SeededAdversaryFactory } from "@redoubt/adversary";
-import { runExecutionServer } from "../components/execution-server.ts";
 import type { ServerEnvironment } from "../env.ts";
+import { runExecutionServer } from "../execution-server/execution-server.ts";
 import { openActs } from "./acts.ts";
 import { adversarySeams } from "./adversary-seams.ts";
 import { Beginning } from "./beginning.ts";

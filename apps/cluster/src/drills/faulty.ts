@@ -104,12 +104,12 @@ function wrapDisk(): void {
 }
 
 const programs: Readonly<Record<string, () => Promise<(environment: ServerEnvironment) => Promise<void>>>> = {
-  "traffic-regulator": async () => (await import("../components/traffic-regulator.ts")).runTrafficRegulator,
-  "execution-server": async () => (await import("../components/execution-server.ts")).runExecutionServer,
-  "state-replica": async () => (await import("../components/state-replica.ts")).runStateReplica,
-  "state-master": async () => (await import("../components/state-master.ts")).runStateMaster,
+  "traffic-regulator": async () => (await import("../traffic-regulator/traffic-regulator.ts")).runTrafficRegulator,
+  "execution-server": async () => (await import("../execution-server/execution-server.ts")).runExecutionServer,
+  "state-replica": async () => (await import("../state-replica/state-replica.ts")).runStateReplica,
+  "state-master": async () => (await import("../state-master/state-master.ts")).runStateMaster,
   "acceptance-test-server": async () =>
-    (await import("../components/acceptance-test-server.ts")).runAcceptanceTestServer,
+    (await import("../acceptance-test-server/acceptance-test-server.ts")).runAcceptanceTestServer,
 };
 
 const run = await programs[environment.component]?.();

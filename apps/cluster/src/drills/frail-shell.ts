@@ -4,8 +4,8 @@
  * member for what that request may read, without end (drill A20). At SIGUSR2 one that holds no lease floods, too.
  */
 import type { DispatchMessage } from "@redoubt/shared";
-import { runExecutionServer, type SeamsFactory } from "../components/execution-server.ts";
 import { readServerEnvironment } from "../env.ts";
+import { runExecutionServer, type SeamsFactory } from "../execution-server/execution-server.ts";
 
 const FLOOD_EVERY_MS = 10;
 /** Each time, to each member: 20 000 a second, where fifty requests a second make two hundred. */

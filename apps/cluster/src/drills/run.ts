@@ -1,10 +1,10 @@
 /** Process of one run of drills, started by the manager on an audited order. Says what it found over the channel and ends. */
-import type { DrillResult } from "../administration/index.ts";
-import type { DrillAssignment } from "../manager/drill-orders.ts";
+import type { DrillResult } from "../configuration-manager/administration/index.ts";
+import type { DrillAssignment } from "../configuration-manager/drill-control/drill-orders.ts";
 import { DRILLS, type Drill } from "./catalogue.ts";
 import { ManagerChannel } from "./channel.ts";
-import { runDrills } from "./run-drills.ts";
-import { runServiceDrills, SERVICE_DRILLS, servesConduit } from "./run-service-drills.ts";
+import { runDrills } from "./runs/run-drills.ts";
+import { runServiceDrills, SERVICE_DRILLS, servesConduit } from "./runs/run-service-drills.ts";
 import { holdScene, SCENES } from "./scenes.ts";
 
 const REASON_MAX = 1_000;

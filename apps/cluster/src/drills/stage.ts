@@ -1,9 +1,9 @@
 /** What all drills of one run share: the manager's ear, the bystanders, and the rules of who may do what at the same time. */
 import type { DrillServer, DrillStatus, ManagerChannel } from "./channel.ts";
 import { serversOf, until } from "./channel.ts";
-import type { SeenRequest } from "./report.ts";
-import type { DrillTraffic } from "./traffic.ts";
-import { Turns } from "./turns.ts";
+import type { DrillTraffic } from "./load/traffic.ts";
+import { Turns } from "./load/turns.ts";
+import type { SeenRequest } from "./results/report.ts";
 
 export const LEASE_HOLDER = "lease holder";
 

@@ -2,7 +2,7 @@
  * Bad surroundings for the server that has a role. A new process would have lost the role, so processes of faulty.ts are put into
  * place first, and the fault is ordered for the one that has it then. They stay for the next faults.
  */
-import type { DrillResult } from "../administration/index.ts";
+import type { DrillResult } from "../configuration-manager/administration/index.ts";
 import { readActs } from "./acts.ts";
 import { serversOf } from "./channel.ts";
 import { awaitOther, type Choice, choose, HOLDER, isRunning, type RunningServer } from "./choices.ts";

@@ -3,8 +3,8 @@ import { join } from "node:path";
 import fc from "fast-check";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { type TemporaryDirectory, temporaryDirectory } from "../adapters/testing/temporary-directory.ts";
-import type { IsolationArchive } from "../administration/index.ts";
 import { ARCHIVES_MAX, keepAbout, listArchives, makeRoom, surplus } from "./archives.ts";
+import type { IsolationArchive } from "./isolation-archive.ts";
 
 let folder: TemporaryDirectory;
 beforeEach(async () => {

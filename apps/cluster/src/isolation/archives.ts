@@ -7,7 +7,7 @@ import { createReadStream, existsSync, mkdirSync, readdirSync, readFileSync, ren
 import { statfs, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { z } from "zod";
-import type { IsolationArchive } from "../administration/index.ts";
+import type { IsolationArchive } from "./isolation-archive.ts";
 
 export const ARCHIVES_MAX = 10;
 export const ARCHIVES_BYTES_MAX = 5 * 2 ** 30;

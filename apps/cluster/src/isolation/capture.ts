@@ -5,10 +5,10 @@
 import { rmSync } from "node:fs";
 import type { ServerName } from "@redoubt/shared";
 import { processFamily } from "../adapters/supervisor/index.ts";
-import type { IsolationArchive } from "../administration/index.ts";
-import { type ReadContent, writeArchive } from "../backup/archive-writer.ts";
+import { type ReadContent, writeArchive } from "../archive/archive-writer.ts";
 import { archiveFile, hashOf, keepAbout, makeRoom } from "./archives.ts";
 import { type CapturedFiles, capturedFiles } from "./captured-files.ts";
+import type { IsolationArchive } from "./isolation-archive.ts";
 import { memoryImage } from "./memory-image.ts";
 import { processFacts } from "./process-facts.ts";
 import { SecretBlanker, secretsIn } from "./secrets.ts";

@@ -5,7 +5,7 @@
 import { constants, type Dirent, lstatSync, readdirSync, readlinkSync } from "node:fs";
 import { open } from "node:fs/promises";
 import { join } from "node:path";
-import type { ReadContent } from "../backup/archive-writer.ts";
+import type { ReadContent } from "../archive/archive-writer.ts";
 
 const FILES_MAX = 5_000;
 const NAMES_MAX = 20_000;

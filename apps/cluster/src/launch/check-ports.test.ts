@@ -1,7 +1,7 @@
 import { type AddressInfo, createServer, type Server } from "node:net";
 import { afterEach, expect, test } from "vitest";
+import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { checkPorts } from "./check-ports.ts";
-import type { ClusterFile } from "./cluster-file.ts";
 
 let taken: Server | undefined;
 afterEach(() => new Promise<void>((resolve) => (taken ? taken.close(() => resolve()) : resolve())));

@@ -1,10 +1,10 @@
 /** Is every port of a cluster's block free? Whoever has one is named. */
 import { existsSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { createServer } from "node:net";
+import { RefusedError } from "../runtime/command-errors.ts";
+import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";
+import { doorAddresses } from "../runtime/configuration/listener-settings.ts";
 import { PORT_BLOCK, portsOf } from "../runtime/ports.ts";
-import type { ClusterFile } from "./cluster-file.ts";
-import { doorAddresses } from "./door.ts";
-import { RefusedError } from "./options.ts";
 
 /** Offsets in the block. */
 const SERVERS_FROM = 10;

@@ -2,7 +2,7 @@
  * The format of everything a data folder stores (the table in docs/OPERATIONS.md), recorded in cluster.json. An older one is
  * opened, whole, and written on in this version's format.
  */
-import { RefusedError } from "./options.ts";
+import { RefusedError } from "../runtime/command-errors.ts";
 
 /** What each format after the first brought, as a sentence for who starts an older folder. Migrations of databases are named by their folders. */
 const CHANGES = [

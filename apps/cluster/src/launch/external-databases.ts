@@ -5,10 +5,10 @@
 import { mkdirSync } from "node:fs";
 import { examineDatabase, placeOf } from "@redoubt/database/examine";
 import { z } from "zod";
+import { RefusedError, UsageError } from "../runtime/command-errors.ts";
+import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 import { databasesOf, type ExternalDatabases, externalDatabases } from "../runtime/databases.ts";
-import type { ClusterFile } from "./cluster-file.ts";
-import { RefusedError, UsageError } from "./options.ts";
 import { writeSecret } from "./prepare.ts";
 
 const urlSchema = z.url({ protocol: /^postgres(ql)?$/ });

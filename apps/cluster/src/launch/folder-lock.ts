@@ -7,8 +7,8 @@ import { join } from "node:path";
 import { shellWord } from "@redoubt/shared";
 import { isSameProcess } from "../adapters/supervisor/index.ts";
 import { type LockHolder, takeLock } from "../adapters/supervisor/process-lock.ts";
+import { RefusedError, UsageError } from "../runtime/command-errors.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
-import { RefusedError, UsageError } from "./options.ts";
 
 type Purpose = "up" | "down" | "backup";
 /** What the holder of the lock does, and was doing. */

@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
-import { checkOptions, firstStart, UsageError } from "./options.ts";
+import { UsageError } from "../runtime/command-errors.ts";
+import { checkOptions, firstStart } from "./options.ts";
 
 const given = (settings: Record<string, string>) => ({
   data: "/data",

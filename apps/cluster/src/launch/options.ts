@@ -5,8 +5,9 @@
 
 import { SERVER_COMPONENTS, type ServerComponent } from "@redoubt/shared";
 import { z } from "zod";
+import { UsageError } from "../runtime/command-errors.ts";
+import { doorOptionsSchema } from "../runtime/configuration/listener-file.ts";
 import { serversMax } from "../runtime/ports.ts";
-import { doorOptionsSchema } from "./door-file.ts";
 
 /** Settings that a cluster may be started with: of its state replicas, its acceptance test servers (basic) and its masters. */
 const SETTINGS = [
@@ -87,11 +88,6 @@ const DEFAULT_DEGREES = {
 } as const;
 const PORT_BASE = 7400;
 const NODES = 5;
-
-/** Something in the command is wrong, whatever the state of the machine. */
-export class UsageError extends Error {}
-/** The command is right, but cannot be done as things are. */
-export class RefusedError extends Error {}
 
 const checked = <Value>(parsed: z.ZodSafeParseResult<Value>): Value => {
   if (parsed.success) return parsed.data;

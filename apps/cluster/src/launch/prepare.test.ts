@@ -3,10 +3,11 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { openCertificateAuthority } from "../adapters/certificates/certificate-authority.ts";
 import { type TemporaryDirectory, temporaryDirectory } from "../adapters/testing/temporary-directory.ts";
-import { readMembership } from "../node/membership-file.ts";
+import { RefusedError } from "../runtime/command-errors.ts";
+import { readClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
-import { readClusterFile } from "./cluster-file.ts";
-import { checkOptions, RefusedError } from "./options.ts";
+import { readMembership } from "../runtime/membership-file.ts";
+import { checkOptions } from "./options.ts";
 import { prepareCluster } from "./prepare.ts";
 
 const bank = join(import.meta.dirname, "../../../../examples/bank");

@@ -28,14 +28,15 @@ import {
 } from "../adapters/certificates/certificate-authority.ts";
 import { generateEvidenceKeyPair } from "../adapters/certificates/index.ts";
 import { bundleApplication, bundleProblemText } from "../applications/bundle-application.ts";
-import { certifyHere } from "../node/identity-files.ts";
-import { signMembership, writeMembership } from "../node/membership-file.ts";
+import { RefusedError, UsageError } from "../runtime/command-errors.ts";
+import { type ClusterFile, readClusterFile, writeClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
+import { certifyHere } from "../runtime/identity-files.ts";
+import { signMembership, writeMembership } from "../runtime/membership-file.ts";
 import { portsOf } from "../runtime/ports.ts";
-import { type ClusterFile, readClusterFile, writeClusterFile } from "./cluster-file.ts";
 import { DATA_FORMAT } from "./data-format.ts";
-import { doorOf } from "./door.ts";
-import { firstStart, type LaunchOptions, RefusedError, UsageError } from "./options.ts";
+import { doorOf } from "./listener-options.ts";
+import { firstStart, type LaunchOptions } from "./options.ts";
 import { startAgain } from "./recorded.ts";
 
 export const MEMBERSHIP_KEY = "membership-key.pem";

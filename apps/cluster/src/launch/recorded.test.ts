@@ -2,9 +2,10 @@ import { mkdirSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { type TemporaryDirectory, temporaryDirectory } from "../adapters/testing/temporary-directory.ts";
+import { UsageError } from "../runtime/command-errors.ts";
+import { type ClusterFile, readClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
-import { type ClusterFile, readClusterFile } from "./cluster-file.ts";
-import { checkOptions, UsageError } from "./options.ts";
+import { checkOptions } from "./options.ts";
 import { prepareCluster } from "./prepare.ts";
 
 const bank = join(import.meta.dirname, "../../../../examples/bank");
@@ -67,7 +68,7 @@ describe("a later start of a data folder", () => {
   test("follows the degree that was ordered since, and names it", async () => {
     const manager = dataLayout(scratch.path).serverFolder("node-1", "configuration-manager-1");
     mkdirSync(manager, { recursive: true });
-    const { MemoryFile } = await import("../manager/memory.ts");
+    const { MemoryFile } = await import("../configuration-manager/storage/memory.ts");
     const memory = new MemoryFile(manager);
     memory.value.wanted = { "execution-server": 7 };
     memory.write();

@@ -10,11 +10,12 @@ import type { ContractJson } from "@redoubt/application";
 import { shellWord } from "@redoubt/shared";
 import { bundleApplication, bundleProblemText } from "../applications/bundle-application.ts";
 import { type ApplicationManifest, loadApplication, readManifest } from "../applications/load-application.ts";
-import { lastOrders } from "../manager/memory.ts";
+import { lastOrders } from "../configuration-manager/storage/memory.ts";
+import { UsageError } from "../runtime/command-errors.ts";
+import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
-import type { ClusterFile } from "./cluster-file.ts";
 import { DATA_FORMAT } from "./data-format.ts";
-import { type LaunchOptions, UsageError } from "./options.ts";
+import type { LaunchOptions } from "./options.ts";
 
 const MADE_WITH = "which this data folder was made with";
 

@@ -12,14 +12,15 @@ import {
   readProcessRecord,
   stop,
 } from "../adapters/supervisor/index.ts";
-import type { ServerAge } from "../administration/data/cluster.ts";
+import type { ServerAge } from "../configuration-manager/administration/data/cluster.ts";
+import { agentStart } from "../node-agent/agent-start.ts";
+import { RefusedError } from "../runtime/command-errors.ts";
+import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 import { recordBuild } from "./build.ts";
-import type { ClusterFile } from "./cluster-file.ts";
-import { RefusedError } from "./options.ts";
-import { patienceUsed, processorPressure, stillAt, TELL_PERIOD_MS } from "./patience.ts";
 import { RunningCluster } from "./running-cluster.ts";
-import { agentStart, sayEnding } from "./start.ts";
+import { sayEnding } from "./start.ts";
+import { patienceUsed, processorPressure, stillAt, TELL_PERIOD_MS } from "./timeouts.ts";
 
 const LOOK_MS = 250;
 const GRACE_MS = 15_000;

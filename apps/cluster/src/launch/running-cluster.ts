@@ -1,9 +1,9 @@
 /** What the launcher asks the configuration manager of a cluster that runs. */
 import { readFileSync } from "node:fs";
-import type { ServerAge } from "../administration/data/cluster.ts";
+import type { ServerAge } from "../configuration-manager/administration/data/cluster.ts";
+import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 import { portsOf } from "../runtime/ports.ts";
-import type { ClusterFile } from "./cluster-file.ts";
 
 const ANSWER_LIMIT_MS = 10_000;
 

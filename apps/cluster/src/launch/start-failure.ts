@@ -4,8 +4,8 @@
  */
 import { closeSync, existsSync, fstatSync, openSync, readdirSync, readSync, statfsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
+import { RefusedError } from "../runtime/command-errors.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
-import { RefusedError } from "./options.ts";
 
 /** Below this, databases and journals cannot grow any more. */
 const ROOM_BYTES_MIN = 16 * 1024 * 1024;

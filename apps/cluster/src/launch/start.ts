@@ -1,24 +1,21 @@
 /** Starting and stopping a cluster on this machine: leftovers ended, agents started, readiness awaited. */
 
 import { existsSync, rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
 import {
   endLeftovers,
   isAlive,
   listProcessRecords,
   type ProcessRecord,
-  type ProcessStart,
   ProcessSupervisor,
   stop,
 } from "../adapters/supervisor/index.ts";
-import { inheritedEnvironment, type ServerEnvironment, writeServerEnvironment } from "../env.ts";
-import { dataLayout, SERVER_ENTRY } from "../runtime/data-layout.ts";
+import { agentStart } from "../node-agent/agent-start.ts";
+import { RefusedError } from "../runtime/command-errors.ts";
+import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";
+import { dataLayout } from "../runtime/data-layout.ts";
 import { portsOf } from "../runtime/ports.ts";
-import { engineFlags } from "../start/engine.ts";
 import { recordBuild } from "./build.ts";
-import type { ClusterFile } from "./cluster-file.ts";
-import { RefusedError } from "./options.ts";
-import { patienceUsed, processorPressure, stillAt, TELL_PERIOD_MS } from "./patience.ts";
+import { patienceUsed, processorPressure, stillAt, TELL_PERIOD_MS } from "./timeouts.ts";
 
 const isAgent = (record: ProcessRecord): boolean => /^node-\d+$/.test(record.name);
 
@@ -41,35 +38,6 @@ export async function endDeadCluster(data: string, say: (line: string) => void):
       `these processes of the cluster before do not end: ${surviving.map(({ name, pid }) => `${name} (pid ${pid})`).join(", ")}`,
     );
   }
-}
-
-/** How the agent of a node is started, by the launcher or by the manager that restarts it. */
-export function agentStart(
-  data: string,
-  cluster: ClusterFile,
-  node: ClusterFile["nodes"][number],
-  logLevel: ServerEnvironment["logLevel"],
-): ProcessStart {
-  return {
-    name: node.name,
-    command: process.execPath,
-    arguments: [...engineFlags("node-agent"), join(import.meta.dirname, "..", SERVER_ENTRY), "node-agent"],
-    environment: {
-      ...inheritedEnvironment(),
-      ...writeServerEnvironment({
-        component: "node-agent",
-        server: node.name,
-        cluster: cluster.name,
-        node: node.name,
-        address: node.address,
-        port: node.port,
-        data,
-        incarnation: String(cluster.startedAt),
-        settings: {},
-        logLevel,
-      }),
-    },
-  };
 }
 
 /** Starts the node agents detached; they start everything else. */

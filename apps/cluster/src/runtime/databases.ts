@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { SchemaName } from "@redoubt/database/migrate";
-import type { ClusterFile } from "../launch/cluster-file.ts";
+import type { ClusterFile } from "./configuration/cluster-file.ts";
 import { dataLayout } from "./data-layout.ts";
 import { portsOf } from "./ports.ts";
 

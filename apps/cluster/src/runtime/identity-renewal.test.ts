@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { createCertificateAuthority } from "../adapters/certificates/certificate-authority.ts";
 import { temporaryDirectory } from "../adapters/testing/temporary-directory.ts";
-import { certifyHere } from "../node/identity-files.ts";
+import { certifyHere } from "./identity-files.ts";
 import { identityAge } from "./identity-renewal.ts";
 
 const HOUR_MS = 3_600_000;

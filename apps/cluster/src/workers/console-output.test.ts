@@ -1,7 +1,7 @@
 /** What an author sees of a handler in a real, confined worker: its console output and the source lines of its errors. */
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { createLogger } from "../adapters/logging/index.ts";
-import { ApplicationOutput } from "../components/application-output.ts";
+import { ApplicationOutput } from "../execution-server/application-output.ts";
 import { OUTPUT_LENGTH_MAX, OUTPUTS_PER_SECOND_MAX, OutputBudget } from "./console-output.ts";
 import type { WorkerOutput } from "./execution-frames.ts";
 import { createExecutionPool, type ExecutionPool } from "./execution-pool.ts";

@@ -7,6 +7,7 @@
  */
 import { spawnSync } from "node:child_process";
 import { existsSync, realpathSync } from "node:fs";
+import { nodePermissionFlags } from "../runtime/permission-flags.ts";
 import { codeRangeBytes } from "./code-range.ts";
 import { type ControlGroup, delegatedGroup, makeControlGroup, removeLeftovers } from "./control-groups.ts";
 import { isFilteredArchitecture, workerFilter } from "./seccomp/filter.ts";
@@ -271,13 +272,6 @@ function nodeArguments(script: SandboxedScript): string[] {
     script.script,
     ...script.arguments,
   ];
-}
-
-/** Flags by which Node lets a script read one folder and nothing else: no other file, no child process; threads if told. */
-export function nodePermissionFlags(directory: string, threads = false): string[] {
-  const major = Number(process.versions.node.split(".")[0]);
-  const permission = major >= 23 ? "--permission" : "--experimental-permission";
-  return [permission, `--allow-fs-read=${directory}/*`, ...(threads ? ["--allow-worker"] : []), "--no-warnings"];
 }
 
 function works({ outer, input }: Wrapping, limits: readonly string[] = []): boolean {

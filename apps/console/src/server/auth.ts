@@ -22,7 +22,7 @@ import { accessControl, people } from "./roles";
 import { withCookiesFor } from "./secure-cookies";
 import { singleSignOn } from "./single-sign-on";
 
-/** Fixed in both ends: apps/cluster/src/administration/authentication.ts demands the same. */
+/** Fixed in both ends: apps/cluster/src/configuration-manager/administration/authentication.ts demands the same. */
 const tokenIssuer = "redoubt-console";
 const tokenAudience = "redoubt-administration";
 const sessionSeconds = 12 * 60 * 60;

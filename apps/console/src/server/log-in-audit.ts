@@ -1,6 +1,6 @@
 /**
  * Has the audit log know who logged in, who was refused and why, and what people changed about their own log-in. The manager takes it
- * from the log-in database (apps/cluster/src/manager/log-in-audit.ts). What was typed is never in it: people type passwords anywhere.
+ * from the log-in database (apps/cluster/src/configuration-manager/access/log-in-audit.ts). What was typed is never in it: people type passwords anywhere.
  */
 import { getIP } from "@better-auth/core/utils/ip";
 import type { LogInEvents } from "@redoubt/database/auth";

@@ -3,15 +3,16 @@
  * against it is told at once, by operation or object and field. It compares contracts, which are data; whether the new
  * acceptance tests are right is for the trial to show.
  */
-import { compareUsers } from "../users/compare-users.ts";
+
 import { isOutboxOperation } from "@redoubt/shared";
 import { compareIndexes, isAllLinked } from "../data/compare-data.ts";
 import { compareEffects } from "../effects/compare-effects.ts";
 import { isOutboxType } from "../effects/outbox.ts";
+import { compareUsers } from "../users/compare-users.ts";
 import type { ContractProblem } from "./compile-contract.ts";
 import type { ContractJson, ObjectContract, OperationContract } from "./contract-json.ts";
 import { compareHttp, compareRoutes } from "./http-compatibility.ts";
-import { fieldsLost, isSameSchema, narrowings, readableBy } from "./schema-inclusion.ts";
+import { fieldsLost, isSameSchema, narrowings, readableBy } from "./schema/schema-inclusion.ts";
 
 export interface ContractComparison {
   /** Empty: the new version may be deployed. */

@@ -15,7 +15,6 @@ import { problemSentence } from "../rules/expected.ts";
 import { compileUsers } from "../users/compile-users.ts";
 import { correlationOf } from "./access.ts";
 import { compileHttp } from "./compile-http.ts";
-import { compileSchema } from "./compile-schema.ts";
 import type {
   AccessTemplate,
   ContractJson,
@@ -27,7 +26,8 @@ import type {
 import { objectContractOf } from "./contract-json.ts";
 import type { AccessDefinition, ContractDefinition, ObjectDefinition, OperationDefinition } from "./define-contract.ts";
 import { checkShape } from "./definition-shape.ts";
-import { isKeySchema, schemaAt } from "./schema-path.ts";
+import { compileSchema } from "./schema/compile-schema.ts";
+import { isKeySchema, schemaAt } from "./schema/schema-path.ts";
 import type { PathStep } from "./template.ts";
 import { parseTemplate } from "./template.ts";
 import { reportUnsatisfiable } from "./unsatisfiable.ts";

@@ -14,7 +14,7 @@ import {
   pathShape,
   routeFields,
 } from "./http-contract.ts";
-import { mapSchemas } from "./schema-walk.ts";
+import { mapSchemas } from "./schema/schema-walk.ts";
 
 type Report = (field: string, message: string) => void;
 

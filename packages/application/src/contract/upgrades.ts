@@ -8,7 +8,7 @@
 import type { ContractProblem } from "./compile-contract.ts";
 import type { ContractJson } from "./contract-json.ts";
 import { objectContractOf } from "./contract-json.ts";
-import { projected } from "./schema-inclusion.ts";
+import { projected } from "./schema/schema-inclusion.ts";
 
 /** By object type and target version: the value in the version before → the value in this one. Pure and synchronous. */
 export type Upgrades = Readonly<Record<string, Readonly<Record<number, (value: never) => unknown>>>>;

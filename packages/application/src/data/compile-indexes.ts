@@ -7,7 +7,7 @@ import type {
   ObjectContract,
 } from "../contract/contract-json.ts";
 import type { ObjectDefinition } from "../contract/define-contract.ts";
-import { fieldAt, isScalarSchema, itemsOf } from "../contract/schema-path.ts";
+import { fieldAt, isScalarSchema, itemsOf } from "../contract/schema/schema-path.ts";
 import { orderPath } from "./index-entries.ts";
 import { deriveIndexWrites } from "./index-writes.ts";
 import { isReserved } from "./names.ts";

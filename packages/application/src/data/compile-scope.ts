@@ -5,7 +5,7 @@
 import { fail, LIMITS, ok, type Result } from "@redoubt/shared";
 import type { AccessTemplate, JsonSchema, ObjectContract } from "../contract/contract-json.ts";
 import type { AccessDefinition, OperationDefinition } from "../contract/define-contract.ts";
-import { fieldAt, isKeySchema, isScalarSchema, itemsOf, typeNameOf } from "../contract/schema-path.ts";
+import { fieldAt, isKeySchema, isScalarSchema, itemsOf, typeNameOf } from "../contract/schema/schema-path.ts";
 import { type PathStep, parseTemplate } from "../contract/template.ts";
 import { objectField } from "./compile-indexes.ts";
 import { typeOfObject } from "./names.ts";

@@ -1,6 +1,6 @@
 /** What a later version may change about effects while the outbox still holds some of the earlier one. */
 import type { ContractJson } from "../contract/contract-json.ts";
-import { narrowings } from "../contract/schema-inclusion.ts";
+import { narrowings } from "../contract/schema/schema-inclusion.ts";
 
 type Report = (where: string, field: string, message: string) => void;
 

@@ -1,10 +1,10 @@
 /** Checks and compiles the `effects` of a contract and of its operations. */
 import { z } from "zod";
-import { compileSchema } from "../contract/compile-schema.ts";
 import type { OperationContract } from "../contract/contract-json.ts";
 import type { ContractDefinition, OperationDefinition } from "../contract/define-contract.ts";
 import { checkShape } from "../contract/definition-shape.ts";
 import { nearestName } from "../contract/nearest.ts";
+import { compileSchema } from "../contract/schema/compile-schema.ts";
 import { isReserved } from "../data/names.ts";
 import { hasSecrets } from "../users/secret.ts";
 import { EFFECT_LIMITS, type EffectAllowances, type EffectContract, type EffectDefinition } from "./effect-contract.ts";

@@ -1,7 +1,7 @@
 /** Compiles and checks what a contract says about end users: `users`, each operation's `account`, and `secret()` fields. */
 import type { ContractJson, JsonSchema, OperationContract } from "../contract/contract-json.ts";
 import type { ContractDefinition } from "../contract/define-contract.ts";
-import { schemaAt } from "../contract/schema-path.ts";
+import { schemaAt } from "../contract/schema/schema-path.ts";
 import { findSecrets, hasSecrets } from "./secret.ts";
 import type { AccountContract } from "./types.ts";
 

@@ -10,10 +10,10 @@ import { join } from "node:path";
 import { archiveFileName, decodeArchiveTable, encodeArchive, expandBlock } from "./archive-format.ts";
 import { type JournalDisk, readFully } from "./disk.ts";
 import { publishFile } from "./publish-file.ts";
-import type { SegmentCatalogue, SegmentEntry } from "./segment-catalogue.ts";
-import { SEGMENT_HEADER_BYTES, segmentFileName } from "./segment-format.ts";
-import { JournalDamagedError, loadSegmentFile } from "./segment-load.ts";
-import { scanRecords } from "./segment-scan.ts";
+import type { SegmentCatalogue, SegmentEntry } from "./segments/segment-catalogue.ts";
+import { SEGMENT_HEADER_BYTES, segmentFileName } from "./segments/segment-format.ts";
+import { JournalDamagedError, loadSegmentFile } from "./segments/segment-load.ts";
+import { scanRecords } from "./segments/segment-scan.ts";
 
 export interface RetentionOptions {
   /** Closed segments that stay as they are; Infinity: all. */

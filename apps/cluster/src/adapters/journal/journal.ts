@@ -25,11 +25,11 @@ import { type JournalDisk, realDisk } from "./disk.ts";
 import { checkedSegmentBytes, type JournalOptions, type JournalStatistics } from "./options.ts";
 import { RecordReader } from "./record-reader.ts";
 import { type OpenSegment, readRecordsFrom, recoverJournal } from "./recovery.ts";
-import type { SegmentCatalogue } from "./segment-catalogue.ts";
-import { SegmentFiles } from "./segment-files.ts";
-import type { SegmentClosing } from "./segment-scan.ts";
+import type { SegmentCatalogue } from "./segments/segment-catalogue.ts";
+import { SegmentFiles } from "./segments/segment-files.ts";
+import type { SegmentClosing } from "./segments/segment-scan.ts";
+import type { JournalExtent } from "./segments/stretch-reader.ts";
 import { type AppendCallback, type Durability, Staging } from "./staging.ts";
-import type { JournalExtent } from "./stretch-reader.ts";
 import { Upkeep } from "./upkeep.ts";
 import { JournalWriter } from "./writer.ts";
 

@@ -2,7 +2,7 @@
  * What the owner of a journal may choose, and what the journal counts.
  */
 import type { JournalDisk } from "./disk.ts";
-import { LARGEST_SEGMENT_BYTES, SMALLEST_SEGMENT_BYTES } from "./segment-format.ts";
+import { LARGEST_SEGMENT_BYTES, SMALLEST_SEGMENT_BYTES } from "./segments/segment-format.ts";
 
 export const DEFAULT_SEGMENT_BYTES = 8 * 1024 * 1024;
 export const DEFAULT_PENDING_BYTES_MAX = 256 * 1024 * 1024;

@@ -14,7 +14,7 @@ import {
 } from "./archive-format.ts";
 import { type JournalDisk, readFully } from "./disk.ts";
 import { LeastRecentlyUsed } from "./lru.ts";
-import type { SegmentCatalogue, SegmentEntry } from "./segment-catalogue.ts";
+import type { SegmentCatalogue, SegmentEntry } from "./segments/segment-catalogue.ts";
 import {
   decodeRecord,
   RECORD_HEADER_BYTES,
@@ -22,10 +22,10 @@ import {
   type SegmentHeader,
   storedChain,
   storedIndex,
-} from "./segment-format.ts";
-import { fileNameOf, JournalDamagedError, loadSegment } from "./segment-load.ts";
-import { scanRecords } from "./segment-scan.ts";
-import { SparseOffsets } from "./sparse-offsets.ts";
+} from "./segments/segment-format.ts";
+import { fileNameOf, JournalDamagedError, loadSegment } from "./segments/segment-load.ts";
+import { scanRecords } from "./segments/segment-scan.ts";
+import { SparseOffsets } from "./segments/sparse-offsets.ts";
 
 const OPEN_FILES_MAX = 128;
 /** Some 4 KiB each. */

@@ -12,7 +12,7 @@ import { basename, join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { type TemporaryDirectory, temporaryDirectory } from "../testing/temporary-directory.ts";
 import { JournalDamagedError, locateRecord, openJournal, type RecordLocation, readJournalDirectory } from "./index.ts";
-import { RECORD_HEADER_BYTES, segmentFileName } from "./segment-format.ts";
+import { RECORD_HEADER_BYTES, segmentFileName } from "./segments/segment-format.ts";
 
 const SEGMENT_BYTES = 8_192;
 const RECORD_BYTES = RECORD_HEADER_BYTES + 104;

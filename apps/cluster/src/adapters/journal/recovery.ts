@@ -9,8 +9,8 @@ import { randomBytes, randomInt } from "node:crypto";
 import { existsSync, readdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { type JournalDisk, realDisk, writeFully } from "./disk.ts";
-import { mendHeaders } from "./mend-headers.ts";
-import { SegmentCatalogue } from "./segment-catalogue.ts";
+import { mendHeaders } from "./segments/repair-headers.ts";
+import { SegmentCatalogue } from "./segments/segment-catalogue.ts";
 import {
   CHAIN_BYTES,
   encodeSegmentHeader,
@@ -18,10 +18,10 @@ import {
   SEGMENT_HEADER_BYTES,
   type SegmentHeader,
   segmentFileName,
-} from "./segment-format.ts";
-import { JournalDamagedError, loadSegment, loadSegmentFile, readCatalogue } from "./segment-load.ts";
-import { type SegmentEnd, scanRecords } from "./segment-scan.ts";
-import { SparseOffsets } from "./sparse-offsets.ts";
+} from "./segments/segment-format.ts";
+import { JournalDamagedError, loadSegment, loadSegmentFile, readCatalogue } from "./segments/segment-load.ts";
+import { type SegmentEnd, scanRecords } from "./segments/segment-scan.ts";
+import { SparseOffsets } from "./segments/sparse-offsets.ts";
 
 const ZERO_BLOCK = Buffer.alloc(1_048_576);
 const PREPARED_FILE_NAME = "prepared.tmp";

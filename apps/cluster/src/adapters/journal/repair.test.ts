@@ -11,7 +11,7 @@ import {
   RECORD_HEADER_BYTES,
   segmentFileName,
   storedChain,
-} from "./segment-format.ts";
+} from "./segments/segment-format.ts";
 
 const SEGMENT_BYTES = 65_536;
 const COUNT = 600;

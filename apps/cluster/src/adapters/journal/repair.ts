@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { encodeArchive } from "./archive-format.ts";
 import { type JournalDisk, writeFully } from "./disk.ts";
 import { publishFile } from "./publish-file.ts";
-import type { SegmentKind } from "./segment-catalogue.ts";
+import type { SegmentKind } from "./segments/segment-catalogue.ts";
 import {
   decodeRecord,
   encodeRecord,
@@ -19,9 +19,9 @@ import {
   SEGMENT_HEADER_BYTES,
   type SegmentHeader,
   storedChain,
-} from "./segment-format.ts";
-import { fileNameOf, loadSegmentFile } from "./segment-load.ts";
-import { type ScannedRecord, type SegmentClosing, scanRecords } from "./segment-scan.ts";
+} from "./segments/segment-format.ts";
+import { fileNameOf, loadSegmentFile } from "./segments/segment-load.ts";
+import { type ScannedRecord, type SegmentClosing, scanRecords } from "./segments/segment-scan.ts";
 
 const PENDING_BYTES_MAX = 16 * 1024 * 1024;
 

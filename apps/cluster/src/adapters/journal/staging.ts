@@ -5,8 +5,8 @@
  * writing a batch is one call for each block. Blocks are reused; a batch that crosses into a new segment says so.
  */
 import { newSalt } from "./recovery.ts";
-import { encodeRecord, recordBytes, SEGMENT_HEADER_BYTES, type SegmentHeader } from "./segment-format.ts";
-import { SparseOffsets } from "./sparse-offsets.ts";
+import { encodeRecord, recordBytes, SEGMENT_HEADER_BYTES, type SegmentHeader } from "./segments/segment-format.ts";
+import { SparseOffsets } from "./segments/sparse-offsets.ts";
 
 /** What must have happened to a record before its callback runs: `written` survives the process, `synced` the machine. */
 export type Durability = "written" | "synced";

@@ -7,9 +7,9 @@ import { archiveSegment, findDue, type RetentionOptions } from "./archiver.ts";
 import type { JournalDisk } from "./disk.ts";
 import type { RecordReader } from "./record-reader.ts";
 import { RepairCandidates, repairRecord } from "./repair.ts";
-import type { SegmentCatalogue } from "./segment-catalogue.ts";
-import { fileNameOf, JournalDamagedError } from "./segment-load.ts";
-import type { SegmentClosing } from "./segment-scan.ts";
+import type { SegmentCatalogue } from "./segments/segment-catalogue.ts";
+import { fileNameOf, JournalDamagedError } from "./segments/segment-load.ts";
+import type { SegmentClosing } from "./segments/segment-scan.ts";
 
 export interface UpkeepParts {
   readonly disk: JournalDisk;

@@ -8,8 +8,8 @@ import {
   type JournalOptions,
 } from "./options.ts";
 import type { OpenSegment } from "./recovery.ts";
-import { isShortage, type SegmentFiles } from "./segment-files.ts";
-import { CHAIN_BYTES, RECORD_HEADER_BYTES, SEGMENT_HEADER_BYTES } from "./segment-format.ts";
+import { isShortage, type SegmentFiles } from "./segments/segment-files.ts";
+import { CHAIN_BYTES, RECORD_HEADER_BYTES, SEGMENT_HEADER_BYTES } from "./segments/segment-format.ts";
 import { type AppendCallback, type Batch, type Durability, runCallbacks, type Staging } from "./staging.ts";
 
 export type WriterOptions = Omit<JournalOptions, "disk"> & { readonly segmentBytes: number };

@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { SMTPServer, type SMTPServerOptions } from "smtp-server";
 import { afterEach, describe, expect, test } from "vitest";
-import { writeCertificate } from "../../client-api/certificate.test-support.ts";
+import { writeCertificate } from "../../traffic-regulator/http/certificate.test-support.ts";
 import { hasExim, startExim } from "../testing/debian-exim.ts";
 import { waitUntil } from "../testing/wait.ts";
 import { mailboxSchema } from "./mail-address.ts";

@@ -5,8 +5,8 @@
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { componentOf } from "@redoubt/shared";
-import { layDownKeys } from "../../node/identity-files.ts";
 import { dataLayout, TLS_FILES } from "../../runtime/data-layout.ts";
+import { layDownKeys } from "../../runtime/identity-files.ts";
 import { openCertificateAuthority } from "../certificates/certificate-authority.ts";
 import { generateLinkKeyPair } from "../certificates/index.ts";
 

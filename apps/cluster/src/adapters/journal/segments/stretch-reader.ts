@@ -1,0 +1,91 @@
+/**
+ * Reads a journal from outside the thread that writes it: a whole segment with one read, all its records checked (checksum and
+ * hash chain) and handed over together. Changes nothing.
+ */
+import { join } from "node:path";
+import type { JournalDisk } from "../disk.ts";
+import { SegmentCatalogue, type SegmentEntry } from "./segment-catalogue.ts";
+import { fileNameOf, JournalDamagedError, type LoadedSegment, loadSegmentBytes } from "./segment-load.ts";
+import { type SegmentClosing, scanRecords } from "./segment-scan.ts";
+
+/** What the writer knows of its journal at one moment; plain data, so that it can be given to another thread. */
+export interface JournalExtent {
+  readonly directory: string;
+  readonly segments: readonly SegmentEntry[];
+  /** So many records are written; what is behind them is none of the reader's business. */
+  readonly records: number;
+  /** The chain value after the last of them. */
+  readonly chain: Uint8Array;
+}
+
+export interface JournalStretch {
+  readonly first: number;
+  /** The number behind the last record. */
+  readonly next: number;
+  readonly bytes: number;
+  /** In order; undefined: damaged. Views into the segment's memory. */
+  readonly payloads: readonly (Buffer | undefined)[];
+}
+
+export class StretchReader {
+  readonly #disk: JournalDisk;
+  readonly #extent: JournalExtent;
+  readonly #catalogue: SegmentCatalogue;
+
+  constructor(disk: JournalDisk, extent: JournalExtent) {
+    this.#disk = disk;
+    this.#extent = extent;
+    this.#catalogue = new SegmentCatalogue(extent.segments);
+  }
+
+  /** Of the journal, to the end of its last segment. */
+  get bytes(): number {
+    return this.#extent.segments.reduce((sum, { header }) => sum + header.segmentBytes, 0);
+  }
+
+  /**
+   * The records from this one on that lie in its segment. A segment that cannot be read at all consists of damaged ones.
+   * Throws RangeError for a record that is not there.
+   */
+  async read(first: number): Promise<JournalStretch> {
+    const entry = this.#catalogue.find(first);
+    if (entry === undefined || first >= this.#extent.records)
+      throw new RangeError(`the journal has no record ${first}`);
+    const { firstRecord } = entry.header;
+    const closing = this.#closingOf(entry);
+    const payloads: (Buffer | undefined)[] = [];
+    let bytes = 0;
+    const loaded = await this.#load(entry);
+    if (loaded) {
+      for (const { index, payload } of scanRecords(loaded.bytes, entry.header, closing)) {
+        if (firstRecord + index < first) continue;
+        payloads.push(payload);
+        bytes += payload?.length ?? 0;
+      }
+    } else payloads.length = firstRecord + closing.records - first;
+    return { first, next: first + payloads.length, bytes, payloads };
+  }
+
+  #closingOf(entry: SegmentEntry): SegmentClosing {
+    const { records, chain } = this.#extent;
+    const { firstRecord } = entry.header;
+    const closing = this.#catalogue.closingOf(entry);
+    // The next segment may be there before the last records of this one are.
+    return closing && firstRecord + closing.records <= records ? closing : { records: records - firstRecord, chain };
+  }
+
+  async #load({ header, kind }: SegmentEntry): Promise<LoadedSegment | undefined> {
+    // It may have been compressed since.
+    for (const form of kind === "archive" ? (["archive"] as const) : (["segment", "archive"] as const)) {
+      const path = join(this.#extent.directory, fileNameOf({ segmentNumber: header.segmentNumber, kind: form }));
+      try {
+        const descriptor = await this.#disk.open(path, "r");
+        return await loadSegmentBytes(this.#disk, descriptor, header, form).finally(() => this.#disk.close(descriptor));
+      } catch (error) {
+        const isMissing = (error as NodeJS.ErrnoException).code === "ENOENT";
+        if (!isMissing && !(error instanceof JournalDamagedError)) throw error;
+      }
+    }
+    return undefined;
+  }
+}

@@ -1,0 +1,54 @@
+/** Cross-origin resource sharing as the Fetch standard defines it: preflights, and the headers of every other answer. Pure. */
+import type { CorsContract } from "@redoubt/application";
+import { type Answer, httpProblemResponse } from "../../adapters/http/http-problems.ts";
+import type { RequestFields } from "../../adapters/http/request-fields.ts";
+
+const EXPOSED =
+  "access-control-expose-headers: Redoubt-Request-Id, Idempotent-Replayed, Retry-After, Location, Allow, WWW-Authenticate\r\n";
+const VARY = "vary: Origin\r\n";
+/** The longest time that Chromium honours. */
+const PREFLIGHT_SECONDS = 7_200;
+const HEADER_NAME = /^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/;
+
+export class Cors {
+  /** Header lines by origin. */
+  readonly #allowed: ReadonlyMap<string, string>;
+  readonly #forAll: string | undefined;
+
+  constructor({ origins, credentials }: CorsContract) {
+    const more = `${credentials ? "access-control-allow-credentials: true\r\n" : ""}${EXPOSED}`;
+    const linesFor = (origin: string): string => `access-control-allow-origin: ${origin}\r\n${more}`;
+    this.#forAll = origins.includes("*") ? linesFor("*") : undefined;
+    this.#allowed = new Map(origins.map((origin) => [origin, linesFor(origin) + VARY]));
+  }
+
+  /** Header lines for any answer to a request from this origin. */
+  headerLines(origin: string | undefined): string {
+    return this.#forAll ?? this.#allowed.get(origin ?? "") ?? VARY;
+  }
+
+  /**
+   * The answer to an OPTIONS request that is a preflight, otherwise undefined. It is the same for every path and method, so that
+   * a page sees the 404 or 405 of its request and not a network error.
+   */
+  preflight({ origin, corsMethod, corsHeaders = "" }: RequestFields): Answer | undefined {
+    if (origin === undefined || corsMethod === undefined) return undefined;
+    if (this.#forAll === undefined && !this.#allowed.has(origin))
+      return httpProblemResponse({
+        name: "origin-not-allowed",
+        field: "Origin",
+        expected: "one of the contract's cors.origins",
+      });
+    // The wildcard does not cover Authorization, so the names that were asked for are repeated.
+    const names = corsHeaders
+      .split(",")
+      .map((name) => name.trim())
+      .filter((name) => HEADER_NAME.test(name));
+    const headers = {
+      "access-control-allow-methods": "GET, HEAD, POST, PUT, PATCH, DELETE",
+      ...(names.length > 0 && { "access-control-allow-headers": names.join(", ") }),
+      "access-control-max-age": String(PREFLIGHT_SECONDS),
+    };
+    return { status: 204, headers, bodyText: "" };
+  }
+}

@@ -1,0 +1,111 @@
+/**
+ * Turns the strings of a path and a query string into the values that an input's schema asks for. A string that cannot be
+ * converted is passed on unchanged, so that the schema reports it like any other wrong value. Pure.
+ */
+import { alternativesOf, itemsOf, type JsonSchema, typesOf } from "@redoubt/application";
+import type { FieldProblem } from "@redoubt/protocol";
+import { parseStrictJson } from "../../adapters/http/strict-json.ts";
+
+export interface Parameter {
+  readonly name: string;
+  readonly isArray: boolean;
+  readonly isRequired: boolean;
+  /** JSON types of the value, or of the array's items. */
+  readonly types: ReadonlySet<string>;
+  /** Strings that the schema lists: they stay strings even when they look like numbers. */
+  readonly literals: ReadonlySet<unknown>;
+  /** It allows strings besides those. */
+  readonly isFreeText: boolean;
+}
+
+export function parameterFor(name: string, schema: JsonSchema, isRequired: boolean): Parameter {
+  const items = itemsOf(schema);
+  const alternatives = alternativesOf(items ?? schema);
+  const literals = alternatives.flatMap((each) => (each.enum as unknown[]) ?? [each.const]);
+  return {
+    name,
+    isArray: items !== undefined,
+    isRequired,
+    types: typesOf(items ?? schema),
+    literals: new Set(literals),
+    isFreeText: alternatives.some((each) => typesOf(each).has("string") && !("enum" in each || "const" in each)),
+  };
+}
+
+const BOOLEANS: ReadonlyMap<string, boolean> = new Map([
+  ["true", true],
+  ["false", false],
+  ["1", true],
+  ["0", false],
+]);
+
+function convert({ types, literals, isFreeText }: Parameter, text: string): unknown {
+  if (literals.has(text)) return text;
+  if ((types.has("integer") || types.has("number")) && /^-?\d[\d.eE+-]*$/.test(text)) {
+    const parsed = parseStrictJson(text.replace(/^(-?)0+(?=\d)/, "$1"));
+    if (parsed.ok) return parsed.value;
+  }
+  if (types.has("boolean") && BOOLEANS.has(text.toLowerCase())) return BOOLEANS.get(text.toLowerCase());
+  return text === "null" && types.has("null") && !isFreeText ? null : text;
+}
+
+function decode(encoded: string): string | undefined {
+  try {
+    return decodeURIComponent(encoded);
+  } catch {
+    return undefined;
+  }
+}
+
+/** The values found so far, and what is wrong with them. No problem repeats a client's string: it may be a secret. */
+export class ParameterValues {
+  readonly values: Record<string, unknown> = {};
+  readonly problems: FieldProblem[] = [];
+
+  readSegment(parameter: Parameter, encoded: string): void {
+    this.values[parameter.name] = this.#read(parameter, encoded);
+  }
+
+  /** Unknown parameters are ignored, however they are written. */
+  readQuery(parameters: readonly Parameter[], query: string): void {
+    if (parameters.length === 0) return;
+    const given = splitQuery(query);
+    for (const parameter of parameters) {
+      const { name, isArray, isRequired, types, isFreeText } = parameter;
+      // `tag[]=a&tag[]=b` is how axios and jQuery write arrays.
+      const all = [...(given.get(name) ?? []), ...(isArray ? (given.get(`${name}[]`) ?? []) : [])];
+      // Forms and URL templates send an empty value for a field that is not set.
+      const keepsEmpty = isRequired && !isArray && isFreeText;
+      const texts = all
+        .map((text) => text ?? (types.has("boolean") ? "true" : ""))
+        .filter((text) => text !== "" || keepsEmpty);
+      const values = texts.map((text) => this.#read(parameter, text));
+      if (!isArray && values.length > 1)
+        this.problems.push({ field: `/${name}`, expected: "one value", got: `${values.length} values` });
+      else if (values.length > 0) this.values[name] = isArray ? values : values[0];
+    }
+  }
+
+  #read(parameter: Parameter, encoded: string): unknown {
+    const text = decode(encoded);
+    if (text !== undefined) return convert(parameter, text);
+    const field = `/${parameter.name}`;
+    if (!this.problems.some((each) => each.field === field))
+      this.problems.push({ field, expected: "percent-encoded UTF-8", got: "a malformed % sequence" });
+    return undefined;
+  }
+}
+
+/** Values by name, still percent-encoded; undefined for a name without `=`. */
+function splitQuery(query: string): Map<string, (string | undefined)[]> {
+  const given = new Map<string, (string | undefined)[]>();
+  for (const pair of query.replaceAll("+", " ").split("&")) {
+    const equals = pair.indexOf("=");
+    const name = decode(equals < 0 ? pair : pair.slice(0, equals));
+    if (name === undefined) continue;
+    const values = given.get(name) ?? [];
+    values.push(equals < 0 ? undefined : pair.slice(equals + 1));
+    given.set(name, values);
+  }
+  return given;
+}

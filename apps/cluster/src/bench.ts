@@ -1,0 +1,14 @@
+/** The parts of the servers that the benchmarks in bench/src measure on their own. Not a public API. */
+export { ConfidentialTexts } from "./acceptance-test-server/confidential-texts.ts";
+export { type Journal, openJournal } from "./adapters/journal/index.ts";
+export { type PostgresSettings, startPostgres } from "./adapters/postgres/index.ts";
+export { createApplicationPort } from "./applications/application-port.ts";
+export { bundleApplication, bundleProblemText } from "./applications/bundle-application.ts";
+export { type LoadedApplication, loadApplication } from "./applications/load-application.ts";
+export { Driver } from "./runtime/driver.ts";
+export { createHasher } from "./runtime/hasher.ts";
+export { packGeneral, recordCodec } from "./runtime/record-codec.ts";
+export { findVersions, objectHeads, objectHistory, requestHistory } from "./state-master/database/metadata-explorer.ts";
+export { MetadataRetention } from "./state-master/database/metadata-retention.ts";
+export { createExecutionPool, type ExecutionPool } from "./workers/index.ts";
+export { processCpuMs } from "./workers/process-cpu.ts";

@@ -1,0 +1,146 @@
+/** Clients of the protected service. A key is made here, shown once, and kept as a hash; the regulator knows the hash before the key is shown. */
+import { createHash, randomBytes } from "node:crypto";
+import { join } from "node:path";
+import type { ManagerOpening } from "@redoubt/database";
+import type { Digest } from "@redoubt/shared";
+import type { Logger } from "pino";
+import { z } from "zod";
+import { type Actor, AdministrationError, type ClientAccount } from "../administration/index.ts";
+import type { RegulatorLink } from "../links/regulator-link.ts";
+import type { Blocks } from "../quarantine/blocks.ts";
+import type { ManagerDatabase } from "../storage/database.ts";
+import { replaceDefaultKey } from "./default-key-file.ts";
+
+/** A timer of Node.js cannot wait longer. */
+const TIMER_MAX_MS = 2 ** 31 - 1;
+
+const newKey = (): string => `rk_${randomBytes(32).toString("base64url")}`;
+export const hashOfKey = (key: string): Digest => createHash("sha256").update(key).digest("hex") as Digest;
+
+/** Keys that were replaced and are taken a little longer, so that nobody has to change everything in one moment. */
+const formerKeysSchema = z.array(z.object({ client: z.string(), keyHash: z.string(), until: z.number() }));
+type FormerKey = z.infer<typeof formerKeysSchema>[number];
+const SETTING = "clients.formerKeys";
+
+interface ClientsServer {
+  readonly layout: { readonly secrets: string };
+  readonly log: Pick<Logger, "warn">;
+}
+
+export class Clients {
+  readonly #database: ManagerDatabase;
+  readonly #regulator: RegulatorLink;
+  readonly #blocks: Blocks;
+  readonly #server: ClientsServer;
+  #formerKeys: readonly FormerKey[] = [];
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(database: ManagerDatabase, regulator: RegulatorLink, blocks: Blocks, server: ClientsServer) {
+    this.#server = server;
+    this.#database = database;
+    this.#regulator = regulator;
+    this.#blocks = blocks;
+  }
+
+  /** Tells the regulator who may call. */
+  open({ clients, settings }: Pick<ManagerOpening, "clients" | "settings">): void {
+    const former = formerKeysSchema.safeParse(settings.get(SETTING));
+    this.#formerKeys = former.success ? former.data : [];
+    this.#tell(clients);
+  }
+
+  async list(): Promise<ClientAccount[]> {
+    const [clients, { blocks }] = await Promise.all([
+      this.#database.answering((store) => store.clients.list()),
+      this.#blocks.show(),
+    ]);
+    const keptOut = blocks.filter(({ kind, isAllowed }) => kind === "client" && !isAllowed);
+    const blocked = new Set(keptOut.map(({ name }) => name));
+    return clients.map((client) => ({
+      client: client.name,
+      roles: client.roles,
+      createdAt: client.createdAt.toISOString(),
+      createdBy: client.createdBy,
+      lastSeenAt: client.lastSeenAt?.toISOString() ?? null,
+      revokedAt: client.revokedAt?.toISOString() ?? null,
+      previousKeyUntil: client.revokedAt === null ? this.#previousKeyUntil(client.name) : null,
+      blocked: blocked.has(client.id),
+    }));
+  }
+
+  #previousKeyUntil(name: string): string | null {
+    const former = this.#formerKeys.find(({ client, until }) => client === name && until > Date.now());
+    return former === undefined ? null : new Date(former.until).toISOString();
+  }
+
+  /** The key is in this answer and nowhere else. */
+  async add(name: string, roles: readonly string[], actor: Actor): Promise<{ client: string; key: string }> {
+    const key = newKey();
+    const row = { id: name, name, keyHash: hashOfKey(key), roles, createdBy: actor.name, createdAt: new Date() };
+    const added = await this.#database.answering((store) => store.clients.add(row));
+    if (!added.ok)
+      throw new AdministrationError(
+        "conflict",
+        `The name ${name} is taken. Client names cannot be reused, even after revocation.`,
+        "client",
+      );
+    await this.#change();
+    return { client: name, key };
+  }
+
+  /** A new key for a client that is there. @param keepMs how long the old one is taken beside it */
+  async rotate(name: string, keepMs: number, actor: Actor): Promise<{ client: string; key: string }> {
+    const key = newKey();
+    const now = Date.now();
+    const before = await this.#database.answering((store) => store.clients.changeKey(name, hashOfKey(key)));
+    if (before === undefined)
+      throw new AdministrationError("not-found", `There is no active client named ${name}.`, "client");
+    // Whoever changes a key again because somebody else has it wants none of the older ones taken.
+    const others = this.#formerKeys.filter(({ client, until }) => client !== name && until > now);
+    this.#formerKeys = keepMs > 0 ? [...others, { client: name, keyHash: before, until: now + keepMs }] : others;
+    const former = this.#formerKeys;
+    await this.#database.answering((store) => store.settings.set(SETTING, former, actor.name, new Date(now)));
+    await this.#change();
+    try {
+      replaceDefaultKey(join(this.#server.layout.secrets, "client-key"), (kept) => hashOfKey(kept) === before, key);
+    } catch (error) {
+      // The caller must still get the new key: the old one no longer works.
+      this.#server.log.warn({ error: String(error) }, "secrets/client-key could not be updated");
+    }
+    return { client: name, key };
+  }
+
+  async revoke(name: string): Promise<void> {
+    const revoked = await this.#database.answering((store) => store.clients.revoke(name, new Date()));
+    if (!revoked) throw new AdministrationError("not-found", `There is no active client named ${name}.`, "client");
+    await this.#change();
+  }
+
+  /** Resolves when the regulator has taken it in, so that what is answered now holds there, too. */
+  async #change(): Promise<void> {
+    const clients = await this.#database.answering((store) => store.clients.list());
+    this.#tell(clients.filter(({ revokedAt }) => revokedAt === null));
+    // Messages on a link keep their order: what is answered after the configuration was sent was asked after it.
+    await this.#regulator.readLog("L3", 0).catch(() => undefined);
+  }
+
+  /** @param clients those that may call */
+  #tell(clients: ManagerOpening["clients"]): void {
+    const now = Date.now();
+    const former = this.#formerKeys.filter(({ until }) => until > now);
+    this.#regulator.setClients(
+      clients.flatMap(({ id, name, keyHash, roles }) =>
+        [...former.filter(({ client }) => client === name).map((old) => old.keyHash), keyHash].map((hash) => ({
+          id,
+          name,
+          keyHash: hash as Digest,
+          roles,
+        })),
+      ),
+    );
+    clearTimeout(this.#timer);
+    if (former.length === 0) return;
+    const nextEnd = Math.min(TIMER_MAX_MS, ...former.map(({ until }) => until - now));
+    this.#timer = setTimeout(() => void this.#change().catch(() => undefined), nextEnd).unref();
+  }
+}

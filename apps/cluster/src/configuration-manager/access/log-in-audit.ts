@@ -1,0 +1,105 @@
+/**
+ * Takes what happened at log-ins into the audit log. The console leaves it in the log-in database, in which it also keeps sessions: while
+ * this manager is away people can log in, and it is recorded afterwards with the time at which it happened. An entry names the event it
+ * was made of, so one that a manager recorded and could not remove any more is not recorded twice.
+ */
+import type { LogInEvent, LogInEvents, LogInListener } from "@redoubt/database/auth";
+import { roles } from "@redoubt/shared";
+import { untilStep } from "../../runtime/in-step.ts";
+import type { AuditRecord } from "../administration/index.ts";
+import type { AuditLog } from "../administration-port/audit/audit.ts";
+
+const PERIOD_MS = 2_000;
+/** So long after the database has told of an event it is asked: refusals are due when their minute is over. */
+const WATCHFUL_MS = 65_000;
+/** And at other times, for a word that was lost. */
+const RESTING_MS = 60_000;
+const AT_ONCE_MAX = 100;
+
+export interface LogInAuditParts {
+  /** Undefined while the log-in database has not been made yet. */
+  readonly events: () => Pick<LogInEvents, "due" | "remove"> | undefined;
+  readonly listen: (listener: LogInListener) => Promise<(() => Promise<void>) | undefined>;
+  readonly audit: Pick<AuditLog, "list"> & { append(record: AuditRecord): Promise<unknown> };
+}
+
+export class LogInAudit {
+  readonly #parts: LogInAuditParts;
+  #timer: NodeJS.Timeout | undefined;
+  #endListening: (() => Promise<void>) | undefined;
+  #stirredAt = 0;
+  #askedAt = 0;
+  /** What a manager before this one, or a try before this, may have recorded already. */
+  #isDoubtful = true;
+
+  constructor(parts: LogInAuditParts) {
+    this.#parts = parts;
+  }
+
+  /** From now on by itself. While either database is away, everything waits in the other. */
+  start(): void {
+    const next = async () => {
+      await this.#look().catch(() => this.#stir());
+      if (this.#timer !== undefined) this.#timer = setTimeout(next, untilStep(PERIOD_MS));
+    };
+    this.#timer = setTimeout(next, PERIOD_MS);
+  }
+
+  close(): void {
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+    void this.#endListening?.().catch(() => undefined);
+  }
+
+  #stir(): void {
+    this.#stirredAt = performance.now();
+  }
+
+  async #look(): Promise<void> {
+    if (!this.#endListening) await this.#listen();
+    const now = performance.now();
+    if (now > this.#stirredAt + WATCHFUL_MS && now < this.#askedAt + RESTING_MS) return;
+    this.#askedAt = now;
+    await this.take(new Date());
+  }
+
+  /** A database that tells nothing is asked all the time. */
+  async #listen(): Promise<void> {
+    this.#stir();
+    const onEnd = (): void => {
+      this.#endListening = undefined;
+    };
+    this.#endListening = await this.#parts.listen({ onEvent: () => this.#stir(), onEnd }).catch(() => undefined);
+  }
+
+  async take(now: Date): Promise<void> {
+    const events = this.#parts.events();
+    if (events === undefined) return;
+    for (const event of await events.due(now, AT_ONCE_MAX)) {
+      const isRecorded = this.#isDoubtful && (await this.#isRecorded(event));
+      this.#isDoubtful = true;
+      if (!isRecorded) await this.#parts.audit.append(recordOf(event));
+      await events.remove(event.id);
+      this.#isDoubtful = false;
+      this.#stir();
+    }
+  }
+
+  async #isRecorded({ id, at, action }: LogInEvent): Promise<boolean> {
+    const { total } = await this.#parts.audit.list({ limit: 1, text: id, action, from: at.toISOString() });
+    return total > 0;
+  }
+}
+
+function recordOf({ id, at, person, role, action, address, browser, sentences }: LogInEvent): AuditRecord {
+  const reason = Object.entries(sentences)
+    .sort(([, one], [, other]) => other - one)
+    .map(([sentence, count]) => (count === 1 ? sentence : `${sentence} (${count} times)`))
+    .join("; ");
+  return {
+    actor: { name: person || "somebody", role: roles.find((each) => each === role) ?? "", via: "console" },
+    ...{ at, action, subject: address, reason },
+    outcome: action === "login.refuse" ? "refused" : "succeeded",
+    detail: JSON.stringify({ event: id, browser }),
+  };
+}

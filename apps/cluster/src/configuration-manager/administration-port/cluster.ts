@@ -1,0 +1,161 @@
+/** The cluster as a whole: status, nodes, settings, its end. */
+import { spawn } from "node:child_process";
+import { join } from "node:path";
+import { serverNumber } from "@redoubt/protocol";
+import type { Confinement, FeedEvent } from "@redoubt/shared";
+import { portsOf } from "../../runtime/ports.ts";
+import type { ClusterSettings, ClusterStatus, NodeDetail, NodeStatus, ServerStatus } from "../administration/index.ts";
+import type { NodeView, ServerView } from "../health/registry.ts";
+import type { PortParts } from "./parts.ts";
+
+/** The fields in which events name a node, a server or a client. */
+const eventFields = {
+  node: ["node", "subject"],
+  server: ["server", "holder", "subject"],
+  client: ["client", "subject"],
+} as const;
+
+export class ClusterView {
+  readonly #parts: PortParts;
+
+  constructor(parts: PortParts) {
+    this.#parts = parts;
+  }
+
+  async status(): Promise<ClusterStatus> {
+    const { cluster, registry, degrees, traffic } = this.#parts;
+    return {
+      asOf: new Date().toISOString(),
+      cluster: { name: cluster.name, profile: cluster.profile, startedAt: new Date(cluster.startedAt).toISOString() },
+      nodes: registry.nodes.map((node) => nodeStatus(this.#parts, node)),
+      degrees: degrees.all(),
+      logs: traffic.logs,
+      processes: processesOf(this.#parts),
+    };
+  }
+
+  async nodes(): Promise<NodeDetail[]> {
+    const asOf = new Date().toISOString();
+    return this.#parts.registry.nodes.map((node) => {
+      const status = nodeStatus(this.#parts, node);
+      return {
+        ...status,
+        asOf,
+        slotsUsed: status.servers.length,
+        since: new Date(node.since).toISOString(),
+        lastHeartbeatAt: node.lastReportAt === null ? null : new Date(node.lastReportAt).toISOString(),
+        heartbeats: node.heartbeats.history(Date.now()),
+      };
+    });
+  }
+
+  /** Newest first. */
+  async eventsAbout(about: { kind: keyof typeof eventFields; name: string; limit: number }): Promise<FeedEvent[]> {
+    const { kind, name, limit } = about;
+    return this.#parts.database.answering((store) => store.feed.newestAbout(eventFields[kind], name, limit));
+  }
+
+  async settings(): Promise<ClusterSettings> {
+    const { cluster, contract, registry } = this.#parts;
+    return {
+      profile: cluster.profile,
+      strictPaper: cluster.strictPaper,
+      application: { name: contract.name, version: cluster.application },
+      clientUrl: `http://127.0.0.1:${portsOf(cluster.portBase).clientApi}`,
+      drillsAllowed: cluster.drills,
+      sandbox: registry.nodes.flatMap(({ name }) => {
+        const [first] = registry
+          .of("execution-server")
+          .flatMap((view) => (view.node === name ? confinementOf(view) : []));
+        return first ? [{ node: name, means: [...first.means], sentence: first.sentence }] : [];
+      }),
+    };
+  }
+
+  async shutdown(): Promise<void> {
+    const request = JSON.stringify({ command: "down", data: this.#parts.server.environment.data });
+    const launcher = join(import.meta.dirname, "..", "..", "launch.js");
+    spawn(process.execPath, [launcher, request], { detached: true, stdio: "ignore" }).unref();
+  }
+}
+
+function nodeStatus(parts: PortParts, node: NodeView): NodeStatus {
+  const servers = parts.registry.servers
+    .filter((view) => view.node === node.name)
+    .sort((left, right) => byName(left, right))
+    .map((view) => serverStatus(parts, view));
+  return {
+    name: node.name,
+    address: node.address,
+    pid: node.state === "down" ? null : node.pid,
+    state: node.state,
+    ...causeOf(node),
+    slots: parts.cluster.slotsPerNode,
+    servers,
+  };
+}
+
+const causeOf = ({ state, cause }: NodeView | ServerView): { cause?: string } => (state === "up" ? {} : { cause });
+
+const byName = (left: ServerView, right: ServerView): number =>
+  left.component === right.component
+    ? serverNumber(left.server) - serverNumber(right.server)
+    : left.component < right.component
+      ? -1
+      : 1;
+
+function serverStatus(parts: PortParts, view: ServerView): ServerStatus {
+  const hosting = parts.cluster.profile === "optimized" && view.component === "state-replica";
+  const isOwn = view.server === parts.server.environment.server;
+  const { transferChanges, transferBytes, transferMs } = view.health?.counters ?? {};
+  const lag = view.component === "traffic-regulator" ? parts.regulator.lagOf(view.server) : undefined;
+  return {
+    name: view.server,
+    component: view.component,
+    pid: isOwn ? process.pid : (view.report?.pid ?? null),
+    state: view.state,
+    ...causeOf(view),
+    role: roleOf(parts, view),
+    since: new Date(view.since).toISOString(),
+    ...(parts.membership.find(view.server)?.ended === undefined ? {} : { stopped: true as const }),
+    ...(hosting ? { hosts: ["acceptance-test-server" as const] } : {}),
+    ...(lag === undefined ? {} : { lag }),
+    ...confinementOf(view).reduce((_, confinement) => ({ confinement }), {}),
+    ...(transferMs !== undefined && transferChanges && transferBytes
+      ? { transfer: { changes: transferChanges, bytes: transferBytes, ms: transferMs } }
+      : {}),
+  };
+}
+
+/** Of the process that runs now; none where it has not said anything yet. */
+const confinementOf = ({ health, report }: ServerView): readonly Confinement[] =>
+  health?.confinement && health.incarnation === report?.incarnation ? [health.confinement] : [];
+
+/** An execution server may say of itself what it likes: who holds leases is the masters' to say. */
+function roleOf(parts: PortParts, { server, component, state, report, health }: ServerView): string {
+  if (server === parts.server.environment.server) return "primary";
+  if (state === "starting") return "starting";
+  if (component === "execution-server") return parts.holders.has(server) ? "lease holder" : "spare";
+  return health !== undefined && health.incarnation === report?.incarnation ? health.role : "unknown";
+}
+
+/** Every process of the cluster that somebody trusted vouches for, each once, by name. */
+function processesOf({ registry, database, server }: PortParts): { name: string; pid: number }[] {
+  const processes = new Map<string, number>();
+  const add = (name: string, pid: number | null): void => {
+    if (pid !== null) processes.set(name, pid);
+  };
+  for (const node of registry.nodes) {
+    if (node.state !== "down") add(node.name, node.pid);
+    for (const { name, pid } of node.processes) add(name, pid);
+  }
+  for (const { server: name, report, health } of registry.servers) {
+    if (name === server.environment.server) continue;
+    add(name, report?.pid ?? null);
+    if (health?.incarnation !== report?.incarnation || !report?.pid) continue;
+    for (const part of health?.processes ?? []) add(part.name, part.pid);
+  }
+  add(server.environment.server, process.pid);
+  for (const { name, pid } of database.processes) add(name, pid);
+  return [...processes].map(([name, pid]) => ({ name, pid })).sort((left, right) => (left.name < right.name ? -1 : 1));
+}

@@ -1,0 +1,32 @@
+/** What answers to administrators are made from: objects of the manager, which is one of these itself. */
+import type { ContractJson } from "@redoubt/application";
+import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
+import type { ServerProcess } from "../../runtime/server-process.ts";
+import type { Degrees } from "../degrees/degrees.ts";
+import type { Registry } from "../health/registry.ts";
+import type { StorageMarks } from "../health/storage-marks.ts";
+import type { TrafficView } from "../health/traffic.ts";
+import type { LeaseHolders } from "../links/lease-holders.ts";
+import type { RegulatorLink } from "../links/regulator-link.ts";
+import type { StateLink } from "../links/state-link.ts";
+import type { Membership } from "../membership/membership.ts";
+import type { Blocks } from "../quarantine/blocks.ts";
+import type { ManagerDatabase } from "../storage/database.ts";
+import type { ManagerFeed } from "../storage/feed.ts";
+
+export interface PortParts {
+  readonly cluster: ClusterFile;
+  readonly contract: ContractJson;
+  readonly server: ServerProcess;
+  readonly database: ManagerDatabase;
+  readonly feed: ManagerFeed;
+  readonly registry: Registry;
+  readonly membership: Membership;
+  readonly degrees: Degrees;
+  readonly regulator: RegulatorLink;
+  readonly state: StateLink;
+  readonly marks: StorageMarks;
+  readonly holders: LeaseHolders;
+  readonly traffic: TrafficView;
+  readonly blocks: Blocks;
+}

@@ -1,0 +1,83 @@
+/**
+ * What the procedures call: for each subject the manager's object that does the work. A procedure authenticates, authorises, checks
+ * its input and audits; the object may trust the shape of what it is handed and checks no roles again. Where a decision depends on
+ * who asks (two persons, own subscriptions) the actor is handed over. What an operator can understand is thrown as
+ * `AdministrationError`; anything else is a fault of ours and is shown without detail.
+ */
+
+import { ApiTokens } from "../access/api-tokens.ts";
+import type { People } from "../access/people.ts";
+import { SingleSignOnDesk } from "../access/single-sign-on.ts";
+import type { Manager } from "../manager.ts";
+import { readMembershipKey } from "../membership/certificates.ts";
+import { AuditLog } from "./audit/audit.ts";
+import { AuditHead } from "./audit/audit-head.ts";
+import { ClusterView } from "./cluster.ts";
+import { IncidentRecords } from "./incident-records.ts";
+import { Quarantine } from "./quarantine.ts";
+import { Requests } from "./requests/request-history.ts";
+import { Servers } from "./servers.ts";
+import { Corruption } from "./state/corruption.ts";
+import { Masters } from "./state/masters.ts";
+import { ObjectValues } from "./state/object-values.ts";
+import { StateExplorer } from "./state/state.ts";
+import { VersionSearch } from "./state/version-search.ts";
+
+export function openAdministrationPort(manager: Manager, people: People) {
+  const {
+    traffic,
+    rejuvenation,
+    isolation,
+    applications,
+    degrees,
+    blocks,
+    clients,
+    alerts,
+    consoleAddress,
+    detectors,
+    drills,
+    advice,
+    history,
+  } = manager;
+  const { layout } = manager.server;
+  const auditHead = new AuditHead({
+    file: layout.auditHead,
+    cluster: manager.cluster.name,
+    privateKey: readMembershipKey(layout.authority),
+  });
+  return {
+    audit: new AuditLog(manager, auditHead),
+    cluster: new ClusterView(manager),
+    traffic,
+    servers: new Servers(manager),
+    rejuvenation,
+    history,
+    isolation,
+    applications,
+    degrees,
+    advice,
+    effects: manager.effects,
+    quarantine: new Quarantine(manager),
+    blocks,
+    incidents: new IncidentRecords(manager),
+    state: new StateExplorer(manager),
+    values: new ObjectValues(manager),
+    versions: new VersionSearch(manager),
+    corruption: new Corruption(manager),
+    masters: new Masters(manager),
+    requests: new Requests(manager),
+    tokens: new ApiTokens(manager.database),
+    clients,
+    alerts,
+    senders: alerts.senders,
+    consoleAddress,
+    detectors,
+    monitor: manager.monitoring.service,
+    heartbeat: manager.monitoring.heartbeat,
+    people,
+    singleSignOn: new SingleSignOnDesk({ secretsFolder: layout.secrets, console: consoleAddress }),
+    drills,
+  };
+}
+
+export type AdministrationPort = ReturnType<typeof openAdministrationPort>;

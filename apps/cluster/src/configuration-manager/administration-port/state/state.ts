@@ -1,0 +1,147 @@
+/** The state explorer: objects and their versions from a master's database, what replicas store, where it is kept. */
+import { correlationOf } from "@redoubt/application";
+import { objectClusterOf, replicationDegree, vouching } from "@redoubt/protocol";
+import { createHasher } from "../../../runtime/hasher.ts";
+import {
+  AdministrationError,
+  type ObjectPlacement,
+  type Placement,
+  type PlacementGroup,
+  type StateObjectHistory,
+  type StateObjectSummary,
+} from "../../administration/index.ts";
+import type { ObjectHeadEntry, PlacementAnswer, StoredObjectVersions } from "../../links/state-link.ts";
+import type { PortParts } from "../parts.ts";
+import { whyInvalid } from "../requests/why-invalid.ts";
+import { isoOf } from "./found-versions.ts";
+import { mergeVersions } from "./object-versions.ts";
+import { NO_MASTER, toKeptFrom } from "./version-search.ts";
+
+const hasher = createHasher();
+
+export class StateExplorer {
+  readonly #parts: PortParts;
+
+  constructor(parts: PortParts) {
+    this.#parts = parts;
+  }
+
+  /** By name, those after `after`. */
+  async list(request: { prefix: string; limit: number; after?: string | undefined }): Promise<StateObjectSummary[]> {
+    const { prefix, limit, after } = request;
+    const about = { kind: "objects", prefix, limit, ...(after === undefined ? {} : { after }) } as const;
+    const answer = await this.#parts.state.askAny(about);
+    if (!Array.isArray(answer)) throw new AdministrationError("unavailable", NO_MASTER);
+    return (answer as ObjectHeadEntry[]).map(toSummary);
+  }
+
+  /** The newest `limit` versions, or those before `before` (`older` of the page before). */
+  async show(request: { object: string; limit: number; before?: string | undefined }): Promise<StateObjectHistory> {
+    const { object, limit, before } = request;
+    const { state, marks } = this.#parts;
+    const [slot = 0, number = 0] = (before ?? "").split(".").map(Number);
+    const [answer, placement] = await Promise.all([
+      state.objectVersions(object, limit, before === undefined ? undefined : { slot, number }),
+      this.#placementOf(object),
+    ]);
+    const stored = answer?.versions;
+    const oldest = stored?.at(-1);
+    const to = before === undefined ? Number.MAX_SAFE_INTEGER : number - 1;
+    // Without a master the replicas' own newest versions are all there is to show.
+    const from = oldest?.number ?? (before === undefined ? undefined : Math.max(1, number - limit));
+    const described = await state.describe(object, from === undefined ? undefined : { from, to });
+    if (stored === undefined && described.length === 0)
+      throw new AdministrationError("unavailable", "Neither a state master nor a replica answers; try in a moment.");
+    const invalid = described.flatMap(({ versions }) => versions.filter(({ status }) => status === "invalid"));
+    const versions = mergeVersions(
+      stored ?? [],
+      described,
+      {
+        of: (server, record) => marks.of(server, record),
+        corruptVersions: (server) => marks.corruptVersions(server, object),
+      },
+      await whyInvalid(this.#parts, invalid),
+    );
+    if (versions.length === 0 && before === undefined)
+      throw new AdministrationError("not-found", `There is no object named ${object}.`, "object");
+    return {
+      object,
+      newest: stored === undefined || before !== undefined ? null : (stored[0]?.number ?? 0),
+      placement,
+      versions: stored === undefined ? versions.slice(-limit) : versions,
+      ...endOf(answer, versions),
+    };
+  }
+
+  async placement(): Promise<Placement> {
+    const { state, registry } = this.#parts;
+    const answer = await state.placement();
+    if (answer === undefined) throw new AdministrationError("unavailable", NO_MASTER);
+    const stateOf = (server: string): string => registry.server(server)?.state ?? "unknown";
+    return { asOf: new Date().toISOString(), groups: toPlacementGroups(answer, stateOf) };
+  }
+
+  async #placementOf(object: string): Promise<ObjectPlacement | null> {
+    const { state, contract } = this.#parts;
+    const correlation = correlationOf(contract, object);
+    const groups = correlation === undefined ? undefined : await state.placement();
+    if (correlation === undefined || groups === undefined) return null;
+    const cluster = objectClusterOf(hasher, correlation);
+    const group = groups.find(({ clusters }) => clusters.some(({ from, to }) => cluster >= from && cluster <= to));
+    if (group === undefined) return null;
+    const { epoch, holder, members, faultsTolerated } = group;
+    return { cluster, epoch, holder, members, faultsTolerated };
+  }
+}
+
+const toSummary = ({ object, number, epoch, status, requestId, at }: ObjectHeadEntry): StateObjectSummary => ({
+  object,
+  type: object.slice(0, Math.max(0, object.indexOf("/"))),
+  versions: number,
+  head: { number, epoch, status, requestId, at: isoOf(at) },
+});
+
+/** Where a page ends. What masters no longer keep is shown as replicas have it, with no decision to name as a place. */
+function endOf(
+  answer: StoredObjectVersions | undefined,
+  versions: StateObjectHistory["versions"],
+): Pick<StateObjectHistory, "older" | "keptFrom" | "isCut"> {
+  const oldest = answer?.versions.at(-1);
+  const lowest = answer?.isCut ? versions[0] : oldest;
+  return {
+    older: lowest !== undefined && lowest.number > 1 ? `${lowest.slot ?? 0}.${lowest.number}` : null,
+    keptFrom: answer === undefined ? null : toKeptFrom(answer.kept),
+    isCut: answer?.isCut ?? false,
+  };
+}
+
+/** Pure. What counts against t: a member that is not up, and a seat that nobody has who holds everything. */
+export function toPlacementGroups(answer: PlacementAnswer, stateOf: (server: string) => string): PlacementGroup[] {
+  return answer.map((entry) => {
+    const { clusters, epoch, settledEpoch, holder, members, joining, struckOff, vacant, openedAt } = entry;
+    const { faultsTolerated } = entry;
+    const of = (servers: readonly string[], state: PlacementGroup["members"][number]["state"]) =>
+      servers.map((server) => ({ server, state, serverState: stateOf(server) }));
+    const up = members.filter((server) => stateOf(server) === "up").length;
+    const isWhole = vacant === 0 && members.length >= replicationDegree(faultsTolerated);
+    return {
+      clusters,
+      count: clusters.reduce((sum, { from, to }) => sum + to - from + 1, 0),
+      epoch,
+      settledEpoch,
+      holder,
+      faultsTolerated,
+      members: [
+        ...of(members, "member"),
+        ...of(
+          joining.filter((server) => !struckOff.includes(server)),
+          "joining",
+        ),
+        ...of(struckOff, "struck off"),
+      ].sort((left, right) => left.server.localeCompare(right.server, "en", { numeric: true })),
+      // t+1 copies must remain, of which one is honest.
+      faultsToleratedNow: Math.max(0, Math.min(faultsTolerated, up - vouching(faultsTolerated))),
+      fullyReplicatedAt: isWhole && openedAt !== null ? isoOf(openedAt) : null,
+    };
+  });
+}

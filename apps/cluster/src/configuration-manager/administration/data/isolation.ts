@@ -1,0 +1,17 @@
+/** Servers that were frozen instead of being shut down, and what was kept of them. */
+import type { IsolationArchive } from "../../../isolation/isolation-archive.ts";
+
+/** What becomes of a server that is discarded for what it did. */
+export const isolationPolicies = ["shut-down", "isolate"] as const;
+export type IsolationPolicy = (typeof isolationPolicies)[number];
+
+export type { IsolationArchive };
+
+export interface Isolation {
+  policy: IsolationPolicy;
+  /** Newest first. */
+  archives: IsolationArchive[];
+  /** Servers that are frozen now. */
+  underWay: string[];
+  limits: { archives: number; bytes: number };
+}

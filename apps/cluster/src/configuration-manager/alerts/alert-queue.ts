@@ -1,0 +1,227 @@
+/**
+ * From the feed to the outbox. Events become incidents (packages/protocol, incident-groups), and what people are to be told of them
+ * waits in the outbox from the same transaction on that says how far the feed was read. Whoever subscribed to certain kinds of events
+ * gets each of them instead.
+ */
+import { randomUUID } from "node:crypto";
+import type { AlertSubscription, NewDelivery } from "@redoubt/database";
+import {
+  type GroupNotice,
+  type IncidentGroup,
+  IncidentGrouping,
+  messageOf,
+  resolvedAtOf,
+  type Silence,
+} from "@redoubt/protocol";
+import { type FeedEvent, type FeedSeverity, feedSeverities } from "@redoubt/shared";
+import type { Logger } from "pino";
+import type { ManagerDatabase } from "../storage/database.ts";
+import type { ManagerFeed } from "../storage/feed.ts";
+import type { AlertContent } from "./alert-deliverer.ts";
+import { alertText } from "./alert-text.ts";
+
+export const CURSOR = "alerts.through";
+const BATCH_MAX = 200;
+const RETRY_MS = 5_000;
+
+export interface AlertQueueParts {
+  readonly database: ManagerDatabase;
+  readonly feed: ManagerFeed;
+  readonly log: Logger;
+  readonly clusterName: string;
+  readonly console: { readonly url: string };
+  readonly silence: Silence;
+  /** Something waits in the outbox. */
+  readonly onQueued: () => void;
+}
+
+interface Batch {
+  readonly notices: readonly GroupNotice[];
+  readonly changed: ReadonlySet<IncidentGroup>;
+  readonly deliveries: readonly NewDelivery[];
+}
+
+export class AlertQueue {
+  readonly #parts: AlertQueueParts;
+  #unsubscribe: (() => void) | undefined;
+  /** Undefined until it is read, and again when it could not be saved. */
+  #grouping: IncidentGrouping | undefined;
+  #through = 0;
+  #isWorking = false;
+  /** Something came while the last of it was being read. */
+  #hasMore = false;
+  #timer: NodeJS.Timeout | undefined;
+  #isClosed = false;
+
+  constructor(parts: AlertQueueParts) {
+    this.#parts = parts;
+  }
+
+  /** Goes on after the event that was read last. */
+  open(through: number): void {
+    this.#through = through;
+    this.#unsubscribe = this.#parts.feed.subscribe(() => void this.#work());
+    void this.#work();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#unsubscribe?.();
+    clearTimeout(this.#timer);
+  }
+
+  /** What a silence kept quiet is told, if it is still wrong. */
+  tellSilenced(): void {
+    this.#grouping?.endSilences(Date.now());
+    void this.#work();
+  }
+
+  async #work(): Promise<void> {
+    this.#hasMore = true;
+    if (this.#isWorking || this.#isClosed) return;
+    this.#isWorking = true;
+    clearTimeout(this.#timer);
+    const { feed, log } = this.#parts;
+    let nextInMs: number | undefined;
+    try {
+      while (this.#hasMore) {
+        this.#hasMore = false;
+        const events = await feed.since(this.#through, BATCH_MAX);
+        if (events.length > 0) this.#hasMore = true;
+        await this.#advance(events);
+      }
+      const nextAtMs = this.#grouping?.nextAtMs ?? null;
+      if (nextAtMs !== null) nextInMs = Math.max(10, nextAtMs - Date.now());
+    } catch (error) {
+      this.#grouping = undefined;
+      nextInMs = RETRY_MS;
+      if (!this.#isClosed) log.warn({ error: error instanceof Error ? error.message : error }, "alerts wait");
+    } finally {
+      this.#isWorking = false;
+    }
+    if (nextInMs !== undefined && !this.#isClosed) this.#timer = setTimeout(() => void this.#work(), nextInMs);
+  }
+
+  /** Without events it is time alone that goes on. */
+  async #advance(events: readonly FeedEvent[]): Promise<void> {
+    const { database, onQueued } = this.#parts;
+    this.#grouping ??= await this.#readGrouping();
+    const subscriptions = await database.persistently((store) => store.subscriptions.active());
+    const now = new Date();
+    const { notices, changed, deliveries } = this.#group(this.#grouping, events, subscriptions, now);
+    const through = events.at(-1)?.number ?? this.#through;
+    if (through === this.#through && changed.size === 0) return;
+    const groups = [...changed];
+    const progress = {
+      saved: groups.filter(({ partOf }) => partOf === null).map(toSaved),
+      removed: groups.flatMap(({ id, partOf }) => (partOf === null ? [] : [id])),
+      deliveries,
+      cursor: { key: CURSOR, value: through },
+    };
+    await database.persistently((store) => store.incidentGroups.advance(progress, now));
+    this.#through = through;
+    if (deliveries.length > 0) onQueued();
+    if (notices.length > 0) this.#parts.log.info({ incidents: notices.map(({ key }) => key) }, "people are told");
+  }
+
+  async #readGrouping(): Promise<IncidentGrouping> {
+    const rows = await this.#parts.database.persistently((store) => store.incidentGroups.unfinished());
+    return new IncidentGrouping(rows.map(({ state }) => state as unknown as IncidentGroup));
+  }
+
+  #group(
+    grouping: IncidentGrouping,
+    events: readonly FeedEvent[],
+    subscriptions: readonly AlertSubscription[],
+    now: Date,
+  ): Batch {
+    const notices: GroupNotice[] = [];
+    const changed = new Set<IncidentGroup>();
+    const deliveries: NewDelivery[] = [];
+    const note = (step: ReturnType<IncidentGrouping["pass"]>): void => {
+      notices.push(...step.notices);
+      for (const group of step.changed) changed.add(group);
+      // Written down now: the incident goes on changing.
+      for (const notice of step.notices) deliveries.push(...this.#noticeDeliveries(notice, subscriptions, now));
+    };
+    const { silence } = this.#parts;
+    for (const event of events) {
+      note(grouping.take(event, Date.parse(event.at), silence));
+      deliveries.push(...this.#eventDeliveries(event, subscriptions, now));
+    }
+    if (events.length === 0) note(grouping.pass(now.getTime(), silence));
+    return { notices, changed, deliveries };
+  }
+
+  #noticeDeliveries(notice: GroupNotice, subscriptions: readonly AlertSubscription[], now: Date): NewDelivery[] {
+    const { clusterName, console } = this.#parts;
+    const { url } = console;
+    const { group, stage, key } = notice;
+    const { subject, text, path } = messageOf(notice);
+    const { id, severity, headline, causes, event } = group;
+    // A page with a button: links are opened by programs, too.
+    const takeOn = stage === "over" ? [] : [`Acknowledge: ${url}/incidents/${id}`];
+    const body = [text, `cluster: ${clusterName}`, `${url}${path}`, ...takeOn, ""].join("\n");
+    const incident = { id, stage, severity, title: headline.title, asks: headline.asks, path, causes: [...causes] };
+    const message = { purpose: "event", subject, text: body, event, incident } satisfies AlertContent;
+    return subscriptions
+      .filter((subscription) => isToldOf(subscription, group))
+      .map((subscription) => ({
+        id: randomUUID(),
+        subscriptionId: subscription.id,
+        purpose: "event",
+        eventNumber: event.number,
+        incidentId: id,
+        dedupeKey: `${subscription.id}:incident:${key}`,
+        subject,
+        message,
+        // Whoever is told only if nobody takes it on; that is looked at again when it is sent.
+        notBefore: stage === "over" ? now : new Date(now.getTime() + subscription.afterMinutes * 60_000),
+        createdAt: now,
+      }));
+  }
+
+  #eventDeliveries(event: FeedEvent, subscriptions: readonly AlertSubscription[], now: Date): NewDelivery[] {
+    const { clusterName, console } = this.#parts;
+    const wanted = subscriptions.filter((subscription) => matches(subscription, event));
+    if (wanted.length === 0) return [];
+    const { subject, text } = alertText(event, clusterName, console.url);
+    const message = { purpose: "event", subject, text, event } satisfies AlertContent;
+    return wanted.map((subscription) => ({
+      id: randomUUID(),
+      subscriptionId: subscription.id,
+      purpose: "event",
+      eventNumber: event.number,
+      dedupeKey: `${subscription.id}:${event.number}`,
+      subject,
+      message,
+      notBefore: now,
+      createdAt: now,
+    }));
+  }
+}
+
+function toSaved(group: IncidentGroup) {
+  const resolvedAtMs = resolvedAtOf(group);
+  const closedAt = resolvedAtMs === null ? null : new Date(resolvedAtMs);
+  return { id: group.id, state: group, openedAt: new Date(group.openedAtMs), closedAt };
+}
+
+const rank = (severity: string): number => feedSeverities.indexOf(severity as FeedSeverity);
+
+type Wish = Pick<AlertSubscription, "events" | "minimumSeverity" | "verifiedAt">;
+
+/** Whoever is told that it began is told that it is over: neither depends on what happens in between. */
+function isToldOf({ events, minimumSeverity, verifiedAt }: Wish, { severity, openedAtMs }: IncidentGroup): boolean {
+  if (events.length > 0 || verifiedAt === null || openedAtMs < verifiedAt.getTime()) return false;
+  return rank(severity) >= rank(minimumSeverity);
+}
+
+/** For those who want certain kinds of events. */
+export function matches({ events, minimumSeverity, verifiedAt }: Wish, event: FeedEvent): boolean {
+  // What happened before the address was known to be right is not sent to it afterwards.
+  if (verifiedAt === null || Date.parse(event.at) < verifiedAt.getTime()) return false;
+  // Events about deliveries would breed.
+  if (event.kind === "alert.delivery" || !events.includes(event.kind)) return false;
+  return rank(event.severity) >= rank(minimumSeverity);
+}

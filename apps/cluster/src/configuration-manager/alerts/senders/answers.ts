@@ -1,0 +1,48 @@
+/**
+ * What people may do by answering an alert: take an incident on. Their address was verified by a code, so it stands for whoever
+ * subscribed with it, with that person's role of today; nothing else can be done this way. Others get no answer, and neither does
+ * anything that is no order, since programs answer messages, too.
+ */
+import type { Actor } from "../../administration/index.ts";
+import type { ManagerDatabase } from "../../storage/database.ts";
+
+const ORDER = /^\s*ack\b\s*(.*?)[\s.!]*$/i;
+const INCIDENT = /^(?:R-?)?(\d{1,15})$/i;
+
+/** Who takes on what; refuses with a sentence. */
+export interface AnswerRights {
+  /** Undefined for nobody, and for whoever is shut out. */
+  actorOf(owner: string): Promise<Actor | undefined>;
+  /** Returns what the incident is called. */
+  takeOn(incidentId: string, actor: Actor): Promise<string>;
+}
+
+export class Answers {
+  readonly #database: ManagerDatabase;
+  #rights: AnswerRights | undefined;
+
+  constructor(database: ManagerDatabase) {
+    this.#database = database;
+  }
+
+  use(rights: AnswerRights): void {
+    this.#rights = rights;
+  }
+
+  async answer(channel: string, from: string, text: string): Promise<string | undefined> {
+    const order = ORDER.exec(text);
+    if (!order || !this.#rights) return undefined;
+    const subscriptions = await this.#database.answering((store) => store.subscriptions.active());
+    const owner = subscriptions.find((each) => each.channel === channel && each.address === from)?.owner;
+    if (owner === undefined) return undefined;
+    const incidentId = INCIDENT.exec(order[1] ?? "")?.[1];
+    if (incidentId === undefined) return "Which one? Reply “ack R-” and the number of the incident.";
+    const actor = await this.#rights.actorOf(owner);
+    if (!actor) return "The owner of this subscription may not log in to the console any more.";
+    try {
+      return `Acknowledged R-${incidentId}: ${await this.#rights.takeOn(incidentId, actor)}`;
+    } catch (error) {
+      return error instanceof Error ? error.message : String(error);
+    }
+  }
+}

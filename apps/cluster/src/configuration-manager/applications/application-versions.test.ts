@@ -1,0 +1,72 @@
+import { dirname } from "node:path";
+import type { FeedFact } from "@redoubt/shared";
+import { afterAll, beforeAll, expect, test } from "vitest";
+import type { LoadedApplication } from "../../applications/load-application.ts";
+import { Bundles } from "../../workers/testing.ts";
+import type { ManagerMemory } from "../storage/memory.ts";
+import { ApplicationVersions } from "./application-versions.ts";
+
+const BUNDLE_MS = 60_000;
+const actor = { name: "ada", role: "admin", via: "local" } as const;
+const bundles = new Bundles();
+let first: LoadedApplication;
+let second: LoadedApplication;
+let versions: ApplicationVersions;
+const told: FeedFact[] = [];
+
+beforeAll(async () => {
+  first = await bundles.probe({});
+  second = await bundles.probe({ version: 2 });
+  const memory = { value: {} as ManagerMemory, write: () => undefined };
+  versions = new ApplicationVersions({
+    cluster: { application: first.hash, createdAt: 0 },
+    folder: dirname(first.directory),
+    memory,
+    database: { answering: async () => undefined as never },
+    membership: { version: 1, applicationsChanged: () => undefined },
+    registry: { nodes: [], servers: [] },
+    // A regulator that admits requests under what it is told to at once.
+    regulator: {
+      configure() {
+        const { choice } = memory.value.applications ?? {};
+        if (choice)
+          versions.take({
+            kind: "applicationStatus",
+            order: choice.order,
+            current: choice.current,
+            trial: null,
+            breakers: [],
+            inProgress: {},
+            lastUsed: {},
+          });
+      },
+    },
+    feed: {
+      record: async (...facts) => {
+        told.push(...facts);
+        return [];
+      },
+    },
+  });
+}, BUNDLE_MS);
+
+afterAll(() => bundles.remove());
+
+test("a version is deployed once, and one step leads back to the one before", async () => {
+  await expect(versions.rollBack(undefined, actor)).rejects.toThrow("there is nothing to go back to");
+  const deployed = await versions.deploy({ hash: second.hash, trialRequests: 0 }, actor);
+  expect(deployed).toMatchObject({ hash: second.hash, state: "current", deployedBy: "ada" });
+  await expect(versions.deploy({ hash: second.hash, trialRequests: 0 }, actor)).rejects.toThrow("more than 2 expected");
+  const { current, versions: shown, rollback } = await versions.overview();
+  expect(current).toBe(second.hash);
+  expect(shown.map(({ state }) => state)).toEqual(["current", "previous"]);
+  expect(rollback).toMatchObject({ to: first.hash, possible: true });
+  expect(await versions.rollBack(undefined, actor)).toMatchObject({ hash: first.hash, state: "current" });
+  expect(told.map((fact) => fact.kind === "application.changed" && fact.action)).toEqual(["deployed", "rolled-back"]);
+});
+
+test("what is no bundle on this node, or was never deployed, is refused by its name", async () => {
+  const unknown = "0".repeat(64);
+  await expect(versions.check(unknown)).rejects.toThrow(`no whole bundle ${unknown}`);
+  await expect(versions.rollBack(unknown, actor)).rejects.toThrow("this version was never deployed");
+});

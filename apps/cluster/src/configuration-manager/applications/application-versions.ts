@@ -1,0 +1,347 @@
+/**
+ * Versions of the application, as people decide them: which bundle admits requests, which it replaced, which there were.
+ * An order (deploy, roll back) takes effect in this order: its audit entry (the router's), the bundle at every server that
+ * runs, the record in the database, the choice sent to the regulator. Whatever is killed in between finds either the old choice or the
+ * new one, and servers that know both.
+ */
+import { join } from "node:path";
+import { compareContracts } from "@redoubt/application";
+import type { ManagerOpening } from "@redoubt/database";
+import type { ServerName } from "@redoubt/shared";
+import { z } from "zod";
+import { type LoadedApplication, loadApplication } from "../../applications/load-application.ts";
+import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
+import {
+  type Actor,
+  AdministrationError,
+  type ApplicationCheck,
+  type ApplicationsStatus,
+  type ApplicationVersion,
+  type RollbackOffer,
+} from "../administration/index.ts";
+import type { Registry } from "../health/registry.ts";
+import type { RegulatorLink } from "../links/regulator-link.ts";
+import type { Membership } from "../membership/membership.ts";
+import type { ManagerDatabase } from "../storage/database.ts";
+import type { ManagerFeed } from "../storage/feed.ts";
+import type { MemoryFile } from "../storage/memory.ts";
+import {
+  type ApplicationStatusMessage,
+  describeBreakers,
+  describeObjects,
+  describeOperations,
+  describeRollback,
+  otherBundles,
+} from "./describe.ts";
+
+const SETTING = "applications";
+const POLL_MS = 50;
+const LOAD_LIMIT_MS = 30_000;
+const ADMIT_LIMIT_MS = 15_000;
+/** Since it was last asked for. */
+const IN_USE_MS = 24 * 3_600_000;
+const HASH = /^[0-9a-f]{64}$/;
+
+const recordedSchema = z.object({
+  hash: z.string().regex(HASH),
+  deployedAt: z.number(),
+  deployedBy: z.string(),
+});
+const choiceSchema = z.object({
+  order: z.int(),
+  current: z.string().regex(HASH),
+  replaces: z.string().regex(HASH).optional(),
+  trialRequests: z.int(),
+});
+const stateSchema = z.object({ choice: choiceSchema, versions: z.array(recordedSchema) });
+
+type RecordedVersion = z.infer<typeof recordedSchema>;
+type State = z.infer<typeof stateSchema>;
+
+export interface ApplicationVersionsParts {
+  readonly cluster: Pick<ClusterFile, "application" | "createdAt">;
+  readonly folder: string;
+  readonly memory: Pick<MemoryFile, "value" | "write">;
+  readonly database: Pick<ManagerDatabase, "answering">;
+  readonly membership: Pick<Membership, "version" | "applicationsChanged">;
+  readonly registry: Pick<Registry, "nodes" | "servers">;
+  readonly regulator: Pick<RegulatorLink, "configure">;
+  readonly feed: Pick<ManagerFeed, "record">;
+}
+
+export class ApplicationVersions {
+  readonly #parts: ApplicationVersionsParts;
+  #state: State;
+  #loading: string | undefined;
+  #isBusy = false;
+  #status: ApplicationStatusMessage | undefined;
+  /** Trials that were told to be over, by order. */
+  #passedOrder = 0;
+
+  constructor(parts: ApplicationVersionsParts) {
+    this.#parts = parts;
+    const { cluster, memory } = parts;
+    this.#state = {
+      choice: memory.value.applications?.choice ?? { order: 0, current: cluster.application, trialRequests: 0 },
+      versions: [{ hash: cluster.application, deployedAt: cluster.createdAt, deployedBy: "first start" }],
+    };
+  }
+
+  /** What people have decided is in the database; it holds also when this manager's file is lost. */
+  open({ settings }: Pick<ManagerOpening, "settings">): void {
+    const stored = stateSchema.safeParse(settings.get(SETTING));
+    if (!stored.success) return;
+    this.#state = stored.data;
+    this.#publish();
+  }
+
+  /** Content address of the version that admits requests. */
+  get current(): string {
+    return this.#state.choice.current;
+  }
+
+  /** Content addresses of all versions that were deployed, the current one last. */
+  get deployed(): readonly string[] {
+    return this.#state.versions.map(({ hash }) => hash);
+  }
+
+  contractOf(hash: string): LoadedApplication["contract"] {
+    return this.#load(hash).contract;
+  }
+
+  /** The bundle of this content address on this node; refuses what is no whole bundle. */
+  #load(hash: string): LoadedApplication {
+    try {
+      return loadApplication(join(this.#parts.folder, hash));
+    } catch {
+      throw new AdministrationError("not-found", `hash: there is no whole bundle ${hash} on this node.`, "hash");
+    }
+  }
+
+  take(status: ApplicationStatusMessage): void {
+    const before = this.#status;
+    this.#status = status;
+    const { trial, order } = status;
+    if (trial && trial.requests >= trial.of && order > this.#passedOrder && order === this.#state.choice.order) {
+      this.#passedOrder = order;
+      if (before?.order === order && before.trial && before.trial.requests < trial.of)
+        this.#tell("trial-passed", "traffic");
+    }
+    // A version that no request needs any more needs no workers either, unless it is the one to go back to.
+    const inProgress = Object.keys(status.inProgress).sort().join();
+    if (before && inProgress !== Object.keys(before.inProgress).sort().join() && this.#state.choice.order > 0)
+      this.#publish();
+  }
+
+  /** Every version there was, the breaker, and the way back. */
+  async overview(): Promise<ApplicationsStatus> {
+    const { current, replaces } = this.#state.choice;
+    return {
+      asOf: new Date().toISOString(),
+      current,
+      versions: this.#state.versions.map((recorded) => this.#describe(recorded)).reverse(),
+      breakers: describeBreakers(this.#status),
+      rollback: replaces === undefined ? null : this.#offer(replaces),
+      bundles: await otherBundles(this.#parts.folder, new Set([current])),
+    };
+  }
+
+  /** Compares a bundle on the manager's node with the current version. */
+  async check(hash: string): Promise<ApplicationCheck> {
+    const { current } = this.#state.choice;
+    const next = this.#load(hash).contract;
+    const before = this.#load(current).contract;
+    const { problems, notes, rollback } = compareContracts(before, next, {
+      isInUse: (operation) => Date.now() - (this.#status?.lastUsed[operation] ?? 0) < IN_USE_MS,
+    });
+    return {
+      hash,
+      version: next.version,
+      comparedWith: current,
+      problems: [...problems],
+      notes: [...notes],
+      rollback: { possible: rollback.isPossible, sentence: rollback.sentence },
+    };
+  }
+
+  /** Requests are admitted under this bundle when it resolves. Refuses an incompatible contract. */
+  async deploy(
+    { hash, trialRequests }: { readonly hash: string; readonly trialRequests: number },
+    actor: Actor,
+  ): Promise<ApplicationVersion> {
+    const { problems } = await this.check(hash);
+    if (problems.length > 0) {
+      const text = problems.map(({ where, field, message }) => `${where}${field ? `, ${field}` : ""}: ${message}`);
+      throw new AdministrationError("refused", `The contract is incompatible:\n${text.join("\n")}`, "hash");
+    }
+    const { current } = this.#state.choice;
+    return this.#choose({ current: hash, replaces: current, trialRequests }, actor, "deployed");
+  }
+
+  /** One step: the version before (or the one named) admits requests again; resolves when it does. */
+  async rollBack(to: string | undefined, actor: Actor): Promise<ApplicationVersion> {
+    const { choice, versions } = this.#state;
+    const target = to ?? choice.replaces;
+    if (target === undefined)
+      throw new AdministrationError("refused", "The current version replaced none: there is nothing to go back to.");
+    if (!versions.some(({ hash }) => hash === target))
+      throw new AdministrationError("not-found", "to: this version was never deployed; deploy it.", "to");
+    if (target === choice.current)
+      throw new AdministrationError("conflict", "This version admits requests already.", "to");
+    const { possible, sentence } = this.#offer(target);
+    if (!possible) throw new AdministrationError("refused", sentence, "to");
+    return this.#choose({ current: target, trialRequests: 0 }, actor, "rolled-back");
+  }
+
+  #offer(to: string): RollbackOffer {
+    return describeRollback(to, this.#load(to).contract, this.#load(this.#state.choice.current).contract);
+  }
+
+  #describe({ hash, deployedAt, deployedBy }: RecordedVersion): ApplicationVersion {
+    const { contract } = this.#load(hash);
+    const { choice } = this.#state;
+    const { loaded, missing } = this.#loadedBy(hash);
+    const isCurrent = hash === choice.current;
+    const trial = isCurrent && this.#status?.order === choice.order ? this.#status.trial : null;
+    return {
+      hash,
+      name: contract.name,
+      title: contract.title,
+      version: contract.version,
+      state: isCurrent
+        ? "current"
+        : hash === this.#loading
+          ? "loading"
+          : hash === choice.replaces
+            ? "previous"
+            : "retired",
+      deployedAt: new Date(deployedAt).toISOString(),
+      deployedBy,
+      trial: trial && trial.requests < trial.of ? trial : null,
+      operations: describeOperations(contract),
+      objects: describeObjects(contract),
+      servers: { loaded: loaded.length, of: loaded.length + missing.length },
+    };
+  }
+
+  async #choose(
+    next: Omit<State["choice"], "order">,
+    actor: Actor,
+    action: "deployed" | "rolled-back",
+  ): Promise<ApplicationVersion> {
+    if (this.#isBusy) throw new AdministrationError("conflict", "Another version is being deployed at this moment.");
+    this.#isBusy = true;
+    const { current: hash } = next;
+    try {
+      this.#loading = hash;
+      this.#publish();
+      await this.#isLoaded(hash);
+      const order = this.#state.choice.order + 1;
+      const recorded = { hash, deployedAt: Date.now(), deployedBy: actor.name };
+      const versions = [...this.#state.versions.filter((version) => version.hash !== hash), recorded];
+      const state: State = { choice: { ...next, order }, versions };
+      await this.#parts.database.answering((store) => store.settings.set(SETTING, state, actor.name, new Date()));
+      const previous = this.#state.choice.current;
+      this.#state = state;
+      this.#loading = undefined;
+      this.#publish();
+      await this.#isAdmitting(hash, order);
+      this.#tell(action, actor.name, previous);
+      return this.#describe(recorded);
+    } finally {
+      this.#isBusy = false;
+      if (this.#loading !== undefined) {
+        this.#loading = undefined;
+        this.#publish();
+      }
+    }
+  }
+
+  /** To all servers by the directory, on all nodes' disks by the membership, to the regulator by its configuration. */
+  #publish(): void {
+    const { memory, membership, regulator } = this.#parts;
+    const { choice, versions } = this.#state;
+    const inProgress = Object.keys(this.#status?.inProgress ?? {}).filter((hash) => HASH.test(hash));
+    const loading = this.#loading === undefined ? [] : [this.#loading];
+    const known = new Set([...versions.map(({ hash }) => hash), ...loading]);
+    const ready = new Set([
+      choice.current,
+      ...(choice.replaces === undefined ? [] : [choice.replaces]),
+      ...loading,
+      ...inProgress.filter((hash) => known.has(hash)),
+    ]);
+    const told = { known: [...known], ready: [...ready], ...(choice.order > 0 ? { choice } : {}) };
+    if (JSON.stringify(told) === JSON.stringify(memory.value.applications)) return;
+    memory.value.applications = told;
+    memory.write();
+    membership.applicationsChanged();
+    regulator.configure();
+  }
+
+  /** Servers that run and must have the version; those that do not run read it from their node's disk when they start. */
+  #loadedBy(hash: string): { readonly loaded: ServerName[]; readonly missing: ServerName[] } {
+    const loaded: ServerName[] = [];
+    const missing: ServerName[] = [];
+    for (const { server, component, report, health, state } of this.#parts.registry.servers) {
+      if (!SERVING.has(component) || report?.state !== "running" || state === "discarded" || state === "down") continue;
+      const isOfIt = health?.incarnation === report.incarnation && health.applications?.includes(hash);
+      (isOfIt ? loaded : missing).push(server);
+    }
+    return { loaded, missing };
+  }
+
+  async #isLoaded(hash: string): Promise<void> {
+    const { registry, membership } = this.#parts;
+    const behind = () =>
+      registry.nodes.filter(
+        ({ state, membershipVersion }) => state === "up" && membershipVersion !== membership.version,
+      );
+    const limit = performance.now() + LOAD_LIMIT_MS;
+    while (this.#loadedBy(hash).missing.length > 0 || behind().length > 0) {
+      if (performance.now() > limit) {
+        const names = [...this.#loadedBy(hash).missing, ...behind().map(({ name }) => name)].join(", ");
+        throw new AdministrationError("unavailable", `Nothing was changed: the version did not get to ${names}.`);
+      }
+      await pause();
+    }
+  }
+
+  async #isAdmitting(hash: string, order: number): Promise<void> {
+    const limit = performance.now() + ADMIT_LIMIT_MS;
+    while (this.#status?.current !== hash || this.#status.order !== order) {
+      if (performance.now() > limit) {
+        const text = "The order is recorded; the traffic regulator has not confirmed it yet and will when it is back.";
+        throw new AdministrationError("unavailable", text);
+      }
+      await pause();
+    }
+  }
+
+  #tell(action: "deployed" | "rolled-back" | "trial-passed", by: string, previous?: string): void {
+    const { current, replaces } = this.#state.choice;
+    const { version } = this.#load(current).contract;
+    const cause =
+      action === "trial-passed"
+        ? "its first requests are through: the breaker looks at the last minute only from now on"
+        : "requests are admitted under it; earlier ones finish on the version that admitted them";
+    void this.#parts.feed.record({
+      kind: "application.changed",
+      severity: "notice",
+      hash: current,
+      version,
+      previous: previous ?? replaces ?? null,
+      action,
+      by,
+      cause,
+    });
+  }
+}
+
+const SERVING: ReadonlySet<string> = new Set([
+  "traffic-regulator",
+  "execution-server",
+  "state-replica",
+  "acceptance-test-server",
+]);
+
+const pause = (): Promise<void> => new Promise((resume) => setTimeout(resume, POLL_MS));

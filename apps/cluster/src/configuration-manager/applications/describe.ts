@@ -1,0 +1,96 @@
+/** Versions of the application in the words of the administration interface. */
+import { existsSync, statSync } from "node:fs";
+import { readdir } from "node:fs/promises";
+import { join } from "node:path";
+import { type ContractJson, compareContracts, type OperationContract } from "@redoubt/application";
+import { BREAKER_PRINCIPALS } from "@redoubt/protocol";
+import type { ToConfigurationManager } from "@redoubt/shared";
+import { type LoadedApplication, loadApplication } from "../../applications/load-application.ts";
+import type {
+  ApplicationBundle,
+  ApplicationObject,
+  BreakerState,
+  OperationStrength,
+  RollbackOffer,
+} from "../administration/index.ts";
+
+export type ApplicationStatusMessage = Extract<ToConfigurationManager, { kind: "applicationStatus" }>;
+
+/** Bundles made before strength was counted say nothing about it. */
+const UNCOUNTED = { combinators: {}, refusals: 0 };
+
+export const describeOperations = (contract: ContractJson): OperationStrength[] =>
+  Object.values(contract.operations).map((operation) => describeOperation(contract, operation));
+
+function describeOperation({ strength }: ContractJson, operation: OperationContract): OperationStrength {
+  const { combinators } = strength?.[operation.name] ?? UNCOUNTED;
+  const counted = Object.entries(combinators).map(([kind, count]) => ({ kind, count }));
+  return {
+    operation: operation.name,
+    title: operation.title,
+    readOnly: operation.readOnly,
+    deadlineMs: operation.deadlineMs,
+    onQuarantine: operation.onQuarantine,
+    combinators: counted.sort((left, right) => right.count - left.count || (left.kind < right.kind ? -1 : 1)),
+    refusals: Object.keys(operation.refusals).length,
+    templates: operation.access.length,
+    completeTemplates: operation.access.filter(({ complete }) => complete).length,
+    hasOwnChecks: counted.length > 0,
+  };
+}
+
+export const describeObjects = (contract: ContractJson): ApplicationObject[] =>
+  Object.values(contract.objects).map(({ type, title, version, confidential }) => ({
+    type,
+    title,
+    schemaVersion: version,
+    confidentialFields: confidential.map(({ field }) => field),
+  }));
+
+export const describeBreakers = (status: ApplicationStatusMessage | undefined): BreakerState[] =>
+  (status?.breakers ?? []).map((circuit) => ({
+    applicationVersion: circuit.applicationVersion,
+    operation: circuit.operation,
+    check: circuit.check,
+    state: circuit.isOpen ? "open" : "closed",
+    principals: circuit.principals,
+    principalsNeeded: BREAKER_PRINCIPALS,
+    withheld: circuit.withheld,
+    openedAt: circuit.openedAt === 0 ? null : new Date(circuit.openedAt).toISOString(),
+    openUntil: circuit.isOpen ? new Date(circuit.openUntil).toISOString() : null,
+  }));
+
+/** What the current version has written, the other one must be able to read. */
+export function describeRollback(to: string, target: ContractJson, current: ContractJson): RollbackOffer {
+  const { rollback } = compareContracts(target, current);
+  const serving = `Version ${target.version} admits requests again at once; what version ${current.version} admitted finishes on it.`;
+  return {
+    to,
+    version: target.version,
+    possible: rollback.isPossible,
+    sentence: `${rollback.isPossible ? serving : "It cannot be rolled back."} ${rollback.sentence}`.trim(),
+  };
+}
+
+/** Bundles on this node, the newest first; a folder that is no whole bundle is none. */
+export async function otherBundles(folder: string, known: ReadonlySet<string>): Promise<ApplicationBundle[]> {
+  const hashes = (await readdir(folder)).filter((name) => /^[0-9a-f]{64}$/.test(name) && !known.has(name));
+  const bundles = hashes.flatMap((hash) => {
+    const directory = join(folder, hash);
+    const application = wholeBundle(directory);
+    if (!application) return [];
+    const { name, title, version } = application.contract;
+    const bundledAt = statSync(join(directory, "manifest.json")).mtime.toISOString();
+    return [{ hash, name, title, version, bundledAt }];
+  });
+  return bundles.sort((left, right) => (left.bundledAt < right.bundledAt ? 1 : -1));
+}
+
+function wholeBundle(directory: string): LoadedApplication | undefined {
+  if (!existsSync(join(directory, "manifest.json"))) return undefined;
+  try {
+    return loadApplication(directory);
+  } catch {
+    return undefined;
+  }
+}

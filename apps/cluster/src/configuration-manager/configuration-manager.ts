@@ -1,0 +1,204 @@
+/**
+ * The configuration manager's process: its identity, its links, its records, and the interface for people. Of several one manages; the
+ * others stand by until its process has ended (ADR 0027).
+ */
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout } from "node:timers/promises";
+import { openCertificateAuthority } from "../adapters/certificates/certificate-authority.ts";
+import type { CertificateAuthority } from "../adapters/certificates/index.ts";
+import { isAlive, kill, readProcessRecord } from "../adapters/supervisor/index.ts";
+import { loadApplication } from "../applications/load-application.ts";
+import type { ServerEnvironment } from "../env.ts";
+import { type ClusterFile, readClusterFile } from "../runtime/configuration/cluster-file.ts";
+import { dataLayout } from "../runtime/data-layout.ts";
+import { databasesOf, databaseUrl, embeddedDatabaseUrl, externalDatabases } from "../runtime/databases.ts";
+import { certifyHere } from "../runtime/identity-files.ts";
+import { IDENTITY_LOOK_MS, isIdentityOld } from "../runtime/identity-renewal.ts";
+import { portsOf } from "../runtime/ports.ts";
+import { handleSignals, ServerProcess } from "../runtime/server-process.ts";
+import { LogInAudit } from "./access/log-in-audit.ts";
+import { People } from "./access/people.ts";
+import { ConsoleSessions } from "./access/sessions.ts";
+import { administrationRouter } from "./administration/router.ts";
+import { startAdministrationServer } from "./administration/server.ts";
+import { openAdministrationPort } from "./administration-port/port.ts";
+import { Manager } from "./manager.ts";
+import { clusterMetrics } from "./monitoring/metrics.ts";
+import { serveMetrics } from "./monitoring/metrics-server.ts";
+import { ManagerDatabase } from "./storage/database.ts";
+import { primaryManager, writeEndpoints } from "./storage/endpoints-file.ts";
+import { ManagerSeat } from "./storage/leader-lock.ts";
+
+const HOST = "127.0.0.1";
+/** Then the manager has to go. Longer than a backup of the data folder lets everybody stand still. */
+const SILENT_MS = 6_000;
+const REHEARSE_MS = 3_000;
+
+export async function runConfigurationManager(environment: ServerEnvironment): Promise<void> {
+  const server = new ServerProcess(environment);
+  handleSignals(server);
+  const cluster = readClusterFile(environment.data);
+  if (!cluster) throw new Error(`${server.layout.clusterFile} is missing: there is no cluster to manage`);
+  let manager: Manager | undefined;
+  const openLinks = (): Promise<void> =>
+    server.open({
+      onMessage: (from, message) => manager?.links.onMessage(from, message),
+      onControl: (from, message) => manager?.links.onControl?.(from, message),
+      onPeerConnected: (name, component) => manager?.links.onPeerConnected?.(name, component),
+    });
+  const seat = openSeat(server, cluster);
+  const hasSeat = await seat.tryTake();
+  const { manager: externalUrl } = externalDatabases(environment.data);
+  const database = new ManagerDatabase(server, portsOf(cluster.portBase).managerPostgres(1), externalUrl);
+  const startDatabase = (): boolean => {
+    const isFirst = !existsSync(server.layout.postgres("manager"));
+    database.start();
+    return isFirst;
+  };
+  // Before anything else: it takes longest, and mostly in another process.
+  let isFirst = hasSeat && startDatabase();
+  const authority = await openCertificateAuthority(server.layout.authority);
+  await keepIdentity(server, authority);
+  if (!hasSeat) {
+    await openLinks();
+    await standBy({ server, cluster, seat, database });
+    isFirst = startDatabase();
+  }
+  const url = `http://${HOST}:${portsOf(cluster.portBase).administration}`;
+  writeEndpoints(server.layout.endpoints, [{ server: environment.server, url, primary: true }]);
+  manager = new Manager(server, cluster, authority, database);
+  await manager.open(isFirst, hasSeat ? openLinks : async () => undefined);
+  server.log.info("links are served");
+  await servePeople(manager);
+}
+
+function openSeat(server: ServerProcess, cluster: ClusterFile): ManagerSeat {
+  const { layout, log, environment } = server;
+  const port = portsOf(cluster.portBase).managerSeat;
+  return new ManagerSeat({
+    port,
+    mayTake: () => !existsSync(layout.ending),
+    silentMs: SILENT_MS,
+    onSilent: () => {
+      const name = primaryManager(layout.endpoints);
+      const record = name === undefined ? undefined : readProcessRecord(layout.run, name);
+      if (name === environment.server || !record || !isAlive(record)) {
+        log.error({ port }, "somebody has the manager's port who is no manager of this cluster");
+        return;
+      }
+      log.error({ server: name, pid: record.pid }, "the manager stands still: it is ended");
+      kill(record);
+    },
+  });
+}
+
+interface Standing {
+  readonly server: ServerProcess;
+  readonly cluster: ClusterFile;
+  readonly seat: ManagerSeat;
+  readonly database: ManagerDatabase;
+}
+
+/** Resolves when it is this one's turn. */
+async function standBy({ server, cluster, seat, database }: Standing): Promise<void> {
+  const endReports = server.reportHealth(() => ({ ready: true, role: "backup", counters: {}, processes: [] }));
+  server.log.info("stands by");
+  const turn = new AbortController();
+  void rehearse(database, server.environment.data, cluster, turn.signal);
+  await seat.take();
+  turn.abort();
+  endReports();
+  server.log.info("takes the place of the manager");
+}
+
+/**
+ * What a takeover does first is done once before: then its code is there and compiled. Until it has succeeded: the database may just be
+ * starting, or be of another version.
+ */
+async function rehearse(
+  database: ManagerDatabase,
+  data: string,
+  cluster: ClusterFile,
+  signal: AbortSignal,
+): Promise<void> {
+  loadApplication(join(dataLayout(data).applications, cluster.application));
+  const records = databasesOf(cluster).find(({ name }) => name === "manager");
+  while (!signal.aborted) {
+    const url = records && databaseUrl(data, records);
+    try {
+      if (url !== undefined) return await database.rehearse(url);
+    } catch {
+      // Who manages says what is wrong with it.
+    }
+    await setTimeout(REHEARSE_MS, undefined, { signal }).catch(() => undefined);
+  }
+}
+
+/** A manager certifies itself: it holds the authority, and nobody else is there at a cold start. */
+async function keepIdentity(server: ServerProcess, authority: CertificateAuthority): Promise<void> {
+  const { layout, environment, log } = server;
+  const folder = layout.tls(environment.node, environment.server);
+  const certify = (): Promise<void> => certifyHere(authority, environment, folder);
+  await certify();
+  server.regularly(() => {
+    if (isIdentityOld(folder))
+      certify().then(
+        () => server.identityChanged(),
+        (error: unknown) => log.error({ error: String(error) }, "the manager's own certificate is not renewed"),
+      );
+  }, IDENTITY_LOOK_MS);
+}
+
+/** The interface for people, at the address where the manager before this one had it. */
+async function servePeople(manager: Manager): Promise<void> {
+  const { server, cluster, feed } = manager;
+  const { layout, log, environment } = server;
+  const ports = portsOf(cluster.portBase);
+  const authFolder = layout.postgres("auth");
+  const external = externalDatabases(environment.data);
+  const sessions = new ConsoleSessions(
+    () => external.auth ?? embeddedDatabaseUrl(authFolder, ports.authPostgres, "auth"),
+  );
+  const origins = ["127.0.0.1", "localhost"].map((host) => `http://${host}:${ports.console}`);
+  // Shown before its records are read: which server runs where is known without them.
+  const opened = manager.openRecords();
+  const people = new People({ client: () => sessions.client, consoleUrl: () => manager.consoleAddress.url });
+  const port = openAdministrationPort(manager, people);
+  const logInAudit = new LogInAudit({
+    events: () => sessions.events,
+    listen: (listener) => sessions.listen(listener),
+    audit: port.audit,
+  });
+  manager.advice.start(port.audit);
+  // Whoever answers an alert may do what they may do in the console, and it is audited as there.
+  manager.alerts.answers.use({
+    actorOf: (owner) => sessions.actorOf(owner),
+    async takeOn(incidentId, actor) {
+      const { incidents } = administrationRouter.createCaller({ actor, port, feed });
+      return (await incidents.acknowledge({ incidentId })).title;
+    },
+  });
+  const administration = await startAdministrationServer({
+    listen: { host: HOST, port: ports.administration },
+    port,
+    feed,
+    adminToken: readFileSync(layout.adminToken, "utf8").trim(),
+    jwks: sessions,
+    sessions,
+    allowedOrigins: () => [...origins, ...manager.consoleAddress.origins],
+    opened,
+    onFault: (error) => log.error({ error: error instanceof Error ? error.stack : error }, "administration"),
+  });
+  server.onStop(async () => {
+    logInAudit.close();
+    await administration.close();
+    await sessions.close();
+  });
+  server.onStop(() => manager.traffic.history.save(Date.now()));
+  const metrics = await serveMetrics(clusterMetrics(manager), ports.metrics);
+  server.onStop(() => metrics.close());
+  await opened;
+  logInAudit.start();
+  log.info({ url: administration.url }, "administrators are served");
+}

@@ -1,0 +1,67 @@
+/**
+ * New processes for node agents: one after the other ends at the manager's word, with new keys laid down, and the agent of another node
+ * starts it again (node/agents-keeper.ts). Its servers go on meanwhile; nobody starts them again for the moment it takes.
+ */
+import type { ProcessOrderMessage } from "@redoubt/shared";
+import type { NodeView, Registry } from "../health/registry.ts";
+
+/** After this the next one has its turn; that an agent is away is told as for any other reason. */
+const BACK_LIMIT_MS = 60_000;
+
+export interface AgentRenewalParts {
+  readonly registry: Pick<Registry, "nodes" | "node">;
+  readonly send: (node: string, order: ProcessOrderMessage) => void;
+  readonly periodMs: number;
+}
+
+export class AgentRenewal {
+  readonly #parts: AgentRenewalParts;
+  readonly #asked = new Set<string>();
+  #renewal: { readonly node: string; readonly pid: number | null; readonly since: number } | undefined;
+
+  constructor(parts: AgentRenewalParts) {
+    this.#parts = parts;
+  }
+
+  get names(): string[] {
+    return this.#parts.registry.nodes.map(({ name }) => name);
+  }
+
+  ask(nodes: readonly string[]): void {
+    for (const node of nodes) this.#asked.add(node);
+  }
+
+  isAsked(node: string): boolean {
+    return this.#asked.has(node);
+  }
+
+  isUnderWay(node: string): boolean {
+    return this.#renewal?.node === node;
+  }
+
+  /** True while an agent is being replaced. */
+  step(): boolean {
+    const { registry, send } = this.#parts;
+    if (this.#renewal) {
+      const { node, pid, since } = this.#renewal;
+      const now = registry.node(node);
+      const isBack = now?.state === "up" && now.pid !== pid;
+      if (!isBack && performance.now() - since < BACK_LIMIT_MS) return true;
+      this.#renewal = undefined;
+    }
+    const { nodes } = registry;
+    // With two of them away at once the ring that starts them again is thin.
+    const next = nodes.every(({ state }) => state === "up") ? nodes.find((node) => this.#isDue(node)) : undefined;
+    if (!next) return false;
+    const { name, pid } = next;
+    this.#asked.delete(name);
+    this.#renewal = { node: name, pid, since: performance.now() };
+    send(name, { kind: "processOrder", server: name, incarnation: "", action: "shutDown" });
+    return true;
+  }
+
+  #isDue({ name, startedAt }: NodeView): boolean {
+    const { periodMs } = this.#parts;
+    return this.#asked.has(name) || (periodMs > 0 && startedAt !== null && Date.now() - startedAt >= periodMs);
+  }
+}

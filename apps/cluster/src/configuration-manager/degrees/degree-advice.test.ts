@@ -1,0 +1,139 @@
+import { degreeStatus, placeServers, planDegreeChange } from "@redoubt/protocol";
+import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
+import type { Actor, DegreeDetail } from "../administration/index.ts";
+import { DATABASE_START_MS, quietLog, startTestDatabase, type TestDatabase } from "../testing/manager-database.ts";
+import { DegreeAdvice, type DegreeAdviceParts } from "./degree-advice.ts";
+
+const admin: Actor = { name: "ada", role: "admin", via: "console" };
+const component = "state-replica";
+
+let records: TestDatabase;
+let advice: DegreeAdvice;
+let done: string[];
+let wanted: number;
+let decidedBy: DegreeDetail["decidedBy"];
+let slots: number;
+
+beforeAll(async () => {
+  records = await startTestDatabase();
+}, DATABASE_START_MS);
+afterAll(() => records.stop(), DATABASE_START_MS);
+
+beforeEach(async () => {
+  done = [];
+  wanted = 3;
+  slots = 3;
+  decidedBy = { kind: "file", name: "cluster.json", at: new Date(0).toISOString() };
+  const store = await records.database.opened;
+  await store.failures.forgetBefore(new Date(Date.now() + 3_600_000));
+  await store.settings.set("degrees.automatic", {}, "test", new Date());
+  advice = new DegreeAdvice({
+    cluster: { profile: "optimized" },
+    database: records.database,
+    degrees: degrees(),
+    incidents: {
+      report: async ({ key, title }) => void done.push(`${key}: ${title}`),
+      close: async () => undefined,
+    },
+    log: quietLog,
+  });
+  advice.start({
+    append: async ({ action, reason }) => {
+      done.push(`audit ${action}: ${reason}`);
+      return { finish: async () => undefined };
+    },
+  });
+  // This test looks when it wants to.
+  advice.close();
+});
+
+/** As the manager would answer, of three nodes. */
+function degrees(): DegreeAdviceParts["degrees"] {
+  const nodes = () => ["node-1", "node-2", "node-3"].map((name) => ({ name, slots }));
+  const placement = () => {
+    const placed = placeServers(nodes(), { [component]: wanted }, []);
+    return placed.ok ? placed.value : [];
+  };
+  return {
+    isChanging: false,
+    standIns: { has: () => false },
+    details: async () => [
+      { ...degreeStatus(component, wanted, wanted, true), component, adjustable: true, decidedBy } as DegreeDetail,
+    ],
+    planningFor: (of, target) =>
+      planDegreeChange({
+        ...{ component: of, target, nodes: nodes(), wanted: { [component]: wanted }, placement: placement() },
+        ...{ live: wanted, collocated: true },
+      }),
+    plan: async ({ target }, { name }) => {
+      done.push(`plan ${target} by ${name}`);
+      return { planId: "p", version: "1" } as never;
+    },
+    apply: async ({ planId }) => {
+      done.push(`apply ${planId}`);
+      wanted = 5;
+      return {} as never;
+    },
+  };
+}
+
+async function twoFail(): Promise<void> {
+  const store = await records.database.opened;
+  const now = Date.now();
+  for (const number of [1, 2])
+    await store.failures.count({
+      ...{ subject: `state-replica-${number}`, component, node: `node-${number}`, cause: "signal SIGKILL" },
+      at: new Date(now - number),
+    });
+}
+
+test("two that fail together recommend two faults; nobody changes anything unless that was switched on", async () => {
+  await twoFail();
+  await advice.look();
+  const [degree] = await advice.details();
+  expect(degree).toMatchObject({ recommended: { faults: 2, servers: 5 }, automatic: null });
+  expect(degree?.recommended?.sentence).toMatch(/^state-replica-1 and state-replica-2 failed within an hour on /);
+  expect((await advice.statistics()).failures).toMatchObject([
+    { component, node: "node-1", cause: "signal SIGKILL", count: 1 },
+    { component, node: "node-2", cause: "signal SIGKILL", count: 1 },
+  ]);
+  expect(done).toEqual([]);
+});
+
+test("where it is switched on the degree is raised once, audited first, and never beyond the bound", async () => {
+  await twoFail();
+  await advice.automate({ component, faultsMax: 1 }, admin);
+  await advice.look();
+  expect(done).toEqual([]);
+  await advice.automate({ component, faultsMax: 3 }, admin);
+  await advice.look();
+  await advice.look();
+  expect(done).toEqual([
+    "plan 2 by failure statistics",
+    expect.stringMatching(/^audit degrees.applyPlan: .*: tolerate 2\.$/),
+    "apply p",
+  ]);
+});
+
+test("what a person decided since holds", async () => {
+  await twoFail();
+  await advice.automate({ component, faultsMax: 3 }, admin);
+  decidedBy = { kind: "person", name: "ada", at: new Date(Date.now() + 1).toISOString() };
+  await advice.look();
+  expect(done).toEqual([]);
+});
+
+test("without slots for it, additional nodes are needed, and that is said once", async () => {
+  slots = 1;
+  await twoFail();
+  await advice.automate({ component, faultsMax: 3 }, admin);
+  await advice.look();
+  await advice.look();
+  expect(done).toEqual(["nodes-needed:state-replica: Additional nodes needed: 2 slots are missing for state-replica"]);
+});
+
+test("a bound beyond what is possible is refused, with what is", async () => {
+  await expect(advice.automate({ component, faultsMax: 15 }, admin)).rejects.toThrow(
+    /^state-replica: at most \d+ faults/,
+  );
+});

@@ -1,0 +1,209 @@
+/**
+ * Degrees as failures recommend them: told to people, and ordered where an administrator has switched that on, by the same plan and
+ * with the same checks as a person's change. A degree is only ever raised so, and what a person decides holds until something
+ * fails again.
+ */
+import {
+  adviseDegree,
+  type CountedFailures,
+  countForFaults,
+  type FailureAdvice,
+  faultsToleratedBy,
+  keepsState,
+  type ServerComponent,
+} from "@redoubt/protocol";
+import { type FeedComponent, SERVER_COMPONENTS } from "@redoubt/shared";
+import type { Logger } from "pino";
+import { z } from "zod";
+import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
+import {
+  type Actor,
+  AdministrationError,
+  type AdvisedDegree,
+  type DegreeDetail,
+  type FailureStatistics,
+} from "../administration/index.ts";
+import { type AuditLog, audited } from "../administration-port/audit/audit.ts";
+import type { Incidents } from "../alerts/incidents.ts";
+import { sumFailures } from "../health/failure-sums.ts";
+import type { ManagerDatabase } from "../storage/database.ts";
+import { maximumOf, planSummary } from "./degree-answers.ts";
+import type { Degrees } from "./degrees.ts";
+import { tellMissingSlots } from "./missing-slots.ts";
+import { policies } from "./policies.ts";
+
+const SETTING = "degrees.automatic";
+const KEPT_DAYS = 90;
+const KEPT_MS = KEPT_DAYS * 24 * 60 * 60_000;
+const LOOK_MS = 30_000;
+/** Who fails together is looked at together. */
+const SOON_MS = 1_000;
+
+const automaticSchema = z.partialRecord(z.enum(SERVER_COMPONENTS), z.number().int());
+type Automatic = z.infer<typeof automaticSchema>;
+
+export interface DegreeAdviceParts {
+  readonly cluster: Pick<ClusterFile, "profile">;
+  readonly database: Pick<ManagerDatabase, "persistently" | "answering">;
+  readonly degrees: Pick<Degrees, "details" | "plan" | "apply" | "planningFor" | "isChanging"> & {
+    readonly standIns: Pick<Degrees["standIns"], "has">;
+  };
+  readonly incidents: Pick<Incidents, "report" | "close">;
+  readonly log: Logger;
+}
+
+const day = new Intl.DateTimeFormat("en-GB", { day: "numeric", month: "long", timeZone: "UTC" });
+
+const faultsMaxOf = (component: ServerComponent): number =>
+  keepsState(component) ? faultsToleratedBy(maximumOf(component)) : maximumOf(component) - 1;
+
+export class DegreeAdvice {
+  readonly #parts: DegreeAdviceParts;
+  readonly #advice = new Map<FeedComponent, FailureAdvice>();
+  /** Missing slots are told of; absent: nothing is known of that yet. */
+  readonly #isShort = new Map<FeedComponent, boolean>();
+  #audit: Pick<AuditLog, "append"> | undefined;
+  #timer: NodeJS.Timeout | undefined;
+  #isClosed = false;
+
+  constructor(parts: DegreeAdviceParts) {
+    this.#parts = parts;
+  }
+
+  start(audit: Pick<AuditLog, "append">): void {
+    this.#audit = audit;
+    this.#lookIn(SOON_MS);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    clearTimeout(this.#timer);
+  }
+
+  /** Something has failed. */
+  lookSoon(): void {
+    if (this.#audit) this.#lookIn(SOON_MS);
+  }
+
+  async details(): Promise<AdvisedDegree[]> {
+    const [details, automatic] = await Promise.all([this.#parts.degrees.details(), this.#automatic()]);
+    return details.map((degree) => {
+      const { component, adjustable } = degree;
+      const { faults, sentence } = this.#advice.get(component) ?? {};
+      const faultsMax = automatic[component];
+      const isKnown = adjustable && faults !== undefined && sentence !== undefined;
+      return {
+        ...degree,
+        recommended: isKnown ? { faults, servers: this.#countFor(component, faults), sentence } : null,
+        automatic: faultsMax === undefined ? null : { faultsMax },
+      };
+    });
+  }
+
+  async statistics(): Promise<FailureStatistics> {
+    const rows = await this.#parts.database.answering((store) => store.failures.since(new Date(Date.now() - KEPT_MS)));
+    const failures = sumFailures(rows);
+    return { asOf: new Date().toISOString(), days: KEPT_DAYS, failures };
+  }
+
+  /** Has the manager raise a degree by itself, up to so many faults tolerated; null: no longer. */
+  async automate(request: { component: FeedComponent; faultsMax: number | null }, actor: Actor): Promise<void> {
+    const { component, faultsMax } = request;
+    const most = faultsMaxOf(component);
+    if (component === "acceptance-test-server" && this.#isCollocated)
+      throw new AdministrationError("refused", "Its degree is that of the state replicas.", "component");
+    if (faultsMax !== null && faultsMax > most)
+      throw new AdministrationError("invalid", `${component}: at most ${most} faults can be tolerated.`, "faultsMax");
+    const { [component]: _before, ...others } = await this.#automatic();
+    const automatic = faultsMax === null ? others : { ...others, [component]: faultsMax };
+    await this.#parts.database.answering((store) => store.settings.set(SETTING, automatic, actor.name, new Date()));
+    this.lookSoon();
+  }
+
+  get #isCollocated(): boolean {
+    return this.#parts.cluster.profile === "optimized";
+  }
+
+  #countFor(component: ServerComponent, faults: number): number {
+    return countForFaults(component, faults, this.#isCollocated);
+  }
+
+  async #automatic(): Promise<Automatic> {
+    const setting = await this.#parts.database.answering((store) => store.settings.get(SETTING));
+    return automaticSchema.safeParse(setting ?? {}).data ?? {};
+  }
+
+  #lookIn(ms: number): void {
+    clearTimeout(this.#timer);
+    if (this.#isClosed) return;
+    this.#timer = setTimeout(() => {
+      this.look()
+        .catch((error: unknown) => {
+          const text = error instanceof Error ? error.message : String(error);
+          this.#parts.log.warn({ error: text }, "degrees stay as they are");
+        })
+        .finally(() => this.#lookIn(LOOK_MS));
+    }, ms);
+  }
+
+  /** Reads what has failed, and follows it where that is to be done. */
+  async look(): Promise<void> {
+    const { database, degrees } = this.#parts;
+    const from = new Date(Date.now() - KEPT_MS);
+    const rows = await database.persistently(async (store) => {
+      await store.failures.forgetBefore(from);
+      return store.failures.since(from);
+    });
+    const failures = rows.map(
+      (row) => ({ ...row, firstAt: row.firstAt.getTime(), lastAt: row.lastAt.getTime() }) as CountedFailures,
+    );
+    for (const component of SERVER_COMPONENTS) {
+      const own = failures.filter((failure) => failure.component === component);
+      this.#advice.set(
+        component,
+        adviseDegree(own, faultsMaxOf(component), (at) => day.format(at)),
+      );
+    }
+    const automatic = await this.#automatic();
+    for (const degree of await degrees.details()) {
+      const advice = this.#advice.get(degree.component);
+      if (!advice || !degree.adjustable) continue;
+      const isMore = isCalledFor(degree, advice) && !degrees.standIns.has(degree.component);
+      this.#tellSlots(degree.component, isMore ? advice : undefined);
+      const faults = Math.min(advice.faults, automatic[degree.component] ?? 0);
+      if (isMore && faults > degree.faultsToleratedByDesign && !degrees.isChanging)
+        await this.#raise(degree, faults, advice.sentence);
+    }
+  }
+
+  #tellSlots(component: FeedComponent, advice: FailureAdvice | undefined): void {
+    const { incidents, degrees } = this.#parts;
+    const count = advice && this.#countFor(component, advice.faults);
+    const missing = count === undefined ? 0 : degrees.planningFor(component, count).missingSlots;
+    if (this.#isShort.get(component) === missing > 0) return;
+    this.#isShort.set(component, missing > 0);
+    const needed = missing > 0 ? { component, missing } : undefined;
+    tellMissingSlots(incidents, `nodes-needed:${component}`, needed, advice?.sentence);
+  }
+
+  async #raise({ component, wanted }: DegreeDetail, faults: number, because: string): Promise<void> {
+    const { degrees, log } = this.#parts;
+    const actor = policies.failures;
+    const [blocker] = degrees.planningFor(component, this.#countFor(component, faults)).blockers;
+    if (blocker || !this.#audit) {
+      log.info({ component, faults, because: blocker?.sentence }, "the degree cannot be raised now");
+      return;
+    }
+    const { planId, version } = await degrees.plan({ component, unit: "faults", target: faults }, actor);
+    const detail = JSON.stringify({ planId, component, faults });
+    const summary = planSummary(component, wanted, this.#countFor(component, faults));
+    const record = { actor, action: "degrees.applyPlan", subject: planId, reason: because, detail, summary };
+    await audited(this.#audit, record, () => degrees.apply({ planId, version }, actor));
+  }
+}
+
+/** More than there is, for something that happened after a person decided last. */
+const isCalledFor = ({ faultsToleratedByDesign, decidedBy }: DegreeDetail, { faults, at }: FailureAdvice): boolean =>
+  at !== undefined &&
+  faults > faultsToleratedByDesign &&
+  (decidedBy.kind !== "person" || Date.parse(decidedBy.at) < at);

@@ -1,0 +1,65 @@
+/** Degrees and plans as people are shown them. */
+import type { Degree, DegreePlan as PlanRow } from "@redoubt/database";
+import { type DegreePlanning, keepsState, type ServerComponent } from "@redoubt/protocol";
+import type { FeedComponent } from "@redoubt/shared";
+import { z } from "zod";
+import { serversMax } from "../../runtime/ports.ts";
+import { componentTitle } from "../administration/component-title.ts";
+import { AdministrationError, type DegreePlan } from "../administration/index.ts";
+
+const COUNT_MAX = 16;
+/** The smallest group that tolerates a fault. */
+const STATE_COUNT_MIN = 3;
+/** Starting a process, its certificate, its first report. */
+const START_ESTIMATE_MS = 3_000;
+const STOP_ESTIMATE_MS = 1_500;
+
+const planningSchema = z.custom<DegreePlanning>((value) => typeof value === "object" && value !== null);
+
+export const maximumOf = (component: ServerComponent): number => Math.min(COUNT_MAX, serversMax(component));
+
+/** For the audit log: "Replicas 3 → 5". */
+export const planSummary = (component: FeedComponent, from: number, to: number): string =>
+  `${componentTitle(component)} ${from} → ${to}`;
+
+export const deciderOf = (row: Degree | undefined): "person" | "policy" | "file" =>
+  row?.deciderKind === "person" || row?.deciderKind === "policy" ? row.deciderKind : "file";
+
+export function toPlan(row: PlanRow, planning: DegreePlanning, bytesToCopy: number): DegreePlan {
+  const { from, to, steps, availability, durability, warnings, blockers } = planningSchema.parse(planning);
+  const estimatedMs = steps.reduce(
+    (sum, { action }) => sum + (action === "start" ? START_ESTIMATE_MS : STOP_ESTIMATE_MS),
+    0,
+  );
+  return {
+    planId: row.id,
+    component: row.component as FeedComponent,
+    version: String(row.degreeVersion),
+    from,
+    to,
+    steps: [...steps],
+    bytesToCopy,
+    estimatedMs,
+    availability,
+    durability,
+    warnings: [...warnings],
+    blockers: [...blockers],
+    expiresAt: row.expiresAt.toISOString(),
+  };
+}
+
+export function checkTarget(component: ServerComponent, target: number): void {
+  const maximum = maximumOf(component);
+  if (keepsState(component) && (target % 2 === 0 || target < STATE_COUNT_MIN))
+    throw new AdministrationError(
+      "invalid",
+      `${component}: an odd number from ${STATE_COUNT_MIN} on expected, since ${STATE_COUNT_MIN} tolerate one fault, 5 two and so on; not ${target}.`,
+      "target",
+    );
+  if (target < 1 || target > maximum)
+    throw new AdministrationError(
+      "invalid",
+      `${component}: 1 to ${maximum} servers are possible, not ${target}.`,
+      "target",
+    );
+}

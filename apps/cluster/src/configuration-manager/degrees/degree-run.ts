@@ -1,0 +1,183 @@
+/**
+ * One change of a degree being carried out: servers that leave are let go first, then the placement changes, then it is
+ * watched until as many work, and count, as shall. Progress is what is observed, never the wish.
+ */
+import type { DegreePlan as PlanRow } from "@redoubt/database";
+import { keepsState, type ServerComponent, stagesOf } from "@redoubt/protocol";
+import type { DegreeChangeState, FeedComponent, ServerName } from "@redoubt/shared";
+import type { DegreeChange } from "../administration/index.ts";
+import type { ManagerDatabase } from "../storage/database.ts";
+import type { ManagerFeed } from "../storage/feed.ts";
+import type { Seating } from "./member-admission.ts";
+
+const WATCH_MS = 200;
+/** Requests that are inside get this long to finish; what does not is run elsewhere. */
+const DRAIN_MS = 300;
+const LIMIT_MS = 170_000;
+/** Without anything new to tell: copying goes on, but something is wrong. */
+const STATE_LIMIT_MS = 60 * 60_000;
+
+export interface DegreeRunParts {
+  readonly database: ManagerDatabase;
+  readonly feed: ManagerFeed;
+  readonly seating: Pick<Seating, "release" | "endRelease" | "waitsFor">;
+  readonly live: () => number;
+  readonly leaving: () => readonly ServerName[];
+  readonly place: (size: number) => Promise<void>;
+}
+
+export class DegreeRun {
+  readonly #parts: DegreeRunParts | undefined;
+  #change: DegreeChange;
+  #isClosed = false;
+  readonly #sizeReached: number;
+
+  /** @param parts undefined: shows a change of the past */
+  constructor(row: PlanRow, parts: DegreeRunParts | undefined) {
+    this.#parts = parts;
+    this.#sizeReached = sizeReached(row);
+    const { detail, live } = progressOf(row);
+    this.#change = {
+      changeId: row.id,
+      component: row.component as FeedComponent,
+      state: stateOf(row.state),
+      previous: row.fromCount,
+      wanted: row.toCount,
+      live: parts?.live() ?? live,
+      stepsDone: 0,
+      stepsTotal: Math.max(1, Math.abs(row.toCount - row.fromCount)),
+      detail,
+      startedAt: (row.startedAt ?? row.createdAt).toISOString(),
+      endedAt: row.finishedAt?.toISOString() ?? null,
+      startedBy: row.startedBy ?? row.requestedBy,
+    };
+    if (this.#change.state === "done") this.#change.stepsDone = this.#change.stepsTotal;
+  }
+
+  get change(): DegreeChange {
+    return this.#change;
+  }
+
+  get isRunning(): boolean {
+    return this.#change.state === "running";
+  }
+
+  start(): void {
+    if (this.#parts) void this.#carryOut(this.#parts);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+  }
+
+  async end(state: Exclude<DegreeChangeState, "running">, detail: string): Promise<void> {
+    if (!this.isRunning) return;
+    this.close();
+    this.#change = {
+      ...this.#change,
+      state,
+      detail,
+      endedAt: new Date().toISOString(),
+      live: this.#parts?.live() ?? 0,
+    };
+    this.#tell();
+    const { changeId, live } = this.#change;
+    const finished = { state, progress: { detail, live }, finishedAt: new Date() };
+    // A manager that is ended in between finds the plan running and watches it to its end again.
+    await this.#parts?.database
+      .persistently((store) => store.degrees.changePlan(changeId, ["running"], finished))
+      .catch(() => undefined);
+  }
+
+  async #carryOut(parts: DegreeRunParts): Promise<void> {
+    const leaving = parts.leaving();
+    const component = this.#change.component as ServerComponent;
+    try {
+      if (leaving.length > 0) {
+        this.#progress(`draining ${leaving.join(", ")}`);
+        parts.seating.release(leaving);
+        await pause(DRAIN_MS);
+        await this.#until(() => parts.seating.waitsFor(component));
+      }
+      const { previous, wanted, stepsTotal } = this.#change;
+      for (const size of stagesOf(component, previous, wanted))
+        if (size === wanted || size >= this.#sizeReached) await this.#reach(parts, size);
+      if (this.#isClosed) return;
+      this.#change = { ...this.#change, live: wanted, stepsDone: stepsTotal };
+      await this.end("done", `${wanted} of ${wanted} up`);
+    } catch (error) {
+      await this.end("failed", error instanceof Error ? error.message : String(error));
+    } finally {
+      if (leaving.length > 0) parts.seating.endRelease(leaving);
+    }
+  }
+
+  async #reach(parts: DegreeRunParts, size: number): Promise<void> {
+    const { changeId, component, previous, wanted } = this.#change;
+    // Recorded first: the next manager must not place fewer servers than may already be members.
+    if (wanted > previous && !this.#isClosed)
+      await parts.database.persistently((store) =>
+        store.degrees.changePlan(changeId, ["running"], { progress: { size } }),
+      );
+    if (this.#isClosed) return;
+    this.#progress(size === wanted ? "placing servers" : `growing to ${size} servers first`);
+    await parts.place(size);
+    await this.#until(async () =>
+      parts.live() === size ? parts.seating.waitsFor(component as ServerComponent) : `${parts.live()} of ${size} up`,
+    );
+  }
+
+  /** Resolves when nothing is waited for any more, or this change was closed. Fails after a limit. */
+  async #until(waitsFor: () => Promise<string | undefined>): Promise<void> {
+    const limitMs = keepsState(this.#change.component as ServerComponent) ? STATE_LIMIT_MS : LIMIT_MS;
+    const startedAt = performance.now();
+    while (!this.#isClosed) {
+      const waited = await waitsFor();
+      if (waited === undefined) return;
+      if (performance.now() - startedAt > limitMs) throw new Error(`after ${limitMs / 1000} s: ${waited}`);
+      if (waited !== this.#change.detail) this.#progress(waited);
+      await pause(WATCH_MS);
+    }
+  }
+
+  #progress(detail: string): void {
+    if (this.#isClosed) return;
+    const live = this.#parts?.live() ?? 0;
+    const { wanted, stepsTotal } = this.#change;
+    const stepsDone = Math.max(0, Math.min(stepsTotal, stepsTotal - Math.abs(wanted - live)));
+    this.#change = { ...this.#change, live, detail, stepsDone };
+    this.#tell();
+  }
+
+  #tell(): void {
+    const { component, changeId, state, live, wanted, detail } = this.#change;
+    const severity = state === "failed" ? "warning" : "info";
+    void this.#parts?.feed.record({
+      kind: "degree.progress",
+      severity,
+      component,
+      changeId,
+      state,
+      live,
+      wanted,
+      detail,
+    });
+  }
+}
+
+const pause = (ms: number): Promise<void> => new Promise((resume) => setTimeout(resume, ms));
+
+const stateOf = (state: string): DegreeChangeState =>
+  state === "running" || state === "done" || state === "stopped" ? state : "failed";
+
+function progressOf({ progress }: PlanRow): { detail: string; live: number } {
+  const { detail, live } = (progress ?? {}) as { detail?: unknown; live?: unknown };
+  return { detail: typeof detail === "string" ? detail : "", live: typeof live === "number" ? live : 0 };
+}
+
+/** How many servers a running change had placed when it last recorded its progress. */
+export function sizeReached({ progress, fromCount, toCount }: PlanRow): number {
+  const { size } = (progress ?? {}) as { size?: unknown };
+  // A single stage may be placed without a record of it, as older versions did.
+  return typeof size === "number" ? size : toCount === fromCount + 2 ? toCount : fromCount;
+}

@@ -1,0 +1,387 @@
+/**
+ * Replication degrees of people: plans that change nothing, changes that are carried out and watched, the way back.
+ * Wanted counts and plans are in the database; what is placed and what lives is the registry's.
+ *
+ * Execution servers and, in the basic profile, acceptance test servers are added and removed at once. State replicas and state
+ * masters count only when they hold everything, and leave their group before they end (seating.ts); one such change at a time.
+ * A further traffic regulator or configuration manager is a backup.
+ */
+import { randomUUID } from "node:crypto";
+import type { ManagerOpening, DegreePlan as PlanRow } from "@redoubt/database";
+import {
+  countForFaults,
+  type DegreePlanning,
+  degreeStatus,
+  faultsToleratedBy,
+  keepsState,
+  planDegreeChange,
+  type ServerComponent,
+  serverNumber,
+} from "@redoubt/protocol";
+import { type FeedComponent, SERVER_COMPONENTS } from "@redoubt/shared";
+import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
+import {
+  type Actor,
+  AdministrationError,
+  type DegreeChange,
+  type DegreeDetail,
+  type DegreePlan,
+  type DegreeStatus,
+} from "../administration/index.ts";
+import type { Incidents } from "../alerts/incidents.ts";
+import type { Registry } from "../health/registry.ts";
+import type { Membership } from "../membership/membership.ts";
+import type { ManagerDatabase } from "../storage/database.ts";
+import type { ManagerFeed } from "../storage/feed.ts";
+import { checkTarget, deciderOf, maximumOf, planSummary, toPlan } from "./degree-answers.ts";
+import { DegreeRun, sizeReached } from "./degree-run.ts";
+import type { Seating } from "./member-admission.ts";
+import { tellMissingSlots } from "./missing-slots.ts";
+import { isPolicy } from "./policies.ts";
+import { StandIns } from "./surge-servers.ts";
+
+const PLAN_LIFETIME_MS = 10 * 60_000;
+
+export interface DegreesParts {
+  readonly cluster: ClusterFile;
+  readonly database: ManagerDatabase;
+  readonly membership: Membership;
+  readonly registry: Registry;
+  readonly seating: Seating;
+  readonly feed: ManagerFeed;
+  readonly incidents: Incidents;
+}
+
+const decisionOf = (actor: Actor, wanted: number, faults: number | null, at: Date) => ({
+  wanted,
+  faults,
+  deciderKind: isPolicy(actor) ? ("policy" as const) : ("person" as const),
+  decidedBy: actor.name,
+  at,
+});
+
+const byNumber = <Server extends { readonly server: string }>(servers: readonly Server[]): Server[] =>
+  [...servers].sort((left, right) => serverNumber(left.server) - serverNumber(right.server));
+
+export class Degrees {
+  readonly #parts: DegreesParts;
+  /** Changes being carried out, by component. */
+  readonly #running = new Map<FeedComponent, DegreeRun>();
+  /** The size that a group keeps for now: until the servers that leave are out, or until a stage of its growth is complete. */
+  readonly #held = new Map<string, number>();
+  readonly standIns = new StandIns(this);
+
+  constructor(parts: DegreesParts) {
+    this.#parts = parts;
+  }
+
+  /** Reads the wanted degrees, or sets those of the cluster file at the first start; goes on with changes under way. */
+  async open({ degrees, plansRunning }: Pick<ManagerOpening, "degrees" | "plansRunning">): Promise<void> {
+    const { database, cluster } = this.#parts;
+    const decision = { faults: null, deciderKind: "file" as const, decidedBy: "cluster.json", at: new Date() };
+    const missing = SERVER_COMPONENTS.filter((name) => !degrees.some(({ component }) => component === name));
+    for (const component of missing)
+      await database.persistently((store) =>
+        store.degrees.ensure(component, { ...decision, wanted: cluster.degrees[component] }),
+      );
+    const running = plansRunning === 0 ? [] : await database.persistently((store) => store.degrees.runningPlans());
+    for (const plan of running) this.#hold(plan);
+    if (missing.length > 0) await this.place();
+    else this.#wantRows(degrees);
+    for (const plan of running) this.#watch(plan);
+  }
+
+  close(): void {
+    for (const run of this.#running.values()) run.close();
+  }
+
+  /** Places what the database wants. */
+  async place(): Promise<void> {
+    this.#wantRows(await this.#parts.database.persistently((store) => store.degrees.list()));
+  }
+
+  #wantRows(rows: ManagerOpening["degrees"]): void {
+    this.standIns.take(rows);
+    const counts = rows.map(({ component, wanted }) => [component, this.#held.get(component) ?? wanted]);
+    this.#want(Object.fromEntries(counts));
+  }
+
+  #hold(plan: PlanRow): void {
+    if (keepsState(plan.component as ServerComponent)) this.#held.set(plan.component, sizeReached(plan));
+  }
+
+  /** Before the database is there, a new cluster starts with what its file says. */
+  placeFromFile(): void {
+    this.#want(this.#parts.cluster.degrees);
+  }
+
+  #want(counts: Readonly<Record<string, number>>): void {
+    const { membership, incidents } = this.#parts;
+    const wanted = this.#isCollocated ? { ...counts, "acceptance-test-server": 0 } : counts;
+    if (
+      membership.isPlaced &&
+      SERVER_COMPONENTS.every((name) => (membership.wanted[name] ?? 0) === (wanted[name] ?? 0))
+    )
+      return;
+    const placed = membership.want(wanted);
+    tellMissingSlots(incidents, "nodes-needed", placed.ok ? undefined : placed.error);
+  }
+
+  get #isCollocated(): boolean {
+    return this.#parts.cluster.profile === "optimized";
+  }
+
+  wantedOf(component: ServerComponent): number {
+    // Beside every replica runs an acceptance test.
+    return this.#parts.membership.wanted[this.#countedAs(component)] ?? 0;
+  }
+
+  liveOf(component: ServerComponent): number {
+    return this.#parts.registry.live(this.#countedAs(component));
+  }
+
+  #countedAs(component: ServerComponent): ServerComponent {
+    return this.#isCollocated && component === "acceptance-test-server" ? "state-replica" : component;
+  }
+
+  statusOf(component: ServerComponent): DegreeStatus {
+    const status = degreeStatus(component, this.wantedOf(component), this.liveOf(component), this.#isCollocated);
+    const counted = this.#countedAs(component);
+    const { isRunning = false, change } = this.#running.get(counted) ?? {};
+    if (!isRunning || !change || change.wanted < change.previous || !keepsState(counted)) return status;
+    // Until those that join have everything the group is worth what it was.
+    const before = byNumber(this.#parts.registry.of(counted)).slice(0, change.previous);
+    const live = before.filter(({ state }) => state === "up").length;
+    const { quorum, faultsToleratedNow } = degreeStatus(component, before.length, live, this.#isCollocated);
+    return { ...status, quorum, faultsToleratedNow };
+  }
+
+  all(): Record<ServerComponent, DegreeStatus> {
+    return Object.fromEntries(SERVER_COMPONENTS.map((component) => [component, this.statusOf(component)])) as never;
+  }
+
+  async details(): Promise<DegreeDetail[]> {
+    const rows = await this.#parts.database.answering((store) => store.degrees.list());
+    const asOf = new Date().toISOString();
+    const details = SERVER_COMPONENTS.map(async (component) => {
+      const row = rows.find((candidate) => candidate.component === component);
+      const fixedBecause = this.#fixedBecause(component);
+      return {
+        ...this.statusOf(component),
+        component,
+        asOf,
+        unit: fixedBecause === null && !keepsState(component) ? ("count" as const) : ("faults" as const),
+        adjustable: fixedBecause === null,
+        fixedBecause,
+        minimum: 1,
+        maximum: keepsState(component) ? faultsToleratedBy(maximumOf(component)) : maximumOf(component),
+        version: String(row?.version ?? 0),
+        decidedBy: {
+          kind: deciderOf(row),
+          name: row?.decidedBy ?? "cluster.json",
+          at: (row?.at ?? new Date(0)).toISOString(),
+        },
+        change: await this.#lastChange(component),
+      };
+    });
+    return Promise.all(details);
+  }
+
+  /** Changes nothing. The target counts servers for unit "count", and faults tolerated for unit "faults". */
+  async plan(
+    request: { component: FeedComponent; unit: "count" | "faults"; target: number },
+    actor: Actor,
+  ): Promise<DegreePlan> {
+    const { component } = request;
+    this.#refuseFixed(component);
+    const target =
+      request.unit === "count" ? request.target : countForFaults(component, request.target, this.#isCollocated);
+    checkTarget(component, target);
+    const planning = this.planningFor(component, target);
+    const row = await this.#parts.database.answering(async (store) => {
+      const degree = await store.degrees.get(component);
+      return store.degrees.addPlan({
+        id: randomUUID(),
+        component,
+        fromCount: this.wantedOf(component),
+        toCount: target,
+        faults: request.unit === "faults" ? request.target : null,
+        degreeVersion: degree?.version ?? 0,
+        steps: planning.steps,
+        verdicts: planning,
+        requestedBy: actor.name,
+        createdAt: new Date(),
+        expiresAt: new Date(Date.now() + PLAN_LIFETIME_MS),
+      });
+    });
+    return toPlan(row, planning, this.#bytesToCopy(component, planning));
+  }
+
+  /** Refuses a plan that is expired or was made on another version. Resolves once the change is recorded. */
+  async apply(request: { planId: string; version: string }, actor: Actor): Promise<DegreeChange> {
+    const { database, feed } = this.#parts;
+    const row = await database.answering((store) => store.degrees.plan(request.planId));
+    if (!row) throw new AdministrationError("not-found", "There is no such plan.", "planId");
+    const component = row.component as ServerComponent;
+    this.#refuseFixed(component);
+    if (row.state !== "planned") throw new AdministrationError("conflict", `This plan is ${row.state} already.`);
+    if (row.expiresAt.getTime() < Date.now())
+      throw new AdministrationError("conflict", "This plan has expired; plan again.");
+    if (String(row.degreeVersion) !== request.version)
+      throw new AdministrationError("conflict", "The plan was made on another version of the degree; plan again.");
+    this.#refuseBeside(component);
+    const { blockers } = this.planningFor(component, row.toCount);
+    if (blockers[0]) throw new AdministrationError("refused", `${blockers[0].sentence} ${blockers[0].remedy}`);
+    const started = await this.#start(row, actor);
+    void feed.record({
+      kind: "degree.changed",
+      severity: "notice",
+      component,
+      wanted: row.toCount,
+      previous: row.fromCount,
+      decidedBy: actor.name,
+      version: String(row.degreeVersion + 1),
+    });
+    return this.#watch(started).change;
+  }
+
+  async #start(row: PlanRow, actor: Actor): Promise<PlanRow> {
+    const decision = decisionOf(actor, row.toCount, row.faults, new Date());
+    const started = await this.#parts.database.answering((store) => store.degrees.apply(row, decision));
+    if (started.ok) return started.value;
+    const text =
+      started.error.code === "conflict"
+        ? `${started.error.current.decidedBy} changed this degree to ${started.error.current.wanted} meanwhile; plan again.`
+        : "This component has no degree.";
+    throw new AdministrationError("conflict", text);
+  }
+
+  async summaryOf(planId: string): Promise<string> {
+    const row = await this.#parts.database.answering((store) => store.degrees.plan(planId));
+    return row
+      ? planSummary(row.component as FeedComponent, row.fromCount, row.toCount)
+      : `Unknown degree plan ${planId}`;
+  }
+
+  get isChanging(): boolean {
+    return [...this.#running.values()].some(({ isRunning }) => isRunning);
+  }
+
+  #refuseBeside(component: ServerComponent): void {
+    for (const [other, { isRunning }] of this.#running) {
+      if (!isRunning) continue;
+      if (other === component)
+        throw new AdministrationError("conflict", "Another change of this component is being carried out.");
+      if (keepsState(component) && keepsState(other as ServerComponent))
+        throw new AdministrationError(
+          "conflict",
+          `The ${other}s are being changed; one change of stored state at a time.`,
+        );
+    }
+  }
+
+  /**
+   * Stops at the number of servers that is reached: a consistent state, decided by this person. Servers that keep state go back to
+   * how many they were, since a number in between tolerates no more faults.
+   */
+  async stop(changeId: string, actor: Actor): Promise<DegreeChange> {
+    const run = [...this.#running.values()].find((candidate) => candidate.change.changeId === changeId);
+    if (!run?.isRunning) throw new AdministrationError("conflict", "This change is not being carried out.", "changeId");
+    const component = run.change.component as ServerComponent;
+    if (keepsState(component)) return this.#goBack(run, actor);
+    const reached = Math.max(1, this.liveOf(component));
+    await this.#parts.database.answering(async (store) => {
+      const degree = await store.degrees.get(component);
+      if (!degree) return;
+      await store.degrees.change(component, degree.version, decisionOf(actor, reached, null, new Date()));
+    });
+    await this.place();
+    await run.end("stopped", `${actor.name} stopped it with ${reached} servers`);
+    return run.change;
+  }
+
+  async #goBack(run: DegreeRun, actor: Actor): Promise<DegreeChange> {
+    const { component, previous } = run.change;
+    await run.end("stopped", `${actor.name} stopped it; ${previous} servers are wanted again`);
+    const back = await this.plan({ component, unit: "count", target: previous }, actor);
+    await this.apply({ planId: back.planId, version: back.version }, actor);
+    return run.change;
+  }
+
+  /** Plans the way back; applying it is a step of its own. */
+  async rollback(changeId: string, actor: Actor): Promise<DegreePlan> {
+    const row = await this.#parts.database.answering((store) => store.degrees.plan(changeId));
+    if (!row || row.state === "planned")
+      throw new AdministrationError("not-found", "There is no such change.", "changeId");
+    return this.plan({ component: row.component as FeedComponent, unit: "count", target: row.fromCount }, actor);
+  }
+
+  /** What a new server has to be given, as one of the others has it in its journal. */
+  #bytesToCopy(component: ServerComponent, { steps }: DegreePlanning): number {
+    if (!keepsState(component)) return 0;
+    const stored = this.#parts.registry.of(component).map(({ health }) => health?.counters.storedBytes ?? 0);
+    return steps.filter(({ action }) => action === "start").length * Math.max(0, ...stored);
+  }
+
+  /** What a change would do now; nothing is recorded. */
+  planningFor(component: ServerComponent, target: number): DegreePlanning {
+    const { membership, registry } = this.#parts;
+    return planDegreeChange({
+      component,
+      target,
+      nodes: membership.nodes,
+      wanted: membership.wanted,
+      placement: membership.placement,
+      live: this.liveOf(component),
+      down: registry
+        .of(component)
+        .filter(({ state }) => state !== "up")
+        .map(({ server }) => server),
+      collocated: this.#isCollocated,
+    });
+  }
+
+  #watch(row: PlanRow): DegreeRun {
+    const component = row.component as ServerComponent;
+    this.#running.get(component)?.close();
+    this.#hold(row);
+    const { database, feed, seating, membership } = this.#parts;
+    const run = new DegreeRun(row, {
+      database,
+      feed,
+      seating,
+      live: () => this.liveOf(component),
+      leaving: () => {
+        const leaving = byNumber(membership.of(component)).slice(row.toCount);
+        return leaving.map(({ server }) => server);
+      },
+      place: (size) => {
+        if (size === row.toCount) this.#held.delete(component);
+        else this.#held.set(component, size);
+        return this.place();
+      },
+    });
+    this.#running.set(component, run);
+    run.start();
+    return run;
+  }
+
+  async #lastChange(component: ServerComponent): Promise<DegreeChange | null> {
+    const running = this.#running.get(component);
+    if (running) return running.change;
+    const plans = await this.#parts.database.answering((store) => store.degrees.plansOf(component, 10));
+    const last = plans.find(({ startedAt }) => startedAt !== null);
+    return last ? new DegreeRun(last, undefined).change : null;
+  }
+
+  #fixedBecause(component: FeedComponent): string | null {
+    return component === "acceptance-test-server" && this.#isCollocated
+      ? "In the optimized profile acceptance tests run beside the state replicas: their degree is that of the replicas."
+      : null;
+  }
+
+  #refuseFixed(component: FeedComponent): void {
+    const because = this.#fixedBecause(component);
+    if (because !== null) throw new AdministrationError("refused", because, "component");
+  }
+}

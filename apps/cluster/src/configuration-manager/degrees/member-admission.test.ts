@@ -1,0 +1,142 @@
+import { describe, expect, it } from "vitest";
+import type { Registry } from "../health/registry.ts";
+import type { PlacementAnswer } from "../links/state-link.ts";
+import type { Membership } from "../membership/membership.ts";
+import { Seating } from "./member-admission.ts";
+
+const namesOf = (component: string, count: number) =>
+  Array.from({ length: count }, (_, index) => `${component}-${index + 1}`);
+
+/** What the manager knows of a cluster: who is placed, who of the masters votes, who sits in the replicas' epochs. */
+class Known {
+  readonly sent: unknown[] = [];
+  readonly drained = new Set<string>();
+  readonly stopped = new Set<string>();
+  placed = 3;
+  voters: string[] = namesOf("state-master", 3);
+  seats = 3;
+  groups: Partial<PlacementAnswer[number]>[] | undefined = [
+    { epoch: 7, settledEpoch: 7, members: namesOf("state-replica", 3) },
+  ];
+
+  /** Records of the primary's logs that backups lack, where they have the others. */
+  readonly lags = new Map<string, number>();
+
+  readonly regulator = {
+    name: "traffic-regulator-1",
+    lagOf: (server: string) => this.lags.get(server),
+    drain: (servers: readonly string[]) => servers.forEach((server) => void this.drained.add(server)),
+    endDrain: (servers: readonly string[]) => servers.forEach((server) => void this.drained.delete(server)),
+  };
+
+  readonly seating = new Seating({
+    server: { send: (to, message) => void this.sent.push([to, message]) },
+    membership: {
+      of: (component) => namesOf(component, this.placed).map((server) => ({ server })) as ReturnType<Membership["of"]>,
+      end: (server, how) => (how === undefined ? this.stopped.delete(server) : Boolean(this.stopped.add(server))),
+    },
+    registry: {
+      of: (component) =>
+        namesOf(component, this.placed).map((server) => ({
+          server,
+          state: "up",
+          report: { state: this.stopped.has(server) ? "stopped" : "running" },
+          health: {
+            role: server === this.voters[0] ? "primary" : "backup",
+            counters: { votes: this.voters.includes(server) ? 1 : 0, seats: this.seats },
+          },
+        })) as unknown as ReturnType<Registry["of"]>,
+    },
+    regulator: this.regulator,
+    state: { placement: async () => this.groups as PlacementAnswer | undefined },
+  });
+}
+
+describe("seats of state masters", () => {
+  it("are asked for until exactly those vote that shall", async () => {
+    const known = new Known();
+    known.seating.keepMasters();
+    expect(known.sent).toEqual([]);
+    known.placed = 5;
+    known.seating.keepMasters();
+    const masters = namesOf("state-master", 5);
+    expect(known.sent).toEqual(masters.map((to) => [to, { kind: "changeMasters", masters }]));
+    expect(await known.seating.waitsFor("state-master")).toBe(
+      "state-master-4, state-master-5 copies what the others know",
+    );
+    known.voters = masters;
+    expect(await known.seating.waitsFor("state-master")).toBe("the masters change who of them votes");
+    known.seats = 5;
+    expect(await known.seating.waitsFor("state-master")).toBeUndefined();
+  });
+
+  it("are taken from those that leave before they are stopped", async () => {
+    const known = new Known();
+    Object.assign(known, { placed: 5, voters: namesOf("state-master", 5), seats: 5 });
+    known.seating.release(["state-master-4", "state-master-5"]);
+    expect(known.sent[0]).toEqual(["state-master-1", { kind: "changeMasters", masters: namesOf("state-master", 3) }]);
+    expect(await known.seating.waitsFor("state-master")).toMatch("state-master-4, state-master-5 is still asked");
+    Object.assign(known, { voters: namesOf("state-master", 3), seats: 3 });
+    expect(await known.seating.waitsFor("state-master")).toBeUndefined();
+  });
+});
+
+describe("seats of state replicas", () => {
+  it("are waited for in every group, settled", async () => {
+    const known = new Known();
+    expect(await known.seating.waitsFor("state-replica")).toBeUndefined();
+    known.placed = 5;
+    expect(await known.seating.waitsFor("state-replica")).toBe(
+      "state-replica-4, state-replica-5 copies what the others have",
+    );
+    known.groups = [
+      { epoch: 9, settledEpoch: 8, members: namesOf("state-replica", 5) },
+      { epoch: 0, settledEpoch: 0, members: [] },
+    ];
+    expect(await known.seating.waitsFor("state-replica")).toBe("the group settles what was under way");
+    known.groups = undefined;
+    expect(await known.seating.waitsFor("state-replica")).toBe("the masters do not answer");
+  });
+
+  it("are given up before a replica is stopped", async () => {
+    const known = new Known();
+    Object.assign(known, { placed: 5, groups: [{ epoch: 9, settledEpoch: 9, members: namesOf("state-replica", 5) }] });
+    known.seating.release(["state-replica-4", "state-replica-5"]);
+    expect([...known.drained]).toEqual(["state-replica-4", "state-replica-5"]);
+    expect(await known.seating.waitsFor("state-replica")).toBe("state-replica-4, state-replica-5 is still a member");
+    known.seating.endRelease(["state-replica-4", "state-replica-5"]);
+    expect(known.drained.size).toBe(0);
+  });
+});
+
+it("servers without state wait for nothing", async () => {
+  expect(await new Known().seating.waitsFor("execution-server")).toBeUndefined();
+});
+
+it("a backup of the regulator counts when it has the logs", async () => {
+  const known = new Known();
+  known.placed = 2;
+  expect(await known.seating.waitsFor("traffic-regulator")).toBe(
+    "traffic-regulator-2 copies the logs of traffic-regulator-1",
+  );
+  known.lags.set("traffic-regulator-2", 0);
+  expect(await known.seating.waitsFor("traffic-regulator")).toBeUndefined();
+});
+
+it("a primary regulator that is removed stops last, and only once a backup that stays has its logs", async () => {
+  const known = new Known();
+  const leaving = ["traffic-regulator-2", "traffic-regulator-3"];
+  const poll = () => known.seating.waitsFor("traffic-regulator");
+  known.regulator.name = "traffic-regulator-2";
+  known.seating.release(leaving);
+  await poll();
+  expect(await poll()).toBe("traffic-regulator-2 hands over to a backup");
+  expect([...known.stopped]).toEqual(["traffic-regulator-3"]);
+  known.lags.set("traffic-regulator-1", 0);
+  await poll();
+  expect([...known.stopped]).toEqual(["traffic-regulator-3", "traffic-regulator-2"]);
+  known.regulator.name = "traffic-regulator-1";
+  expect(await poll()).toBeUndefined();
+  known.seating.endRelease(leaving);
+  expect(known.stopped.size).toBe(0);
+});

@@ -1,0 +1,120 @@
+/**
+ * Whether servers that keep state count: a new replica becomes a member and a new master a voter when it holds everything, and one that
+ * is to go leaves its group before its process ends. The state masters decide that (ADR 0010, ADR 0011); here they are asked, and looked at.
+ */
+import { keepsState, type ServerComponent } from "@redoubt/protocol";
+import type { ServerName } from "@redoubt/shared";
+import type { ServerProcess } from "../../runtime/server-process.ts";
+import type { Registry, ServerView } from "../health/registry.ts";
+import type { RegulatorLink } from "../links/regulator-link.ts";
+import type { StateLink } from "../links/state-link.ts";
+import type { Membership } from "../membership/membership.ts";
+
+export interface SeatingParts {
+  readonly server: Pick<ServerProcess, "send">;
+  readonly membership: Pick<Membership, "of" | "end">;
+  readonly registry: Pick<Registry, "of">;
+  readonly regulator: Pick<RegulatorLink, "drain" | "endDrain" | "name" | "lagOf">;
+  readonly state: Pick<StateLink, "placement">;
+}
+
+export class Seating {
+  readonly #parts: SeatingParts;
+  readonly #leaving = new Set<ServerName>();
+  /** Regulators that were stopped ahead of their removal. */
+  readonly #stopped = new Set<ServerName>();
+
+  constructor(parts: SeatingParts) {
+    this.#parts = parts;
+  }
+
+  /** These are about to be stopped: they get no more work, and leave their group if they are of one. */
+  release(servers: readonly ServerName[]): void {
+    for (const server of servers) this.#leaving.add(server);
+    this.#parts.regulator.drain(servers);
+    this.keepMasters();
+  }
+
+  /** They are gone, or stay after all. */
+  endRelease(servers: readonly ServerName[]): void {
+    for (const server of servers) {
+      this.#leaving.delete(server);
+      if (this.#stopped.delete(server)) this.#parts.membership.end(server, undefined);
+    }
+    this.#parts.regulator.endDrain(servers);
+  }
+
+  /** What a change of these servers waits for, in words; undefined when exactly those count that shall. */
+  async waitsFor(component: ServerComponent): Promise<string | undefined> {
+    if (component === "traffic-regulator") return this.#handOverRegulator() ?? this.#regulatorsWaitFor();
+    if (!keepsState(component)) return undefined;
+    return component === "state-master" ? this.#mastersWaitFor() : this.#replicasWaitFor();
+  }
+
+  /** Called now and then: the leader of the masters takes one step towards those that shall vote whenever it is told whom. */
+  keepMasters(): void {
+    if (this.#mastersWaitFor() === undefined) return;
+    const message = { kind: "changeMasters", masters: this.#staying("state-master") } as const;
+    for (const { server } of this.#parts.membership.of("state-master")) this.#parts.server.send(server, message);
+  }
+
+  /**
+   * A primary that is to be removed is stopped while it is still in the directory, so that it can finish its requests and hand
+   * over. Backups that are removed too stop before it, or one of them might take over.
+   */
+  #handOverRegulator(): string | undefined {
+    const { regulator, registry, membership } = this.#parts;
+    const primary = regulator.name;
+    const leaving = registry.of("traffic-regulator").filter(({ server }) => this.#leaving.has(server));
+    if (!leaving.some(({ server }) => server === primary)) return undefined;
+    const hasSuccessor = this.#staying("traffic-regulator").some((server) => regulator.lagOf(server) !== undefined);
+    const running = leaving.filter(({ report }) => report?.state === "running").map(({ server }) => server);
+    const next = running.find((server) => server !== primary) ?? (hasSuccessor ? running[0] : undefined);
+    if (next !== undefined && !this.#stopped.has(next)) {
+      this.#stopped.add(next);
+      membership.end(next, "stopped");
+    }
+    return `${primary} hands over to a backup`;
+  }
+
+  /** A backup that lacks the logs would take its time to serve. */
+  #regulatorsWaitFor(): string | undefined {
+    const { regulator } = this.#parts;
+    const copying = this.#staying("traffic-regulator").filter(
+      (server) => server !== regulator.name && regulator.lagOf(server) === undefined,
+    );
+    return copying.length === 0 ? undefined : `${copying.join(", ")} copies the logs of ${regulator.name}`;
+  }
+
+  #staying(component: ServerComponent): ServerName[] {
+    const names = this.#parts.membership.of(component).map(({ server }) => server);
+    return names.filter((server) => !this.#leaving.has(server));
+  }
+
+  #mastersWaitFor(): string | undefined {
+    const masters = this.#parts.registry.of("state-master");
+    const staying = new Set(this.#staying("state-master"));
+    const votes = ({ state, health }: ServerView): boolean => state === "up" && health?.counters.votes === 1;
+    const joining = masters.filter((view) => staying.has(view.server) && !votes(view)).map(({ server }) => server);
+    if (joining.length > 0) return `${joining.join(", ")} copies what the others know`;
+    const leaving = masters.filter((view) => !staying.has(view.server) && votes(view)).map(({ server }) => server);
+    if (leaving.length > 0) return `${leaving.join(", ")} is still asked for its vote`;
+    const primary = masters.find(({ health }) => health?.role === "primary");
+    if (!primary) return "the masters are choosing who leads";
+    return primary.health?.counters.seats === staying.size ? undefined : "the masters change who of them votes";
+  }
+
+  async #replicasWaitFor(): Promise<string | undefined> {
+    const groups = await this.#parts.state.placement();
+    if (!groups) return "the masters do not answer";
+    const staying = this.#staying("state-replica");
+    const opened = groups.filter(({ epoch }) => epoch > 0);
+    const joining = staying.filter((server) => opened.some(({ members }) => !members.includes(server)));
+    if (joining.length > 0) return `${joining.join(", ")} copies what the others have`;
+    const leaving = new Set(opened.flatMap(({ members }) => members.filter((server) => !staying.includes(server))));
+    if (leaving.size > 0) return `${[...leaving].join(", ")} is still a member`;
+    return opened.every(({ epoch, settledEpoch }) => settledEpoch >= epoch)
+      ? undefined
+      : "the group settles what was under way";
+  }
+}

@@ -1,0 +1,26 @@
+/** "Additional nodes needed": an incident for as long as servers that shall run find no slot. */
+import type { PlacementFailure } from "@redoubt/protocol";
+import type { Incidents } from "../alerts/incidents.ts";
+
+/** @param needed undefined: there is room for all */
+export function tellMissingSlots(
+  incidents: Pick<Incidents, "report" | "close">,
+  key: string,
+  needed: PlacementFailure | undefined,
+  because = "",
+): void {
+  if (!needed) {
+    void incidents.close(key, "there are slots for all servers");
+    return;
+  }
+  const { component, missing } = needed;
+  void incidents.report({
+    key,
+    kind: "nodes-needed",
+    title: `Additional nodes needed: ${missing} slots are missing for ${component}`,
+    severity: "critical",
+    subject: component,
+    text: because || `${missing} servers of ${component} find no free slot`,
+    evidence: { component, missing },
+  });
+}

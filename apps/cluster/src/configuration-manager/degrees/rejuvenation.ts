@@ -1,0 +1,292 @@
+/**
+ * Has the processes of all servers and node agents replaced by clean ones, one after the other: when they are old, and when a person
+ * asks. What happens next is chosen by `nextRenewal`; here a server is let go, replaced, and waited for until it works and counts again.
+ */
+import {
+  type Leeway,
+  nextRenewal,
+  type RenewableServer,
+  type RenewalStep,
+  type ServerComponent,
+} from "@redoubt/protocol";
+import { SERVER_COMPONENTS, type ServerName } from "@redoubt/shared";
+import type { Logger } from "pino";
+import { inStep } from "../../runtime/in-step.ts";
+import { startedAtOf } from "../../runtime/incarnation.ts";
+import { type Actor, AdministrationError, type RenewalRound } from "../administration/index.ts";
+import type { Incidents } from "../alerts/incidents.ts";
+import type { Registry } from "../health/registry.ts";
+import type { Membership } from "../membership/membership.ts";
+import type { AgentRenewal } from "./agent-renewal.ts";
+import type { Degrees } from "./degrees.ts";
+import type { Seating } from "./member-admission.ts";
+import type { StandIns } from "./surge-servers.ts";
+import { type TimelineParts, ToleranceTimeline } from "./tolerance-timeline.ts";
+
+const LOOK_MS = 1_000;
+/** While a process is replaced, and the next ones wait for it. */
+const FOLLOW_MS = 200;
+const DRAIN_MS = 300;
+/** After this somebody is told; it is waited for all the same. */
+const BACK_LIMIT_MS = 120_000;
+/** Until it is tried again to have others stand in, or go. */
+const REFUSED_MS = 5 * 60_000;
+export const REJUVENATION_PERIOD_MS = 24 * 60 * 60_000;
+
+export interface RejuvenationParts {
+  /** This manager. */
+  readonly self: ServerName;
+  readonly membership: Pick<Membership, "replace" | "find">;
+  readonly registry: Pick<Registry, "server" | "servers">;
+  readonly degrees: Pick<Degrees, "statusOf" | "isChanging"> & {
+    readonly standIns: Pick<StandIns, "has" | "begin" | "end">;
+  };
+  readonly seating: Pick<Seating, "release" | "endRelease" | "waitsFor">;
+  readonly agents: Pick<AgentRenewal, "ask" | "step" | "names" | "isAsked" | "isUnderWay">;
+  /** Where what was tolerated meanwhile is kept. */
+  readonly memory: TimelineParts["memory"];
+  readonly incidents: Pick<Incidents, "report">;
+  readonly log: Logger;
+  readonly periodMs: number;
+}
+
+interface Renewal {
+  readonly server: ServerName;
+  readonly component: ServerComponent;
+  /** The process that is to go. */
+  readonly incarnation: string;
+  readonly since: number;
+  isTold: boolean;
+}
+
+/** What is to come for one server. */
+export interface RenewalOutlook {
+  /** When its process is old enough, milliseconds since 1970; undefined where none is replaced by age. */
+  readonly dueAt: number | undefined;
+  /** What happens with it now, or what it waits for; undefined while there is nothing to do. */
+  readonly now: string | undefined;
+}
+
+export class Rejuvenation {
+  readonly #parts: RejuvenationParts;
+  readonly #asked = new Set<ServerName>();
+  /** Of those: nobody is to stand in for them. */
+  readonly #alone = new Set<ServerName>();
+  /** Components for which nobody could stand in, or go again, and why. */
+  readonly #refused = new Map<ServerComponent, { readonly because: string; readonly until: number }>();
+  readonly #rest: () => void;
+  readonly #timeline: ToleranceTimeline;
+  #renewal: Renewal | undefined;
+  /** Why nothing is replaced although something is due. */
+  #postponed: string | undefined;
+  #isLooking = false;
+
+  constructor(parts: RejuvenationParts) {
+    this.#parts = parts;
+    this.#timeline = new ToleranceTimeline({
+      memory: parts.memory,
+      toleratedBy: (component) => this.#toleratedBy(component),
+    });
+    this.#rest = inStep(
+      () => void this.#look(),
+      () => (this.#renewal ? FOLLOW_MS : LOOK_MS),
+    );
+  }
+
+  close(): void {
+    this.#rest();
+  }
+
+  /**
+   * These get new processes as soon as each can be spared; all, and the agents of all nodes, for an empty list.
+   * @param options.standIns false: no others are started to stand in for them
+   */
+  ask(servers: readonly ServerName[], actor: Actor, { standIns = true } = {}): ServerName[] {
+    const { registry, membership, agents, log } = this.#parts;
+    const ofAgents = servers.length === 0 ? agents.names : servers.filter((name) => agents.names.includes(name));
+    const ofServers = servers.filter((name) => !ofAgents.includes(name));
+    for (const server of ofServers)
+      if (!membership.find(server))
+        throw new AdministrationError("not-found", `There is no server named ${server}.`, "servers");
+    const isEnded = (server: ServerName): boolean => membership.find(server)?.ended !== undefined;
+    const ended = ofServers.find(isEnded);
+    if (ended !== undefined)
+      throw new AdministrationError("conflict", `${ended} was stopped; start it, and its process is new.`, "servers");
+    const all = registry.servers.map(({ server }) => server).filter((server) => !isEnded(server));
+    const asked = servers.length > 0 ? ofServers : all;
+    for (const server of asked) {
+      this.#asked.add(server);
+      if (!standIns) this.#alone.add(server);
+    }
+    agents.ask(ofAgents);
+    this.noteTolerance();
+    log.info({ servers: [...asked, ...ofAgents], by: actor.name }, "new processes are asked for");
+    return [...asked, ...ofAgents];
+  }
+
+  /** The process of a server is being replaced. */
+  get isReplacing(): boolean {
+    return this.#renewal !== undefined;
+  }
+
+  /** The agent of this node is being replaced by order. */
+  isRenewing(node: string): boolean {
+    return this.#parts.agents.isUnderWay(node);
+  }
+
+  outlookOf({ server, startedAt }: Pick<RenewableServer, "server" | "startedAt">): RenewalOutlook {
+    const { periodMs, agents } = this.#parts;
+    const dueAt = periodMs > 0 && startedAt !== undefined ? startedAt + periodMs : undefined;
+    if (this.#renewal?.server === server || agents.isUnderWay(server))
+      return { dueAt, now: "its process is being replaced" };
+    const isDue = this.#asked.has(server) || agents.isAsked(server) || (dueAt !== undefined && dueAt <= Date.now());
+    return { dueAt, now: isDue ? (this.#postponed ?? "its turn comes after others") : undefined };
+  }
+
+  /** To be called whenever a server comes or goes. */
+  noteTolerance(): void {
+    this.#timeline.note(this.#isUnderWay);
+  }
+
+  /** What was tolerated while processes were replaced the last time, or are now. */
+  async round(): Promise<RenewalRound | null> {
+    return this.#timeline.show();
+  }
+
+  get #isUnderWay(): boolean {
+    const { agents, degrees } = this.#parts;
+    const isOfAgents = agents.names.some((name) => agents.isAsked(name) || agents.isUnderWay(name));
+    const hasStandIns = SERVER_COMPONENTS.some((component) => degrees.standIns.has(component));
+    return this.#renewal !== undefined || this.#asked.size > 0 || isOfAgents || hasStandIns;
+  }
+
+  /** One that is late only is there: on a busy machine many are. */
+  #toleratedBy(component: ServerComponent) {
+    const { degrees, registry } = this.#parts;
+    const servers = registry.servers.filter((each) => each.component === component);
+    if (servers.length === 0) return { now: 0, byDesign: 0 };
+    const { faultsToleratedNow, faultsToleratedByDesign: byDesign } = degrees.statusOf(component);
+    const late = servers.filter(({ state }) => state === "suspect").length;
+    return { now: Math.min(byDesign, faultsToleratedNow + late), byDesign };
+  }
+
+  async #look(): Promise<void> {
+    if (this.#isLooking) return;
+    this.#isLooking = true;
+    try {
+      if (this.#renewal) await this.#follow(this.#renewal);
+      // An agent that is away cannot start anything.
+      else if (!this.#parts.agents.step()) await this.#take(this.#next());
+    } catch (error) {
+      this.#postponed = error instanceof Error ? error.message : String(error);
+      this.#parts.log.warn({ error: this.#postponed }, "rejuvenation waits");
+    } finally {
+      this.#isLooking = false;
+      this.noteTolerance();
+    }
+  }
+
+  #next(): RenewalStep {
+    const { self, registry, membership, degrees, periodMs } = this.#parts;
+    if (degrees.isChanging) {
+      this.#postponed = "the number of servers is being changed";
+      return { kind: "nothing" };
+    }
+    this.#postponed = undefined;
+    const servers = registry.servers
+      .filter(({ server }) => membership.find(server)?.ended === undefined)
+      .map(({ server, component, report }) => ({
+        ...{ server, component },
+        startedAt: report?.state === "running" ? startedAtOf(report.incarnation) : undefined,
+      }));
+    const leewayOf = (component: ServerComponent): Leeway => this.#leewayOf(component);
+    return nextRenewal({ self, servers, asked: this.#asked, periodMs, wall: Date.now(), leewayOf });
+  }
+
+  #leewayOf(component: ServerComponent): Leeway {
+    const { degrees, registry } = this.#parts;
+    const { faultsToleratedNow: now, faultsToleratedByDesign: byDesign } = degrees.statusOf(component);
+    const isAlone = registry.servers.some((each) => each.component === component && this.#alone.has(each.server));
+    const refused = this.#refused.get(component);
+    const because = isAlone ? "it was asked for without" : refused && refused.until > Date.now() && refused.because;
+    const standIns = degrees.standIns.has(component) ? "there" : because ? { because } : "possible";
+    return { now, byDesign, standIns };
+  }
+
+  async #take(step: RenewalStep): Promise<void> {
+    if (step.kind === "renew") await this.#begin(step.server);
+    else if (step.kind === "postpone") this.#postponed = `${step.server}: ${step.because}`;
+    else if (step.kind !== "nothing") await this.#change(step.kind, step.component);
+  }
+
+  async #change(kind: "standIn" | "standDown", component: ServerComponent): Promise<void> {
+    const { degrees, log } = this.#parts;
+    const refused = this.#refused.get(component);
+    if (refused && refused.until > Date.now()) {
+      this.#postponed = refused.because;
+      return;
+    }
+    this.#refused.delete(component);
+    try {
+      await (kind === "standIn" ? degrees.standIns.begin(component) : degrees.standIns.end(component));
+    } catch (error) {
+      if (!(error instanceof AdministrationError)) throw error;
+      this.#refused.set(component, { because: error.message, until: Date.now() + REFUSED_MS });
+      log.info({ kind, component, because: error.message }, "the number of servers stays as it is");
+    }
+  }
+
+  async #begin(server: ServerName): Promise<void> {
+    const { registry, membership, seating, log } = this.#parts;
+    const view = registry.server(server);
+    if (!view) {
+      this.#forget(server);
+      return;
+    }
+    const { component, report } = view;
+    // Who is no member yet makes the group weaker than it looks.
+    const waitsFor = await seating.waitsFor(component);
+    if (waitsFor !== undefined) {
+      this.#postponed = waitsFor;
+      return;
+    }
+    this.#forget(server);
+    const incarnation = report?.incarnation ?? "";
+    this.#renewal = { server, component, incarnation, since: performance.now(), isTold: false };
+    log.info({ server, startedAt: startedAtOf(incarnation) }, "gets a new process");
+    const isDrained = component === "execution-server";
+    if (isDrained) {
+      seating.release([server]);
+      await new Promise((resume) => setTimeout(resume, DRAIN_MS));
+    }
+    membership.replace(server);
+    if (isDrained) seating.endRelease([server]);
+  }
+
+  #forget(server: ServerName): void {
+    this.#asked.delete(server);
+    this.#alone.delete(server);
+  }
+
+  async #follow(renewal: Renewal): Promise<void> {
+    const { registry, seating, incidents } = this.#parts;
+    const { server, component, incarnation, since } = renewal;
+    const view = registry.server(server);
+    const isNew = view?.state === "up" && view.report !== undefined && view.report.incarnation !== incarnation;
+    if (!view || (isNew && (await seating.waitsFor(component)) === undefined)) {
+      this.#renewal = undefined;
+      return;
+    }
+    if (renewal.isTold || performance.now() - since < BACK_LIMIT_MS) return;
+    renewal.isTold = true;
+    await incidents.report({
+      key: `rejuvenation ${server}`,
+      kind: "rejuvenation",
+      title: `${server} did not come back after rejuvenation`,
+      severity: "warning",
+      subject: server,
+      text: `Rejuvenation is paused until ${server} is up.`,
+      evidence: { server },
+    });
+  }
+}

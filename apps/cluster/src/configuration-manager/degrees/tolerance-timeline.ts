@@ -1,0 +1,73 @@
+/**
+ * How many more servers each component could have missed while processes were being replaced: written down whenever it changes, so that
+ * anybody can see afterwards that there was always one to spare. The last round is kept where the next manager finds it, since this one is
+ * replaced, too.
+ */
+import type { ServerComponent } from "@redoubt/protocol";
+import { SERVER_COMPONENTS } from "@redoubt/shared";
+import type { RenewalRound } from "../administration/index.ts";
+import type { MemoryFile } from "../storage/memory.ts";
+
+/** More than a round of every server has; a component that comes and goes all the time loses its latest. */
+const POINTS_MAX = 500;
+
+export interface TimelineParts {
+  readonly memory: Pick<MemoryFile, "value" | "changed">;
+  /** Faults that a component tolerates, and would with all of its servers there. */
+  readonly toleratedBy: (component: ServerComponent) => { readonly now: number; readonly byDesign: number };
+}
+
+export class ToleranceTimeline {
+  readonly #parts: TimelineParts;
+
+  constructor(parts: TimelineParts) {
+    this.#parts = parts;
+  }
+
+  /** Looks, and writes down what has changed. @param isUnderWay whether processes are being replaced, or will be */
+  note(isUnderWay: boolean): void {
+    const { memory } = this.#parts;
+    const { renewalRound: last } = memory.value;
+    const isOpen = last !== undefined && last.endedAt === null;
+    if (!isOpen && !isUnderWay) return;
+    const round = isOpen ? last : this.#begin();
+    let isChanged = round !== last;
+    for (const { component, points } of round.components) {
+      const { now: faults } = this.#parts.toleratedBy(component);
+      if (points.at(-1)?.faults === faults || points.length >= POINTS_MAX) continue;
+      points.push({ at: Date.now(), faults });
+      isChanged = true;
+    }
+    if (!isUnderWay) round.endedAt = Date.now();
+    if (isChanged || !isUnderWay) memory.changed();
+  }
+
+  #begin() {
+    const components = SERVER_COMPONENTS.flatMap((component) => {
+      const { byDesign } = this.#parts.toleratedBy(component);
+      return byDesign > 0 ? [{ component, byDesign, points: [] }] : [];
+    });
+    const round: NonNullable<MemoryFile["value"]["renewalRound"]> = {
+      startedAt: Date.now(),
+      endedAt: null,
+      components,
+    };
+    this.#parts.memory.value.renewalRound = round;
+    return round;
+  }
+
+  /** The last round, or the one under way; null before the first. */
+  show(): RenewalRound | null {
+    const { renewalRound: round } = this.#parts.memory.value;
+    if (!round) return null;
+    const textOf = (at: number): string => new Date(at).toISOString();
+    return {
+      startedAt: textOf(round.startedAt),
+      endedAt: round.endedAt === null ? null : textOf(round.endedAt),
+      components: round.components.map(({ component, byDesign, points }) => ({
+        ...{ component, byDesign, least: Math.min(...points.map(({ faults }) => faults)) },
+        timeline: points.map(({ at, faults }) => ({ at: textOf(at), faults })),
+      })),
+    };
+  }
+}

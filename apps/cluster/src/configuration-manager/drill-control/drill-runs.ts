@@ -1,0 +1,314 @@
+/**
+ * Drills in a running cluster, one at a time: each is a process of its own that the manager starts on an audited order,
+ * serves until it has a verdict, and cleans up after. Refused where the cluster was started without drills.
+ */
+import { fork } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import type { ServerComponent } from "@redoubt/protocol";
+import { type ServerName, trimOldest } from "@redoubt/shared";
+import type { Logger } from "pino";
+import { inheritedEnvironment } from "../../env.ts";
+import { type Actor, AdministrationError, type DrillResult, type DrillRun } from "../administration/index.ts";
+import type { ManagerFeed } from "../storage/feed.ts";
+import { type DrillLeft, forgetLeft, readLeft, readWords, writeLeft } from "./drill-ledger.ts";
+import {
+  type DrillAssignment,
+  type DrillOrder,
+  type FromDrill,
+  fromDrillSchema,
+  type ToDrill,
+} from "./drill-orders.ts";
+
+/** Some wait for every server to be renewed. */
+const LIMIT_MS = 10 * 60_000;
+/** Of a run of several drills. */
+const LONG_LIMIT_MS = 20 * 60_000;
+/** Scenes (S1, S2, …) are set for a test that judges for itself, and last as long as it does. */
+const SCENE_LIMIT_MS = 2 * 3_600_000;
+const RUNS_KEPT_MAX = 100;
+const FOLLOW_MS = 200;
+const ENTRY = "drills/run.js";
+/** What a drill may ask for while it runs. */
+export interface DrillTools {
+  readonly replaceServer: (server: ServerName, entry: string | undefined, isLasting?: boolean) => boolean;
+  readonly drain: (servers: readonly ServerName[]) => void;
+  readonly endDrain: (servers: readonly ServerName[]) => void;
+  readonly addClient: (client: string, roles: readonly string[]) => Promise<{ client: string; key: string }>;
+  readonly revokeClient: (client: string) => Promise<void>;
+  readonly unblock: (host: string) => Promise<void>;
+  readonly readObject: (object: string) => Promise<void>;
+  readonly renew: (servers: readonly ServerName[]) => void;
+  readonly wantedOf: (component: ServerComponent) => number;
+  readonly wantServers: (component: ServerComponent, count: number) => Promise<void>;
+  readonly currentVersion: () => string;
+  readonly deploy: (hash: string) => Promise<void>;
+  readonly rollBack: () => Promise<void>;
+  readonly status: () => Promise<unknown>;
+}
+
+export interface DrillRunsParts {
+  readonly allowed: boolean;
+  readonly assignment: Omit<DrillAssignment, "drillId" | "drill">;
+  readonly feed: ManagerFeed;
+  readonly log: Logger;
+  readonly recordProcess: (name: string, pid: number) => void;
+  /** Whether the process that was recorded last lives. */
+  readonly isRecordedAlive: (name: string) => boolean;
+  readonly tools: DrillTools;
+}
+
+const isScene = (drill: string): boolean => /^S\d/.test(drill);
+
+interface Running {
+  readonly end: () => void;
+  readonly isScene: boolean;
+  readonly left: DrillLeft;
+}
+
+const PROCESS = "drill";
+
+export class DrillRuns {
+  readonly #parts: DrillRunsParts;
+  readonly #runs = new Map<string, DrillRun>();
+  #running: Running | undefined;
+
+  constructor(parts: DrillRunsParts) {
+    this.#parts = parts;
+    const left = readLeft(parts.assignment.data);
+    if (!left) return;
+    const { drillId, drill, startedAt } = left;
+    this.#remember({ drillId, drill, state: "running", startedAt, results: [], error: null });
+    this.#running = { end: () => undefined, isScene: isScene(drill), left };
+  }
+
+  close(): void {
+    this.#running?.end();
+  }
+
+  get isRunning(): boolean {
+    return this.#running !== undefined;
+  }
+
+  /** A run that the manager before this one began: hears what it says, and cleans up when it is over. */
+  async resume(): Promise<void> {
+    const running = this.#running;
+    if (!running) return;
+    const { drillId } = running.left;
+    const { assignment, isRecordedAlive } = this.#parts;
+    for (let isAlive = true; isAlive; ) {
+      isAlive = isRecordedAlive(PROCESS);
+      const run = this.#runs.get(drillId);
+      // All words are there from the beginning.
+      if (run?.state === "running") this.#runs.set(drillId, { ...run, results: [] });
+      for (const word of readWords(assignment.data, drillId)) this.#hear(drillId, word);
+      if (isAlive) await new Promise((next) => setTimeout(next, FOLLOW_MS));
+    }
+    this.#finish(drillId, { state: "failed", error: "the configuration manager was replaced while it ran" });
+    await this.#cleanUp(running);
+  }
+
+  start(drill: string, actor: Actor): DrillRun {
+    const entry = join(import.meta.dirname, "..", "..", ENTRY);
+    if (!this.#parts.allowed)
+      throw new AdministrationError(
+        "refused",
+        "This cluster was started with --no-drills: nothing in it may be made to misbehave.",
+      );
+    if (!existsSync(entry)) throw new AdministrationError("unavailable", "This installation holds no drills.");
+    if (this.#running?.isScene) this.#endScene(this.#running);
+    if (this.#running) throw new AdministrationError("conflict", "Another drill is running; wait for its verdict.");
+    const drillId = randomUUID();
+    const run: DrillRun = {
+      drillId,
+      drill,
+      state: "running",
+      startedAt: new Date().toISOString(),
+      results: [],
+      error: null,
+    };
+    this.#remember(run);
+    this.#parts.log.warn({ drill, drillId, by: actor.name }, "a drill starts");
+    this.#launch(entry, run);
+    return run;
+  }
+
+  result(drillId: string): DrillRun {
+    const run = this.#runs.get(drillId);
+    if (!run) throw new AdministrationError("not-found", "There is no such drill.", "drillId");
+    return run;
+  }
+
+  #launch(entry: string, { drillId, drill, startedAt }: DrillRun): void {
+    const { assignment, feed, recordProcess } = this.#parts;
+    const child = fork(entry, [JSON.stringify({ ...assignment, drillId, drill } satisfies DrillAssignment)], {
+      env: inheritedEnvironment(),
+      stdio: ["ignore", "inherit", "inherit", "ipc"],
+      // Of no group that ends with this manager's process.
+      detached: true,
+    });
+    if (child.pid !== undefined) recordProcess(PROCESS, child.pid);
+    const running: Running = {
+      end: () => void child.kill("SIGKILL"),
+      isScene: isScene(drill),
+      left: { drillId, drill, startedAt, touched: [], drained: [], clients: [], degrees: {}, isDeployed: false },
+    };
+    this.#running = running;
+    writeLeft(assignment.data, running.left);
+    const tell = (message: ToDrill): void => {
+      if (child.connected) child.send(message);
+    };
+    const unsubscribe = feed.subscribe((event) => tell({ kind: "event", event }));
+    const limitMs = running.isScene ? SCENE_LIMIT_MS : /ALL|,/.test(drill) ? LONG_LIMIT_MS : LIMIT_MS;
+    const limit = setTimeout(() => {
+      this.#finish(drillId, { state: "failed", error: `no verdict within ${limitMs / 1000} s` });
+      child.kill("SIGKILL");
+    }, limitMs);
+    child.on("message", (message) => void this.#take(drillId, running, message, tell));
+    child.once("exit", (code, signal) => {
+      clearTimeout(limit);
+      unsubscribe();
+      this.#finish(drillId, {
+        state: "failed",
+        error: `the drill ended without a verdict (${signal ?? `exit code ${code}`})`,
+      });
+      void this.#cleanUp(running);
+    });
+    child.once("error", (error) => this.#finish(drillId, { state: "failed", error: error.message }));
+  }
+
+  async #take(drillId: string, running: Running, message: unknown, tell: (message: ToDrill) => void): Promise<void> {
+    const parsed = fromDrillSchema.safeParse(message);
+    if (!parsed.success) {
+      this.#parts.log.warn({ problem: parsed.error.message }, "a drill said something unknown");
+      return;
+    }
+    const said = parsed.data;
+    if (said.kind !== "order") return this.#hear(drillId, said);
+    try {
+      tell({ kind: "answer", id: said.id, ok: true, value: await this.#carryOut(running, said.order) });
+    } catch (error) {
+      tell({ kind: "answer", id: said.id, ok: false, error: error instanceof Error ? error.message : String(error) });
+    }
+  }
+
+  #hear(drillId: string, said: FromDrill): void {
+    if (said.kind === "result") this.#note(drillId, said.result);
+    else if (said.kind === "done") this.#finish(drillId, { state: "done" });
+    else if (said.kind === "failed") this.#finish(drillId, { state: "failed", error: said.error });
+  }
+
+  async #carryOut({ left }: Running, order: DrillOrder): Promise<unknown> {
+    const { tools } = this.#parts;
+    switch (order.kind) {
+      case "replaceServer":
+        this.#keep(left, "touched", [order.server], true);
+        if (!tools.replaceServer(order.server, order.entry, order.lasting))
+          throw new Error(`there is no server named ${order.server}`);
+        return null;
+      case "restoreServer":
+        if (!tools.replaceServer(order.server, undefined)) throw new Error(`there is no server named ${order.server}`);
+        this.#keep(left, "touched", [order.server], false);
+        return null;
+      case "drain":
+        this.#keep(left, "drained", order.servers, true);
+        tools.drain(order.servers);
+        return null;
+      case "endDrain":
+        tools.endDrain(order.servers);
+        this.#keep(left, "drained", order.servers, false);
+        return null;
+      case "addClient":
+        this.#keep(left, "clients", [order.client], true);
+        return tools.addClient(order.client, order.roles);
+      case "revokeClient":
+        await tools.revokeClient(order.client);
+        this.#keep(left, "clients", [order.client], false);
+        return null;
+      case "unblock":
+        return tools.unblock(order.host).then(() => null);
+      case "readObject":
+        return tools.readObject(order.object).then(() => null);
+      case "status":
+        return tools.status();
+      case "currentVersion":
+        return tools.currentVersion();
+      default:
+        return this.#change(left, order);
+    }
+  }
+
+  /** What people order, too. */
+  async #change(
+    left: DrillLeft,
+    order: Extract<DrillOrder, { kind: "renew" | "wantServers" | "deploy" | "rollBack" }>,
+  ): Promise<null> {
+    const { tools } = this.#parts;
+    if (order.kind === "renew") tools.renew(order.servers);
+    else if (order.kind === "wantServers") {
+      left.degrees[order.component] ??= tools.wantedOf(order.component);
+      this.#write(left);
+      await tools.wantServers(order.component, order.count);
+    } else {
+      const isDeployed = order.kind === "deploy";
+      if (isDeployed) {
+        left.isDeployed = true;
+        this.#write(left);
+        await tools.deploy(order.hash);
+      } else {
+        await tools.rollBack();
+        left.isDeployed = false;
+        this.#write(left);
+      }
+    }
+    return null;
+  }
+
+  #keep(left: DrillLeft, what: "touched" | "drained" | "clients", names: readonly string[], isThere: boolean): void {
+    const others = left[what].filter((name) => !names.includes(name));
+    left[what] = isThere ? [...others, ...names] : others;
+    this.#write(left);
+  }
+
+  #write(left: DrillLeft): void {
+    if (this.#running?.left === left) writeLeft(this.#parts.assignment.data, left);
+  }
+
+  /** What comes next replaces the servers it replaced. */
+  #endScene(running: Running): void {
+    running.left.touched = [];
+    running.end();
+    this.#running = undefined;
+  }
+
+  /** Whatever the drill left behind: its servers are honest again, its clients are gone, degrees and versions are those before. */
+  async #cleanUp(running: Running): Promise<void> {
+    const { tools, assignment } = this.#parts;
+    const { left } = running;
+    tools.endDrain(left.drained);
+    for (const server of left.touched) tools.replaceServer(server, undefined);
+    for (const client of left.clients) await tools.revokeClient(client).catch(() => undefined);
+    if (left.isDeployed) await tools.rollBack().catch(() => undefined);
+    for (const [component, count] of Object.entries(left.degrees) as [ServerComponent, number][])
+      if (tools.wantedOf(component) !== count) await tools.wantServers(component, count).catch(() => undefined);
+    if (this.#running !== running) return;
+    this.#running = undefined;
+    forgetLeft(assignment.data, left);
+  }
+
+  #note(drillId: string, result: DrillResult): void {
+    const run = this.#runs.get(drillId);
+    if (run?.state === "running") this.#runs.set(drillId, { ...run, results: [...run.results, result] });
+  }
+
+  #finish(drillId: string, end: Pick<DrillRun, "state"> & Partial<Pick<DrillRun, "error">>): void {
+    const run = this.#runs.get(drillId);
+    if (run?.state === "running") this.#runs.set(drillId, { ...run, ...end });
+  }
+
+  #remember(run: DrillRun): void {
+    this.#runs.set(run.drillId, run);
+    trimOldest(this.#runs, RUNS_KEPT_MAX);
+  }
+}

@@ -1,0 +1,61 @@
+/** The incidents of one effect: deliveries that have failed, and deliveries that are still retried after minutes. */
+import type { Incidents } from "../alerts/incidents.ts";
+import type { AttemptResults, OutboxCounts } from "./dispatcher.ts";
+
+const KIND = "effects-undelivered";
+/** The fifth attempt is made about three minutes after the first. */
+const DELAYED_FROM_ATTEMPT = 5;
+
+type Condition = "failed" | "delayed";
+
+export class EffectIncidents {
+  readonly #name: string;
+  readonly #incidents: Pick<Incidents, "report" | "close">;
+  /** Unknown at first: a previous manager may have left one open. */
+  readonly #isOpen = new Map<Condition, boolean>();
+  #lastError: string | null = null;
+
+  constructor(name: string, incidents: Pick<Incidents, "report" | "close">) {
+    this.#name = name;
+    this.#incidents = incidents;
+  }
+
+  counted({ pending, failed }: OutboxCounts): void {
+    if (failed > 0) this.#open("failed", `Deliveries of the effect ${this.#name} have failed`);
+    else this.#close("failed", "No failed delivery is left.");
+    if (pending === 0) this.#close("delayed", "No delivery is pending.");
+  }
+
+  attempted({ remove, update }: AttemptResults): void {
+    this.#lastError = update.at(-1)?.error ?? this.#lastError;
+    if (update.some(({ state, attempts }) => state === "pending" && attempts >= DELAYED_FROM_ATTEMPT))
+      this.#open("delayed", `Deliveries of the effect ${this.#name} are delayed`);
+    else if (remove.length > 0 && update.length === 0) this.#close("delayed", "Deliveries succeed again.");
+  }
+
+  #open(condition: Condition, title: string): void {
+    if (this.#isOpen.get(condition) === true) return;
+    this.#isOpen.set(condition, true);
+    const key = this.#keyOf(condition);
+    const text = this.#lastError ?? title;
+    void this.#incidents.report({
+      key,
+      kind: KIND,
+      title,
+      severity: "warning",
+      subject: this.#name,
+      text,
+      evidence: {},
+    });
+  }
+
+  #close(condition: Condition, text: string): void {
+    if (this.#isOpen.get(condition) === false) return;
+    this.#isOpen.set(condition, false);
+    void this.#incidents.close(this.#keyOf(condition), text);
+  }
+
+  #keyOf(condition: Condition): string {
+    return `${KIND}:${condition}:${this.#name}`;
+  }
+}

@@ -1,0 +1,267 @@
+/** The application's effects in the manager: a dispatcher for each name, and what operators see and do. */
+import type { ContractJson, EffectContract, EffectKind, OutboxEntry, OutboxState } from "@redoubt/application";
+import type { ControlMessage, ServerHealthMessage, SystemRequestMessage } from "@redoubt/shared";
+import type { ServerProcess } from "../../runtime/server-process.ts";
+import { AdministrationError, type EffectDeliveries, type EffectStatus } from "../administration/index.ts";
+import type { Incidents } from "../alerts/incidents.ts";
+import type { MailServer } from "../alerts/senders/mail-server.ts";
+import type { ApplicationVersions } from "../applications/application-versions.ts";
+import type { RegulatorLink } from "../links/regulator-link.ts";
+import { type DeliveryParts, deliver } from "./deliver.ts";
+import { Destinations } from "./destinations.ts";
+import { Dispatcher } from "./dispatcher.ts";
+import { EffectIncidents } from "./effect-incidents.ts";
+import { SystemRequests } from "./system-requests.ts";
+
+/** Failed deliveries that one call retries or discards. */
+const BULK_MAX = 5_000;
+
+export interface EffectsParts {
+  readonly secretsFolder: string;
+  readonly incidents: Pick<Incidents, "report" | "close">;
+  readonly sendMail: DeliveryParts["sendMail"];
+  /** To the primary regulator. */
+  readonly send: (message: SystemRequestMessage) => void;
+  /** Content addresses of all versions that were deployed, the current one last. */
+  readonly versions: () => readonly string[];
+  readonly contractOf: (version: string) => ContractJson;
+}
+
+interface Known {
+  readonly contract: EffectContract;
+  readonly dispatcher: Dispatcher;
+}
+
+/** One delivery, or all failed ones of the effect. */
+interface Selection {
+  readonly name: string;
+  readonly id?: string | undefined;
+}
+
+interface ManagerParts {
+  readonly server: ServerProcess;
+  readonly incidents: Incidents;
+  readonly alerts: { readonly senders: { readonly mail: MailServer } };
+  readonly regulator: RegulatorLink;
+  readonly applications: ApplicationVersions;
+}
+
+export const effectsOf = ({ server, incidents, alerts, regulator, applications }: ManagerParts): Effects =>
+  new Effects({
+    secretsFolder: server.layout.secrets,
+    incidents,
+    sendMail: (message, from) => alerts.senders.mail.send(message, from),
+    send: (message) => server.send(regulator.name, message),
+    versions: () => applications.deployed,
+    contractOf: (version) => applications.contractOf(version),
+  });
+
+export class Effects {
+  readonly #parts: EffectsParts;
+  readonly #destinations: Destinations;
+  readonly #requests: SystemRequests;
+  readonly #known = new Map<string, Known>();
+  #declared: ReadonlySet<string> = new Set();
+  #versions = "";
+  #regulator = "";
+  #notifications = 0;
+  #isOpen = false;
+
+  constructor(parts: EffectsParts) {
+    this.#parts = parts;
+    this.#destinations = new Destinations(parts.secretsFolder);
+    this.#requests = new SystemRequests(parts.send);
+  }
+
+  /** To be called once the deployed versions are known. */
+  open(): void {
+    this.#isOpen = true;
+  }
+
+  close(): void {
+    this.#isOpen = false;
+    for (const { dispatcher } of this.#known.values()) dispatcher.close();
+  }
+
+  /** A report of the primary regulator. After a restart, a failover or a lost notification every dispatcher checks its queue. */
+  takeHealth({ incarnation, server, ready, counters }: ServerHealthMessage): void {
+    if (!this.#isOpen || !ready) return;
+    this.#followVersions();
+    const regulator = `${server} ${incarnation}`;
+    const notifications = counters.effectNotifications ?? 0;
+    if (regulator !== this.#regulator || notifications !== this.#notifications) this.#wake(this.#known.keys());
+    this.#regulator = regulator;
+    this.#notifications = notifications;
+  }
+
+  take(message: ControlMessage): void {
+    if (message.kind === "systemReply") this.#requests.take(message);
+    if (message.kind !== "effectsEmitted") return;
+    if (message.number === this.#notifications + 1) this.#notifications = message.number;
+    this.#wake(message.names);
+  }
+
+  show(): EffectStatus[] {
+    this.#followVersions();
+    return [...this.#known.values()]
+      .filter(({ contract, dispatcher: { counts } }) => this.#declared.has(contract.name) || !isEmpty(counts))
+      .map(({ contract: { name, kind, operation = null }, dispatcher: { counts, problem } }) => ({
+        name,
+        kind,
+        operation,
+        destination: this.#destinations.show(name),
+        pending: counts?.pending ?? null,
+        failed: counts?.failed ?? null,
+        problem,
+      }));
+  }
+
+  async list(name: string, state: OutboxState, after?: string): Promise<EffectDeliveries> {
+    const page = await this.#page(name, state, after);
+    const deliveries = page.entries.map(({ id, emittedBy, emittedAt, due, attempts, error }) => ({
+      id,
+      emittedBy,
+      emittedAt: new Date(emittedAt).toISOString(),
+      at: new Date(due).toISOString(),
+      attempts,
+      error,
+    }));
+    return { deliveries, total: page[state], next: page.next };
+  }
+
+  /** Makes deliveries due now, with a fresh series of attempts and the same keys. */
+  retry(selection: Selection): Promise<{ count: number; isComplete: boolean }> {
+    return this.#change(selection, (entries) => {
+      const fresh = { state: "pending", due: Date.now(), attempts: 0 } as const;
+      if (entries.some(({ error }) => error === null))
+        throw new AdministrationError("conflict", "This delivery has not been attempted yet.", "id");
+      const update = entries.map(({ id, error, closedKeys }) => ({ id, error, closedKeys, ...fresh }));
+      return this.#requests.outbox("$outbox-record", { remove: [], update });
+    });
+  }
+
+  discard(selection: Selection): Promise<{ count: number; isComplete: boolean }> {
+    return this.#change(selection, (entries) =>
+      this.#requests.outbox("$outbox-record", { remove: entries.map(({ id }) => id), update: [] }),
+    );
+  }
+
+  setWebhook(name: string, url: string): { secret: string | null } {
+    this.#find(name, "webhook");
+    return { secret: this.#destinations.setWebhook(name, url) };
+  }
+
+  rotateSecret(name: string): { secret: string } {
+    this.#find(name, "webhook");
+    return { secret: this.#destinations.rotateSecret(name) };
+  }
+
+  setMail(name: string, from: string | null, domains: string[]): void {
+    this.#find(name, "mail");
+    this.#destinations.set(name, { kind: "mail", from, domains });
+  }
+
+  removeDestination(name: string): void {
+    if (!this.#destinations.of(name))
+      throw new AdministrationError("not-found", `No destination is configured for ${name}.`, "name");
+    this.#destinations.set(name, undefined);
+  }
+
+  async #change(
+    { name, id }: Selection,
+    apply: (entries: readonly OutboxEntry[]) => Promise<{ changed: number }>,
+  ): Promise<{ count: number; isComplete: boolean }> {
+    const { dispatcher } = this.#find(name);
+    try {
+      if (id !== undefined) return { count: (await apply([await this.#entry(name, id)])).changed, isComplete: true };
+      let page = await this.#page(name, "failed");
+      // What fails again meanwhile joins the end of the list, and is not taken twice.
+      const total = page.failed;
+      const wanted = Math.min(total, BULK_MAX);
+      let count = 0;
+      while (count < wanted && page.entries.length > 0) {
+        count += (await apply(page.entries.slice(0, wanted - count))).changed;
+        page = await this.#page(name, "failed");
+      }
+      return { count, isComplete: total === wanted };
+    } finally {
+      dispatcher.wake();
+    }
+  }
+
+  async #entry(name: string, id: string): Promise<OutboxEntry> {
+    const [effect] = (await this.#requests.outbox("$outbox-read", { ids: [id] })).effects;
+    if (effect?.name === name) return effect;
+    throw new AdministrationError("not-found", `${name} has no delivery ${id}. It may have succeeded by now.`, "id");
+  }
+
+  async #page(name: string, state: OutboxState, after?: string) {
+    const { dispatcher } = this.#find(name);
+    const page = await this.#requests.outbox("$outbox-list", {
+      name,
+      state,
+      ...(after === undefined ? {} : { after }),
+    });
+    dispatcher.noteCounts(page);
+    return page;
+  }
+
+  #find(name: string, kind?: EffectKind): Known {
+    this.#followVersions();
+    const known = this.#known.get(name);
+    if (!known) {
+      const names = [...this.#declared].join(", ") || "none";
+      throw new AdministrationError("not-found", `The application has no effect ${name}. It has: ${names}.`, "name");
+    }
+    if (kind !== undefined && known.contract.kind !== kind)
+      throw new AdministrationError("invalid", `${name} is of kind ${known.contract.kind}, not ${kind}.`, "name");
+    return known;
+  }
+
+  /** Effects of earlier versions are still delivered, as the last version that had them declares. */
+  #followVersions(): void {
+    const versions = this.#parts.versions();
+    if (versions.join() === this.#versions) return;
+    this.#versions = versions.join();
+    for (const version of versions) {
+      const effects = this.#effectsOf(version);
+      this.#declared = new Set(effects.map(({ name }) => name));
+      for (const contract of effects) {
+        const dispatcher = this.#known.get(contract.name)?.dispatcher ?? this.#dispatcherFor(contract.name);
+        this.#known.set(contract.name, { contract, dispatcher });
+      }
+    }
+    // The next report of the regulator wakes them all.
+    this.#regulator = "";
+  }
+
+  #effectsOf(version: string): EffectContract[] {
+    try {
+      return Object.values(this.#parts.contractOf(version).effects ?? {});
+    } catch (error) {
+      // The bundle of a retired version may have been deleted.
+      if (error instanceof AdministrationError) return [];
+      throw error;
+    }
+  }
+
+  #dispatcherFor(name: string): Dispatcher {
+    const incidents = new EffectIncidents(name, this.#parts.incidents);
+    const { outbox, request } = this.#requests;
+    const parts = { destinations: this.#destinations, sendMail: this.#parts.sendMail, request };
+    return new Dispatcher({
+      name,
+      outbox,
+      deliver: async (effect) => deliver(parts, this.#find(name).contract, effect),
+      onCounts: (counts) => incidents.counted(counts),
+      onAttempted: (results) => incidents.attempted(results),
+    });
+  }
+
+  #wake(names: Iterable<string>): void {
+    // A version without effects has no outbox operations.
+    if (this.#declared.size > 0) for (const name of names) this.#known.get(name)?.dispatcher.wake();
+  }
+}
+
+const isEmpty = (counts: Dispatcher["counts"]): boolean => !counts || counts.pending + counts.failed === 0;

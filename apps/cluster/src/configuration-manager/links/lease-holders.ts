@@ -1,0 +1,41 @@
+/**
+ * Which execution servers hold leases, for people to see: asked of the masters when the regulator says that
+ * an epoch was opened, and now and then. Nothing is decided by it.
+ */
+import type { ServerName } from "@redoubt/shared";
+import { inStep } from "../../runtime/in-step.ts";
+import type { StateLink } from "./state-link.ts";
+
+const LOOK_MS = 10_000;
+
+export class LeaseHolders {
+  readonly #state: StateLink;
+  readonly #rest: () => void;
+  #holders: ReadonlySet<ServerName> = new Set();
+  #isAsking = false;
+  /** An epoch may have been opened after the masters have answered the question under way. */
+  #isOutdated = false;
+
+  constructor(state: StateLink) {
+    this.#state = state;
+    this.#rest = inStep(() => void this.look(), LOOK_MS);
+  }
+
+  close(): void {
+    this.#rest();
+  }
+
+  has(server: ServerName): boolean {
+    return this.#holders.has(server);
+  }
+
+  async look(): Promise<void> {
+    this.#isOutdated = this.#isAsking;
+    if (this.#isAsking) return;
+    this.#isAsking = true;
+    const placement = await this.#state.placement();
+    this.#isAsking = false;
+    if (placement) this.#holders = new Set(placement.map(({ holder }) => holder));
+    if (this.#isOutdated) await this.look();
+  }
+}

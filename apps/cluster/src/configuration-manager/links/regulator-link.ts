@@ -1,0 +1,322 @@
+/**
+ * What the manager tells the traffic regulator: who its clients and servers are (whole state, versioned, repeated until the
+ * regulator says it has it), which processes are gone, and administrators' decisions. What the regulator tells the manager
+ * is taken in by facts.ts; only answers to questions asked here come back here.
+ */
+import { randomUUID } from "node:crypto";
+import { type EndedProcess, faultsToleratedBy } from "@redoubt/protocol";
+import type {
+  QuarantineOrderMessage,
+  ReadLogMessage,
+  RegulatorConfigurationMessage,
+  RegulatorFact,
+  RequestId,
+  ReviewDecision,
+  ReviewEffects,
+  ServerName,
+  ToConfigurationManager,
+} from "@redoubt/shared";
+import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
+import { neverBlocked } from "../../runtime/configuration/listener-settings.ts";
+import { inStep } from "../../runtime/in-step.ts";
+import type { ServerProcess } from "../../runtime/server-process.ts";
+import { AdministrationError, UnconfirmedOrder } from "../administration/index.ts";
+import type { Registry, ServerView } from "../health/registry.ts";
+import type { Membership } from "../membership/membership.ts";
+import { type MemoryFile, nextVersion } from "../storage/memory.ts";
+import { Questions } from "./questions.ts";
+
+const REPEAT_MS = 2_000;
+/** A manager that has just started waits for agents and servers before it says which of them can work. */
+const SETTLE_MS = 4_000;
+const LOG_PATIENCE_MS = 3_000;
+/** Requests of an operation that a new version carries out before failures there may be anybody else's. */
+const TRIAL_ANSWERS = 20;
+const ORDER_PATIENCE_MS = 5_000;
+/** Each request of a bulk decision is several database writes. */
+const ORDER_MS_PER_REQUEST = 100;
+
+type LogPage = Extract<ToConfigurationManager, { kind: "logPage" }>;
+type Clients = RegulatorConfigurationMessage["clients"];
+
+export class RegulatorLink {
+  readonly #cluster: ClusterFile;
+  readonly #server: ServerProcess;
+  readonly #memory: MemoryFile;
+  readonly #membership: Membership;
+  readonly #registry: Registry;
+  readonly #startedAt = Date.now();
+  readonly #rest: () => void;
+  readonly #pages = new Questions<LogPage>();
+  readonly #waiting = new Set<(fact: RegulatorFact) => void>();
+  /** Servers that get no more work, and state replicas that are to leave their group, because they are about to be stopped. */
+  readonly #drained = new Set<ServerName>();
+  /** Processes that were ready once. */
+  readonly #warm = new Map<ServerName, string>();
+  #clients: Clients | undefined;
+  #soon: NodeJS.Immediate | undefined;
+  #toldTo: ServerName | undefined;
+  /** Whom no block keeps out at this moment; asked again with every beat, because entries end. */
+  #allowed: () => NonNullable<RegulatorConfigurationMessage["allowed"]> = () => ({ principals: [], addresses: [] });
+  #told: { readonly text: string; readonly message: RegulatorConfigurationMessage } | undefined;
+
+  constructor(parts: {
+    readonly cluster: ClusterFile;
+    readonly server: ServerProcess;
+    readonly memory: MemoryFile;
+    readonly membership: Membership;
+    readonly registry: Registry;
+  }) {
+    this.#cluster = parts.cluster;
+    this.#server = parts.server;
+    this.#memory = parts.memory;
+    this.#membership = parts.membership;
+    this.#registry = parts.registry;
+    this.#rest = inStep(() => this.#repeat(), REPEAT_MS);
+  }
+
+  close(): void {
+    this.#rest();
+    clearImmediate(this.#soon);
+  }
+
+  /** The regulator that is asked and told: of several the one with the newest lease. */
+  get name(): ServerName {
+    const epochOf = ({ health }: ServerView): number => (health?.role === "primary" ? (health.counters.epoch ?? 0) : 0);
+    const views = this.#registry.of("traffic-regulator");
+    const newest = views.reduce<ServerView | undefined>(
+      (best, view) => (epochOf(view) > (best ? epochOf(best) : 0) ? view : best),
+      undefined,
+    );
+    return newest?.server ?? this.#membership.of("traffic-regulator")[0]?.server ?? "traffic-regulator-1";
+  }
+
+  /** Records of the logs that this backup lacks, as the primary knows. */
+  lagOf(server: ServerName): number | undefined {
+    return this.#registry.server(this.name)?.health?.counters[`lag.${server}`];
+  }
+
+  /** A regulator has reported: if it has taken over, it may know less than the one before was told. */
+  look(): void {
+    const { name } = this;
+    if (name === this.#toldTo) return;
+    this.#toldTo = name;
+    this.tellAgain();
+  }
+
+  /** Known once the database is there; without clients the regulator is told nothing and keeps what it has. */
+  setClients(clients: Clients): void {
+    this.#clients = clients;
+    this.configure();
+  }
+
+  allowBy(allowed: () => NonNullable<RegulatorConfigurationMessage["allowed"]>): void {
+    this.#allowed = allowed;
+  }
+
+  drain(servers: readonly ServerName[]): void {
+    for (const server of servers) this.#drained.add(server);
+    this.configure();
+  }
+
+  endDrain(servers: readonly ServerName[]): void {
+    for (const server of servers) this.#drained.delete(server);
+    this.configure();
+  }
+
+  /** Sends the configuration if anything in it changed. */
+  configure(): void {
+    if (!this.#clients || !this.#membership.isPlaced || !this.#isSettled()) return;
+    const content = this.#content(this.#clients);
+    const text = JSON.stringify(content);
+    if (this.#told?.text === text) return;
+    const version = nextVersion(this.#memory.value.configurationVersion);
+    this.#memory.value.configurationVersion = version;
+    this.#memory.changed();
+    const message = { kind: "regulatorConfiguration", version, ...content } as const;
+    this.#told = { text, message };
+    this.#server.send(this.name, message);
+  }
+
+  /** After a report: they come many at a time. */
+  configureSoon(): void {
+    this.#soon ??= setImmediate(() => {
+      this.#soon = undefined;
+      this.configure();
+    });
+  }
+
+  /** For a regulator that has just started. */
+  tellAgain(): void {
+    this.configure();
+    if (this.#told) this.#server.send(this.name, this.#told.message);
+  }
+
+  serverGone(server: ServerName, { incarnation, cause, isOrdered = false }: EndedProcess): void {
+    this.#server.send(this.name, { kind: "serverGone", server, incarnation, cause, isOrdered });
+    this.configure();
+  }
+
+  acknowledge(through: number): void {
+    this.#server.send(this.name, { kind: "factsAcknowledged", through });
+  }
+
+  /** Reads a log; `unavailable` when the regulator does not answer. */
+  readLog(log: ReadLogMessage["log"], limit: number, requestId?: RequestId, clientId?: string): Promise<LogPage> {
+    return this.#read({
+      log,
+      limit,
+      ...(requestId === undefined ? {} : { requestId }),
+      ...(clientId === undefined ? {} : { clientId }),
+    });
+  }
+
+  /** What the regulator would do on this decision now. */
+  async preview(preview: ReviewDecision): Promise<ReviewEffects> {
+    const { effects } = await this.#read({ log: "L3", limit: 0, preview });
+    if (effects) return effects;
+    throw new AdministrationError(
+      "unavailable",
+      "The traffic regulator runs an older version; finish the upgrade first.",
+    );
+  }
+
+  /**
+   * Resolves with the effects once they are recorded. With `previewId`, the regulator does nothing unless the effects are
+   * still those of that preview.
+   */
+  async decide(decision: ReviewDecision, by: string, previewId?: string): Promise<ReviewEffects> {
+    const order = `${randomUUID()}/${by}`;
+    const { answer } = this.#pages.ask(ORDER_PATIENCE_MS, order);
+    const action = { kind: "decide", decision, ...(previewId === undefined ? {} : { previewId }) } as const;
+    // The regulator's answer and its facts may arrive in either order.
+    let recorded = 0;
+    const count = (fact: RegulatorFact): void => {
+      if (fact.kind === "quarantineChanged" && fact.order === order) recorded++;
+      if (decision.kind === "unblock" && fact.kind === "hostUnblocked" && fact.by === order) recorded++;
+    };
+    this.#waiting.add(count);
+    try {
+      this.#server.send(this.name, { kind: "quarantineOrder", order, action });
+      const effects = (await answer)?.effects;
+      if (!effects) throw new UnconfirmedOrder();
+      if (previewId !== undefined && effects.previewId !== previewId)
+        throw new AdministrationError(
+          "conflict",
+          "The effects have changed since the preview, so nothing was done. Review them again.",
+          "previewId",
+        );
+      const expected = decision.kind === "unblock" ? 1 : effects.requestIds.length;
+      const timeoutMs = ORDER_PATIENCE_MS + (expected + effects.senders.length) * ORDER_MS_PER_REQUEST;
+      if (recorded >= expected || (await this.#awaitFact(() => recorded >= expected, timeoutMs))) return effects;
+      throw new UnconfirmedOrder();
+    } finally {
+      this.#waiting.delete(count);
+    }
+  }
+
+  async #read(question: Omit<ReadLogMessage, "kind" | "query">): Promise<LogPage> {
+    const { query, answer } = this.#pages.ask(LOG_PATIENCE_MS);
+    this.#server.send(this.name, { kind: "readLog", query, ...question });
+    const page = await answer;
+    if (!page) throw new AdministrationError("unavailable", "The traffic regulator does not answer; try in a moment.");
+    return page;
+  }
+
+  takeLogPage(page: LogPage): void {
+    this.#pages.answer(page.query, page);
+  }
+
+  /** Sends an order and waits for the fact that it is done. */
+  async order(
+    order: string,
+    action: QuarantineOrderMessage["action"],
+    isDone: (fact: RegulatorFact) => boolean,
+  ): Promise<void> {
+    const done = this.#awaitFact(isDone);
+    this.#server.send(this.name, { kind: "quarantineOrder", order, action });
+    if (!(await done)) throw new UnconfirmedOrder();
+  }
+
+  /** Called for each fact after it has been recorded. */
+  noteFact(fact: RegulatorFact): void {
+    for (const listener of this.#waiting) listener(fact);
+  }
+
+  #awaitFact(isDone: (fact: RegulatorFact) => boolean, timeoutMs = ORDER_PATIENCE_MS): Promise<boolean> {
+    return new Promise((resolve) => {
+      const listener = (fact: RegulatorFact): void => {
+        if (isDone(fact)) end(true);
+      };
+      const end = (done: boolean): void => {
+        clearTimeout(timer);
+        this.#waiting.delete(listener);
+        resolve(done);
+      };
+      const timer = setTimeout(() => end(false), timeoutMs);
+      this.#waiting.add(listener);
+    });
+  }
+
+  /** True once everything is known of the execution servers that were there before, or enough time has passed for those that live. */
+  #isSettled(): boolean {
+    if (Date.now() - this.#startedAt > SETTLE_MS) return true;
+    return this.#registry
+      .of("execution-server")
+      .every(({ report, health }) => report !== undefined && (report.state !== "running" || health !== undefined));
+  }
+
+  #repeat(): void {
+    this.configure();
+    const acknowledged = this.#registry.server(this.name)?.health?.counters.configurationVersion;
+    if (this.#told && acknowledged !== this.#told.message.version) this.#server.send(this.name, this.#told.message);
+  }
+
+  #content(clients: Clients): Omit<RegulatorConfigurationMessage, "kind" | "version"> {
+    const { profile, strictPaper, development, settings } = this.#cluster;
+    const names = (component: Parameters<Membership["of"]>[0]): ServerName[] =>
+      this.#membership.of(component).map(({ server }) => server);
+    const members = names("state-replica").filter((server) => !this.#drained.has(server));
+    return {
+      clients,
+      executionServers: this.#registry
+        .of("execution-server")
+        .filter((view) => this.#canWork(view))
+        .map(({ server, report }) => ({
+          server,
+          incarnation: report?.incarnation ?? "",
+          publicKey: report?.evidenceKeyPem ?? "",
+        })),
+      acceptanceTestServers: profile === "basic" ? names("acceptance-test-server") : [],
+      members,
+      masters: names("state-master"),
+      faultsTolerated: faultsToleratedBy(members.length),
+      profile,
+      acceptanceFaultsTolerated: Number(settings.acceptanceFaultsTolerated ?? 0),
+      ...(settings.auditPercent === undefined ? {} : { auditPercent: Number(settings.auditPercent) }),
+      strictPaper,
+      exemptAddresses: neverBlocked(this.#cluster),
+      allowed: this.#allowed(),
+      ...(settings.blockMs === undefined ? {} : { blockMs: Number(settings.blockMs) }),
+      ...this.#application,
+      trial: { answers: TRIAL_ANSWERS, isDevelopment: development },
+    };
+  }
+
+  get #application(): Pick<RegulatorConfigurationMessage, "application"> {
+    const choice = this.#memory.value.applications?.choice;
+    if (!choice) return {};
+    const { order, current, replaces, trialRequests } = choice;
+    return { application: { order, current, trialRequests, ...(replaces === undefined ? {} : { replaces }) } };
+  }
+
+  #canWork({ server, state, report, health }: ServerView): boolean {
+    if (report?.state !== "running" || report.evidenceKeyPem === "" || this.#drained.has(server)) return false;
+    if (state === "discarded" || state === "down") return false;
+    // Once ready, a process stays in the list until it ends: taking it out would cost it the requests it holds.
+    if (this.#warm.get(server) === report.incarnation) return true;
+    const isReady = health?.incarnation === report.incarnation && health.ready;
+    if (isReady) this.#warm.set(server, report.incarnation);
+    return isReady;
+  }
+}

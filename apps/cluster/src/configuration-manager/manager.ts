@@ -1,0 +1,383 @@
+/**
+ * The configuration manager put together: one object per concern, and the paths between them. It first serves nodes
+ * from what it remembers, then opens its database, then people. It is not on any request's path: while it is away the
+ * cluster goes on with what it was told last.
+ */
+
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import type {
+  AnyMessage,
+  Component,
+  ControlMessage,
+  HealthReportMessage,
+  ServerName,
+  ToConfigurationManager,
+} from "@redoubt/shared";
+import type { CertificateAuthority } from "../adapters/certificates/index.ts";
+import { loadApplication } from "../applications/load-application.ts";
+import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";
+import { neverBlocked } from "../runtime/configuration/listener-settings.ts";
+import { inStep } from "../runtime/in-step.ts";
+import { portsOf } from "../runtime/ports.ts";
+import type { ServerProcess, ServerProcessHandlers } from "../runtime/server-process.ts";
+import { Clients } from "./access/clients.ts";
+import { Alerts } from "./alerts/alerts.ts";
+import { Incidents } from "./alerts/incidents.ts";
+import { LimitIncidents } from "./alerts/limit-incidents.ts";
+import { ConsoleAddress } from "./alerts/senders/console-address.ts";
+import { ApplicationVersions } from "./applications/application-versions.ts";
+import { AgentRenewal } from "./degrees/agent-renewal.ts";
+import { DegreeAdvice } from "./degrees/degree-advice.ts";
+import { Degrees } from "./degrees/degrees.ts";
+import { Seating } from "./degrees/member-admission.ts";
+import { lostWithout } from "./degrees/node-loss.ts";
+import { REJUVENATION_PERIOD_MS, Rejuvenation } from "./degrees/rejuvenation.ts";
+import type { DrillRuns } from "./drill-control/drill-runs.ts";
+import { drillRunsOf } from "./drill-control/drill-tools.ts";
+import { type Effects, effectsOf } from "./effects/effects.ts";
+import { Failures } from "./health/failures.ts";
+import { tellCondition, tellNodeState, tellServerState, tellViolations } from "./health/health-events.ts";
+import { HealthGate } from "./health/health-gate.ts";
+import { HealthHistory } from "./health/health-history.ts";
+import { parseServerHealth } from "./health/health-schema.ts";
+import { Registry } from "./health/registry.ts";
+import { StorageEvents } from "./health/storage-events.ts";
+import { restoreMarks, StorageMarks } from "./health/storage-marks.ts";
+import { TrafficView } from "./health/traffic.ts";
+import { LeaseHolders } from "./links/lease-holders.ts";
+import { RegulatorLink } from "./links/regulator-link.ts";
+import { StateLink } from "./links/state-link.ts";
+import { CertificateDesk, readMembershipKey } from "./membership/certificates.ts";
+import { EndedCertificates } from "./membership/expired-certificates.ts";
+import { Membership } from "./membership/membership.ts";
+import { ProcessControl } from "./membership/process-control.ts";
+import { Monitoring } from "./monitoring/monitoring.ts";
+import { Blocks } from "./quarantine/blocks.ts";
+import { Detectors } from "./quarantine/detectors.ts";
+import { factIntakeOf } from "./quarantine/fact-intake-wiring.ts";
+import type { FactIntake } from "./quarantine/facts.ts";
+import { Isolation } from "./quarantine/isolation.ts";
+import { isDatabase, WorkerAttempts } from "./quarantine/worker-attempts.ts";
+import type { ManagerDatabase } from "./storage/database.ts";
+import { ManagerFeed } from "./storage/feed.ts";
+import { MemoryFile } from "./storage/memory.ts";
+import { secretOf } from "./storage/secret-file.ts";
+
+const OWN_BEAT_MS = 1_000;
+const HOUSEKEEPING_MS = 60_000;
+/** Reasons for which two persons must agree to a release. */
+const TWO_PERSONS_SETTING = "quarantine.twoPersons";
+
+interface Sender {
+  readonly component: Component;
+  readonly server: ServerName;
+}
+
+export class Manager {
+  readonly server: ServerProcess;
+  readonly cluster: ClusterFile;
+  readonly database: ManagerDatabase;
+  readonly feed: ManagerFeed;
+  readonly incidents: Incidents;
+  readonly #endedCertificates: EndedCertificates;
+  readonly membership: Membership;
+  readonly registry: Registry;
+  readonly regulator: RegulatorLink;
+  readonly state: StateLink;
+  readonly holders: LeaseHolders;
+  readonly seating: Seating;
+  readonly rejuvenation: Rejuvenation;
+  readonly marks = new StorageMarks();
+  readonly traffic: TrafficView;
+  readonly degrees: Degrees;
+  readonly advice: DegreeAdvice;
+  readonly failures: Failures;
+  readonly applications: ApplicationVersions;
+  readonly clients: Clients;
+  readonly blocks: Blocks;
+  readonly alerts: Alerts;
+  readonly consoleAddress: ConsoleAddress;
+  readonly detectors: Detectors;
+  readonly drills: DrillRuns;
+  readonly effects: Effects;
+  readonly isolation: Isolation;
+  readonly facts: FactIntake;
+  readonly storage: StorageEvents;
+  readonly history: HealthHistory;
+  readonly monitoring: Monitoring;
+  readonly #memory: MemoryFile;
+  readonly #certificates: CertificateDesk;
+  readonly #control: ProcessControl;
+  readonly contract: ReturnType<typeof loadApplication>["contract"];
+  readonly #gate = new HealthGate();
+  readonly links: ServerProcessHandlers = {
+    onMessage: (from, message) => this.#onMessage(from, message),
+    onControl: (from, message) => this.#onControl(from, message),
+    onPeerConnected: (name) => this.membership.sendDirectory(name),
+  };
+  #twoPersons: ReadonlySet<string> = new Set();
+
+  /** @param database started already, because nothing takes a start longer */
+  constructor(server: ServerProcess, cluster: ClusterFile, authority: CertificateAuthority, database: ManagerDatabase) {
+    this.server = server;
+    this.cluster = cluster;
+    this.database = database;
+    const { layout, environment, log } = server;
+    const ports = portsOf(cluster.portBase);
+    this.contract = loadApplication(join(layout.applications, cluster.application)).contract;
+    this.#memory = new MemoryFile(layout.managerMemory(cluster.nodes[0]?.name ?? environment.node));
+    const memory = this.#memory;
+    this.#certificates = new CertificateDesk(authority, memory);
+    this.feed = new ManagerFeed(this.database, log);
+    this.incidents = new Incidents(this.database, this.feed, log);
+    this.#endedCertificates = new EndedCertificates(this.incidents);
+    this.registry = new Registry(cluster, memory);
+    this.membership = new Membership({
+      cluster,
+      memory,
+      server,
+      certificates: this.#certificates,
+      signingKey: readMembershipKey(layout.authority),
+      onPlaced: (placement) => this.registry.expect(placement),
+    });
+    const { membership, registry, feed, incidents } = this;
+    this.history = new HealthHistory({ self: environment.server, database, registry, log });
+    this.regulator = new RegulatorLink({ cluster, server, memory, membership, registry });
+    const { regulator } = this;
+    const certificates = this.#certificates;
+    this.#control = new ProcessControl({ server, memory, membership, registry, certificates, regulator });
+    this.state = new StateLink(server, membership, registry);
+    this.holders = new LeaseHolders(this.state);
+    this.traffic = new TrafficView(feed, database);
+    const seating = new Seating({ server, membership, registry, regulator, state: this.state });
+    this.seating = seating;
+    this.degrees = new Degrees({ cluster, database, membership, registry, seating, feed, incidents });
+    const { degrees } = this;
+    this.advice = new DegreeAdvice({ cluster, database, degrees, incidents, log });
+    this.failures = new Failures({
+      database,
+      isExpected: () => this.drills.isRunning || existsSync(layout.ending),
+      onCounted: () => this.advice.lookSoon(),
+      onFailure: (name, cause) => this.monitoring.service.failed(name, cause, performance.now()),
+    });
+    const periodMs = Number(cluster.settings.rejuvenationMs ?? REJUVENATION_PERIOD_MS);
+    const agents = new AgentRenewal({ registry, periodMs, send: (node, order) => server.send(node, order) });
+    this.rejuvenation = new Rejuvenation({
+      ...{ self: environment.server, membership, registry, degrees, seating, agents, memory, incidents, log, periodMs },
+    });
+    const folder = layout.applications;
+    this.applications = new ApplicationVersions({
+      ...{ cluster, folder, memory, database, membership, registry, regulator, feed },
+    });
+    this.blocks = new Blocks({ database, regulator, exemptAddresses: neverBlocked(cluster) });
+    this.clients = new Clients(database, regulator, this.blocks, server);
+    const webhookKey = secretOf(join(layout.secrets, "webhook-key"));
+    this.consoleAddress = new ConsoleAddress({
+      database,
+      localUrl: `http://127.0.0.1:${ports.console}`,
+      file: layout.consoleUrl,
+      clientProxies: cluster.door?.trustedProxies ?? [],
+    });
+    this.alerts = new Alerts({
+      ...{ database, feed, log, incidents, webhookKey, clusterName: cluster.name },
+      console: this.consoleAddress,
+      secretsFolder: layout.secrets,
+      nodes: cluster.nodes.map(({ name }) => name),
+      lostWithout: (nodes) => lostWithout({ membership, degrees }, nodes),
+    });
+    this.detectors = new Detectors({
+      ...{ database, incidents, membership },
+      send: (node, message) => server.send(node, message),
+    });
+    this.drills = drillRunsOf(this);
+    this.effects = effectsOf(this);
+    this.monitoring = new Monitoring(this, memory);
+    this.isolation = new Isolation({
+      ...{ folder: layout.isolated, database, registry, degrees, incidents },
+      discard: (...order) => this.#control.discard(...order),
+    });
+    this.storage = new StorageEvents(feed, incidents, (name) => membership.nodeOf(name) ?? "");
+    this.facts = factIntakeOf(this, (reason) => this.#twoPersons.has(reason));
+  }
+
+  /**
+   * Nodes get their orders; nothing waits for the database.
+   * @param isFirst this cluster has never had a manager
+   * @param openLinks has what comes over them given to `links`
+   */
+  async open(isFirst: boolean, openLinks: () => Promise<void>): Promise<void> {
+    this.#listenToRegistry();
+    await openLinks();
+    if (this.#memory.existed) this.membership.resume();
+    else if (isFirst) this.degrees.placeFromFile();
+    this.#beat(0);
+    const endBeat = inStep((lateMs) => this.#beat(lateMs), OWN_BEAT_MS);
+    const housekeeping = setInterval(() => void this.incidents.closeUndecided(), HOUSEKEEPING_MS);
+    this.server.onStop(async () => {
+      endBeat();
+      clearInterval(housekeeping);
+      for (const part of [
+        this.registry,
+        this.regulator,
+        this.holders,
+        this.traffic,
+        this.degrees,
+        this.advice,
+        this.rejuvenation,
+        this.drills,
+        this.effects,
+        this.monitoring,
+      ])
+        part.close();
+      this.#memory.write();
+      await this.alerts.close();
+    });
+    this.server.onStop(() => this.database.stop());
+  }
+
+  /** Resolves when everything people decide is read and can be decided. */
+  async openRecords(): Promise<void> {
+    const opening = await this.database.opening;
+    const twoPersons = opening.settings.get(TWO_PERSONS_SETTING);
+    if (Array.isArray(twoPersons))
+      this.#twoPersons = new Set(twoPersons.filter((reason) => typeof reason === "string"));
+    await this.degrees.open(opening);
+    this.applications.open(opening);
+    this.effects.open();
+    this.blocks.open(opening);
+    this.clients.open(opening);
+    this.feed.open(opening);
+    this.facts.open(opening);
+    this.consoleAddress.open(opening);
+    this.detectors.open(opening);
+    this.isolation.open(opening);
+    await this.alerts.open(opening);
+    await this.monitoring.open();
+    // A drill may end a manager, and be heard by the next.
+    void this.drills.resume();
+    // For a look at the state explorer only: nobody waits for it.
+    void restoreMarks(this.marks, this.database, this.server.log);
+  }
+
+  #listenToRegistry(): void {
+    const { incidents, feed } = this;
+    const { portBase } = this.cluster;
+    const workerAttempts = new WorkerAttempts({
+      feed,
+      incidents,
+      isDatabase: (target) => isDatabase(target, portBase),
+    });
+    const limits = new LimitIncidents(incidents);
+    this.registry.listen({
+      onEnded: (view, ended) => {
+        this.#control.ended(view, ended);
+        this.failures.ended(view, ended);
+        void this.isolation.ended(view.server, ended.incarnation);
+      },
+      onServerState: (view, from) => {
+        tellServerState({ feed, incidents }, view, from);
+        this.rejuvenation.noteTolerance();
+        if (view.component === "execution-server") this.regulator.configure();
+        this.#control.judged(view);
+        this.failures.judged(view);
+      },
+      onNodeState: (node, from, cause) => {
+        tellNodeState({ feed, incidents }, node, from, cause);
+        if (!this.rejuvenation.isRenewing(node.name)) this.failures.nodeJudged(node);
+      },
+      onNewProcess: (name) => {
+        this.membership.sendDirectory(name);
+        if (name !== this.regulator.name) return;
+        this.regulator.tellAgain();
+        void this.regulator.readLog("L3", 0).then(
+          ({ counts }) => this.traffic.takeLogs(counts),
+          () => undefined,
+        );
+      },
+      onAttempts: (view, attempts) => workerAttempts.take(view, attempts),
+      onLimitWarnings: (server, warnings) => limits.take(server, warnings),
+      onViolations: (reporter, violations) =>
+        tellViolations(incidents, reporter, this.#endedCertificates.take(reporter, violations)),
+      onCondition: (server, condition) => tellCondition(incidents, server, condition, this.membership.nodeOf(server)),
+    });
+  }
+
+  /** This manager is a server of the cluster like the others, and says so of itself. */
+  #beat(lateMs: number): void {
+    const { server, incarnation } = this.server.environment;
+    const processes = this.database.processes;
+    const own = { kind: "serverHealth", server, incarnation, pid: process.pid, ready: true, role: "primary" } as const;
+    this.registry.takeHealth({ ...own, counters: {}, processes, violations: this.server.takeViolations() });
+    this.history.beat(Date.now(), lateMs);
+    this.#endedCertificates.look();
+    this.seating.keepMasters();
+  }
+
+  #onMessage(from: Sender, message: AnyMessage): void {
+    const received = message as ToConfigurationManager;
+    switch (received.kind) {
+      case "regulatorFacts":
+        // One whose place another has taken may not know it yet, and would have processes ended.
+        if (from.server !== this.regulator.name) return;
+        this.facts.take(received.facts);
+        if (received.facts.some(({ fact }) => fact.kind === "epochOpened")) void this.holders.look();
+        return;
+      case "logPage":
+        this.traffic.takeLogs(received.counts);
+        this.regulator.takeLogPage(received);
+        return;
+      case "applicationStatus":
+        this.applications.take(received);
+        return;
+      case "traffic":
+        this.traffic.take(received.counters);
+        this.history.takeTraffic(from.server, received.counters);
+        return;
+      case "metadata":
+        this.state.takeMetadata(received);
+        return;
+      case "objectDescription":
+        this.state.takeDescription(received);
+        return;
+      case "changesDescription":
+        this.state.takeChanges(received);
+        return;
+      case "storageEvents":
+        this.storage.take(received.server, received.events);
+        this.marks.take(received.server, received.events);
+        return;
+      case "stream":
+        return;
+      default:
+        this.server.log.warn({ from: from.server }, "a message that means nothing here");
+    }
+  }
+
+  #onControl(from: Sender, message: ControlMessage): void {
+    if (message.kind === "healthReport" && from.component === "node-agent") this.#onReport(from.server, message);
+    else if (message.kind === "certify" && from.component === "node-agent")
+      void this.#control.certify(from.server, message);
+    else if (message.kind === "serverHealth" && this.#gate.mayPass(from.server, performance.now())) {
+      const health = parseServerHealth(message, from.server);
+      if (health) {
+        this.registry.takeHealth(health);
+        this.history.takeHealth(health);
+        this.traffic.takeHealth(health);
+        if (from.component === "execution-server") this.regulator.configureSoon();
+        else if (from.component === "traffic-regulator") this.regulator.look();
+        if (from.server === this.regulator.name) this.effects.takeHealth(health);
+      } else this.server.log.warn({ from: from.server }, "a health report that no server may send");
+    } else this.effects.take(message);
+  }
+
+  #onReport(node: string, message: HealthReportMessage): void {
+    for (const { server, incarnation, serial } of message.servers)
+      this.#certificates.noteSerial(server, incarnation, serial);
+    this.registry.takeReport(node, message);
+    this.history.takeReport(node, message);
+    this.detectors.take(node, message.detectors);
+    this.membership.bringUpToDate(node, message.membershipVersion);
+    this.regulator.configureSoon();
+  }
+}

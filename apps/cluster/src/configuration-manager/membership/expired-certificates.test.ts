@@ -1,0 +1,28 @@
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { EndedCertificates } from "./expired-certificates.ts";
+
+beforeEach(() => void vi.useFakeTimers({ toFake: ["performance"] }));
+afterEach(() => void vi.useRealTimers());
+
+test("certificates that have ended are one incident that names the cause, closed when none is refused any more", () => {
+  const told: string[] = [];
+  const ended = new EndedCertificates({
+    report: async ({ title }) => void told.push(title),
+    close: async (_key, text) => void told.push(text),
+  });
+  const violation = (reason: string) => ({ at: 1, peer: "unknown", reason });
+  const refused = violation("handshake failed: the certificate is refused (CERT_HAS_EXPIRED)");
+  const other = violation("malformed frame: truncated");
+  expect(ended.take("state-replica-1", [refused, other])).toEqual([other]);
+  vi.advanceTimersByTime(20_000);
+  ended.look();
+  expect(ended.take("state-replica-2", [refused])).toEqual([]);
+  vi.advanceTimersByTime(20_000);
+  ended.look();
+  const TITLE = "Certificates have expired: a clock changed or the machine slept";
+  expect(told).toEqual([TITLE, TITLE]);
+  vi.advanceTimersByTime(10_000);
+  ended.look();
+  ended.look();
+  expect(told).toEqual([TITLE, TITLE, "no certificate is refused any more"]);
+});

@@ -1,0 +1,50 @@
+/**
+ * Certificates that nobody takes at this time: a clock was set, or the machine slept for a day. Servers see it as a breach of the
+ * links by somebody unknown; what it is, and that it mends itself, is one incident.
+ */
+import type { ServerHealthMessage, ServerName } from "@redoubt/shared";
+import type { Incidents } from "../alerts/incidents.ts";
+
+const KEY = "certificates-ended";
+/** Several rounds in which agents and servers look at their certificates. */
+const QUIET_MS = 30_000;
+const REFUSED = /\(CERT_(HAS_EXPIRED|NOT_YET_VALID)\)/;
+
+type Violations = ServerHealthMessage["violations"];
+
+export class EndedCertificates {
+  readonly #incidents: Pick<Incidents, "report" | "close">;
+  /** One that an earlier manager opened is closed by this one. */
+  #isOpen = true;
+  #toldAtMs = performance.now();
+
+  constructor(incidents: Pick<Incidents, "report" | "close">) {
+    this.#incidents = incidents;
+  }
+
+  /** Returns the violations that are something else. */
+  take(reporter: ServerName, violations: Violations): Violations {
+    const ended = violations.find(({ reason }) => REFUSED.test(reason));
+    if (ended === undefined) return violations;
+    this.#isOpen = true;
+    this.#toldAtMs = performance.now();
+    const isEarly = ended.reason.includes("NOT_YET_VALID");
+    void this.#incidents.report({
+      key: KEY,
+      kind: KEY,
+      title: `Certificates ${isEarly ? "are not yet valid" : "have expired"}: a clock changed or the machine slept`,
+      severity: "warning",
+      subject: "certificates",
+      text: `${reporter} refuses connections for it. Agents and servers get new certificates within seconds; if this stays open, compare the clocks of the nodes.`,
+      evidence: { reporter, reason: ended.reason },
+    });
+    return violations.filter(({ reason }) => !REFUSED.test(reason));
+  }
+
+  /** Every second or so: closes the incident when no certificate has been refused for a while. */
+  look(): void {
+    if (!this.#isOpen || performance.now() - this.#toldAtMs < QUIET_MS) return;
+    this.#isOpen = false;
+    void this.#incidents.close(KEY, "no certificate is refused any more");
+  }
+}

@@ -1,0 +1,99 @@
+/** What a node agent is told to run for each placed server: port, incarnation, settings. The same for the same placement, so that a new manager restarts nothing. */
+import type { ServerComponent } from "@redoubt/protocol";
+import { serverNumber } from "@redoubt/protocol";
+import type { CompanionOrder, PeerAddress, ServerName, ServerOrder } from "@redoubt/shared";
+import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
+import { doorSettings } from "../../runtime/configuration/listener-settings.ts";
+import { portsOf } from "../../runtime/ports.ts";
+
+export interface PlacedServer {
+  readonly server: ServerName;
+  readonly component: ServerComponent;
+  readonly node: string;
+  readonly incarnation: string;
+  readonly entry?: string | undefined;
+  /** Not only the next process runs it. */
+  readonly entryLasts?: boolean | undefined;
+  readonly ended?: "stopped" | "killed" | undefined;
+}
+
+/** As the launcher ordered it: a manager that changed its own order would have itself restarted. */
+export const FIRST_INCARNATION = "1";
+
+/** Whom a server turns to first. Those added or removed since are in the directory: no process starts anew for them. */
+const firstOf = ({ degrees }: ClusterFile, component: ServerComponent): string =>
+  Array.from({ length: degrees[component] }, (_, index) => `${component}-${index + 1}`).join();
+
+export function orderOf(placed: PlacedServer, cluster: ClusterFile): ServerOrder {
+  const { server, component, incarnation, entry, entryLasts, ended } = placed;
+  const port = portsOf(cluster.portBase).server(component, serverNumber(server));
+  const settings = {
+    ...settingsOf(placed, cluster),
+    ...(entry === undefined ? {} : { entry, ...(entryLasts ? { entryLasts: "true" } : {}) }),
+  };
+  return { server, component, port, desired: ended ?? "running", incarnation, settings };
+}
+
+function settingsOf({ server, component }: PlacedServer, cluster: ClusterFile): Record<string, string> {
+  if (component === "configuration-manager") return {};
+  const ports = portsOf(cluster.portBase);
+  const common = {
+    application: cluster.application,
+    masters: firstOf(cluster, "state-master"),
+    regulators: firstOf(cluster, "traffic-regulator"),
+    // Whichever manages: the directory says who that is.
+    managers: "configuration-manager-1",
+    profile: cluster.profile,
+  };
+  if (component === "state-master") {
+    const number = serverNumber(server);
+    const { metadataRetentionMs } = cluster.settings;
+    return {
+      ...common,
+      ...(metadataRetentionMs === undefined ? {} : { metadataRetentionMs }),
+      postgres: `master-${number}`,
+      postgresPort: String(ports.masterPostgres(number)),
+      keepDatabase: "true",
+    };
+  }
+  if (component === "traffic-regulator") {
+    return {
+      ...common,
+      strictPaper: String(cluster.strictPaper),
+      ...doorSettings(cluster.door),
+      ...(cluster.door?.userIssuers && { userIssuers: JSON.stringify(cluster.door.userIssuers) }),
+      clientApiPort: String(ports.clientApi),
+      nodeAddresses: cluster.nodes.map(({ address }) => address).join(","),
+    };
+  }
+  const { rejuvenationMs: _ofManager, ...ofReplicas } = cluster.settings;
+  return component === "state-replica" ? { ...ofReplicas, ...common } : common;
+}
+
+/** The console runs beside the manager. */
+export function companionsOf(node: string, placement: readonly PlacedServer[], cluster: ClusterFile): CompanionOrder[] {
+  const home = placement.find(({ component }) => component === "configuration-manager")?.node;
+  if (node !== home) return [];
+  const ports = portsOf(cluster.portBase);
+  const settings = { port: String(ports.console), authPostgresPort: String(ports.authPostgres) };
+  return [{ name: "console", incarnation: FIRST_INCARNATION, settings }];
+}
+
+/** Everybody's address: agents first, then servers by name. */
+export function peersOf(placement: readonly PlacedServer[], cluster: ClusterFile): PeerAddress[] {
+  const ports = portsOf(cluster.portBase);
+  const addresses = new Map(cluster.nodes.map(({ name, address }) => [name, address]));
+  const agents = cluster.nodes.map(({ name, address, port }) => ({
+    server: name,
+    component: "node-agent" as const,
+    address,
+    port,
+  }));
+  const servers = placement.map(({ server, component, node }) => ({
+    server,
+    component,
+    address: addresses.get(node) ?? "127.0.0.1",
+    port: ports.server(component, serverNumber(server)),
+  }));
+  return [...agents, ...servers.sort((left, right) => (left.server < right.server ? -1 : 1))];
+}

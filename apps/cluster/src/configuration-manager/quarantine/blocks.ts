@@ -1,0 +1,359 @@
+/**
+ * Who is kept out, and who never is. The regulator blocks; here is what people see of it and order. A client and an address
+ * are two names: each is blocked, lifted and allowed by itself. The allow list is a setting of the cluster and travels to the
+ * regulator with its configuration.
+ */
+import { randomUUID } from "node:crypto";
+import { isIP } from "node:net";
+import type { BlockedHost as BlockRow, ManagerOpening } from "@redoubt/database";
+import { covers, exemptWithin, normaliseAddress, normaliseRange } from "@redoubt/protocol";
+import {
+  anonymousAddressOf,
+  anonymousPrincipal,
+  isUserPrincipal,
+  type RegulatorFact,
+  type ReviewDecision,
+} from "@redoubt/shared";
+import { z } from "zod";
+import {
+  type Actor,
+  AdministrationError,
+  type AllowedSender,
+  type Block,
+  type BlockedHost,
+  type Blocks as BlocksShown,
+  type DecisionPreview,
+  type SenderName,
+  type Signature,
+  type Unblocked,
+} from "../administration/index.ts";
+import { describeEffects } from "../administration/review-sentences.ts";
+import type { RegulatorLink } from "../links/regulator-link.ts";
+import type { ManagerDatabase } from "../storage/database.ts";
+
+const SETTING = "screening.allowed";
+const ALLOWED_MAX = 200;
+/** The shortest prefixes: anything larger is more likely a typing error than a network. */
+const PREFIX_MIN = { 4: 8, 6: 16 } as const;
+const allowedSchema = z.array(
+  z.object({
+    kind: z.enum(["client", "address"]),
+    name: z.string(),
+    reason: z.string(),
+    by: z.string(),
+    since: z.string(),
+    until: z.string().nullable(),
+  }),
+);
+
+interface Named {
+  readonly host: string;
+  readonly kind?: SenderName["kind"] | undefined;
+}
+
+interface Order extends Named {
+  readonly reason: string;
+  /** Null: until somebody lifts it. */
+  readonly forMs: number | null;
+}
+
+export interface BlocksParts {
+  readonly database: ManagerDatabase;
+  readonly regulator: RegulatorLink;
+  /** Addresses of the cluster's own nodes. */
+  readonly exemptAddresses: readonly string[];
+}
+
+export class Blocks {
+  readonly #parts: BlocksParts;
+  #allowed: readonly AllowedSender[] = [];
+
+  constructor(parts: BlocksParts) {
+    this.#parts = parts;
+    parts.regulator.allowBy(() => ({
+      principals: this.#namesAllowed("client"),
+      addresses: this.#namesAllowed("address"),
+    }));
+  }
+
+  open({ settings }: Pick<ManagerOpening, "settings">): void {
+    this.#allowed = allowedSchema.safeParse(settings.get(SETTING) ?? []).data ?? [];
+  }
+
+  get #allowedNow(): AllowedSender[] {
+    const now = new Date().toISOString();
+    return this.#allowed.filter(({ until }) => until === null || until > now);
+  }
+
+  #namesAllowed(kind: SenderName["kind"]): string[] {
+    return this.#allowedNow.flatMap((entry) => (entry.kind === kind ? [entry.name] : []));
+  }
+
+  #isAllowed(sender: SenderName): boolean {
+    return isCoveredBy(this.#allowedNow, sender);
+  }
+
+  /** What was learned from attacks. */
+  async signatures(): Promise<Signature[]> {
+    const rows = await this.#parts.database.answering((store) => store.screening.signatures());
+    return rows.map(({ id, operation, requestId, mode, stopped, createdAt }) => ({
+      signatureId: id,
+      operation,
+      summary: `Refuses the input of this request to ${operation}, whoever sends it.`,
+      requestId: requestId ?? "",
+      mode: mode === "shadow" || mode === "off" ? mode : "enforce",
+      hits: stopped,
+      learnedAt: createdAt.toISOString(),
+    }));
+  }
+
+  async rows(): Promise<BlockRow[]> {
+    return this.#parts.database.answering((store) => store.screening.activeBlocks(new Date()));
+  }
+
+  async hosts(): Promise<BlockedHost[]> {
+    return groupBlocks(await this.rows());
+  }
+
+  async show(): Promise<BlocksShown> {
+    const blocks = toBlocks(await this.rows(), (sender) => this.#isAllowed(sender));
+    return { asOf: new Date().toISOString(), blocks, allowed: this.#allowedNow };
+  }
+
+  /**
+   * Lifts every block of this client or this address, and of nobody else; resolves when the regulator confirmed. The kind
+   * may be left out where only one of the two is blocked under this name.
+   */
+  async unblock({ host, kind }: Named, actor: Actor): Promise<Unblocked> {
+    const rows = await this.rows();
+    const sender = chooseSender(rows.map(senderOf), { host, kind }, "blocked");
+    await this.#parts.regulator.decide({ kind: "unblock", ...toOrder(sender) }, actor.name);
+    const stays = distinct([...blockedWith(sender, rows), ...networksAround(sender, rows)]);
+    return { confirmedBy: [this.#parts.regulator.name], lifted: [sender], stays };
+  }
+
+  /** What {@link unblock} would do. */
+  async previewUnblock(named: Named): Promise<DecisionPreview> {
+    const rows = await this.rows();
+    const sender = chooseSender(rows.map(senderOf), named, "blocked");
+    const decision: ReviewDecision = { kind: "unblock", ...toOrder(sender) };
+    const preview = describeEffects(decision, await this.#parts.regulator.preview(decision));
+    const networks = networksAround(sender, rows).map(({ name }) => `It lies in the blocked network ${name}.`);
+    const others = blockedWith(sender, rows).map(({ kind, name }) => `${kind} ${name}`);
+    const stay = others.length === 0 ? [] : [`Stays blocked for the same request: ${others.join(", ")}.`];
+    return { ...preview, sentences: [...preview.sentences, ...networks, ...stay] };
+  }
+
+  /** A later order about the same name replaces an earlier one. */
+  async block({ host, kind, reason, forMs }: Order, actor: Actor): Promise<Block> {
+    const sender = await this.#senderFor({ host, kind });
+    const exempt = sender.kind === "address" ? exemptWithin(sender.name, this.#parts.exemptAddresses) : undefined;
+    if (exempt !== undefined)
+      throw new AdministrationError(
+        "refused",
+        `host: ${sender.name} ${covers(exempt, sender.name) ? "belongs" : `contains ${exempt}, which belongs`} to this machine, a trusted proxy or a node of the cluster; a block of it would shut out the cluster itself.`,
+        "host",
+      );
+    if (this.#isAllowed(sender))
+      throw new AdministrationError(
+        "conflict",
+        `host: ${sender.name} is on the allow list, which wins over every block; take it off there first.`,
+        "host",
+      );
+    const order = `${randomUUID()}/${actor.name}`;
+    const until = forMs === null ? {} : { until: Date.now() + forMs };
+    const isDone = (fact: RegulatorFact): boolean => fact.kind === "hostBlocked" && fact.by === order;
+    await this.#parts.regulator.order(order, { kind: "block", ...toOrder(sender), reason, ...until }, isDone);
+    const found = (await this.show()).blocks.find((each) => isSame(each, sender));
+    if (!found) throw new AdministrationError("conflict", "It was lifted again in the same moment.");
+    return found;
+  }
+
+  /** Onto the allow list: no block keeps this client or address out, and requests are judged as ever. */
+  async allow({ host, kind, reason, forMs }: Order, actor: Actor): Promise<AllowedSender> {
+    const found = await this.#senderFor({ host, kind });
+    // An IPv4 network stays on the list as it was typed.
+    const sender = found.kind === "address" && /^[\d.]+\//.test(host) ? { ...found, name: host } : found;
+    const others = this.#allowedNow.filter((each) => !isSame(each, sender));
+    if (others.length >= ALLOWED_MAX)
+      throw new AdministrationError("refused", `The allow list holds ${ALLOWED_MAX} entries; take some off first.`);
+    const now = Date.now();
+    const until = forMs === null ? null : new Date(now + forMs).toISOString();
+    const entry = { ...sender, reason, by: actor.name, since: new Date(now).toISOString(), until };
+    await this.#save([...others, entry], actor.name);
+    return entry;
+  }
+
+  async disallow(named: Named, actor: Actor): Promise<Unblocked> {
+    const { sender, rest, stays } = await this.#planDisallow(named);
+    await this.#save(rest, actor.name);
+    return { confirmedBy: [this.#parts.regulator.name], lifted: [sender], stays };
+  }
+
+  /** What {@link disallow} would do. */
+  async previewDisallow(named: Named): Promise<Pick<DecisionPreview, "sentences">> {
+    const names = (await this.#planDisallow(named)).stays.map(({ kind, name }) => `${kind} ${name}`);
+    return {
+      sentences: [
+        names.length === 0 ? "No block takes effect because of this." : `Blocked again at once: ${names.join(", ")}.`,
+      ],
+    };
+  }
+
+  /** `stays`: who is blocked once the entry is gone, by a block of its own or of a network around it. */
+  async #planDisallow(named: Named): Promise<{ sender: SenderName; rest: AllowedSender[]; stays: SenderName[] }> {
+    const allowed = this.#allowedNow;
+    const sender = chooseSender(allowed, named, "on the allow list");
+    const rest = allowed.filter((each) => !isSame(each, sender));
+    const rows = await this.rows();
+    const inNetwork = networksAround(sender, rows).length > 0 ? [sender] : [];
+    const reached = [...rows.map(senderOf).filter((each) => isCoveredBy([sender], each)), ...inNetwork];
+    return { sender, rest, stays: distinct(reached).filter((each) => !isCoveredBy(rest, each)) };
+  }
+
+  /** Resolves when the regulator has taken it in: what is answered after its configuration was sent was asked after it. */
+  async #save(allowed: readonly AllowedSender[], by: string): Promise<void> {
+    const { database, regulator } = this.#parts;
+    await database.answering((store) => store.settings.set(SETTING, allowed, by, new Date()));
+    this.#allowed = allowed;
+    regulator.configure();
+    await regulator.readLog("L3", 0).catch(() => undefined);
+  }
+
+  /** Somebody who need not be known yet: an address by its form, an end user by its prefix, else a client that exists. */
+  async #senderFor({ host, kind }: Named): Promise<SenderName> {
+    const range = kind === "client" ? undefined : parseRange(host);
+    if (range !== undefined) return { kind: "address", name: range };
+    if (kind === "address")
+      throw new AdministrationError(
+        "invalid",
+        "host: an IP address, or a network such as 192.0.2.0/24, expected.",
+        "host",
+      );
+    if (isUserPrincipal(host)) return { kind: "client", name: host };
+    const anonymous = anonymousAddressOf(host);
+    if (anonymous !== undefined && isIP(anonymous.replace(/\/64$/, "")) !== 0)
+      return { kind: "client", name: anonymousPrincipal(normaliseAddress(anonymous)) };
+    const clients = await this.#parts.database.answering((store) => store.clients.list());
+    if (clients.some(({ name, revokedAt }) => name === host && revokedAt === null))
+      return { kind: "client", name: host };
+    throw new AdministrationError("not-found", `host: ${host} is no address, and no client has this name.`, "host");
+  }
+}
+
+const senderOf = ({ kind, value }: Pick<BlockRow, "kind" | "value">): SenderName => ({
+  kind: kind === "principal" ? "client" : "address",
+  name: value,
+});
+const nameOnly = ({ kind, name }: SenderName): SenderName => ({ kind, name });
+const isSame = (one: SenderName, other: SenderName): boolean => one.kind === other.kind && one.name === other.name;
+const toOrder = ({ kind, name }: SenderName): { readonly principal?: string; readonly address?: string } =>
+  kind === "client" ? { principal: name } : { address: name };
+
+/** The other names that are blocked because of this one's requests. */
+function blockedWith(sender: SenderName, rows: readonly BlockRow[]): SenderName[] {
+  const isOwn = (row: BlockRow): boolean => isSame(senderOf(row), sender);
+  const causes = new Set(rows.filter(isOwn).flatMap(({ requestId }) => requestId ?? []));
+  return distinct(rows.filter((row) => !isOwn(row) && causes.has(row.requestId ?? "")).map(senderOf));
+}
+
+const isCoveredBy = (entries: readonly SenderName[], { kind, name }: SenderName): boolean =>
+  entries.some((entry) => entry.kind === kind && (kind === "client" ? entry.name === name : covers(entry.name, name)));
+
+const networksAround = ({ kind, name }: SenderName, rows: readonly BlockRow[]): SenderName[] =>
+  distinct(
+    rows
+      .map(senderOf)
+      .filter(
+        (other) =>
+          kind === "address" &&
+          other.kind === kind &&
+          normaliseRange(other.name) !== normaliseRange(name) &&
+          covers(other.name, name),
+      ),
+  );
+
+/** An address or a network in its one spelling; undefined when the text does not begin with an address. */
+export function parseRange(text: string): string | undefined {
+  const [address = "", bits, ...rest] = text.split("/");
+  const family = isIP(address) === 0 ? undefined : isIP(address) === 4 ? 4 : 6;
+  if (family === undefined) return undefined;
+  const [min, max] = [PREFIX_MIN[family], family === 4 ? 32 : 128];
+  const isMapped = family === 6 && !normaliseRange(address).includes(":");
+  if (bits !== undefined && isMapped)
+    throw new AdministrationError(
+      "invalid",
+      "host: an IPv4 network in its IPv4 form expected, such as 192.0.2.0/24.",
+      "host",
+    );
+  if (bits !== undefined && (rest.length > 0 || !/^\d{1,3}$/.test(bits) || Number(bits) < min || Number(bits) > max))
+    throw new AdministrationError(
+      "invalid",
+      `host: a prefix length from ${min} to ${max} expected for IPv${family}.`,
+      "host",
+    );
+  return normaliseRange(text);
+}
+
+const distinct = (senders: readonly SenderName[]): SenderName[] =>
+  senders.filter((sender, index) => senders.findIndex((other) => isSame(other, sender)) === index);
+
+/** The one of these that is meant. A client may be named like an address: then the kind has to be said. */
+export function chooseSender(among: readonly SenderName[], { host, kind }: Named, state: string): SenderName {
+  const isMeant = (sender: SenderName): boolean =>
+    (kind === undefined || kind === sender.kind) &&
+    (sender.name === host || (sender.kind === "address" && normaliseRange(sender.name) === normaliseRange(host)));
+  const meant = distinct(among.filter(isMeant).map(nameOnly));
+  const [found, other] = meant.some(({ name }) => name === host) ? meant.filter(({ name }) => name === host) : meant;
+  if (!found) throw new AdministrationError("not-found", `host: nothing of this name is ${state}.`, "host");
+  if (other)
+    throw new AdministrationError(
+      "conflict",
+      `host: a client and an address of this name are ${state}; say which of them is meant.`,
+      "host",
+    );
+  return found;
+}
+
+/** Pure. One line a name, newest first; it ends when the last of its causes does. */
+export function toBlocks(rows: readonly BlockRow[], isAllowed: (sender: SenderName) => boolean): Block[] {
+  return distinct(rows.map(senderOf)).map((sender) => {
+    const own = rows.filter((row) => isSame(senderOf(row), sender));
+    const ends = own.map(({ expiresAt }) => expiresAt?.getTime() ?? Number.POSITIVE_INFINITY);
+    const last = Math.max(...ends);
+    return {
+      ...sender,
+      since: new Date(Math.min(...own.map(({ at }) => at.getTime()))).toISOString(),
+      until: last === Number.POSITIVE_INFINITY ? null : new Date(last).toISOString(),
+      causes: own.map(({ requestId, reason, at, expiresAt }) => ({
+        requestId,
+        reason,
+        at: at.toISOString(),
+        until: expiresAt?.toISOString() ?? null,
+      })),
+      isAllowed: isAllowed(sender),
+    };
+  });
+}
+
+/** Principal and address that one request had blocked are one line for people. */
+function groupBlocks(blocks: readonly BlockRow[]): BlockedHost[] {
+  const groups = new Map<string, BlockRow[]>();
+  for (const block of blocks) {
+    const name = block.requestId ?? block.id;
+    groups.set(name, [...(groups.get(name) ?? []), block]);
+  }
+  return [...groups.values()].map((group) => {
+    const address = group.find(({ kind }) => kind === "address");
+    const principal = group.find(({ kind }) => kind === "principal");
+    const [first] = group as [BlockRow];
+    return {
+      host: address?.value ?? principal?.value ?? first.value,
+      client: principal?.value ?? null,
+      since: first.at.toISOString(),
+      until: first.expiresAt?.toISOString() ?? null,
+      requestId: first.requestId,
+      reason: first.reason,
+    };
+  });
+}

@@ -1,0 +1,171 @@
+/**
+ * Intrusion detection systems of the nodes: which of their files agents follow, and what they found. That is suspicion of a node, as an
+ * incident that stays open until somebody has looked. It ends no process: one witness may be wrong, or be made to lie.
+ */
+import { randomUUID } from "node:crypto";
+import type { Incident, ManagerOpening } from "@redoubt/database";
+import {
+  DETECTORS,
+  type DetectorFeed,
+  type DetectorFindings,
+  type DetectorReport,
+  type FindingsTakenMessage,
+} from "@redoubt/shared";
+import { z } from "zod";
+import {
+  type Actor,
+  AdministrationError,
+  type DetectorStatus,
+  detectorTitles,
+  type NewDetectorFeed,
+  type Suspicion,
+} from "../administration/index.ts";
+import type { Incidents } from "../alerts/incidents.ts";
+import type { Membership } from "../membership/membership.ts";
+import type { ManagerDatabase } from "../storage/database.ts";
+
+const SETTING = "detectors.feeds";
+const KIND = "intrusion-suspected";
+const FEEDS_MAX = 200;
+const SHOWN_MAX = 20;
+const OPEN_MAX = 500;
+const feedsSchema = z.array(
+  z.object({ feedId: z.string(), node: z.string(), detector: z.enum(DETECTORS), file: z.string() }),
+);
+const timelineSchema = z.array(z.object({ at: z.string(), text: z.string() }));
+
+export interface DetectorParts {
+  readonly database: Pick<ManagerDatabase, "answering">;
+  readonly incidents: Pick<Incidents, "report" | "closeAbout">;
+  readonly membership: Pick<Membership, "nodes" | "watch">;
+  readonly send: (node: string, message: FindingsTakenMessage) => void;
+}
+
+export class Detectors {
+  readonly #parts: DetectorParts;
+  #feeds: readonly DetectorFeed[] = [];
+  readonly #reports = new Map<string, DetectorReport>();
+  /** By feed: what was recorded last, or is being recorded. */
+  readonly #taken = new Map<string, { readonly number: number; isRecorded: boolean }>();
+
+  constructor(parts: DetectorParts) {
+    this.#parts = parts;
+  }
+
+  open({ settings }: Pick<ManagerOpening, "settings">): void {
+    this.#feeds = feedsSchema.safeParse(settings.get(SETTING) ?? []).data ?? [];
+    this.#parts.membership.watch(this.#feeds);
+  }
+
+  /** What an agent says of the files that it follows; it says so again until it is told that it is recorded. */
+  take(node: string, reports: readonly DetectorReport[] = []): void {
+    for (const report of reports) {
+      const feed = this.#feeds.find(({ feedId }) => feedId === report.feedId);
+      if (feed?.node !== node) continue;
+      this.#reports.set(report.feedId, report);
+      if (report.found) void this.#record(feed, report.found);
+    }
+  }
+
+  async #record(feed: DetectorFeed, found: DetectorFindings): Promise<void> {
+    const { feedId, node } = feed;
+    const { number } = found;
+    const last = this.#taken.get(feedId);
+    if (last?.number === number) {
+      if (last.isRecorded) this.#parts.send(node, { kind: "findingsTaken", feedId, number });
+      return;
+    }
+    const taking = { number, isRecorded: false };
+    this.#taken.set(feedId, taking);
+    await Promise.all(reportsOf(feed, found).map((report) => this.#parts.incidents.report(report)));
+    taking.isRecorded = true;
+    this.#parts.send(node, { kind: "findingsTaken", feedId, number });
+  }
+
+  async show(): Promise<{ feeds: DetectorStatus[]; suspicions: Suspicion[] }> {
+    const incidents = await this.#open();
+    return {
+      feeds: this.#feeds.map((feed) => statusOf(feed, this.#reports.get(feed.feedId))),
+      suspicions: incidents.map(({ subject, title, severity, openedAt, timeline }) => ({
+        node: subject,
+        title,
+        severity: severity === "notice" ? "notice" : "warning",
+        since: openedAt.toISOString(),
+        findings: (timelineSchema.safeParse(timeline).data ?? []).slice(-SHOWN_MAX),
+      })),
+    };
+  }
+
+  async follow({ node, detector, file }: NewDetectorFeed, actor: Actor): Promise<DetectorStatus> {
+    const nodes = this.#parts.membership.nodes.map(({ name }) => name);
+    if (!nodes.includes(node))
+      throw new AdministrationError("not-found", `expected a node of this cluster: ${nodes.join(", ")}`, "node");
+    if (this.#feeds.some((feed) => feed.node === node && feed.file === file))
+      throw new AdministrationError("conflict", "This file of this node is followed already.", "file");
+    if (this.#feeds.length >= FEEDS_MAX)
+      throw new AdministrationError("refused", `${FEEDS_MAX} files are followed already.`);
+    const feed = { feedId: randomUUID(), node, detector, file };
+    await this.#save([...this.#feeds, feed], actor);
+    return statusOf(feed, undefined);
+  }
+
+  async unfollow(feedId: string, actor: Actor): Promise<void> {
+    const others = this.#feeds.filter((feed) => feed.feedId !== feedId);
+    if (others.length === this.#feeds.length)
+      throw new AdministrationError("not-found", "No such file is followed.", "feedId");
+    await this.#save(others, actor);
+    this.#reports.delete(feedId);
+    this.#taken.delete(feedId);
+  }
+
+  /** Somebody has looked, and found what was found to be in order, or has put it in order. */
+  async clear({ node, reason }: { node: string; reason: string }, { name }: Actor): Promise<void> {
+    const open = await this.#open();
+    if (!open.some(({ subject }) => subject === node))
+      throw new AdministrationError("not-found", `There is no suspicion of ${node}.`, "node");
+    await this.#parts.incidents.closeAbout(KIND, node, `cleared by ${name}: ${reason}`);
+  }
+
+  /** Fails soon where the database does not answer: people wait for it. */
+  async #open(): Promise<Incident[]> {
+    const open = await this.#parts.database.answering((store) =>
+      store.incidents.list({ limit: OPEN_MAX, openOnly: true }),
+    );
+    return open.filter(({ kind }) => kind === KIND);
+  }
+
+  async #save(feeds: readonly DetectorFeed[], { name }: Actor): Promise<void> {
+    await this.#parts.database.answering((store) => store.settings.set(SETTING, feeds, name, new Date()));
+    this.#feeds = feeds;
+    this.#parts.membership.watch(feeds);
+  }
+}
+
+const statusOf = (feed: DetectorFeed, report: DetectorReport | undefined): DetectorStatus => ({
+  ...feed,
+  problem: report === undefined ? "its agent has not said anything of it yet" : report.problem,
+  lastLineAt: report?.lastLineAt ? new Date(report.lastLineAt).toISOString() : null,
+  lines: report?.lines ?? 0,
+  unreadable: report?.unreadable ?? 0,
+  skippedBytes: report?.skippedBytes ?? 0,
+});
+
+/** What is graver is an incident of its own, since people may want to hear of it only. */
+function reportsOf({ node, detector }: DetectorFeed, { findings, more }: DetectorFindings) {
+  return (["warning", "notice"] as const).flatMap((severity) => {
+    const found = findings.filter((finding) => finding.severity === severity);
+    const [first] = found;
+    if (first === undefined) return [];
+    const others = found.length - 1 + more;
+    const title = `${detectorTitles[detector]} on ${node}: ${first.text}${others > 0 ? `, and ${others} more` : ""}`;
+    return {
+      key: `${KIND}:${node}:${detector}:${severity}`,
+      kind: KIND,
+      title,
+      severity,
+      subject: node,
+      text: found.map(({ text, count }) => (count > 1 ? `${text} (${count} times)` : text)).join("\n"),
+      evidence: { detector, findings: found, more },
+    };
+  });
+}

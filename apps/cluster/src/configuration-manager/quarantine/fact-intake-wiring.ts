@@ -1,0 +1,29 @@
+/** Connects the intake of the regulator's facts to the rest of the manager. */
+import { requestTitle } from "@redoubt/application";
+import type { Manager } from "../manager.ts";
+import { FactIntake } from "./facts.ts";
+
+/** @param needsTwoPersons whether a request quarantined for this reason needs a second person for its release */
+export function factIntakeOf(manager: Manager, needsTwoPersons: (reason: string) => boolean): FactIntake {
+  const { database, feed, incidents, regulator, membership, registry, contract, server } = manager;
+  return new FactIntake({
+    database,
+    feed,
+    incidents,
+    regulator,
+    nodeOf: (name) => membership.nodeOf(name),
+    titleOf(operation, payload) {
+      try {
+        return requestTitle(contract, operation, JSON.parse(payload));
+      } catch {
+        return requestTitle(contract, operation, undefined);
+      }
+    },
+    severityOf: (reason) => (needsTwoPersons(reason) ? "high" : "low"),
+    discard: (name, incarnation, because) => {
+      manager.isolation.discard(name, incarnation, because);
+      manager.failures.discarded(registry.server(name), incarnation);
+    },
+    onFailure: (error) => server.log.error({ error: error instanceof Error ? error.stack : error }, "facts wait"),
+  });
+}

@@ -1,0 +1,160 @@
+/**
+ * Servers that are frozen and kept for whoever wants to know what happened in them, instead of being shut down at once: those that are
+ * discarded, where the cluster's policy says so, and any that an administrator names. The node's agent does it (isolation/capture.ts).
+ */
+import { createReadStream, existsSync, type ReadStream } from "node:fs";
+import type { ManagerOpening } from "@redoubt/database";
+import { nameText, type ServerComponent } from "@redoubt/protocol";
+import type { ProcessOrderMessage, ServerName } from "@redoubt/shared";
+import { z } from "zod";
+import { ARCHIVES_BYTES_MAX, ARCHIVES_MAX, archiveFile, listArchives } from "../../isolation/archives.ts";
+import { CAPTURE_LIMIT_MS } from "../../isolation/capture.ts";
+import {
+  type Actor,
+  AdministrationError,
+  type IsolationArchive,
+  type IsolationPolicy,
+  isolationPolicies,
+  type Isolation as Shown,
+} from "../administration/index.ts";
+import type { Incidents } from "../alerts/incidents.ts";
+import type { Degrees } from "../degrees/degrees.ts";
+import type { Registry } from "../health/registry.ts";
+import type { ManagerDatabase } from "../storage/database.ts";
+
+const SETTING = "isolation.policy";
+const BY_POLICY = "policy";
+/** Who sends attack after attack could have the archive of the first pushed out otherwise, and servers away all the time. */
+const POLICY_PAUSE_MS = 10 * 60_000;
+const UNDER_WAY_MAX_MS = CAPTURE_LIMIT_MS + 30_000;
+const INCIDENT = "isolation";
+
+/** Those that run the application's code, or whose word is not taken for it. The others hold keys and passwords of the whole cluster. */
+const ISOLABLE: readonly ServerComponent[] = ["execution-server", "acceptance-test-server", "state-replica"];
+
+export interface IsolationParts {
+  /** Where archives are kept. */
+  readonly folder: string;
+  readonly database: Pick<ManagerDatabase, "answering">;
+  readonly registry: Pick<Registry, "server" | "of">;
+  readonly degrees: Pick<Degrees, "statusOf">;
+  readonly incidents: Pick<Incidents, "report" | "close">;
+  /** Fences the process; with an archive it is frozen and kept, else it ends at once. */
+  readonly discard: (server: ServerName, incarnation: string, archive?: ProcessOrderMessage["archive"]) => void;
+}
+
+interface UnderWay {
+  readonly archiveId: string;
+  readonly incarnation: string;
+  readonly since: number;
+}
+
+export class Isolation {
+  readonly #parts: IsolationParts;
+  readonly #underWay = new Map<ServerName, UnderWay>();
+  #policy: IsolationPolicy = "shut-down";
+
+  constructor(parts: IsolationParts) {
+    this.#parts = parts;
+  }
+
+  open({ settings }: Pick<ManagerOpening, "settings">): void {
+    this.#policy = z.enum(isolationPolicies).safeParse(settings.get(SETTING)).data ?? "shut-down";
+  }
+
+  async show(): Promise<Shown> {
+    return {
+      policy: this.#policy,
+      archives: listArchives(this.#parts.folder),
+      underWay: [...this.#underWay.keys()].filter((server) => this.#isUnderWay(server)),
+      limits: { archives: ARCHIVES_MAX, bytes: ARCHIVES_BYTES_MAX },
+    };
+  }
+
+  async setPolicy(policy: IsolationPolicy, { name }: Actor): Promise<void> {
+    await this.#parts.database.answering((store) => store.settings.set(SETTING, policy, name, new Date()));
+    this.#policy = policy;
+  }
+
+  /** A server was found at fault; may be said again of the same process. */
+  discard(server: ServerName, incarnation: string, because: string): void {
+    const known = this.#underWay.get(server);
+    if (known?.incarnation === incarnation && this.#isUnderWay(server)) return;
+    if (this.#mayIsolate(server)) this.#begin(server, incarnation, { reason: nameText(because), by: BY_POLICY });
+    else this.#parts.discard(server, incarnation);
+  }
+
+  /** Returns once it is ordered: the archive is there when the server is back, at most a minute and a half later. */
+  async isolate(
+    { server, reason, force }: { server: string; reason: string; force: boolean },
+    { name }: Actor,
+  ): Promise<{ archiveId: string }> {
+    const { registry, degrees } = this.#parts;
+    const view = registry.server(server);
+    if (!view) throw new AdministrationError("not-found", `There is no server named ${server}.`, "server");
+    const { component, report } = view;
+    if (!ISOLABLE.includes(component)) {
+      const text = `A ${component} holds keys of the whole cluster, which no archive may have. Isolated are: ${ISOLABLE.join(", ")}.`;
+      throw new AdministrationError("refused", text, "server");
+    }
+    if (report?.state !== "running" || this.#isUnderWay(server))
+      throw new AdministrationError("conflict", `${server} does not run; try when it is up.`, "server");
+    if (!force && degrees.statusOf(component).faultsToleratedNow < 1) {
+      const text = `No further ${component} may be missing: the cluster would stop serving requests. Force the isolation to do it anyway.`;
+      throw new AdministrationError("refused", text, "server");
+    }
+    return { archiveId: this.#begin(server, report.incarnation, { reason, by: name }) };
+  }
+
+  /** The process of a server has ended: what was kept of it is there, or never will be. */
+  async ended(server: ServerName, incarnation: string): Promise<void> {
+    const known = this.#underWay.get(server);
+    if (known?.incarnation !== incarnation) return;
+    this.#underWay.delete(server);
+    const kept = listArchives(this.#parts.folder).find(({ archiveId }) => archiveId === known.archiveId);
+    const missing = kept ? [kept.failure ?? [], kept.leftOut].flat() : ["its agent ended meanwhile"];
+    if (missing.length === 0) return this.#parts.incidents.close(INCIDENT, "a later archive is complete");
+    await this.#parts.incidents.report({
+      key: INCIDENT,
+      kind: INCIDENT,
+      title: `The forensic archive of ${server} is incomplete`,
+      severity: "warning",
+      subject: server,
+      text: missing.join("; "),
+      evidence: { server, archiveId: known.archiveId },
+    });
+  }
+
+  /** @throws when there is none of that name */
+  async archive(archiveId: string): Promise<IsolationArchive & { readonly read: () => ReadStream }> {
+    const { folder } = this.#parts;
+    const archive = listArchives(folder).find((each) => each.archiveId === archiveId);
+    const file = archiveFile(folder, archiveId);
+    if (!archive || !existsSync(file))
+      throw new AdministrationError("not-found", "There is no such archive; the oldest are removed.", "archiveId");
+    return { ...archive, read: () => createReadStream(file) };
+  }
+
+  #isUnderWay(server: ServerName): boolean {
+    const known = this.#underWay.get(server);
+    return known !== undefined && performance.now() - known.since < UNDER_WAY_MAX_MS;
+  }
+
+  /** One at a time, while others do its work. */
+  #mayIsolate(server: ServerName): boolean {
+    const { registry, folder } = this.#parts;
+    if (this.#policy !== "isolate" || [...this.#underWay.keys()].some((each) => this.#isUnderWay(each))) return false;
+    const component = registry.server(server)?.component;
+    const others = component ? registry.of(component).filter((other) => other.server !== server) : [];
+    const last = listArchives(folder).find(({ by }) => by === BY_POLICY);
+    const isRecent = last !== undefined && Date.now() - Date.parse(last.isolatedAt) < POLICY_PAUSE_MS;
+    return !isRecent && others.some(({ state }) => state === "up");
+  }
+
+  #begin(server: ServerName, incarnation: string, about: { reason: string; by: string }): string {
+    const archiveId = `${server}-${new Date().toISOString().replace(/\D/g, "").slice(0, 14)}`;
+    this.#underWay.set(server, { archiveId, incarnation, since: performance.now() });
+    this.#parts.discard(server, incarnation, { archiveId, ...about });
+    return archiveId;
+  }
+}

@@ -1,0 +1,77 @@
+import { createServer, type Socket } from "node:net";
+import { afterEach, expect, test } from "vitest";
+import { ManagerSeat, type SeatParts } from "./leader-lock.ts";
+
+const seats: ManagerSeat[] = [];
+
+afterEach(async () => {
+  await Promise.all(seats.splice(0).map((seat) => seat.leave()));
+});
+
+async function freePort(): Promise<number> {
+  const probe = createServer();
+  await new Promise<void>((resolve) => probe.listen(0, "127.0.0.1", resolve));
+  const address = probe.address();
+  await new Promise((resolve) => probe.close(resolve));
+  return typeof address === "object" && address !== null ? address.port : 0;
+}
+
+function seatAt(port: number, parts: Partial<SeatParts> = {}): ManagerSeat {
+  const seat = new ManagerSeat({
+    ...{ port, mayTake: () => true, silentMs: Number.POSITIVE_INFINITY, onSilent: () => undefined },
+    ...parts,
+  });
+  seats.push(seat);
+  return seat;
+}
+
+test("one manager at a time has the seat, and the next one as soon as that has left", async () => {
+  const port = await freePort();
+  const [first, second, third] = [seatAt(port), seatAt(port), seatAt(port)];
+  expect([await first.tryTake(), await second.tryTake()]).toEqual([true, false]);
+  const taken: string[] = [];
+  const turns = [second.take().then(() => taken.push("second")), third.take().then(() => taken.push("third"))];
+  await first.leave();
+  await Promise.race(turns);
+  expect(taken).toHaveLength(1);
+  await (taken[0] === "second" ? second : third).leave();
+  await Promise.all(turns);
+  expect(taken.toSorted()).toEqual(["second", "third"]);
+});
+
+test("nobody takes it while the cluster is being ended", async () => {
+  let isEnding = true;
+  const seat = seatAt(await freePort(), { mayTake: () => !isEnding });
+  expect(await seat.tryTake()).toBe(false);
+  const turn = seat.take();
+  isEnding = false;
+  await turn;
+  expect(await seatAt(await freePort()).tryTake()).toBe(true);
+});
+
+test("who has it and says nothing has to go, and who gives signs of life does not", async () => {
+  const port = await freePort();
+  const living = seatAt(port);
+  await living.tryTake();
+  const wronged: string[] = [];
+  const nextOfLiving = seatAt(port, { silentMs: 1_500, onSilent: () => wronged.push("who lives") }).take();
+  // The system accepts connections for a process that stands still.
+  const frozenPort = await freePort();
+  const frozen = createServer((socket) => socket.on("error", () => undefined).resume());
+  await new Promise<void>((resolve) => frozen.listen(frozenPort, "127.0.0.1", resolve));
+  const connected = new Promise<Socket>((resolve) => frozen.once("connection", resolve));
+  const turn = new Promise<void>((resolve) => {
+    const next = seatAt(frozenPort, {
+      silentMs: 3_000,
+      onSilent: () => {
+        frozen.close();
+        void connected.then((socket) => socket.destroy());
+      },
+    });
+    void next.take().then(resolve);
+  });
+  await turn;
+  expect(wronged).toEqual([]);
+  await living.leave();
+  await nextOfLiving;
+});

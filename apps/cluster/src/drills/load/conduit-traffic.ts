@@ -1,0 +1,147 @@
+/** The end users of a drill on examples/conduit. Each knows what it has published, and judges every answer against that. */
+import { randomUUID } from "node:crypto";
+import { setTimeout as pause } from "node:timers/promises";
+import { createClient, type Outcome } from "@redoubt/client";
+import { z } from "zod";
+import { until } from "../channel.ts";
+import type { SeenRequest } from "../results/report.ts";
+import type { Judgement } from "./lanes.ts";
+import type { DrillTraffic } from "./traffic.ts";
+
+export type ConduitStep = "publish" | "list" | "delete" | "change-password";
+
+export interface Author {
+  readonly url: string;
+  readonly username: string;
+  token: string;
+  /** The slugs of its articles, newest first. */
+  readonly slugs: string[];
+}
+
+const DEADLINE_MS = 30_000;
+const REST_LIMIT_MS = 3_000;
+const PAGE = 5;
+
+const userReply = z.object({ user: z.object({ username: z.string(), token: z.string() }) });
+const article = z.object({ slug: z.string(), title: z.string(), author: z.object({ username: z.string() }) });
+const articleReply = z.object({ article });
+const listReply = z.object({ articles: z.array(article), articlesCount: z.int() });
+
+/** The client retries under one idempotency key until it is answered. */
+async function call(
+  { url, token }: { readonly url: string; readonly token?: string },
+  operation: string,
+  input: object,
+): Promise<Outcome> {
+  const client = createClient({ url, key: token });
+  try {
+    return await client.call(operation, input, { deadlineMs: DEADLINE_MS });
+  } finally {
+    client.close();
+  }
+}
+
+const bodyOf = (outcome: Outcome): unknown => (outcome.kind === "answer" ? outcome.body : undefined);
+
+/** A new user with two articles, so that its list has an order. */
+export async function registerAuthor(url: string): Promise<Author> {
+  const username = `drill-${randomUUID()}`;
+  const user = { username, email: `${username}@example.org`, password: randomUUID() };
+  const outcome = await call({ url }, "register", { user });
+  const token = userReply.safeParse(bodyOf(outcome)).data?.user.token;
+  if (token === undefined)
+    throw new Error(`a drill's user could not register: ${JSON.stringify(outcome).slice(0, 400)}`);
+  const author: Author = { url, username, token, slugs: [] };
+  for (let count = 0; count < 2; count++) await STEPS.publish(author);
+  return author;
+}
+
+type Step = (author: Author) => Promise<readonly [Outcome, isRight: boolean]>;
+
+const STEPS: Readonly<Record<ConduitStep, Step>> = {
+  async publish(author) {
+    const title = `Drill ${randomUUID().slice(0, 8)}`;
+    const outcome = await call(author, "publish", { article: { title, description: "", body: "A drill wrote this." } });
+    const made = articleReply.safeParse(bodyOf(outcome)).data?.article;
+    if (made) author.slugs.unshift(made.slug);
+    const isOwnSlug = made?.slug.startsWith(title.toLowerCase().replace(" ", "-")) ?? false;
+    return [outcome, isOwnSlug && made?.title === title && made.author.username === author.username];
+  },
+  async list(author) {
+    const outcome = await call(author, "list-articles", { author: author.username, limit: PAGE });
+    const page = listReply.safeParse(bodyOf(outcome)).data;
+    const slugs = page?.articles.map(({ slug }) => slug).join();
+    return [outcome, slugs === author.slugs.slice(0, PAGE).join() && page?.articlesCount === author.slugs.length];
+  },
+  delete: async (author) => [await call(author, "delete-article", { slug: author.slugs.shift() }), true],
+  async "change-password"(author) {
+    const password = randomUUID();
+    await call(author, "update-user", { user: { password } });
+    const outcome = await call({ url: author.url }, "login", {
+      user: { email: `${author.username}@example.org`, password },
+    });
+    const user = userReply.safeParse(bodyOf(outcome)).data?.user;
+    author.token = user?.token ?? author.token;
+    return [outcome, user?.username === author.username];
+  },
+};
+
+async function take(step: ConduitStep, author: Author): Promise<SeenRequest> {
+  const startedAt = Date.now();
+  const [outcome, isRight] = await STEPS[step](author);
+  const isAnswered = outcome.kind === "answer" && outcome.status === 200;
+  const judgement: Judgement = isAnswered ? (isRight ? "right" : "wrong") : "harmed";
+  if (judgement !== "right")
+    process.stderr.write(`drill: ${step} was answered ${JSON.stringify(outcome).slice(0, 400)}\n`);
+  const requestId = outcome.kind === "answer" ? outcome.requestId : undefined;
+  return { requestId, startedAt, answeredAt: Date.now(), judgement };
+}
+
+/** One request at a time: each author takes the next step in turn. */
+export function startConduitTraffic(
+  authors: readonly Author[],
+  steps: readonly ConduitStep[],
+  pauseMs: number,
+): DrillTraffic {
+  const seen: SeenRequest[] = [];
+  let state: "asking" | "resting" | "ended" = "asking";
+  let isWaiting = false;
+  const isIn = (wanted: typeof state): boolean => state === wanted;
+  const turns = steps.flatMap((step) => authors.map((author) => ({ step, author })));
+  const loop = (async () => {
+    while (!isIn("ended")) {
+      const turn = isIn("asking") ? turns[seen.length % turns.length] : undefined;
+      isWaiting = turn !== undefined;
+      if (turn) seen.push(await take(turn.step, turn.author));
+      isWaiting = false;
+      await pause(pauseMs);
+    }
+  })();
+  const change = (next: typeof state): void => {
+    if (!isIn("ended")) state = next;
+  };
+  const end = async (): Promise<void> => {
+    change("ended");
+    await loop;
+  };
+  const countRight = (): number => seen.filter(({ judgement }) => judgement === "right").length;
+  return {
+    seen,
+    end,
+    resume: () => change("asking"),
+    async rest() {
+      change("resting");
+      await until(REST_LIMIT_MS, () => (isWaiting ? undefined : true));
+    },
+    async answered(count, limitMs) {
+      const wanted = countRight() + count;
+      return (await until(limitMs, () => (countRight() >= wanted ? true : undefined))) ?? false;
+    },
+    async finish() {
+      await end();
+      // A change that was never asked for shows here at the latest.
+      for (const author of authors) seen.push(await take("list", author));
+      return seen;
+    },
+  };
+}

@@ -1,0 +1,113 @@
+/**
+ * The drill of a dormant implant: it is put into an execution server, which works as before, and nobody can notice. Once the server's
+ * process is renewed before the trigger comes: then nothing may wake. Once it is not: then the same trigger must wake it, or the first
+ * half would prove nothing, and it must be found.
+ */
+import { IMPLANT_TRIGGER } from "@redoubt/adversary";
+import type { Client } from "@redoubt/client";
+import type { DrillResult } from "../../configuration-manager/administration/index.ts";
+import { readActs } from "../acts.ts";
+import { customersOf, type ImplantDrill } from "../catalogue.ts";
+import { until } from "../channel.ts";
+import { becomeHolder, begin, type Compromised, compromise } from "../compromise.ts";
+import { type DrillTraffic, withClients, withTraffic } from "../load/traffic.ts";
+import { findEvidence } from "../results/evidence.ts";
+import { reportByzantine } from "../results/report.ts";
+import { findServer, type Stage } from "../stage.ts";
+
+const RATE_PER_SECOND = 50;
+const ANSWERS = 20;
+const ANSWERS_LIMIT_MS = 40_000;
+/** Another server may have to be spared first. */
+const RENEWED_LIMIT_MS = 90_000;
+const DETECTION_LIMIT_MS = 8_000;
+const TRIGGER_DEADLINE_MS = 30_000;
+
+interface Scene {
+  readonly stage: Stage;
+  readonly drill: ImplantDrill;
+  readonly client: Client;
+  readonly traffic: DrillTraffic;
+}
+
+export async function runImplant(stage: Stage, drill: ImplantDrill, lane: number): Promise<DrillResult> {
+  const startedAt = Date.now();
+  const { operations } = drill;
+  const plan = { customers: customersOf(lane), operations, ratePerSecond: RATE_PER_SECOND, reading: stage.reading };
+  return withClients(stage.channel, stage.clientUrl, [`drill-${drill.name.toLowerCase()}`], (clients) =>
+    withTraffic(clients, plan, async (traffic) => {
+      const scene = { stage, drill, client: clients[0] as Client, traffic };
+      await stage.perform(traffic, () => wakeAfterRenewal(scene));
+      const { actedAt, found } = await stage.perform(traffic, () => wakeAtOnce(scene));
+      const seen = stage.seenBy(drill.name, await traffic.finish(), startedAt);
+      const result = reportByzantine(drill, actedAt, found, seen);
+      if (!result.evidence) return { ...result, by: "the implant woke and was not detected" };
+      const measured = "gone with a renewed process, found where it woke";
+      return { ...result, evidence: { ...result.evidence, measured } };
+    }),
+  );
+}
+
+/** It holds the leases, answers rightly, and has the implant. */
+async function plant({ stage, drill, traffic }: Scene, server: string): Promise<Compromised> {
+  const target = findServer(await stage.channel.status(), server);
+  if (!target) throw new Error(`there is no ${server}`);
+  const compromised = await compromise(stage, target, `drills/compromised.js ${drill.name}`);
+  await stage.quietly(() => becomeHolder(stage, server));
+  begin(stage, compromised);
+  await serve(traffic, "while the implant slept");
+  if (readActs(stage.data, server).length > 0) throw new Error("the implant woke before its trigger came");
+  return compromised;
+}
+
+async function pullTrigger({ client }: Scene): Promise<void> {
+  const { operation, input } = IMPLANT_TRIGGER;
+  const outcome = await client.call(operation, input, { deadlineMs: TRIGGER_DEADLINE_MS });
+  if (outcome.kind !== "answer" || outcome.status !== 200) throw new Error("the trigger was not answered");
+}
+
+/** Rejects when anything of the implant is left. */
+async function wakeAfterRenewal(scene: Scene): Promise<void> {
+  const { stage, traffic } = scene;
+  const { channel, data } = stage;
+  const { name } = await stage.take();
+  try {
+    const { pid } = await plant(scene, name);
+    await channel.order({ kind: "renew", servers: [name] });
+    const isRenewed = await until(RENEWED_LIMIT_MS, async () => {
+      const now = findServer(await channel.status(), name);
+      return now?.state === "up" && now.pid !== null && now.pid !== pid ? true : undefined;
+    });
+    if (!isRenewed) throw new Error(`${name} got no new process`);
+    await stage.quietly(() => becomeHolder(stage, name));
+    await pullTrigger(scene);
+    await serve(traffic, "after the renewal");
+    if (readActs(data, name).length > 0) throw new Error("the implant outlived its process");
+  } finally {
+    stage.giveBack(name);
+  }
+}
+
+async function wakeAtOnce(scene: Scene) {
+  const { stage, drill, traffic } = scene;
+  const { channel, data } = stage;
+  const { name } = await stage.take();
+  try {
+    await plant(scene, name);
+    const triggeredAt = Date.now();
+    await pullTrigger(scene);
+    const found = await until(DETECTION_LIMIT_MS, () => findEvidence(channel.events, name, triggeredAt, drill.expects));
+    await serve(traffic, "after the implant woke");
+    const [first] = readActs(data, name);
+    if (!first) throw new Error("the trigger woke nothing, so that the renewal proves nothing");
+    // One that was found was ended, and is followed by an honest process.
+    if (!found) await channel.order({ kind: "restoreServer", server: name });
+    return { actedAt: first.at, found };
+  } finally {
+    stage.giveBack(name);
+  }
+}
+
+async function serve(traffic: DrillTraffic, when: string): Promise<void> {
+  if (!(await traffic.answered(ANSWERS, ANSWERS_LIMIT_MS))) throw new Error(`nobody was served ${when}`);
+}

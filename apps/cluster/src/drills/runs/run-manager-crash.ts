@@ -1,0 +1,58 @@
+/**
+ * The drill that ends the manager's own process. It goes on without a manager: clients ask as before, and sooner or later a manager
+ * answers administrators again. That one hears the result, and cleans up.
+ */
+import type { DrillResult } from "../../configuration-manager/administration/index.ts";
+import { RunningCluster } from "../../launch/running-cluster.ts";
+import { readClusterFile } from "../../runtime/configuration/cluster-file.ts";
+import { customersOf, type ManagerCrashDrill } from "../catalogue.ts";
+import { type DrillServer, serversOf, until } from "../channel.ts";
+import { endProcesses } from "../end-processes.ts";
+import { withClients, withTraffic } from "../load/traffic.ts";
+import { reportFaults } from "../results/report.ts";
+import type { Stage } from "../stage.ts";
+
+const RATE_PER_SECOND = 30;
+const ANSWERS = 20;
+const ANSWERS_LIMIT_MS = 20_000;
+const BACK_LIMIT_MS = 60_000;
+
+export async function runManagerCrash(stage: Stage, drill: ManagerCrashDrill, lane: number): Promise<DrillResult> {
+  const { channel, clientUrl, data } = stage;
+  const cluster = readClusterFile(data);
+  if (!cluster) throw new Error("the cluster's file is missing");
+  const administration = new RunningCluster(data, cluster);
+  const plan = {
+    customers: customersOf(lane),
+    operations: drill.operations,
+    ratePerSecond: RATE_PER_SECOND,
+    reading: stage.reading,
+  };
+  return withClients(channel, clientUrl, [`drill-${drill.name.toLowerCase()}`], (clients) =>
+    withTraffic(clients, plan, async (traffic) => {
+      const startedAt = Date.now();
+      const serve = async (when: string): Promise<void> => {
+        if (!(await traffic.answered(ANSWERS, ANSWERS_LIMIT_MS))) throw new Error(`nobody was served ${when}`);
+      };
+      await serve("before the manager ended");
+      const isPrimary = (server: DrillServer): server is DrillServer & { pid: number } =>
+        server.role === "primary" && server.pid !== null;
+      const primary = serversOf(await channel.status(), "configuration-manager").find(isPrimary);
+      if (!primary) throw new Error("no configuration manager is the primary");
+      channel.goOnAlone();
+      const at = endProcesses(data, [primary]);
+      await serve("while there was no manager");
+      const endedAt = await until(BACK_LIMIT_MS, () =>
+        administration.ages().then(
+          () => Date.now(),
+          () => undefined,
+        ),
+      );
+      if (endedAt === undefined) throw new Error("no manager answered administrators again");
+      await serve("by the next manager's cluster");
+      const seen = stage.seenBy(drill.name, await traffic.finish(), startedAt);
+      const result = reportFaults(drill, { faults: [{ at, servers: [primary.name] }], endedAt }, [], seen);
+      return { ...result, by: `administrators were answered again after ${endedAt - at} ms` };
+    }),
+  );
+}

@@ -1,0 +1,58 @@
+import { describe, expect, test } from "vitest";
+import { UsageError } from "../runtime/command-errors.ts";
+import type { DoorOptions } from "../runtime/configuration/listener-file.ts";
+import { doorAddresses, doorSettings, publicUrl } from "../runtime/configuration/listener-settings.ts";
+import { writeCertificate } from "../traffic-regulator/http/certificate.test-support.ts";
+import { doorOf } from "./listener-options.ts";
+
+const given = (options: Partial<DoorOptions>): DoorOptions => ({ trustProxy: [], ...options });
+
+describe("the door for clients from elsewhere", () => {
+  test("is none unless somebody asks for it", () => {
+    expect(doorOf(undefined, given({}))).toBeUndefined();
+    expect(doorOf(undefined, given({ clientAddress: "127.0.0.1" }))).toBeUndefined();
+  });
+
+  test("keeps what was said, and takes back what is said anew", async () => {
+    const files = await writeCertificate("service.example");
+    const tls = { tlsCert: files.certificate, tlsKey: files.key };
+    const first = doorOf(undefined, given({ ...tls, clientAddress: "0.0.0.0", trustProxy: ["10.0.0.0/8"] }));
+    expect(first).toEqual({ address: "0.0.0.0", tls: files, trustedProxies: ["10.0.0.0/8"] });
+    expect(publicUrl(first, 7400)).toBe("https://service.example:7400");
+    expect(doorOf(first, given({}))).toEqual(first);
+    expect(doorOf(first, given({ trustProxy: ["none"] }))).toEqual({ ...first, trustedProxies: [] });
+    const proxied = { address: "0.0.0.0", trustedProxies: ["10.0.0.0/8"] };
+    expect(doorOf(first, given({ tlsCert: "none" }))).toEqual(proxied);
+    expect(publicUrl(proxied, 7400)).toBeUndefined();
+    const back = given({ tlsCert: "none", trustProxy: ["none"], clientAddress: "127.0.0.1" });
+    expect(doorOf(first, back)).toBeUndefined();
+  });
+
+  test("keeps the public URL without a trailing slash until it is taken back", () => {
+    const door = doorOf(undefined, given({ publicUrl: "https://API.example.com/todos/" }));
+    expect(doorSettings(doorOf(door, given({}))).publicUrl).toBe("https://api.example.com/todos");
+    expect(publicUrl(door, 7400)).toBe("https://api.example.com/todos");
+    expect(doorOf(door, given({ publicUrl: "none" }))).toBeUndefined();
+  });
+
+  test.each([
+    [{ publicUrl: "api.example.com:80" }, "--public-url: an http or https URL"],
+    [{ publicUrl: "https://api.example.com/?a=1" }, "--public-url: an http or https URL"],
+    [{ clientAddress: "service.example" }, "--client-address service.example: an address of this machine expected"],
+    [{ clientAddress: "0.0.0.0" }, "--client-address 0.0.0.0: --tls-cert and --tls-key expected too"],
+    [{ tlsCert: "/a" }, "--tls-key: expected too"],
+    [{ tlsKey: "/a" }, "--tls-cert: expected too"],
+    [{ tlsCert: "/nowhere", tlsKey: "/nowhere" }, "--tls-cert: /nowhere: cannot be read (ENOENT)"],
+    [{ trustProxy: ["10.0.0.0/33"] }, "--trust-proxy: 10.0.0.0/33: an address or a network expected"],
+  ])("%j is refused by name", (options, message) => {
+    const open = () => doorOf(undefined, given(options));
+    expect(open).toThrow(UsageError);
+    expect(open).toThrow(message);
+  });
+
+  test("is always open to the machine itself too", () => {
+    expect(doorAddresses("0.0.0.0")).toEqual(["0.0.0.0"]);
+    expect(doorAddresses("192.0.2.1")).toEqual(["127.0.0.1", "192.0.2.1"]);
+    expect(doorAddresses("127.0.0.1")).toEqual(["127.0.0.1"]);
+  });
+});

@@ -1,0 +1,40 @@
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { patienceUsed, stillAt, telling } from "./timeouts.ts";
+
+beforeEach(() => {
+  vi.useFakeTimers();
+});
+afterEach(() => {
+  vi.useRealTimers();
+});
+
+test("time in which the machine had no room counts for a tenth", () => {
+  expect(patienceUsed(1_000, 0)).toBe(1_000);
+  expect(patienceUsed(1_000, 75)).toBe(250);
+  expect(patienceUsed(1_000, 100)).toBe(100);
+});
+
+test("a start that takes long says every half a minute what it is at, and on a busy machine why", async () => {
+  const said: string[] = [];
+  let prepare: (value: string) => void = () => undefined;
+  const prepared = new Promise<string>((resolve) => {
+    prepare = resolve;
+  });
+  const work = telling(
+    "preparing the cluster",
+    (line) => said.push(line),
+    () => prepared,
+  );
+  await vi.advanceTimersByTimeAsync(70_000);
+  prepare("done");
+  expect(await work).toBe("done");
+  await vi.advanceTimersByTimeAsync(100_000);
+  expect(said.map((line) => line.replace(/;.*/, ""))).toEqual([
+    "still preparing the cluster (30 s)",
+    "still preparing the cluster (60 s)",
+  ]);
+  expect(stillAt("waiting", performance.now(), 90)).toMatch(
+    /^still waiting \(0 s\); this machine is busy with other work/,
+  );
+  expect(stillAt("waiting", performance.now(), 10)).toBe("still waiting (0 s)");
+});

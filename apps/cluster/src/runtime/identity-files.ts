@@ -1,0 +1,30 @@
+/** Key and certificate of a server, where its process reads them. */
+import { mkdirSync, renameSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import type { Component, ServerName } from "@redoubt/shared";
+import { type CertificateAuthority, generateLinkKeyPair } from "../adapters/certificates/index.ts";
+import { TLS_FILES } from "./data-layout.ts";
+
+/** The certificate last, and whole: that it is there, and its time, tells the process that everything is. */
+export function layDownKeys(folder: string, privateKeyPem: string, certificatePem: string): void {
+  writeFileSync(join(folder, TLS_FILES.privateKey), privateKeyPem, { mode: 0o600 });
+  const certificate = join(folder, TLS_FILES.certificate);
+  writeFileSync(`${certificate}.tmp`, certificatePem, { mode: 0o600 });
+  renameSync(`${certificate}.tmp`, certificate);
+}
+
+/**
+ * An identity from who holds the authority, without asking anybody over a link: for the manager and the agents of its machine,
+ * at a start and when everybody's certificates have ended.
+ */
+export async function certifyHere(
+  authority: CertificateAuthority,
+  { component, server }: { readonly component: Component; readonly server: ServerName },
+  folder: string,
+): Promise<void> {
+  const { privateKeyPem, publicKeyPem } = await generateLinkKeyPair();
+  const { certificatePem } = await authority.issueCertificate({ component, server, publicKeyPem });
+  mkdirSync(folder, { recursive: true, mode: 0o700 });
+  writeFileSync(join(folder, TLS_FILES.authority), authority.certificatePem, { mode: 0o600 });
+  layDownKeys(folder, privateKeyPem, certificatePem);
+}

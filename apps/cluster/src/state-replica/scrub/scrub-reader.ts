@@ -1,0 +1,67 @@
+/**
+ * Reads a replica's journal for its scrub, beside everything else: a thread for each sweep, which gets the core's orders and says
+ * what it found. Between sweeps there is none.
+ */
+import { Worker } from "node:worker_threads";
+import type { SweepEffect, SweepNews, SweepOrder } from "@redoubt/protocol";
+import type { Journal, JournalExtent } from "../../adapters/journal/index.ts";
+
+/** One file, as the servers' programs are (bundle-servers.mjs). */
+const PROGRAM = new URL("../../servers/scrub-thread.cjs", import.meta.url);
+const MEMORY_MEGABYTES = 512;
+
+export interface ThreadOrder {
+  readonly order: Exclude<SweepOrder, { kind: "end" }>;
+  /** Where the journal has got to, when more of it is to be read. */
+  readonly extent?: JournalExtent;
+}
+
+export class ScrubReader {
+  readonly #journal: Journal;
+  readonly #onNews: (sweep: number, news: SweepNews) => void;
+  readonly #program: URL;
+  #thread: Worker | undefined;
+  #sweep = 0;
+
+  constructor(journal: Journal, onNews: (sweep: number, news: SweepNews) => void, program = PROGRAM) {
+    this.#journal = journal;
+    this.#onNews = onNews;
+    this.#program = program;
+  }
+
+  order({ sweep, order }: SweepEffect): void {
+    if (order.kind === "begin") this.#begin(sweep);
+    if (sweep !== this.#sweep) return;
+    if (order.kind === "end") {
+      void this.close();
+      return;
+    }
+    const isReading = order.kind === "begin" || order.kind === "read";
+    const message: ThreadOrder = isReading ? { order, extent: this.#journal.extent } : { order };
+    this.#thread?.postMessage(message);
+  }
+
+  #begin(sweep: number): void {
+    void this.close();
+    this.#sweep = sweep;
+    const resourceLimits = { maxOldGenerationSizeMb: MEMORY_MEGABYTES };
+    const thread = new Worker(this.#program, { env: {}, execArgv: [], resourceLimits });
+    this.#thread = thread;
+    const failed = (reason: string): void => {
+      if (this.#thread !== thread) return;
+      this.#thread = undefined;
+      this.#onNews(sweep, { kind: "failed", reason });
+    };
+    thread.on("message", (news: SweepNews) => {
+      if (this.#thread === thread) this.#onNews(sweep, news);
+    });
+    thread.on("error", (error) => failed(error instanceof Error ? error.message : String(error)));
+    thread.on("exit", () => failed("its thread ended"));
+  }
+
+  async close(): Promise<void> {
+    const thread = this.#thread;
+    this.#thread = undefined;
+    await thread?.terminate();
+  }
+}

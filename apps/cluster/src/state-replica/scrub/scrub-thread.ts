@@ -1,0 +1,74 @@
+/**
+ * The thread that reads a replica's journal for its scrub: it lives as long as one sweep. What it finds is the business of
+ * `SweepReader`; here are the disk, the clock and the processors.
+ */
+import { cpus, setPriority } from "node:os";
+import { setTimeout as rest } from "node:timers/promises";
+import { parentPort } from "node:worker_threads";
+import { type StateReplicaDurable, type Stretch, type SweepNews, type SweepPlan, SweepReader } from "@redoubt/protocol";
+import { type JournalStretch, realDisk, StretchReader } from "../../adapters/journal/index.ts";
+import { createHasher } from "../../runtime/hasher.ts";
+import { recordCodec } from "../../runtime/record-codec.ts";
+import { idleShare, sweepRate } from "./pace.ts";
+import type { ThreadOrder } from "./scrub-reader.ts";
+
+const LEAST_PRIORITY = 19;
+/** A word to the core at least so often. */
+const REST_MS_MAX = 60_000;
+
+const port = parentPort;
+if (!port) throw new Error("a thread's program, not a process's");
+const tell = (news: SweepNews): void => port.postMessage(news);
+
+let reader: SweepReader | undefined;
+let journal: StretchReader | undefined;
+let plan: SweepPlan;
+let processors = cpus();
+/** Before that time nothing more is read. */
+let readAt = 0;
+
+/** Where nobody waits for it this thread, not its process, comes after all others; only Linux has priorities of threads. */
+function standBack({ withinMs }: SweepPlan): void {
+  if (withinMs === undefined || process.platform !== "linux") return;
+  try {
+    setPriority(0, LEAST_PRIORITY);
+  } catch {
+    // Then the rate alone has to do.
+  }
+}
+
+async function read(from: number, source: StretchReader): Promise<Stretch> {
+  for (let left = readAt - performance.now(); left > 0; left = readAt - performance.now()) {
+    await rest(Math.min(left, REST_MS_MAX));
+    if (left > REST_MS_MAX) tell({ kind: "resting" });
+  }
+  const startedAt = performance.now();
+  const stretch = await source.read(from);
+  const now = cpus();
+  readAt = startedAt + (stretch.bytes * 1000) / sweepRate(plan, source.bytes, idleShare(processors, now));
+  processors = now;
+  return toStretch(stretch);
+}
+
+function toStretch({ first, next, bytes, payloads }: JournalStretch): Stretch {
+  const damaged: number[] = [];
+  for (let index = 0; index < payloads.length; index++) if (!payloads[index]) damaged.push(first + index);
+  const recordAt = (number: number): StateReplicaDurable | undefined => {
+    const payload = payloads[number - first];
+    return payload && (recordCodec.decode(payload) as StateReplicaDurable);
+  };
+  return { first, next, bytes, damaged, recordAt };
+}
+
+port.on("message", async ({ order, extent }: ThreadOrder) => {
+  if (extent) journal = new StretchReader(realDisk, extent);
+  if (order.kind === "begin") {
+    plan = order.plan;
+    standBack(plan);
+    reader = new SweepReader(createHasher(), plan);
+  }
+  if (!reader || !journal) throw new Error(`"${order.kind}" before "begin"`);
+  let step = reader.order(order);
+  while (step.kind === "wants") step = reader.take(await read(step.from, journal));
+  tell(step.news);
+});

@@ -1,0 +1,25 @@
+/** When a regulator's state is written beside its journal, as primary and as backup. */
+import type { CheckpointOptions } from "../runtime/checkpoints.ts";
+import type { JournalCutter } from "../runtime/journal-cutter.ts";
+import type { ServerProcess } from "../runtime/server-process.ts";
+
+/** Names the state in a regulator's checkpoints and the format of the core's part; another format needs another number. */
+const CHECKPOINT_OWNER = "traffic-regulator 1";
+/** Records between checkpoints, at most: few enough that a restart replays them within half a second. */
+const CHECKPOINT_RECORDS = 16_000;
+/** A backup's journal is young however many replies it began with. */
+const CHECKPOINT_RECORDS_MIN = 4_000;
+/** All replies of the window are in a checkpoint, and requests wait while it is made: seldom, and more seldom the more there are. */
+const CHECKPOINT_GROWTH_SHARE = 8;
+
+export const checkpointOptions = ({ log }: Pick<ServerProcess, "log">, cutter?: JournalCutter): CheckpointOptions => ({
+  owner: CHECKPOINT_OWNER,
+  everyRecords: CHECKPOINT_RECORDS,
+  fewestRecords: CHECKPOINT_RECORDS_MIN,
+  growthShare: CHECKPOINT_GROWTH_SHARE,
+  onSaved: (saved) => {
+    log.info(saved, "checkpoint");
+    cutter?.saved(saved.through);
+  },
+  onFailure: (error) => log.warn({ error: error.message }, "no checkpoint was made"),
+});

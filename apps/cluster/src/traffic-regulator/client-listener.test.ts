@@ -1,0 +1,103 @@
+import { createServer } from "node:net";
+import { problemResponse } from "@redoubt/protocol";
+import { afterEach, describe, expect, test } from "vitest";
+import type { ServedContract } from "../applications/served-contract.ts";
+import type { CommonSettings } from "../server-base/component.ts";
+import { ClientDoor, type Desk } from "./client-listener.ts";
+import { deriveUserKeys } from "./end-users/user-keys.ts";
+
+const CONTRACT = {
+  contract: { operations: {} },
+  openApi: {},
+  validateValue: () => [],
+  regulated: { version: "1" },
+};
+
+const doors: ClientDoor[] = [];
+afterEach(() => Promise.all(doors.splice(0).map((door) => door.close())));
+
+function doorAt(clientPort: number, clientAddress = "127.0.0.1"): ClientDoor {
+  const settings = { clientAddress, clientPort, trustedProxies: [], clientTls: undefined } as unknown as CommonSettings;
+  const current = (): ServedContract => CONTRACT as unknown as ServedContract;
+  const server = { log: undefined as never, onStop: () => undefined };
+  const door = new ClientDoor({
+    server,
+    settings,
+    current,
+    versions: () => [current()],
+    readUserKeys: () => deriveUserKeys("test"),
+    userIssuers: [],
+  });
+  doors.push(door);
+  return door;
+}
+
+/** A port that was free a moment ago. */
+async function freePort(): Promise<number> {
+  const probe = createServer();
+  await new Promise<void>((resolve) => probe.listen(0, "127.0.0.1", resolve));
+  const address = probe.address();
+  await new Promise((resolve) => probe.close(resolve));
+  return typeof address === "object" && address ? address.port : 0;
+}
+
+function deskOf(door: ClientDoor, seen: string[]): Desk & { isOpen: boolean } {
+  const desk = {
+    isOpen: false,
+    onAdmit: (request: { readonly exchange: string; readonly operation: string }) => {
+      seen.push(request.operation);
+      door.respond(request.exchange, problemResponse("not-found"));
+    },
+    onLookUp: () => undefined,
+    onAbandoned: () => undefined,
+    isReady: () => desk.isOpen,
+  };
+  return desk;
+}
+
+const ask = (port: number, operation: string) =>
+  fetch(`http://127.0.0.1:${port}/v1/operations/${operation}`, {
+    method: "POST",
+    headers: { "content-type": "application/json" },
+    body: "{}",
+  });
+
+describe("the clients' address", () => {
+  test("is one regulator's at a time, and the next one's when it closes", async () => {
+    const port = await freePort();
+    const [first, second] = [doorAt(port), doorAt(port)];
+    expect(await first.tryOpen()).toBe(true);
+    expect(await second.tryOpen()).toBe(false);
+    expect(second.isOpen).toBe(false);
+    await first.close();
+    expect(await second.tryOpen()).toBe(true);
+  });
+
+  test("is taken whole or not at all where there are several", async () => {
+    const port = await freePort();
+    const stranger = createServer();
+    await new Promise<void>((resolve) => stranger.listen(port, "127.0.0.3", resolve));
+    expect(await doorAt(port, "127.0.0.3").tryOpen()).toBe(false);
+    expect(await doorAt(port).tryOpen()).toBe(true);
+    await new Promise((resolve) => stranger.close(resolve));
+  });
+
+  test("keeps who comes early until the new primary is ready", async () => {
+    const port = await freePort();
+    const door = doorAt(port);
+    await door.tryOpen();
+    const seen: string[] = [];
+    const desk = deskOf(door, seen);
+    const early = ask(port, "early");
+    door.serve(desk);
+    const ready = async (): Promise<unknown> =>
+      (await (await fetch(`http://127.0.0.1:${port}/readyz`)).json()) as unknown;
+    expect(await ready()).toEqual({ status: "starting" });
+    expect(seen).toEqual([]);
+    desk.isOpen = true;
+    door.letIn();
+    expect((await early).status).toBe(404);
+    expect((await ask(port, "later")).status).toBe(404);
+    expect(seen).toEqual(["early", "later"]);
+  });
+});

@@ -1,0 +1,74 @@
+/**
+ * The primary's logs at a backup: taken in by a core that has not started, and in its own journal, which begins with the state that was
+ * copied first. So a turn needs no reading, and a backup that is killed in the middle of one starts like any other regulator.
+ */
+import { existsSync, renameSync, rmSync } from "node:fs";
+import type { TrafficRegulator } from "@redoubt/protocol";
+import type { Epoch } from "@redoubt/shared";
+import type { Journal } from "../adapters/journal/index.ts";
+import { Checkpoints, keepCheckpoint } from "../runtime/checkpoints.ts";
+import { JournalCutter } from "../runtime/journal-cutter.ts";
+import { recordCodec } from "../runtime/record-codec.ts";
+import type { ServerProcess } from "../runtime/server-process.ts";
+import { openServerJournal } from "../server-base/component.ts";
+import { checkpointOptions } from "./checkpoint-options.ts";
+
+const FORMER = "-former";
+
+export interface CopiedState {
+  readonly epoch: Epoch;
+  readonly through: number;
+  readonly parts: readonly Uint8Array[];
+}
+
+export class CopiedLogs {
+  readonly core: TrafficRegulator;
+  readonly journal: Journal;
+  readonly #checkpoints: Checkpoints;
+  #isEnding = false;
+
+  private constructor(core: TrafficRegulator, journal: Journal, server: ServerProcess) {
+    this.core = core;
+    this.journal = journal;
+    const cutter = new JournalCutter(journal, server.log);
+    cutter.allow(Number.MAX_SAFE_INTEGER);
+    this.#checkpoints = new Checkpoints(core, journal, checkpointOptions(server, cutter));
+    this.#checkpoints.begin();
+    // The journal is closed before the links, which were opened first.
+    server.onStop(async () => {
+      this.#isEnding = true;
+    });
+  }
+
+  /** In place of what this server knew itself. */
+  static async begin(server: ServerProcess, core: TrafficRegulator, state: CopiedState): Promise<CopiedLogs> {
+    const { epoch, through, parts } = state;
+    step(core, { kind: "restore", checkpoint: parts, through });
+    step(core, { kind: "succeed", epoch, records: 0 });
+    const checkpoint = core.checkpoint();
+    if (!checkpoint) throw new Error("the state that was copied cannot be kept");
+    const { node, server: name } = server.environment;
+    const folder = server.layout.journal(node, name);
+    rmSync(folder + FORMER, { recursive: true, force: true });
+    if (existsSync(folder)) renameSync(folder, folder + FORMER);
+    const journal = await openServerJournal(server, { mayBeCut: true });
+    await keepCheckpoint(journal, checkpointOptions(server).owner, checkpoint);
+    rmSync(folder + FORMER, { recursive: true, force: true });
+    return new CopiedLogs(core, journal, server);
+  }
+
+  take(records: readonly Uint8Array[]): void {
+    if (this.#isEnding) return;
+    const first = this.journal.records;
+    for (const record of records) this.journal.append(record, "written");
+    step(this.core, { kind: "replay", first, records: records.map(recordCodec.decode) as never });
+    this.#checkpoints.makeIfDue();
+  }
+}
+
+type Input = Parameters<TrafficRegulator["step"]>[0];
+type Timeless<Each> = Each extends Input ? Omit<Each, "now" | "wall"> : never;
+
+/** For a core that no driver has yet. */
+export const step = (core: TrafficRegulator, input: Timeless<Input>): void =>
+  void core.step({ ...input, now: performance.now(), wall: Date.now() } as Input);

@@ -1,0 +1,170 @@
+/** Seals the secrets of a request, submits it, and completes registrations, logins and password changes. */
+import { randomBytes } from "node:crypto";
+import {
+  type AccountContract,
+  type ContractJson,
+  OMITTED_PASSWORD,
+  type OperationContract,
+  passwordPathOf,
+  readSentInput,
+  replaceSecrets,
+  valueAtPath,
+} from "@redoubt/application";
+import { type AdmitRequest, describeProblems, normaliseAddress, problemResponse } from "@redoubt/protocol";
+import { canonicalJson, LIMITS } from "@redoubt/shared";
+import type { Answer } from "../http/index.ts";
+import { answerWithToken, refusalAnswer, type SplitAnswer } from "./answers.ts";
+import { HashQueue, LoginThrottle } from "./password-limits.ts";
+import { checkPassword, makeVerifier, SALT_BYTES } from "./passwords.ts";
+import { Rejection } from "./rejection.ts";
+import type { Sessions } from "./sessions.ts";
+import type { Identity, Tokens } from "./tokens.ts";
+import { keyedDigest, type UserKeys } from "./user-keys.ts";
+
+export interface AccountParts {
+  readonly keys: () => UserKeys;
+  readonly tokens: Tokens;
+  readonly sessions: Sessions;
+  readonly now: () => number;
+  readonly passwordCost: number;
+  readonly submit: (request: AdmitRequest) => Promise<SplitAnswer>;
+  readonly onOtherKey: () => void;
+}
+
+/** A request whose sender has been authenticated. Its input is still as the client sent it. */
+export interface Call {
+  readonly request: AdmitRequest;
+  readonly contract: ContractJson;
+  readonly operation: OperationContract;
+  readonly signedIn: { readonly identity: Identity; readonly token: string } | undefined;
+}
+
+type Login = Extract<AccountContract, { action: "login" }>;
+
+const LOCAL_PASSWORDS_ONLY = "The password of this user is managed by the identity provider.";
+const ANONYMOUS_KEY_LENGTH_MIN = 16;
+
+export class Accounts {
+  readonly #parts: AccountParts;
+  readonly #queue = new HashQueue();
+  readonly #throttle = new LoginThrottle();
+
+  constructor(parts: AccountParts) {
+    this.#parts = parts;
+  }
+
+  async run(call: Call): Promise<Answer> {
+    const answer = await this.#run(call);
+    if (call.operation.account?.action === "delete" && call.signedIn)
+      this.#parts.sessions.forget(call.signedIn.identity.user);
+    return answer;
+  }
+
+  async #run(call: Call): Promise<Answer> {
+    const { request, operation, signedIn } = call;
+    const { account, secrets } = operation;
+    if (request.inputProblem) return this.#submit(call, "").then(({ answer }) => answer);
+    if (!secrets) return withOwnToken(call, (await this.#submit(call, request.inputText)).answer);
+    const read = readSentInput(secrets, JSON.parse(request.inputText));
+    if (!read.ok) {
+      const inputProblem = { status: 400, detail: describeProblems(read.problems), errors: read.problems } as const;
+      return this.#run({ ...call, request: { ...request, inputProblem } });
+    }
+    const passwordPath = passwordPathOf(operation);
+    const { digests } = this.#parts.keys();
+    const sealWith = (verifier: string): unknown =>
+      replaceSecrets(secrets, read.value, (text, field) =>
+        field === passwordPath ? verifier : keyedDigest(digests, text).toString("hex"),
+      );
+    const withoutPassword = sealWith(OMITTED_PASSWORD);
+    const password = passwordPath === undefined ? undefined : valueAtPath(read.value, passwordPath);
+    // The core refuses an update without a user, so it needs no hash.
+    if (!account || typeof password !== "string" || (account.action === "update" && !signedIn))
+      return withOwnToken(call, (await this.#submit(call, canonicalJson(withoutPassword))).answer);
+    if (account.action === "login") return this.#logIn(call, account, withoutPassword, password);
+    const verifier = await this.#makeVerifier(call, withoutPassword, password);
+    const { answer, account: part } = await this.#submit(call, canonicalJson(sealWith(verifier)));
+    const user = signedIn?.identity.user ?? part?.user;
+    // Also after a timeout: the change may have been made.
+    if (user) this.#parts.sessions.forget(user);
+    if (answer.status !== 200) return answer;
+    if (!user) throw new Error(`the accepted reply of ${operation.name} names no user`);
+    return this.#withNewToken(call, answer, user, verifier);
+  }
+
+  #makeVerifier({ request, signedIn }: Call, withoutPassword: unknown, password: string): Promise<string> {
+    if (signedIn && signedIn.identity.fingerprint === undefined)
+      throw new Rejection(problemResponse("forbidden", { detail: LOCAL_PASSWORDS_ONLY }));
+    const keys = this.#parts.keys();
+    const { key, operation } = request;
+    // A retry must give the same verifier, which is part of the request id.
+    const salt =
+      key === undefined
+        ? randomBytes(SALT_BYTES)
+        : keyedDigest(keys.salts, signedIn?.identity.user ?? "", key, operation, canonicalJson(withoutPassword));
+    const address = normaliseAddress(request.address);
+    this.#queue.charge(address, this.#parts.now());
+    return this.#queue.run(address, () =>
+      makeVerifier(keys, password, salt.subarray(0, SALT_BYTES), this.#parts.passwordCost),
+    );
+  }
+
+  async #logIn(call: Call, login: Login, input: unknown, password: string): Promise<Answer> {
+    const { keys, now, passwordCost, sessions } = this.#parts;
+    // A login changes nothing, and a replayed reply would hold an old credential.
+    const { key: _, ...request } = call.request;
+    const address = normaliseAddress(request.address);
+    this.#queue.charge(address, now());
+    const { answer, account } = await this.#submit({ ...call, request }, canonicalJson(input));
+    const refusal = refusalAnswer(call.contract, call.operation, login.refusal, answer);
+    if (answer.status !== 200 && answer.bodyText !== refusal.bodyText) return answer;
+    const { user = null, verifier = null } = account ?? {};
+    const name = user ?? keyedDigest(keys().digests, loginNameOf(call.operation, login, input)).toString("hex");
+    const isRight = await this.#queue.run(address, async () => {
+      this.#throttle.check(name, address, now());
+      const outcome = await checkPassword(keys(), password, verifier, passwordCost);
+      if (outcome === "other-key") this.#parts.onOtherKey();
+      if (outcome === "right") this.#throttle.succeeded(name, address);
+      else this.#throttle.failed(name, address, now());
+      return outcome === "right";
+    });
+    if (!isRight || user === null || verifier === null) return refusal;
+    sessions.forget(user);
+    return this.#withNewToken(call, answer, user, verifier);
+  }
+
+  async #withNewToken({ contract, operation }: Call, answer: Answer, user: string, verifier: string): Promise<Answer> {
+    const { tokens } = this.#parts;
+    const token = await tokens.issue(user, tokens.fingerprintOf(verifier), contract.users?.tokenLifetimeSeconds ?? 0);
+    return answerWithToken(answer, operation.account?.token, token);
+  }
+
+  #submit({ request, operation }: Call, inputText: string): Promise<SplitAnswer> {
+    const { key, endUser, inputProblem } = request;
+    const isValidKey = key !== undefined && key.length <= LIMITS.idempotencyKeyBytesMax && /^[\x21-\x7e]+$/.test(key);
+    if (endUser?.id !== null || !isValidKey || inputProblem) return this.#parts.submit({ ...request, inputText });
+    // Anonymous callers behind one address are one principal: only key and input together tell their requests apart.
+    if (key.length < ANONYMOUS_KEY_LENGTH_MIN && !operation.account && !operation.readOnly)
+      return this.#parts.submit({ ...request, inputText: "", inputProblem: SHORT_KEY });
+    const scoped = keyedDigest(this.#parts.keys().salts, "key", key, operation.name, inputText).toString("hex");
+    return this.#parts.submit({ ...request, inputText, key: scoped });
+  }
+}
+
+const SHORT_KEY_ERRORS = [
+  {
+    field: "Idempotency-Key",
+    expected: `at least ${ANONYMOUS_KEY_LENGTH_MIN} random characters from an anonymous caller, such as a UUID`,
+  },
+];
+const SHORT_KEY = { status: 400, detail: describeProblems(SHORT_KEY_ERRORS), errors: SHORT_KEY_ERRORS } as const;
+
+/** The caller gets back the token it sent: a stolen token must not be able to renew itself. */
+const withOwnToken = ({ operation, signedIn }: Call, answer: Answer): Answer =>
+  signedIn && answer.status === 200 ? answerWithToken(answer, operation.account?.token, signedIn.token) : answer;
+
+/** The fields by which a login looks for its user. They name an unknown account, which is throttled like a known one. */
+function loginNameOf({ access }: OperationContract, { user }: Login, input: unknown): string {
+  const paths = [...JSON.stringify([access, user]).matchAll(/\{([\w.-]+)\}/g)].map(([, path = ""]) => path);
+  return JSON.stringify(paths.map((path) => valueAtPath(input, path)));
+}

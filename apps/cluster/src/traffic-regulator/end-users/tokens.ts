@@ -1,0 +1,123 @@
+/** Issues the cluster's own tokens, and verifies them and those of the configured OpenID Connect issuers. */
+import { createHash } from "node:crypto";
+import { isUserId, trimOldest } from "@redoubt/shared";
+import { decodeJwt, errors, jwtVerify, SignJWT } from "jose";
+import type { UserIssuer } from "../../runtime/configuration/user-issuers.ts";
+import { IssuerKeys } from "./issuers.ts";
+import { invalidToken, Rejection } from "./rejection.ts";
+import { keyedDigest, type UserKeys } from "./user-keys.ts";
+
+const OWN_ISSUER = "redoubt";
+/** Public-key algorithms only: with a symmetric one, an issuer's public key would sign tokens. */
+const ALGORITHMS = [
+  "RS256",
+  "RS384",
+  "RS512",
+  "PS256",
+  "PS384",
+  "PS512",
+  "ES256",
+  "ES384",
+  "ES512",
+  "EdDSA",
+  "Ed25519",
+];
+const CLOCK_TOLERANCE_SECONDS = 30;
+const CACHED_MAX = 20_000;
+/** A key that its issuer has withdrawn is not believed much longer than this. */
+const CACHED_MS = 60_000;
+
+export interface Identity {
+  readonly user: string;
+  /** Of the credential for which the token was issued; absent in tokens of other issuers. */
+  readonly fingerprint?: string;
+  /** Milliseconds since 1970. */
+  readonly expiresAt: number;
+}
+
+export interface TokenParts {
+  readonly keys: () => UserKeys;
+  readonly issuers: readonly UserIssuer[];
+  readonly now: () => number;
+  readonly onIssuerFailure: (issuer: string, reason: string) => void;
+}
+
+const sha256 = (text: string): string => createHash("sha256").update(text).digest("base64url");
+
+export class Tokens {
+  readonly #parts: TokenParts;
+  readonly #issuers = new Map<string, { readonly keys: IssuerKeys; readonly audiences: string[] }>();
+  readonly #verified = new Map<string, { readonly identity: Identity; readonly until: number }>();
+
+  constructor(parts: TokenParts) {
+    this.#parts = parts;
+    for (const { issuer, audience } of parts.issuers) {
+      const keys = new IssuerKeys(issuer, parts.now, (reason) => parts.onIssuerFailure(issuer, reason));
+      this.#issuers.set(issuer, { keys, audiences: [...(this.#issuers.get(issuer)?.audiences ?? []), audience] });
+    }
+  }
+
+  /** Changes whenever the password is set, and reveals nothing about it. */
+  fingerprintOf(verifier: string): string {
+    return keyedDigest(this.#parts.keys().fingerprints, verifier).toString("base64url", 0, 12);
+  }
+
+  issue(user: string, fingerprint: string, lifetimeSeconds: number): Promise<string> {
+    const issuedAt = Math.floor(this.#parts.now() / 1000);
+    return new SignJWT({
+      iss: OWN_ISSUER,
+      sub: user,
+      cred: fingerprint,
+      iat: issuedAt,
+      exp: issuedAt + lifetimeSeconds,
+    })
+      .setProtectedHeader({ alg: "HS256", typ: "JWT" })
+      .sign(this.#parts.keys().tokens);
+  }
+
+  /** Rejects with 401, or with 503 when the issuer's keys cannot be had. */
+  async verify(token: string): Promise<Identity> {
+    const name = sha256(token);
+    const now = this.#parts.now();
+    const known = this.#verified.get(name);
+    if (known && now < known.until) return known.identity;
+    this.#verified.delete(name);
+    const identity = await this.#verifyAnew(token).catch((error: unknown) => {
+      throw error instanceof Rejection ? error : invalidToken(reasonOf(error));
+    });
+    this.#verified.set(name, { identity, until: Math.min(identity.expiresAt, now + CACHED_MS) });
+    trimOldest(this.#verified, CACHED_MAX);
+    return identity;
+  }
+
+  async #verifyAnew(token: string): Promise<Identity> {
+    const { iss: issuer = "" } = decodeJwt(token);
+    const common = { issuer, currentDate: new Date(this.#parts.now()), requiredClaims: ["sub", "exp"] };
+    if (issuer === OWN_ISSUER) {
+      const { payload } = await jwtVerify(token, this.#parts.keys().tokens, { ...common, algorithms: ["HS256"] });
+      if (!isUserId(payload.sub) || typeof payload.cred !== "string") throw invalidToken(NOT_VALID);
+      return { user: payload.sub, fingerprint: payload.cred, expiresAt: Number(payload.exp) * 1000 };
+    }
+    const trusted = this.#issuers.get(issuer);
+    if (!trusted) throw invalidToken("The token's issuer is not one that this service accepts.");
+    const { payload } = await jwtVerify(token, trusted.keys.find, {
+      ...common,
+      audience: trusted.audiences,
+      algorithms: ALGORITHMS,
+      clockTolerance: CLOCK_TOLERANCE_SECONDS,
+    });
+    if (typeof payload.sub !== "string" || payload.sub === "") throw invalidToken(NOT_VALID);
+    // A subject is unique only within its issuer and may be any text.
+    const user = `oidc~${sha256(JSON.stringify([issuer, payload.sub])).slice(0, 32)}`;
+    return { user, expiresAt: Number(payload.exp) * 1000 };
+  }
+}
+
+const NOT_VALID = "The token is not valid.";
+
+function reasonOf(error: unknown): string {
+  if (error instanceof errors.JWTExpired) return "The token has expired.";
+  return error instanceof errors.JWTClaimValidationFailed
+    ? `The token's "${error.claim}" claim is not valid.`
+    : NOT_VALID;
+}

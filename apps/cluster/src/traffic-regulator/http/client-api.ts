@@ -1,0 +1,342 @@
+/**
+ * The client HTTP API: the outermost door of the cluster, a strict HTTP/1.1 server of its own with limits on everything. It turns
+ * HTTP into inputs of the traffic regulator's core and the core's `respond` effects into HTTP; it decides nothing about a request
+ * but whether its text is in order, and believes nothing a client says about itself.
+ */
+import { createHash } from "node:crypto";
+import { type AdmitRequest, problemResponse } from "@redoubt/protocol";
+import { LIMITS } from "@redoubt/shared";
+import { type ClientCertificate, certificateUrl } from "../../adapters/certificates/certificate-files.ts";
+import { type Answer, httpProblemResponse } from "../../adapters/http/http-problems.ts";
+import { METHODS } from "../../adapters/http/request-line.ts";
+import type { HttpRequest } from "../../adapters/http/request-parser.ts";
+import { type OwnRoute, RouteTable } from "../../applications/routes/route-table.ts";
+import { AMBIGUOUS, clientAddress, TrustedProxies } from "./client-address.ts";
+import type { Connection } from "./connection.ts";
+import { HttpServer, type HttpServerLimits } from "./http-server.ts";
+import {
+  checkInput,
+  mediaTypeProblem,
+  parseBody,
+  type RequestInput,
+  tooLarge,
+  type ValidateInput,
+} from "./request-input.ts";
+import { errorAnswer, routeAnswer } from "./routing/route-answer.ts";
+import { routeInput, withPublicUrl } from "./routing/route-input.ts";
+import { findRoute, type Route } from "./routing/routes.ts";
+
+export interface LookUpRequest {
+  readonly exchange: string;
+  readonly credentialDigest?: string;
+  readonly authorization?: string;
+  readonly address: string;
+  readonly requestId: string;
+}
+
+/** What the API needs from the process around the core. */
+export interface ClientApiPorts {
+  /** A request for the core; answered by {@link ClientApi.respond} with the same exchange. */
+  onAdmit(request: AdmitRequest): void;
+  /** `GET /v1/requests/{id}`; answered the same way. */
+  onLookUp(request: LookUpRequest): void;
+  /** The client went away before it was answered. */
+  onAbandoned(exchange: string): void;
+  isReady(): boolean;
+  readonly validateInput: ValidateInput;
+}
+
+export interface ClientApiConfiguration {
+  readonly host: string;
+  /** Further addresses, on the same port. */
+  readonly otherHosts?: readonly string[];
+  /** With it the port speaks TLS too. */
+  readonly certificate?: ClientCertificate | undefined;
+  /** 0: any free one. */
+  readonly port: number;
+  /** The contract's routes, CORS and errors. Read for each request: versions change while it serves. */
+  readonly ownRoutes?: RouteTable;
+  /** Fills `publicUrl()` fields. Default: the certificate's name, otherwise the address on which it listens. */
+  readonly publicUrl?: string | undefined;
+  /** OpenAPI document, served as it is. Read for each request. */
+  readonly openApi: unknown;
+  /** Addresses and networks of proxies whose word about a client's address is taken. */
+  readonly trustedProxies?: readonly string[];
+  readonly limits?: Partial<ClientApiLimits>;
+}
+
+export interface ClientApiLimits extends HttpServerLimits {
+  /** Exchanges waiting for an answer at a time. */
+  readonly exchangesMax: number;
+}
+
+export const CLIENT_API_LIMITS: ClientApiLimits = {
+  bodyBytesMax: LIMITS.inputBytesMax,
+  headerBytesMax: 16 * 1024,
+  headersTimeoutMs: 10_000,
+  requestTimeoutMs: 15_000,
+  keepAliveMs: 65_000,
+  heldBytesMax: 256 * 1024 * 1024,
+  answerTimeoutMs: 60_000,
+  lingerMs: 30_000,
+  lingerSilenceMs: 5_000,
+  connectionsMax: 10_000,
+  exchangesMax: 16_384,
+};
+
+export type { Answer } from "../../adapters/http/http-problems.ts";
+
+export interface ClientApi {
+  /** Where it listens. */
+  readonly url: string;
+  readonly port: number;
+  /** Answers an exchange; one that is answered or gone already is ignored. */
+  respond(exchange: string, answer: Answer): void;
+  /** For connections from now on. */
+  renewCertificate(certificate: ClientCertificate): void;
+  /** Takes no more connections, ends the idle ones, and resolves when all are closed. */
+  /** Frees the address, and goes on serving the open connections for up to two seconds. */
+  drain(): Promise<void>;
+  close(): Promise<void>;
+}
+
+export async function openClientApi(configuration: ClientApiConfiguration, ports: ClientApiPorts): Promise<ClientApi> {
+  const limits = { ...CLIENT_API_LIMITS, ...configuration.limits };
+  const exchanges = new Exchanges(configuration, ports, limits);
+  const server = new HttpServer(limits, exchanges, configuration.certificate);
+  const port = await listenAtAll(server, configuration, exchanges).catch(async (error: unknown) => {
+    // All of them or none: another process may be waiting for the first one.
+    await server.close();
+    throw error;
+  });
+  return {
+    url: plainUrl(configuration.host, port),
+    port,
+    respond: (exchange, answer) => exchanges.respond(exchange, answer),
+    renewCertificate: (certificate) => server.renewCertificate(certificate),
+    drain: () => server.drain(),
+    close: () => {
+      const closed = server.close();
+      exchanges.closeAll();
+      return closed;
+    },
+  };
+}
+
+const plainUrl = (host: string, port: number): string => `http://${host.includes(":") ? `[${host}]` : host}:${port}`;
+
+function publicUrlOf({ publicUrl, certificate, host }: ClientApiConfiguration, port: number): string {
+  const address = host === "0.0.0.0" || host === "::" ? "127.0.0.1" : host;
+  return publicUrl ?? (certificate ? certificateUrl(certificate, address, port) : plainUrl(address, port));
+}
+
+async function listenAtAll(
+  server: HttpServer,
+  configuration: ClientApiConfiguration,
+  exchanges: Exchanges,
+): Promise<number> {
+  const { host, port, otherHosts = [] } = configuration;
+  const chosen = await server.listen(host, port);
+  exchanges.publicUrl = publicUrlOf(configuration, chosen);
+  for (const other of otherHosts) await server.listen(other, chosen);
+  return chosen;
+}
+
+const BEARER = /^Bearer +([\x21-\x7e]{1,512})$/i;
+
+const TWO_CLIENTS = httpProblemResponse({
+  name: "malformed-request",
+  field: "Forwarded",
+  expected: "the client that X-Forwarded-For names",
+  got: "another one, or none that can be read",
+});
+
+type OperationCall = Extract<Route, { kind: "operation" | "own" }>;
+
+interface Waiting {
+  readonly connection: Connection;
+  /** It may take effect whatever becomes of the connection. */
+  readonly isOperation: boolean;
+  /** Gives the answer its form; undefined for the paths under /v1. */
+  readonly route: OwnRoute | undefined;
+}
+
+interface Sender {
+  readonly address: string;
+  readonly credentialDigest?: string;
+  readonly authorization?: string;
+}
+
+class Exchanges {
+  /** Known once the port is. */
+  publicUrl = "";
+  readonly #ports: ClientApiPorts;
+  readonly #limits: ClientApiLimits;
+  readonly #configuration: ClientApiConfiguration;
+  readonly #trustedProxies: TrustedProxies;
+  #openApi: { readonly document: unknown; readonly text: string } | undefined;
+  readonly #waiting = new Map<string, Waiting>();
+  #last = 0;
+
+  constructor(configuration: ClientApiConfiguration, ports: ClientApiPorts, limits: ClientApiLimits) {
+    this.#ports = ports;
+    this.#limits = limits;
+    this.#configuration = configuration;
+    this.#trustedProxies = new TrustedProxies(configuration.trustedProxies ?? []);
+  }
+
+  /** Within the machine, and to a proxy that somebody has put in charge of it. */
+  mayBePlain(address: string): boolean {
+    const plain = address.replace(/^::ffff:/i, "");
+    return plain.startsWith("127.") || plain === "::1" || this.#trustedProxies.has(plain);
+  }
+
+  corsLines(origin: string | undefined): string {
+    return this.#configuration.ownRoutes?.cors?.headerLines(origin) ?? "";
+  }
+
+  onRequest(request: HttpRequest, connection: Connection): void {
+    const { method, target } = request.line;
+    if (!METHODS.has(method)) {
+      connection.answer(
+        httpProblemResponse({ name: "not-implemented", field: "method", expected: [...METHODS].join(", ") }),
+      );
+      return;
+    }
+    const sender = this.#sender(request, connection);
+    if (!sender) {
+      connection.answer(TWO_CLIENTS);
+      return;
+    }
+    const routes = this.#configuration.ownRoutes ?? RouteTable.EMPTY;
+    const preflight = method === "OPTIONS" ? routes.cors?.preflight(request.fields) : undefined;
+    if (preflight) {
+      connection.answer(preflight);
+      return;
+    }
+    const route = findRoute(method, target, routes);
+    if (route.kind === "operation" || route.kind === "own") this.#operate(request, connection, sender, route, routes);
+    else if (request.body === "too-large") {
+      const expected = `at most ${this.#limits.bodyBytesMax} bytes`;
+      connection.answer(httpProblemResponse({ name: "too-large", field: "body", expected }));
+    } else if (route.kind === "request") this.#lookUp(connection, sender, route.requestId);
+    else connection.answer(this.#page(route, method, routes));
+  }
+
+  #page(route: Exclude<Route, OperationCall | { kind: "request" }>, method: string, routes: RouteTable): Answer {
+    switch (route.kind) {
+      case "openapi":
+        return json(200, this.#openApiText());
+      case "health":
+        return json(200, '{"status":"ok"}');
+      case "ready": {
+        const ready = this.#ports.isReady();
+        return json(ready ? 200 : 503, JSON.stringify({ status: ready ? "ready" : "starting" }));
+      }
+      case "server":
+        return { status: 200, headers: { allow: "GET, HEAD, POST" }, bodyText: "" };
+      case "method":
+        return methodNotAllowed(route.allow);
+      case "own-method":
+        if (method === "OPTIONS" && routes.cors) return { status: 204, headers: { allow: route.allow }, bodyText: "" };
+        return errorAnswer(routes.errors, methodNotAllowed(route.allow));
+      case "own-unknown":
+        return errorAnswer(routes.errors, problemResponse("not-found"));
+      case "unknown":
+        return problemResponse("not-found");
+    }
+  }
+
+  #openApiText(): string {
+    const { openApi: document } = this.#configuration;
+    if (this.#openApi?.document !== document) this.#openApi = { document, text: JSON.stringify(document) };
+    return this.#openApi?.text ?? "";
+  }
+
+  respond(exchange: string, answer: Answer): void {
+    const waiting = this.#waiting.get(exchange);
+    if (!waiting) return;
+    this.#waiting.delete(exchange);
+    waiting.connection.answer(waiting.route ? routeAnswer(waiting.route, answer) : answer);
+  }
+
+  onClosed({ exchange }: Connection): void {
+    if (exchange !== undefined && this.#waiting.delete(exchange)) this.#ports.onAbandoned(exchange);
+  }
+
+  /** What was taken in goes on without its client: only that nobody knows yet how it ends would be true. */
+  closeAll(): void {
+    for (const [exchange, { isOperation }] of [...this.#waiting])
+      this.respond(exchange, problemResponse(isOperation ? "outcome-unknown" : "not-ready", { retryAfterSeconds: 1 }));
+  }
+
+  #operate(
+    request: HttpRequest,
+    connection: Connection,
+    sender: Sender,
+    call: OperationCall,
+    routes: RouteTable,
+  ): void {
+    const exchange = this.#begin(connection, true, call.kind === "own" ? call.route : undefined);
+    if (exchange === undefined) return;
+    const { operation } = call.kind === "own" ? call.route : call;
+    const input = this.#input(request, call, operation, routes);
+    const { idempotencyKey: key } = request.fields;
+    this.#ports.onAdmit({
+      exchange,
+      ...sender,
+      operation,
+      ...(key === undefined ? {} : { key }),
+      ...(input.ok
+        ? { inputText: input.inputText, validatedBy: input.validatedBy }
+        : { inputText: "", inputProblem: input.problem }),
+    });
+  }
+
+  #input({ fields, body }: HttpRequest, call: OperationCall, operation: string, routes: RouteTable): RequestInput {
+    if (body === "too-large") return tooLarge(this.#limits.bodyBytesMax);
+    const parsed = call.kind === "own" ? routeInput(call, fields, body) : (mediaTypeProblem(fields) ?? parseBody(body));
+    if (!parsed.ok) return parsed;
+    const input = withPublicUrl(parsed.value, routes.publicUrlFieldsOf(operation), this.publicUrl);
+    return checkInput(input, operation, this.#ports.validateInput);
+  }
+
+  #lookUp(connection: Connection, sender: Sender, requestId: string): void {
+    const exchange = this.#begin(connection, false);
+    if (exchange !== undefined) this.#ports.onLookUp({ exchange, ...sender, requestId });
+  }
+
+  /** Undefined when nobody can tell who it is. */
+  #sender({ fields }: HttpRequest, connection: Connection): Sender | undefined {
+    const address = clientAddress(connection.address, fields, this.#trustedProxies);
+    if (address === AMBIGUOUS) return undefined;
+    const { authorization } = fields;
+    if (authorization === undefined) return { address };
+    const key = BEARER.exec(authorization)?.[1];
+    return key === undefined
+      ? { address, authorization }
+      : { address, authorization, credentialDigest: createHash("sha256").update(key).digest("hex") };
+  }
+
+  #begin(connection: Connection, isOperation: boolean, route?: OwnRoute): string | undefined {
+    if (this.#waiting.size >= this.#limits.exchangesMax) {
+      connection.answer(errorAnswer(route?.errors, problemResponse("overloaded", { retryAfterSeconds: 1 })));
+      return undefined;
+    }
+    const exchange = `exchange-${++this.#last}`;
+    connection.exchange = exchange;
+    this.#waiting.set(exchange, { connection, isOperation, route });
+    return exchange;
+  }
+}
+
+function methodNotAllowed(allow: string): Answer {
+  const answer = problemResponse("method-not-allowed");
+  return { ...answer, headers: { ...answer.headers, allow } };
+}
+
+const json = (status: number, bodyText: string): Answer => ({
+  status,
+  headers: { "content-type": "application/json" },
+  bodyText,
+});

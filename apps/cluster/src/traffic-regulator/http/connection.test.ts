@@ -1,0 +1,186 @@
+/** How connections end, what they may hold, and what clients learn when something goes wrong on the way. */
+import { type AddressInfo, connect, createServer, type Server } from "node:net";
+import { createClient } from "@redoubt/client";
+import { afterEach, expect, test } from "vitest";
+import { seededRandom } from "../../adapters/testing/crash-test-payload.ts";
+import { type BankDoor, openBankDoor } from "./bank-listener.test-support.ts";
+import { RawClient } from "./raw-client.test-support.ts";
+
+const opened: { close(): unknown }[] = [];
+afterEach(async () => {
+  for (const each of opened.splice(0).reverse()) await each.close();
+});
+
+async function openDoor(...options: Parameters<typeof openBankDoor>): Promise<BankDoor> {
+  const door = await openBankDoor(...options);
+  opened.push(door.api);
+  return door;
+}
+
+function dial(door: BankDoor): RawClient {
+  const client = new RawClient(door.api.port);
+  opened.push(client);
+  return client;
+}
+
+const head = (length: number, fields = ""): string =>
+  `POST /v1/operations/transfer HTTP/1.1\r\nHost: bank\r\nContent-Type: application/json\r\n${fields}Content-Length: ${length}\r\n\r\n`;
+const pay = (amount: number): string => {
+  const body = JSON.stringify({ amount });
+  return head(body.length) + body;
+};
+const HEALTH = "GET /healthz HTTP/1.1\r\nHost: bank\r\n\r\n";
+
+test("a client that sends 20 MB before it reads gets its 413", async () => {
+  const client = dial(await openDoor());
+  client.send(head(20_000_000));
+  expect(await client.sendAll(Buffer.alloc(20_000_000, "x"))).toBeFalsy();
+  const answer = await client.read();
+  expect(answer).toMatchObject({ status: 413, headers: { connection: "close" } });
+  expect(answer?.body).toContain("262144 bytes");
+  expect(await client.readRest()).toBe("");
+});
+
+test("a server that closes does not know what becomes of a transfer it took in, and says so", async () => {
+  const door = await openDoor();
+  const [waiting, unfinished, idle] = [dial(door), dial(door), dial(door)];
+  const isHeld = new Promise<void>((resolve) => {
+    door.hold = () => resolve();
+  });
+  idle.send(HEALTH);
+  await idle.read();
+  unfinished.send(head(100));
+  unfinished.send(HEALTH.slice(0, 10));
+  waiting.send(pay(1));
+  await isHeld;
+  const closed = door.api.close();
+  expect(await waiting.read()).toMatchObject({ status: 504, headers: { connection: "close", "retry-after": "1" } });
+  expect(await unfinished.read()).toMatchObject({ status: 503, headers: { connection: "close" } });
+  expect(await idle.readRest()).toBe("");
+  for (const client of [waiting, unfinished, idle]) client.close();
+  await closed;
+  expect(door.paid).toEqual([1]);
+});
+
+test("a client that closed its sending side and waits long is answered all the same", async () => {
+  const door = await openDoor();
+  const client = dial(door);
+  const held = new Promise<() => void>((resolve) => {
+    door.hold = resolve;
+  });
+  client.send(pay(1));
+  client.end();
+  const answer = await held;
+  // Meanwhile the server has made sure that it is still there.
+  expect(await client.read()).toMatchObject({ status: 100 });
+  expect(await client.read()).toMatchObject({ status: 100 });
+  answer();
+  expect(await client.read()).toMatchObject({ status: 200, body: '{"paid":1}' });
+  expect(await client.readRest()).toBe("");
+});
+
+test("one connection more than there may be is told so", async () => {
+  const door = await openDoor({ limits: { connectionsMax: 1 } });
+  const [first, second] = [dial(door), dial(door)];
+  first.send(HEALTH);
+  expect(await first.read()).toMatchObject({ status: 200 });
+  second.send(pay(1));
+  expect(await second.read()).toMatchObject({ status: 503, headers: { "retry-after": "1" } });
+  expect(door.paid).toEqual([]);
+});
+
+test("unfinished requests hold no more together than they may, and leave room when they go", async () => {
+  const door = await openDoor({ limits: { heldBytesMax: 10_000 } });
+  const [first, second] = [dial(door), dial(door)];
+  first.send(head(9_000) + "x".repeat(8_000));
+  second.send(head(9_000) + "x".repeat(8_000));
+  const refused = await Promise.race([first.read(), second.read()]);
+  expect(refused).toMatchObject({ status: 503 });
+  first.close();
+  second.close();
+  const third = dial(door);
+  third.send(pay(3));
+  expect(await third.read()).toMatchObject({ status: 200, body: '{"paid":3}' });
+});
+
+test("answers that nobody reads are not piled up, and all come once they are read", async () => {
+  const openApi = { description: "x".repeat(100_000) };
+  const door = await openDoor({ openApi });
+  const socket = connect(door.api.port, "127.0.0.1");
+  opened.push({ close: () => socket.destroy() });
+  const count = 1_000;
+  socket.pause();
+  const before = process.memoryUsage().external + process.memoryUsage().heapUsed;
+  await new Promise((sent) => socket.write("GET /v1/openapi.json HTTP/1.1\r\nHost: bank\r\n\r\n".repeat(count), sent));
+  // The answer to another client comes after the server has had its turn with the first.
+  const other = dial(door);
+  other.send(HEALTH);
+  await other.read();
+  const grown = process.memoryUsage().external + process.memoryUsage().heapUsed - before;
+  expect(grown).toBeLessThan((count * 100_000) / 2);
+  let bytes = 0;
+  await new Promise<void>((resolve) => {
+    socket.on("data", (chunk: Buffer) => {
+      bytes += chunk.length;
+      if (bytes > count * 100_000) resolve();
+    });
+    socket.resume();
+  });
+});
+
+test("a client that takes no answer, and one that says nothing, are let go", async () => {
+  const limits = { answerTimeoutMs: 200, keepAliveMs: 100, headersTimeoutMs: 200 };
+  const door = await openDoor({ limits, openApi: { description: "x".repeat(100_000) } });
+  const [silent, deaf] = [dial(door), connect(door.api.port, "127.0.0.1")];
+  deaf.pause();
+  deaf.write("GET /v1/openapi.json HTTP/1.1\r\nHost: bank\r\n\r\n".repeat(1_000));
+  const closed = new Promise((resolve) => deaf.on("error", resolve).on("close", resolve));
+  expect(await silent.read()).toMatchObject({ status: 408 });
+  // A socket that does not read learns of its end by writing.
+  const writing = setInterval(() => deaf.write("x"), 50);
+  await closed;
+  clearInterval(writing);
+});
+
+/** Passes bytes on, and breaks connections after as many as chance says: in a request, between, or in an answer. */
+async function openBadLine(port: number, random: () => number): Promise<{ url: string; broken: () => number }> {
+  let broken = 0;
+  const server: Server = createServer((client) => {
+    const line = connect(port, "127.0.0.1");
+    let left = Math.floor(random() * 4_000);
+    const pass = (from: typeof client, to: typeof client): void => {
+      from.on("data", (bytes: Buffer) => {
+        to.write(bytes.subarray(0, Math.min(bytes.length, left)));
+        left -= bytes.length;
+        if (left > 0) return;
+        broken++;
+        client.destroy();
+        // What is on its way to the server arrives.
+        line.end();
+      });
+      from.on("error", () => undefined).on("close", () => to.end());
+    };
+    pass(client, line);
+    pass(line, client);
+  });
+  await new Promise<void>((listening) => server.listen(0, "127.0.0.1", listening));
+  opened.push({ close: () => new Promise((closed) => server.close(closed)) });
+  return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, broken: () => broken };
+}
+
+test("over a line that breaks anywhere, whoever repeats the same key pays once and is told the truth", async () => {
+  const door = await openDoor();
+  const line = await openBadLine(door.api.port, seededRandom(7));
+  const client = createClient({ url: line.url, key: "key", connectionsMax: 8 });
+  opened.push(client);
+  const amounts = Array.from({ length: 200 }, (_, index) => index);
+  const outcomes = await Promise.all(
+    amounts.map((amount) => client.call("transfer", { amount }, { deadlineMs: 60_000 })),
+  );
+  expect(outcomes.map((outcome) => outcome.kind === "answer" && outcome.body)).toEqual(
+    amounts.map((paid) => ({ paid })),
+  );
+  expect([...door.paid].sort((left, right) => left - right)).toEqual(amounts);
+  expect(line.broken()).toBeGreaterThan(20);
+  expect(outcomes.some((outcome) => outcome.kind === "answer" && outcome.replayed)).toBe(true);
+});

@@ -1,0 +1,297 @@
+/**
+ * One client's connection. Requests are taken from it one after the other, each when the one before is answered: so answers are
+ * in order, and what comes after a request, garbage or the end of what the client sends, cannot keep its answer from it.
+ *
+ * The connection ends in stages (RFC 9112 §9.6): after the last answer our side is closed, and what still comes is read and thrown
+ * away for a while. If it were closed at once, the client's system would throw the answer away.
+ */
+import type { Socket } from "node:net";
+import { problemResponse } from "@redoubt/protocol";
+import { type Answer, type HttpProblem, httpProblemResponse } from "../../adapters/http/http-problems.ts";
+import type { RequestLine } from "../../adapters/http/request-line.ts";
+import { type HttpRequest, type ParserLimits, RequestParser } from "../../adapters/http/request-parser.ts";
+import { CONTINUE_TEXT, responseText } from "./response-text.ts";
+
+export interface ConnectionLimits extends ParserLimits {
+  /** A header must be complete after this long, from its first byte or from the beginning of the connection. */
+  readonly headersTimeoutMs: number;
+  /** The whole request must be there after this long from its first byte (slow-loris). */
+  readonly requestTimeoutMs: number;
+  /** How long clients are told that a connection waits for another request; it waits a little longer. */
+  readonly keepAliveMs: number;
+  /** What all unfinished requests may have together. */
+  readonly heldBytesMax: number;
+  /** An answer that the client does not take is given up after this long. */
+  readonly answerTimeoutMs: number;
+  /** After the last answer: how long bytes are read and thrown away, in all and while none come. */
+  readonly lingerMs: number;
+  readonly lingerSilenceMs: number;
+}
+
+/** What a connection needs from the server around it. */
+export interface ConnectionPorts {
+  readonly limits: ConnectionLimits;
+  /** Milliseconds, up to one look at all connections ahead, so that no time is measured too long. */
+  readonly nowMs: number;
+  readonly isClosing: boolean;
+  /** Bytes of unfinished requests that all connections hold; each adds and takes away its own. */
+  heldBytes: number;
+  /** A whole request, to be answered by {@link Connection.answer}, at once or later. */
+  onRequest(request: HttpRequest, connection: Connection): void;
+  /** CORS header lines for an answer to this origin; empty without CORS. */
+  corsLines(origin: string | undefined): string;
+  /** It is closed, perhaps before it was answered. */
+  onClosed(connection: Connection): void;
+}
+
+/** Bytes of further requests that are read while one is answered. */
+const READ_AHEAD_BYTES_MAX = 64 * 1024;
+/** Answers of one turn leave together, up to this. */
+const TOGETHER_LENGTH_MAX = 64 * 1024;
+/** So much longer than it is told a connection is kept: a request may be on its way. */
+const KEPT_LONGER_MS = 5_000;
+/** Bytes that look like no request are given this long to become one. */
+const DOUBT_MS = 1_000;
+/** A client that has closed its sending side may be waiting or gone; after this long it is found out. */
+const GONE_CHECK_MS = 2_000;
+/** The first bytes bring the reset, the second find it. */
+const GONE_CHECKS = 2;
+
+const TOO_MUCH = problemResponse("overloaded", {
+  detail: "Too many unfinished requests are held. This one was not carried out.",
+  retryAfterSeconds: 1,
+});
+
+export class Connection {
+  /** The client's, or the nearest proxy's. */
+  readonly address: string;
+  /** Names what is being answered; the server's business. */
+  exchange: string | undefined = undefined;
+  readonly #socket: Socket;
+  readonly #ports: ConnectionPorts;
+  readonly #parser: RequestParser;
+  readonly #keptSeconds: number;
+  /** Of the request that is being answered; its body is not kept. */
+  #line: RequestLine | undefined;
+  #keepsAlive = false;
+  #isAdvancing = false;
+  /** Not yet written. */
+  #text = "";
+  /** The client has not taken what was written. */
+  #isClogged = false;
+  #isPaused = false;
+  /** The client sends no more. */
+  #hasEnded = false;
+  #goneChecks = 0;
+  #hasServed = false;
+  /** Nothing more will be answered. */
+  #isOver = false;
+  /** When what it waits for began. */
+  #since: number;
+  #heardAt: number;
+  /** Its part of what all connections hold. */
+  #heldBytes = 0;
+
+  constructor(socket: Socket, ports: ConnectionPorts) {
+    this.address = socket.remoteAddress ?? "";
+    this.#socket = socket;
+    this.#ports = ports;
+    this.#parser = new RequestParser(ports.limits);
+    this.#keptSeconds = Math.floor(ports.limits.keepAliveMs / 1_000);
+    this.#since = ports.nowMs;
+    this.#heardAt = ports.nowMs;
+    socket.on("data", (bytes: Buffer) => this.#hear(bytes));
+    socket.on("end", () => this.#end());
+    socket.on("drain", () => {
+      this.#isClogged = false;
+      this.#since = ports.nowMs;
+      this.#advance();
+    });
+    // Whatever it is, "close" follows.
+    socket.on("error", () => undefined);
+    socket.on("close", () => {
+      this.#count(0);
+      ports.onClosed(this);
+    });
+  }
+
+  /** Answers the request that was handed out last. */
+  answer(answer: Answer): void {
+    const line = this.#line;
+    if (!line) throw new Error("a connection has nothing to answer");
+    this.#line = undefined;
+    this.#hasServed = true;
+    this.#since = this.#ports.nowMs;
+    const isKept = this.#keepsAlive && !this.#ports.isClosing && !this.#isLast();
+    this.#say(answer, isKept, line.method === "HEAD");
+    this.#advance();
+  }
+
+  /** Says why nothing is taken from it, and closes it. */
+  refuse(answer: Answer): void {
+    this.#say(answer, false);
+    this.#advance();
+  }
+
+  /** The server closes: an answer that is owed is still given. */
+  shutDown(notTaken: Answer): void {
+    if (this.#line || this.#isOver) return;
+    if (this.#parser.isBetweenRequests) this.#isOver = true;
+    else this.#say(notTaken, false);
+    this.#advance();
+  }
+
+  get isAnswering(): boolean {
+    return this.#line !== undefined;
+  }
+
+  destroy(): void {
+    this.#socket.destroy();
+  }
+
+  /** The client sends no more, and nothing that it sent is left. */
+  #isLast(): boolean {
+    return this.#hasEnded && this.#parser.isBetweenRequests;
+  }
+
+  #hear(bytes: Buffer): void {
+    if (this.#isOver) {
+      this.#heardAt = this.#ports.nowMs;
+      return;
+    }
+    const isWaiting = this.#line !== undefined || this.#isClogged;
+    if (!isWaiting && this.#parser.isBetweenRequests) this.#since = this.#ports.nowMs;
+    this.#parser.push(bytes);
+    if (isWaiting) this.#count();
+    else this.#advance();
+    const isTooMuch = this.#heldBytes > 0 && this.#ports.heldBytes > this.#ports.limits.heldBytesMax;
+    if (!isWaiting && isTooMuch && !this.#line) this.refuse(TOO_MUCH);
+    else if (isWaiting && (isTooMuch || this.#heldBytes > READ_AHEAD_BYTES_MAX)) {
+      this.#isPaused = true;
+      this.#socket.pause();
+    }
+  }
+
+  /** Keeps the sum of what all connections hold. */
+  #count(heldBytes = this.#parser.heldBytes): void {
+    this.#ports.heldBytes += heldBytes - this.#heldBytes;
+    this.#heldBytes = heldBytes;
+  }
+
+  #end(): void {
+    this.#hasEnded = true;
+    if (this.#line) this.#since = this.#ports.nowMs;
+    this.#advance();
+  }
+
+  /** Takes requests until one waits for its answer or bytes are missing, and writes what was answered meanwhile. */
+  #advance(): void {
+    if (this.#isAdvancing) return;
+    this.#isAdvancing = true;
+    while (!this.#line && !this.#isOver && !this.#isClogged && this.#takeNext())
+      if (this.#text.length > TOGETHER_LENGTH_MAX) this.#write();
+    this.#isAdvancing = false;
+    this.#write();
+    if (this.#isPaused && (this.#isOver || (!this.#line && !this.#isClogged))) {
+      this.#isPaused = false;
+      this.#socket.resume();
+    }
+    this.#count();
+  }
+
+  /** False when there is nothing to take yet. */
+  #takeNext(): boolean {
+    const event = this.#parser.next();
+    switch (event?.kind) {
+      case "request":
+        this.#line = event.request.line;
+        this.#keepsAlive = event.request.keepsAlive;
+        this.#ports.onRequest(event.request, this);
+        return true;
+      case "refusal":
+        this.#refuseProblem(event.problem);
+        return true;
+      case "expects-continue":
+        // Who has begun to send waits for nothing.
+        if (this.#parser.heldBytes === 0) this.#text += CONTINUE_TEXT;
+        return true;
+      case undefined: {
+        if (!this.#hasEnded) return false;
+        const problem = this.#parser.end();
+        if (problem) this.#refuseProblem(problem);
+        this.#isOver = true;
+        return false;
+      }
+    }
+  }
+
+  #refuseProblem(problem: HttpProblem): void {
+    this.#say(httpProblemResponse(problem), false, this.#parser.method === "HEAD");
+  }
+
+  #say(answer: Answer, isKept: boolean, isHead = false): void {
+    const corsLines = this.#ports.corsLines(this.#parser.origin);
+    this.#text += responseText(answer, { isHead, keptSeconds: isKept ? this.#keptSeconds : undefined, corsLines });
+    if (!isKept) this.#isOver = true;
+  }
+
+  #write(): void {
+    const text = this.#text;
+    this.#text = "";
+    if (this.#isOver) {
+      if (this.#socket.writableEnded) return;
+      this.#parser.stop();
+      this.#since = this.#ports.nowMs;
+      this.#heardAt = this.#since;
+      this.#socket.end(text, "utf8");
+    } else if (text !== "" && !this.#socket.write(text, "utf8")) this.#isClogged = true;
+  }
+
+  /** Ends what takes too long; called now and then. */
+  look(nowMs: number): void {
+    const { limits } = this.#ports;
+    const elapsedMs = nowMs - this.#since;
+    if (this.#isOver && this.#socket.writableFinished) {
+      if (elapsedMs > limits.lingerMs || nowMs - this.#heardAt > limits.lingerSilenceMs) this.destroy();
+    } else if (this.#isOver || this.#isClogged) {
+      if (elapsedMs > limits.answerTimeoutMs) this.destroy();
+    } else if (this.#line) {
+      if (this.#hasEnded && elapsedMs > GONE_CHECK_MS) this.#checkGone(this.#line);
+    } else if (this.#parser.isBetweenRequests && this.#hasServed) {
+      if (elapsedMs > limits.keepAliveMs + KEPT_LONGER_MS) this.#close();
+    } else this.#lookAtPart(elapsedMs);
+  }
+
+  /**
+   * The system of a client that is gone answers any bytes with a reset. An unasked "100 Continue" means nothing to a client that
+   * is there (RFC 9110 §15.2.1).
+   */
+  #checkGone({ isHttp10 }: RequestLine): void {
+    if (this.#goneChecks === GONE_CHECKS || isHttp10) return;
+    this.#goneChecks++;
+    this.#socket.write(CONTINUE_TEXT);
+  }
+
+  #close(): void {
+    this.#isOver = true;
+    this.#advance();
+  }
+
+  #lookAtPart(elapsedMs: number): void {
+    const { headersTimeoutMs, requestTimeoutMs } = this.#ports.limits;
+    const { isInHead, isDoubtful, heldBytes } = this.#parser;
+    if (isDoubtful && elapsedMs > DOUBT_MS)
+      this.#refuseProblem({ name: "malformed-request", field: "request line", expected: "<method> <path> HTTP/1.1" });
+    else if (isInHead && elapsedMs > headersTimeoutMs)
+      this.#refuseProblem({
+        name: "request-timeout",
+        field: "header",
+        expected: `all of it within ${headersTimeoutMs} ms`,
+      });
+    else if (elapsedMs > requestTimeoutMs) {
+      const expected = `all of it within ${requestTimeoutMs} ms`;
+      this.#refuseProblem({ name: "request-timeout", field: "body", expected, got: `${heldBytes} bytes` });
+    } else return;
+    this.#advance();
+  }
+}

@@ -1,0 +1,164 @@
+/** Takes connections, as many as the limit allows, and looks now and then whether one of them takes too long. */
+import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
+import { setTimeout as sleep } from "node:timers/promises";
+import { problemResponse } from "@redoubt/protocol";
+import type { ClientCertificate } from "../../adapters/certificates/certificate-files.ts";
+import { httpProblemResponse } from "../../adapters/http/http-problems.ts";
+import type { HttpRequest } from "../../adapters/http/request-parser.ts";
+import { Connection, type ConnectionLimits, type ConnectionPorts } from "./connection.ts";
+import { TlsDoor } from "./tls-listener.ts";
+
+export interface HttpServerLimits extends ConnectionLimits {
+  readonly connectionsMax: number;
+}
+
+export interface HttpServerPorts extends Partial<Pick<ConnectionPorts, "corsLines">> {
+  /** To be answered by {@link Connection.answer}. */
+  onRequest(request: HttpRequest, connection: Connection): void;
+  /** The connection is closed. */
+  onClosed(connection: Connection): void;
+  /** Whether keys and answers may go to this address as they are. */
+  mayBePlain(address: string): boolean;
+}
+
+/** Connections beyond the limit that are told so; further ones are dropped. */
+const REFUSED_CONNECTIONS_MAX = 256;
+const LOOK_MS = 1_000;
+/** After this long nobody is waited for when the server closes. */
+const CLOSING_MS = 1_000;
+/** The phases of a drain: the next process binds the address; clients are asked to reconnect; the last requests finish. */
+const DRAIN_MS = { rebind: 100, reconnect: 600, finish: 1_200 } as const;
+const DRAIN_POLL_MS = 10;
+
+const TOO_MANY = problemResponse("overloaded", {
+  detail: "Too many connections are open. Nothing was done.",
+  retryAfterSeconds: 1,
+});
+const NOT_TAKEN = problemResponse("not-ready", {
+  detail: "The server closes. Nothing was done.",
+  retryAfterSeconds: 1,
+});
+const NOT_PLAIN = httpProblemResponse({
+  name: "encryption-required",
+  field: "connection",
+  expected: "https",
+  got: "http from another machine",
+});
+
+export class HttpServer implements ConnectionPorts {
+  readonly limits: HttpServerLimits;
+  readonly #ports: HttpServerPorts;
+  readonly #tls: TlsDoor | undefined;
+  readonly #servers: Server[] = [];
+  readonly #connections = new Set<Connection>();
+  readonly #lookMs: number;
+  #timer: NodeJS.Timeout | undefined;
+  nowMs = 0;
+  isClosing = false;
+  heldBytes = 0;
+
+  /** @param certificate with which it speaks TLS too, on the same port */
+  constructor(limits: HttpServerLimits, ports: HttpServerPorts, certificate?: ClientCertificate) {
+    this.limits = limits;
+    this.#ports = ports;
+    this.#lookMs = Math.min(LOOK_MS, limits.headersTimeoutMs);
+    this.#tls =
+      certificate &&
+      new TlsDoor({
+        certificate,
+        patienceMs: limits.headersTimeoutMs,
+        onSecure: (socket) => this.#take(socket),
+        onPlain: (socket) => this.#takePlain(socket),
+      });
+  }
+
+  /** May be called for several addresses. Resolves to the port. */
+  listen(host: string, port: number): Promise<number> {
+    // The answer comes after the end of what the client sends, if need be.
+    const server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) =>
+      this.#tls ? this.#tls.take(socket) : this.#takePlain(socket),
+    );
+    server.maxConnections = this.limits.connectionsMax + REFUSED_CONNECTIONS_MAX;
+    this.#servers.push(server);
+    return new Promise((resolve, reject) => {
+      server.once("error", reject);
+      server.listen({ host, port }, () => {
+        server.off("error", reject);
+        resolve((server.address() as AddressInfo).port);
+      });
+    });
+  }
+
+  /** For connections from now on. */
+  renewCertificate(certificate: ClientCertificate): void {
+    this.#tls?.renew(certificate);
+  }
+
+  onRequest(request: HttpRequest, connection: Connection): void {
+    this.#ports.onRequest(request, connection);
+  }
+
+  corsLines(origin: string | undefined): string {
+    return this.#ports.corsLines?.(origin) ?? "";
+  }
+
+  onClosed(connection: Connection): void {
+    this.#connections.delete(connection);
+    this.#ports.onClosed(connection);
+  }
+
+  /** Stops listening, and lets the open connections end one by one, each after an answer. {@link close} ends the rest. */
+  async drain(): Promise<void> {
+    for (const server of this.#servers) server.close();
+    await sleep(DRAIN_MS.rebind);
+    this.isClosing = true;
+    await this.#until(() => this.#connections.size === 0, DRAIN_MS.reconnect);
+    for (const connection of this.#connections) connection.shutDown(NOT_TAKEN);
+    await this.#until(() => ![...this.#connections].some(({ isAnswering }) => isAnswering), DRAIN_MS.finish);
+  }
+
+  async #until(isDone: () => boolean, limitMs: number): Promise<void> {
+    const endsAt = performance.now() + limitMs;
+    while (!isDone() && performance.now() < endsAt) await sleep(DRAIN_POLL_MS);
+  }
+
+  /** Takes no more requests; resolves when all connections are closed. What is being answered must be answered at once. */
+  async close(): Promise<void> {
+    this.isClosing = true;
+    const timer = setTimeout(() => {
+      for (const connection of this.#connections) connection.destroy();
+    }, CLOSING_MS);
+    const closed = this.#servers.map((server) => new Promise((resolve) => server.close(resolve)));
+    this.#tls?.close();
+    for (const connection of this.#connections) connection.shutDown(NOT_TAKEN);
+    await Promise.all(closed);
+    clearTimeout(timer);
+    clearInterval(this.#timer);
+  }
+
+  #takePlain(socket: Socket): void {
+    const connection = this.#take(socket);
+    if (!this.#ports.mayBePlain(connection.address)) connection.refuse(NOT_PLAIN);
+  }
+
+  #take(socket: Socket): Connection {
+    if (!this.#timer) {
+      this.nowMs = performance.now() + this.#lookMs;
+      this.#timer = setInterval(() => this.#look(), this.#lookMs).unref();
+    }
+    const connection = new Connection(socket, this);
+    const isFull = this.#connections.size >= this.limits.connectionsMax;
+    this.#connections.add(connection);
+    if (isFull) connection.refuse(TOO_MANY);
+    return connection;
+  }
+
+  #look(): void {
+    const nowMs = performance.now();
+    this.nowMs = nowMs + this.#lookMs;
+    for (const connection of this.#connections) connection.look(nowMs);
+    if (this.#connections.size > 0) return;
+    clearInterval(this.#timer);
+    this.#timer = undefined;
+  }
+}

@@ -1,0 +1,83 @@
+/**
+ * From the bytes of a body to the input of an operation: size, media type, encoding, strict JSON, the contract's schema.
+ * Every problem is a value with a sentence for the client; the text that is hashed is the canonical one.
+ */
+import { isUtf8 } from "node:buffer";
+import type { FieldProblem, InputProblem } from "@redoubt/protocol";
+import { canonicalJson } from "@redoubt/shared";
+import type { RequestFields } from "../../adapters/http/request-fields.ts";
+import { parseStrictJson } from "../../adapters/http/strict-json.ts";
+
+interface Refused {
+  readonly ok: false;
+  readonly problem: InputProblem;
+}
+
+export type RequestInput = { readonly ok: true; readonly inputText: string; readonly validatedBy: string } | Refused;
+
+/** An input that has not been validated yet. */
+export type ParsedInput = { readonly ok: true; readonly value: unknown } | Refused;
+
+export interface ValidatedInput {
+  /** By field; empty when the contract allows it, or has no such operation. */
+  readonly problems: readonly FieldProblem[];
+  /** Version of the application whose contract was asked. */
+  readonly validatedBy: string;
+}
+
+/** What is wrong with an input. */
+export type ValidateInput = (operation: string, input: unknown) => ValidatedInput;
+
+const problem = (status: InputProblem["status"], detail: string, errors: readonly FieldProblem[] = []): Refused => ({
+  ok: false,
+  problem: { status, detail, errors },
+});
+
+export const tooLarge = (bytesMax: number): Refused => problem(413, `The body must have at most ${bytesMax} bytes.`);
+
+const JSON_TYPE = /^application\/(?:[a-z0-9.+-]+\+)?json$/;
+/** RFC 9110 §8.3.2 has the quotation marks, everyday clients the name without its hyphen; ASCII is a part of it. */
+const UTF8_CHARSET = /^charset=("?)(?:utf-?8|us-ascii)\1$/;
+
+/** `undefined` when the media type is one that is read. */
+export function mediaTypeProblem({ contentType, contentEncoding }: RequestFields): Refused | undefined {
+  if (contentType !== "application/json") {
+    const [type = "", ...parameters] = (contentType ?? "").toLowerCase().split(";");
+    if (!JSON_TYPE.test(type.trim())) return problem(415, "Content-Type must be application/json.");
+    const charset = parameters.map((each) => each.trim()).find((each) => each.startsWith("charset="));
+    if (charset !== undefined && !UTF8_CHARSET.test(charset)) return problem(415, "The charset must be utf-8.");
+  }
+  return contentEncoding === undefined || /^(?:identity)?$/i.test(contentEncoding)
+    ? undefined
+    : problem(415, "Content-Encoding must be absent: compressed bodies are not read.");
+}
+
+const BYTE_ORDER_MARK = "\ufeff";
+
+export function parseBody(body: Buffer): ParsedInput {
+  if (!isUtf8(body)) return problem(400, "The body must be UTF-8.");
+  const text = body.toString("utf8");
+  // Some editors and platforms put a mark before all text they write; it says nothing (RFC 8259 §8.1).
+  const parsed = parseStrictJson(text.startsWith(BYTE_ORDER_MARK) ? text.slice(1) : text);
+  if (!parsed.ok) {
+    const { position, line, column, message, field } = parsed.fault;
+    const where = `${field === "" ? "" : ` in ${field}`} at line ${line}, column ${column} (position ${position})`;
+    return problem(400, `The body must be JSON: ${message}${where}.`, [{ field, expected: message }]);
+  }
+  return parsed;
+}
+
+export function checkInput(input: unknown, operation: string, validate: ValidateInput): RequestInput {
+  const { problems, validatedBy } = validate(operation, input);
+  return problems.length > 0 ? invalidInput(problems) : { ok: true, inputText: canonicalJson(input), validatedBy };
+}
+
+export const invalidInput = (errors: readonly FieldProblem[]): Refused => problem(400, sentence(errors), errors);
+
+const SHOWN_MAX = 8;
+
+const sentence = (errors: readonly FieldProblem[]): string =>
+  errors
+    .slice(0, SHOWN_MAX)
+    .map(({ field, expected, got }) => `${field || "(body)"}: expected ${expected}${got ? `, got ${got}` : ""}`)
+    .join("; ");

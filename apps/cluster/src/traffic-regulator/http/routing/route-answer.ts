@@ -1,0 +1,64 @@
+/**
+ * Gives an answer of the core the form that the contract declares for its routes: the success status, refusal bodies and
+ * `errors`. Everything it adds comes from the contract, never from an execution server. Pure.
+ */
+import { type ErrorsContract, errorShape } from "@redoubt/application";
+import { PROBLEM_TYPE_BASE } from "@redoubt/protocol";
+import type { Answer } from "../../../adapters/http/http-problems.ts";
+import type { OwnRoute } from "../../../applications/routes/route-table.ts";
+
+interface Problem {
+  readonly type: string;
+  readonly title: string;
+  readonly detail?: string;
+}
+
+export function routeAnswer(route: OwnRoute, answer: Answer): Answer {
+  if (answer.status === 200) return success(route.status, answer);
+  const problem = problemOf(answer);
+  if (!problem) return answer;
+  const refusalBody = route.refusalBodies.get(problem.type);
+  const shaped =
+    refusalBody === undefined ? errorAnswer(route.errors, answer) : withJson(answer, answer.status, refusalBody);
+  if (shaped.status !== 401) return shaped;
+  // RFC 9110 §15.5.2 demands a challenge.
+  const challenge = (shaped.headers["www-authenticate"] ?? "Bearer").replace(/^Bearer\b/, () => route.scheme);
+  return { ...shaped, headers: { ...shaped.headers, "www-authenticate": challenge } };
+}
+
+function success(status: number, answer: Answer): Answer {
+  if (status !== 204) return status === 200 ? answer : { ...answer, status };
+  const { "content-type": _, ...headers } = answer.headers;
+  return { status, headers, bodyText: "" };
+}
+
+/** An error of the regulator as `errors` says; every other answer as it is. */
+export function errorAnswer(errors: ErrorsContract | undefined, answer: Answer): Answer {
+  const problem = errors && problemOf(answer);
+  if (!problem?.type.startsWith(PROBLEM_TYPE_BASE)) return answer;
+  const { status, body } = errorShape(errors, answer.status);
+  if (body === undefined) return { ...answer, status, bodyText: JSON.stringify({ ...problem, status }) };
+  const texts = { title: problem.title, detail: problem.detail ?? problem.title, status: String(status) };
+  const bodyText = JSON.stringify(body, (_key, value: unknown) => {
+    if (typeof value !== "string") return value;
+    if (value === "{status}") return status;
+    return value.replace(/\{(title|detail|status)\}/g, (_match, name: keyof typeof texts) => texts[name]);
+  });
+  return withJson(answer, status, bodyText);
+}
+
+const withJson = ({ headers }: Answer, status: number, bodyText: string): Answer => ({
+  status,
+  headers: { ...headers, "content-type": "application/json" },
+  bodyText,
+});
+
+function problemOf({ status, bodyText }: Answer): Problem | undefined {
+  if (status < 400) return undefined;
+  try {
+    const problem = JSON.parse(bodyText) as Partial<Problem> | null;
+    return typeof problem?.type === "string" && typeof problem.title === "string" ? (problem as Problem) : undefined;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,117 @@
+import { once } from "node:events";
+import { copyFileSync, readFileSync } from "node:fs";
+import { request } from "node:https";
+import { connect } from "node:net";
+import { afterEach, expect, test } from "vitest";
+import { readCertificate, watchCertificate } from "../../adapters/certificates/certificate-files.ts";
+import { openBankDoor } from "./bank-listener.test-support.ts";
+import { writeCertificate } from "./certificate.test-support.ts";
+import type { ClientApi } from "./client-api.ts";
+import { HttpServer } from "./http-server.ts";
+import { CLIENT_API_LIMITS } from "./index.ts";
+
+const ends: (() => unknown)[] = [];
+afterEach(async () => {
+  for (const end of ends.splice(0)) await end();
+});
+
+async function openDoor(name = "service.example") {
+  const files = await writeCertificate(name);
+  const door = await openBankDoor({ certificate: readCertificate(files) });
+  ends.push(() => door.api.close());
+  return { ...door, files };
+}
+
+/** Over TLS, believing this certificate alone. */
+async function pay(api: ClientApi, certificate: string, servername: string, key: string): Promise<unknown> {
+  const call = request({
+    host: "127.0.0.1",
+    port: api.port,
+    servername,
+    ca: readFileSync(certificate),
+    agent: false,
+    method: "POST",
+    path: "/v1/operations/pay",
+    headers: { "content-type": "application/json", "idempotency-key": key, host: servername },
+  });
+  call.end('{"amount":5}');
+  const [response] = await once(call, "response");
+  const text = (await response.toArray()).join("");
+  return { status: response.statusCode, ...JSON.parse(text) };
+}
+
+test("one port speaks TLS, and plain HTTP within the machine", async () => {
+  const { api, paid, files } = await openDoor();
+  expect(await pay(api, files.certificate, "service.example", "a")).toEqual({ status: 200, paid: 5 });
+  const plain = await fetch(`${api.url}/v1/operations/pay`, {
+    method: "POST",
+    body: '{"amount":6}',
+    headers: { "content-type": "application/json" },
+  });
+  expect(await plain.json()).toEqual({ paid: 6 });
+  expect(paid).toEqual([5, 6]);
+});
+
+test("a certificate that was renewed in its files is shown to the next client", async () => {
+  const { api, files } = await openDoor();
+  const renewed = await writeCertificate("renewed.example");
+  const taken = new Promise<void>((resolve) => {
+    const onRenewed = (certificate: ReturnType<typeof readCertificate>): void => {
+      api.renewCertificate(certificate);
+      resolve();
+    };
+    ends.push(watchCertificate(files, { onRenewed, onUnusable: () => undefined }, 5));
+  });
+  copyFileSync(renewed.key, files.key);
+  copyFileSync(renewed.certificate, files.certificate);
+  await taken;
+  expect(await pay(api, renewed.certificate, "renewed.example", "b")).toEqual({ status: 200, paid: 5 });
+});
+
+test("files that do not fit together are named, and change nothing", async () => {
+  const { files } = await openDoor();
+  const other = await writeCertificate("other.example");
+  const reason = new Promise((resolve) => {
+    ends.push(watchCertificate(files, { onRenewed: () => resolve("taken"), onUnusable: resolve }, 5));
+  });
+  copyFileSync(other.key, files.key);
+  expect(await reason).toBe(`${files.key}: the key of ${files.certificate} expected`);
+});
+
+test("certificates are refused by what is wrong with them", async () => {
+  const ended = await writeCertificate("old.example", { endsAt: Date.now() - 1_000 });
+  expect(() => readCertificate(ended)).toThrow("a valid certificate expected, this one ended on");
+  expect(() => readCertificate({ certificate: ended.key, key: ended.key })).toThrow(
+    `${ended.key}: a certificate in PEM form expected`,
+  );
+  expect(() => readCertificate({ certificate: "/nowhere.pem", key: ended.key })).toThrow("cannot be read (ENOENT)");
+});
+
+test("plain HTTP from where it must not come is told what is spoken", async () => {
+  const certificate = readCertificate(await writeCertificate("service.example"));
+  const server = new HttpServer(
+    CLIENT_API_LIMITS,
+    { onRequest: () => expect.unreachable(), onClosed: () => undefined, mayBePlain: () => false },
+    certificate,
+  );
+  ends.push(() => server.close());
+  const port = await server.listen("127.0.0.1", 0);
+  const socket = connect({ port, host: "127.0.0.1" });
+  socket.write("GET /healthz HTTP/1.1\r\nhost: a\r\n\r\n");
+  const answer = (await socket.toArray()).join("");
+  expect(answer).toMatch(/^HTTP\/1.1 400 /);
+  expect(answer).toContain("expected https, got http from another machine");
+});
+
+test("a connection that says nothing, or no handshake to its end, is closed after the patience for a header", async () => {
+  const certificate = readCertificate(await writeCertificate("service.example"));
+  const door = await openBankDoor({ certificate, limits: { headersTimeoutMs: 60 } });
+  ends.push(() => door.api.close());
+  for (const beginning of ["", "\x16\x03\x01"]) {
+    const socket = connect({ port: door.api.port, host: "127.0.0.1" });
+    socket.on("error", () => undefined).resume();
+    if (beginning) socket.write(Buffer.from(beginning, "latin1"));
+    await once(socket, "close");
+    expect(socket.destroyed).toBe(true);
+  }
+});

@@ -1,0 +1,66 @@
+/**
+ * TLS and plain HTTP on one port: the first byte of a connection tells which it is. What comes in is handed on decrypted.
+ */
+import type { Socket } from "node:net";
+import { createServer, type Server } from "node:tls";
+import type { ClientCertificate } from "../../adapters/certificates/certificate-files.ts";
+
+/** First byte of a TLS connection. */
+const HANDSHAKE = 0x16;
+
+export interface TlsDoorPorts {
+  readonly certificate: ClientCertificate;
+  /** For the first byte, and again for the handshake. */
+  readonly patienceMs: number;
+  onSecure(socket: Socket): void;
+  onPlain(socket: Socket): void;
+}
+
+export class TlsDoor {
+  readonly #ports: TlsDoorPorts;
+  readonly #server: Server;
+  /** Those that have not said yet what they speak, or not in full. */
+  readonly #undecided = new Set<Socket>();
+
+  constructor(ports: TlsDoorPorts) {
+    this.#ports = ports;
+    const { cert, key } = ports.certificate;
+    const options = { cert, key, minVersion: "TLSv1.2", handshakeTimeout: ports.patienceMs } as const;
+    this.#server = createServer({ ...options, ALPNProtocols: ["http/1.1"], allowHalfOpen: true }, (socket) =>
+      ports.onSecure(socket),
+    );
+    // The connection is closed by whoever found that out.
+    this.#server.on("tlsClientError", (_error, socket) => socket.destroy());
+  }
+
+  renew({ cert, key }: ClientCertificate): void {
+    this.#server.setSecureContext({ cert, key, minVersion: "TLSv1.2" });
+  }
+
+  take(socket: Socket): void {
+    this.#undecided.add(socket);
+    const giveUp = (): void => void socket.destroy();
+    socket.once("close", () => this.#undecided.delete(socket));
+    socket.on("error", giveUp);
+    socket.once("end", giveUp);
+    socket.setTimeout(this.#ports.patienceMs, giveUp);
+    socket.once("data", (bytes: Buffer) => {
+      socket.pause();
+      socket.off("end", giveUp);
+      socket.setTimeout(0, giveUp);
+      socket.off("timeout", giveUp);
+      socket.unshift(bytes);
+      if (bytes[0] === HANDSHAKE) this.#server.emit("connection", socket);
+      else {
+        this.#undecided.delete(socket);
+        this.#ports.onPlain(socket);
+        socket.resume();
+      }
+    });
+  }
+
+  /** Those that are handed on are no longer its business. */
+  close(): void {
+    for (const socket of this.#undecided) socket.destroy();
+  }
+}

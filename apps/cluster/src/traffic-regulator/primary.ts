@@ -1,0 +1,185 @@
+/** A regulator that leads, or is about to: its core on the journal of L1, L2 and L3, and what backups get of it. */
+import {
+  problemResponse,
+  type RegulatedApplication,
+  type TrafficRegulator,
+  type TrafficRegulatorEffect,
+  type TrafficRegulatorInput,
+} from "@redoubt/protocol";
+import type { ControlMessage, ToTrafficRegulator } from "@redoubt/shared";
+import type { Journal } from "../adapters/journal/index.ts";
+import { Driver } from "../runtime/driver.ts";
+import { JournalCutter } from "../runtime/journal-cutter.ts";
+import { recordCodec } from "../runtime/record-codec.ts";
+import type { HealthPart, ServerProcess, ServerProcessHandlers } from "../runtime/server-process.ts";
+import { journalCounters, openServerJournal } from "../server-base/component.ts";
+import type { Turn } from "./backup.ts";
+import { checkpointOptions } from "./checkpoint-options.ts";
+import type { ClientDoor, Desk } from "./client-listener.ts";
+import { step } from "./copied-logs.ts";
+import { LogServer } from "./log-server.ts";
+import { OutboxLink } from "./outbox-link.ts";
+
+/** The process has nothing more to do, and its node's agent starts another one, which stands by. */
+const PASSED_OVER = 0;
+
+type RegulatorDriver = Driver<TrafficRegulatorInput, TrafficRegulatorEffect>;
+
+export interface PrimaryParts {
+  readonly server: ServerProcess;
+  readonly door: ClientDoor;
+  readonly createCore: () => TrafficRegulator;
+  /** Names of the effects that an operation may emit. */
+  readonly effectsOf: (operation: string) => readonly string[];
+  /** Where a backup takes over. */
+  readonly turn: Turn | undefined;
+}
+
+/** Other regulators than this one are wanted, as far as is known here. */
+export const hasOthers = ({ environment, peers, storedDirectory }: ServerProcess): boolean =>
+  (peers.length > 0 ? peers : (storedDirectory?.peers ?? [])).some(
+    ({ component, server }) => component === "traffic-regulator" && server !== environment.server,
+  );
+
+export class PrimaryRegulator {
+  readonly #server: ServerProcess;
+  readonly #core: TrafficRegulator;
+  readonly #journal: Journal;
+  readonly #driver: RegulatorDriver;
+  readonly #logs: LogServer;
+  readonly #outbox: OutboxLink;
+  readonly #responses: ClientDoor["responses"];
+
+  private constructor({ server, door, turn, effectsOf }: PrimaryParts, core: TrafficRegulator, journal: Journal) {
+    this.#server = server;
+    this.#core = core;
+    this.#journal = journal;
+    this.#responses = door.responses;
+    this.#logs = new LogServer(server, core);
+    this.#outbox = new OutboxLink(server, core, effectsOf);
+    const cutter = new JournalCutter(journal, server.log);
+    // Two checkpoints bear everything that is remembered: what is below the older one nobody reads again.
+    cutter.allow(Number.MAX_SAFE_INTEGER);
+    const tellReadiness = readinessTeller(core, server);
+    this.#driver = new Driver({
+      core,
+      journal,
+      codec: { ...recordCodec, encode: (record) => this.#encode(record) },
+      send: (effect) => server.deliver(effect),
+      onPressure: (isHigh) => server.holdBack(isHigh),
+      onStepped: () => {
+        this.#logs.stepped();
+        if (tellReadiness()) door.letIn();
+      },
+      checkpoints: checkpointOptions(server, cutter),
+      isCurrent: turn?.copy !== undefined,
+      perform: (effect) => {
+        if (this.#outbox.perform(effect)) return;
+        if (effect.kind === "respond") door.respond(effect.exchange, effect);
+        else if (effect.kind === "lookAt") askAgents(server, effect);
+        else if (effect.kind === "passedOver") this.#passedOver(effect);
+        else server.log.debug({ fact: effect.fact }, "fact");
+      },
+    });
+  }
+
+  static async start(parts: PrimaryParts): Promise<PrimaryRegulator> {
+    const { server, turn, createCore } = parts;
+    const { copy, replaces } = turn ?? {};
+    const core = copy?.core ?? createCore();
+    const journal = copy?.journal ?? (await openServerJournal(server, { mayBeCut: true }));
+    const primary = new PrimaryRegulator(parts, core, journal);
+    server.onStop(() => primary.#driver.stop());
+    if (replaces !== undefined) step(core, { kind: "succeed", epoch: replaces, records: copy ? journal.records : 0 });
+    server.log.info(await primary.#driver.start(), "journal replayed");
+    return primary;
+  }
+
+  /** True when a backup is ready to take over, and has been notified. */
+  announceLeaving(): boolean {
+    return this.#core.ready && hasOthers(this.#server) && this.#logs.announceLeaving();
+  }
+
+  get applicationVersion(): string {
+    return this.#core.applicationVersion;
+  }
+
+  readonly onMessage: ServerProcessHandlers["onMessage"] = (from, message) =>
+    this.#driver.input({ kind: "message", from, message: message as ToTrafficRegulator });
+
+  onControl({ server }: Parameters<ServerProcessHandlers["onMessage"]>[0], message: ControlMessage): void {
+    if (message.kind === "processor") this.#driver.input({ ...message, kind: "looked" });
+    else if (message.kind === "followLogs") this.#logs.ask(server, message);
+    else if (message.kind === "systemRequest") this.#outbox.admit(message, this.desk);
+  }
+
+  loaded(application: RegulatedApplication): void {
+    this.#driver.input({ kind: "loaded", application });
+  }
+
+  get desk(): Desk {
+    const [core, journal, driver] = [this.#core, this.#journal, this.#driver];
+    return {
+      onAdmit: (request, refuse) => {
+        // What cannot be logged is not begun (docs/PROTOCOL.md §3), and must not pile up in memory either.
+        if (journal.shortage) refuse(problemResponse("not-ready", { retryAfterSeconds: 1 }));
+        else driver.input({ kind: "admit", ...request });
+      },
+      onLookUp: (request) => driver.input({ kind: "lookUp", ...request }),
+      onAbandoned: (exchange) => driver.input({ kind: "abandoned", exchange }),
+      isReady: () => core.ready && !core.isBelowQuorum && !journal.shortage,
+    };
+  }
+
+  get health(): Pick<HealthPart, "ready" | "role" | "counters"> {
+    return {
+      ready: this.#core.ready,
+      role: this.#core.epoch > 0 ? "primary" : "backup",
+      counters: {
+        steps: this.#driver.steps,
+        epoch: this.#core.epoch,
+        configurationVersion: this.#core.configurationVersion,
+        belowQuorum: Number(this.#core.isBelowQuorum),
+        stalledMs: this.#core.stalledMs,
+        ...this.#core.logs,
+        ...journalCounters(this.#journal),
+        firstRecord: this.#journal.statistics.firstRecord,
+        ...this.#logs.lags,
+        ...this.#outbox.counters,
+        ...this.#responses.totals,
+      },
+    };
+  }
+
+  #encode(record: unknown): Uint8Array {
+    const bytes = recordCodec.encode(record);
+    this.#logs.appended(bytes);
+    return bytes;
+  }
+
+  /** The masters' lease is another one's. Where there is none to take it, as after a removal, it is this one's turn. */
+  #passedOver({ server: holder, epoch }: Extract<TrafficRegulatorEffect, { kind: "passedOver" }>): void {
+    const server = this.#server;
+    server.log.warn({ holder, epoch }, "another regulator holds the lease");
+    if (!hasOthers(server)) this.#driver.input({ kind: "succeed", epoch, records: 0 });
+    else void server.stop().finally(() => process.exit(PASSED_OVER));
+  }
+}
+
+/** Only the agent whose process it is answers. */
+function askAgents(server: ServerProcess, process: { readonly server: string; readonly incarnation: string }): void {
+  const { server: name, incarnation } = process;
+  for (const peer of server.peers)
+    if (peer.component === "node-agent") server.send(peer.server, { kind: "askProcessor", server: name, incarnation });
+}
+
+/** Says at once when it begins or ceases to serve; true when it has just begun. */
+function readinessTeller(core: TrafficRegulator, server: ServerProcess): () => boolean {
+  let wasReady = core.ready;
+  return () => {
+    if (core.ready === wasReady) return false;
+    wasReady = !wasReady;
+    server.healthChanged();
+    return wasReady;
+  };
+}

@@ -1,0 +1,55 @@
+/** The versions of the application as a regulator needs them: contract, routes, validators. */
+import type { ContractJson } from "@redoubt/application";
+import type { RegulatedApplication } from "@redoubt/protocol";
+import { type ServedContract, serveContract } from "../applications/served-contract.ts";
+import type { ComponentBasis } from "../server-base/component.ts";
+
+export class ServedVersions {
+  readonly #served: Map<string, ServedContract>;
+  readonly #first: ServedContract;
+  readonly #effects = new Map<string, readonly string[]>();
+
+  /** @param onNew a version that was not there before */
+  constructor({ applications, hasher }: ComponentBasis, onNew: (application: RegulatedApplication) => void) {
+    this.#served = new Map(applications.all.map((each) => [each.hash, serveContract(each, hasher)]));
+    const [first] = this.#served.values();
+    if (!first) throw new Error("a regulator has at least the version its cluster was made with");
+    this.#first = first;
+    for (const { contract } of applications.all) this.#noteEffects(contract);
+    applications.onLoaded((loaded) => {
+      this.#noteEffects(loaded.contract);
+      const version = serveContract(loaded, hasher);
+      this.#served.set(loaded.hash, version);
+      onNew(version.regulated);
+    });
+  }
+
+  #noteEffects({ operations }: ContractJson): void {
+    for (const { name, effects } of Object.values(operations))
+      if (effects) this.#effects.set(name, [...new Set([...this.effectsOf(name), ...Object.keys(effects)])]);
+  }
+
+  /** Names of the effects that an operation may emit in any version. */
+  effectsOf(operation: string): readonly string[] {
+    return this.#effects.get(operation) ?? [];
+  }
+
+  get all(): readonly ServedContract[] {
+    return [...this.#served.values()];
+  }
+
+  get hashes(): string[] {
+    return [...this.#served.keys()];
+  }
+
+  /** The first one where no other is meant. */
+  of(hash: string | undefined): ServedContract {
+    return (hash === undefined ? undefined : this.#served.get(hash)) ?? this.#first;
+  }
+
+  /** For a new core. */
+  get forCore(): { readonly application: RegulatedApplication; readonly otherVersions: RegulatedApplication[] } {
+    const others = this.all.filter((version) => version !== this.#first);
+    return { application: this.#first.regulated, otherVersions: others.map(({ regulated }) => regulated) };
+  }
+}

@@ -1,0 +1,61 @@
+/**
+ * One schema of zod as the contract keeps it: the rules, by which every server judges values, and a JSON Schema, which people,
+ * documents and comparisons read. Both are tried here, once, by the code that reads them later.
+ */
+import { z } from "zod";
+import type * as core from "zod/v4/core";
+import { openRules } from "../../rules/open-rules.ts";
+import type { ValueRules } from "../../rules/value-rules.ts";
+import { writeRules } from "../../rules/write-rules.ts";
+import { hasSecrets } from "../../users/secret.ts";
+import type { JsonSchema } from "../contract-json.ts";
+import { portablePattern } from "./portable-pattern.ts";
+import { withoutReferences } from "./schema-walk.ts";
+
+export interface CompiledSchema {
+  readonly json: JsonSchema;
+  readonly rules: ValueRules;
+}
+
+type Report = (field: string, message: string) => void;
+
+/** Undefined when something of it cannot be enforced; each problem is reported with the field inside the value. */
+export function compileSchema(schema: z.ZodType, field: string, report: Report): CompiledSchema | undefined {
+  try {
+    const { rules, problems } = writeRules(schema);
+    for (const { path, message } of problems) report(field, path === "" ? message : `${path}: ${message}`);
+    if (problems.length > 0) return undefined;
+    if (field !== "input" && hasSecrets(rules))
+      report(field, "secret() is for inputs only; to store the digest of a secret, use z.string()");
+    openRules(rules).read(null);
+    const json = z.toJSONSchema(schema, {
+      io: "input",
+      target: "draft-2020-12",
+      unrepresentable: "throw",
+      override: ({ zodSchema, jsonSchema }) => exchangePatterns(zodSchema, jsonSchema as Record<string, unknown>),
+    });
+    return { json: withoutReferences(JSON.parse(JSON.stringify(json)) as JsonSchema), rules };
+  } catch (error) {
+    report(field, error instanceof Error ? error.message : String(error));
+    return undefined;
+  }
+}
+
+/** zod writes the source of each regular expression, without its flags. */
+function exchangePatterns(schema: core.$ZodType, json: Record<string, unknown>): void {
+  const { pattern, checks = [] } = schema._zod.def as { pattern?: unknown; checks?: readonly core.$ZodCheck[] };
+  const own = checks.map((check) => (check._zod.def as { pattern?: unknown }).pattern);
+  for (const expression of [pattern, ...own]) {
+    if (!(expression instanceof RegExp)) continue;
+    const portable = portablePattern(expression);
+    if (portable === expression.source) continue;
+    exchange(json, expression.source, portable);
+    for (const part of Array.isArray(json.allOf) ? json.allOf : []) exchange(part, expression.source, portable);
+  }
+}
+
+function exchange(json: Record<string, unknown>, source: string, portable: string | undefined): void {
+  if (json.pattern !== source) return;
+  if (portable === undefined) delete json.pattern;
+  else json.pattern = portable;
+}
