@@ -1,0 +1,120 @@
+/** `redoubt people`: who may enter the console, for whoever has no browser at hand or cannot log in. */
+import { type Role, roles } from "@redoubt/shared";
+import { Argument, type Command, Option } from "commander";
+import { type Administration, administer } from "../../administration.ts";
+import { note, print, printJson, printTable } from "../../output.ts";
+import { registerConsoleAddress } from "./console-address.ts";
+import { type CommonOptions, duration, withCommonOptions } from "../shared-options.ts";
+import { registerSignOn } from "./sign-on.ts";
+
+type Person = Awaited<ReturnType<Administration["people"]["list"]["query"]>>[number];
+type PasswordLink = Awaited<ReturnType<Administration["people"]["link"]["mutate"]>>;
+interface LinkOptions extends CommonOptions {
+  readonly valid?: number;
+}
+
+export function registerPeople(program: Command): void {
+  const people = program.command("people").description("who may enter the console, their roles and sessions");
+  withCommonOptions(people.command("list").description("everybody, with role, second factor and sessions")).action(
+    async (options: CommonOptions) => {
+      const all = await administer(options.data, (administration) => administration.people.list.query());
+      if (options.json) return printJson(all);
+      printTable(["e-mail", "name", "role", "state", "second factor", "logged in"], all.map(rowOf));
+    },
+  );
+  registerLinks(people);
+  registerSignOn(people);
+  registerConsoleAddress(people);
+  registerAccess(people);
+}
+
+const rowOf = ({ email, name, role, state, linkUntil, hasSecondFactor, sessions }: Person): string[] => [
+  email,
+  name,
+  role,
+  state === "invited" && linkUntil !== null ? `invited until ${linkUntil}` : state,
+  hasSecondFactor ? "yes" : "no",
+  sessions.map(({ address, since }) => `${address ?? "somewhere"} since ${since}`).join("; ") || "–",
+];
+
+function registerLinks(people: Command): void {
+  const validOption = () =>
+    new Option("--valid <time>", "how long the link can be used, such as 2h or 7d (a day)").argParser(duration);
+  const validity = ({ valid }: LinkOptions) => (valid === undefined ? {} : { forMs: valid });
+  withCommonOptions(
+    people
+      .command("invite <email>")
+      .description("let somebody in; prints the link by which they choose their password")
+      .addOption(new Option("--role <role>", "what they may do").choices([...roles]).default("viewer"))
+      .option("--name <name>", "how they are called (what stands before the @)")
+      .addOption(validOption()),
+  ).action(async (email: string, options: LinkOptions & { role: Role; name?: string }) => {
+    const { role, name = email.split("@")[0] ?? email } = options;
+    const person = { email, role, name, ...validity(options) };
+    printLink(await administer(options.data, ({ people: orders }) => orders.invite.mutate(person)), options);
+  });
+  withCommonOptions(
+    people
+      .command("password <email>")
+      .description("prints a link by which somebody chooses a new password; the old one works until then")
+      .addOption(validOption()),
+  ).action(async (email: string, options: LinkOptions) => {
+    const order = { email, ...validity(options) };
+    printLink(await administer(options.data, ({ people: orders }) => orders.link.mutate(order)), options);
+  });
+}
+
+function printLink(made: PasswordLink, { json }: CommonOptions): void {
+  if (json) printJson(made);
+  else {
+    print(made.link);
+    note(`for ${made.email}, once, until ${made.until}; whoever has it becomes this person`);
+  }
+}
+
+function registerAccess(people: Command): void {
+  const order = (command: Command, work: (administration: Administration, email: string) => Promise<Person>): void => {
+    withCommonOptions(command).action(async (email: string, options: CommonOptions) => {
+      const person = await administer(options.data, (administration) => work(administration, email));
+      if (options.json) printJson(person);
+      else print(`${person.email} is ${person.state}, ${person.role}`);
+    });
+  };
+  withCommonOptions(
+    people
+      .command("role <email>")
+      .description("give somebody another role; they log in again")
+      .addArgument(new Argument("<role>").choices([...roles])),
+  ).action(async (email: string, role: Role, options: CommonOptions) => {
+    const person = await administer(options.data, ({ people: orders }) => orders.setRole.mutate({ email, role }));
+    if (options.json) printJson(person);
+    else print(`${person.email} is ${person.role}`);
+  });
+  withCommonOptions(
+    people
+      .command("disable <email>")
+      .description("end somebody's sessions and refuse new ones")
+      .option("--reason <text>", "why, for the audit log", "disabled from the command line"),
+  ).action(async (email: string, options: CommonOptions & { reason: string }) => {
+    const { reason } = options;
+    const person = await administer(options.data, ({ people: orders }) => orders.disable.mutate({ email, reason }));
+    if (options.json) printJson(person);
+    else print(`${person.email} is disabled`);
+  });
+  order(people.command("enable <email>").description("let somebody in again"), ({ people: orders }, email) =>
+    orders.enable.mutate({ email }),
+  );
+  order(
+    people
+      .command("reset-second-factor <email>")
+      .description("the password alone opens the console, until they set up another second factor"),
+    ({ people: orders }, email) => orders.removeSecondFactor.mutate({ email }),
+  );
+  withCommonOptions(people.command("log-out <email>").description("end all sessions of somebody")).action(
+    async (email: string, options: CommonOptions) => {
+      const answer = await administer(options.data, ({ people: orders }) => orders.endSessions.mutate({ email }));
+      if (options.json) printJson({ email, ...answer });
+      else print(`${answer.ended} sessions of ${email} ended`);
+    },
+  );
+}

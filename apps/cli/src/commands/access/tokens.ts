@@ -1,0 +1,63 @@
+/** `redoubt token`: tokens for the administration API. */
+import { type Command, Option } from "commander";
+import { administer } from "../../administration.ts";
+import { note, print, printJson, printTable } from "../../output.ts";
+import { type CommonOptions, duration, withCommonOptions } from "../shared-options.ts";
+
+const roles = ["viewer", "operator", "reviewer", "admin", "auditor"] as const;
+
+interface CreateOptions extends CommonOptions {
+  readonly role: (typeof roles)[number];
+  readonly expires?: number | "never";
+}
+
+export function registerTokens(program: Command): void {
+  const token = program.command("token").description("API tokens for scripts and monitoring");
+  withCommonOptions(
+    token
+      .command("create <name>")
+      .description("create a token; it is shown only once")
+      .addOption(new Option("--role <role>", "what the token may do").choices(roles).default("viewer"))
+      .addOption(
+        new Option("--expires <time>", "lifetime such as 12h or 30d, or never (default: 90d)").argParser((text) =>
+          text === "never" ? text : duration(text),
+        ),
+      ),
+  ).action(create);
+  withCommonOptions(token.command("list").description("all tokens, with expiry and last use")).action(list);
+  withCommonOptions(token.command("revoke <name>").description("reject the token from now on")).action(
+    async (name: string, { data, json }: CommonOptions) => {
+      const revoked = await administer(data, (administration) => administration.tokens.revoke.mutate({ name }));
+      if (json) printJson(revoked);
+      else print(`token ${name} is revoked`);
+    },
+  );
+}
+
+async function create(name: string, { data, json, role, expires }: CreateOptions): Promise<void> {
+  const lifetime = expires === undefined ? {} : { lifetimeSeconds: expires === "never" ? null : expires / 1_000 };
+  const created = await administer(data, (administration) =>
+    administration.tokens.create.mutate({ name, role, ...lifetime }),
+  );
+  if (json) return printJson(created);
+  print(created.token);
+  note(
+    `shown only once; role ${role}, ${created.expiresAt === null ? "never expires" : `expires ${created.expiresAt}`}`,
+  );
+}
+
+async function list({ data, json }: CommonOptions): Promise<void> {
+  const tokens = await administer(data, (administration) => administration.tokens.list.query());
+  if (json) return printJson(tokens);
+  printTable(
+    ["token", "role", "state", "expires", "last used", "created by"],
+    tokens.map(({ name, role, state, expiresAt, lastUsedAt, createdBy }) => [
+      name,
+      role,
+      state,
+      expiresAt ?? "never",
+      lastUsedAt ?? "never",
+      createdBy,
+    ]),
+  );
+}

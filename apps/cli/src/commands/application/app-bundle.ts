@@ -1,0 +1,35 @@
+/** Makes a bundle of an application's folder for the commands that need one, and says what is wrong with it. */
+import { spawn } from "node:child_process";
+import { resolve } from "node:path";
+import { CommandFailure } from "../../failure.ts";
+import { INSTALLATION_ROOT } from "../../installation-root.ts";
+
+export type Problem = { readonly where: string; readonly field: string; readonly message: string };
+export type Bundled =
+  | { readonly ok: true; readonly hash: string; readonly name: string; readonly version: number }
+  | { readonly ok: false; readonly problems: readonly Problem[] };
+
+const BUNDLER = resolve(INSTALLATION_ROOT, "apps", "cluster", "dist", "bundle-command.js");
+
+/**
+ * Bundles into a folder, in a process of its own: the developer's contract is evaluated on the way.
+ * @param version instead of the contract's own
+ */
+export function bundle(folder: string, out: string, version?: number): Promise<Bundled> {
+  return new Promise((done, failed) => {
+    const request = JSON.stringify({ folder: resolve(folder), out, version });
+    const child = spawn(process.execPath, [BUNDLER, request], { stdio: ["ignore", "pipe", "inherit"] });
+    let output = "";
+    child.stdout.setEncoding("utf8").on("data", (chunk: string) => {
+      output += chunk;
+    });
+    child.once("error", failed);
+    child.once("close", (code) => {
+      if (code === 0) done(JSON.parse(output) as Bundled);
+      else failed(new CommandFailure(`${folder} could not be bundled`));
+    });
+  });
+}
+
+export const lineOf = ({ where, field, message }: Problem): string =>
+  `${where}${field ? `, ${field}` : ""}: ${message}`;

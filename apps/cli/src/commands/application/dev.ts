@@ -1,0 +1,85 @@
+/**
+ * `redoubt dev`: a cluster for whoever is writing a service. It has a data folder of its own, and each change of the service's
+ * files serves as soon as it is in order; what is wrong is said, and the version before goes on.
+ */
+import { existsSync } from "node:fs";
+import { join, relative, resolve } from "node:path";
+import type { Command } from "commander";
+import { administer } from "../../administration.ts";
+import { ApplicationLog } from "../../application-log.ts";
+import { note } from "../../output.ts";
+import { watchSources } from "../../watch-sources.ts";
+import { bundle, lineOf, type Problem } from "./app-bundle.ts";
+import { TRIAL_REQUESTS } from "./app-versions.ts";
+import { wholeNumber } from "../shared-options.ts";
+import { up } from "../cluster/up.ts";
+
+const DATA = ".redoubt-dev";
+const LOG_POLL_MS = 200;
+
+export function registerDev(program: Command): void {
+  program
+    .command("dev")
+    .argument("[folder]", "folder with contract.ts, execution.ts and acceptance.ts", ".")
+    .description("run an application while it is written: each change serves at once")
+    .option("--port-base <n>", "first of a block of 100 ports (first start: 7400)", wholeNumber(0))
+    .option("--data <dir>", `data folder, kept from run to run (default: ${DATA} in the application's folder)`)
+    .action((folder: string, options: { readonly portBase?: number; readonly data?: string }) => {
+      const data = options.data ?? join(relative("", folder), DATA);
+      // The record of an earlier run names the application as it was then.
+      const isFirst = !existsSync(join(data, "cluster.json"));
+      const first = isFirst ? { app: folder } : {};
+      const port = options.portBase === undefined ? {} : { portBase: options.portBase };
+      return up({ ...first, ...port, data }, (interrupted) => {
+        printApplicationLog(data, interrupted);
+        void serveChanges(resolve(folder), data, !isFirst, interrupted);
+      });
+    });
+}
+
+/** Takes each change in, one after the other, until it is interrupted. */
+async function serveChanges(folder: string, data: string, isChanged: boolean, interrupted: AbortSignal): Promise<void> {
+  let last = Promise.resolve();
+  const serve = (): void => {
+    last = last
+      .then(() => serveNow(folder, data))
+      .then(note, (error: Error) => {
+        if (!interrupted.aborted) note(error.message);
+      });
+  };
+  const onError = (error: Error): void => note(`changes in ${folder} may go unnoticed: ${error.message}`);
+  await watchSources({ folder, data, onChange: serve, onError, signal: interrupted });
+  if (isChanged) serve();
+  note(`each change in ${folder} serves at once`);
+}
+
+function printApplicationLog(data: string, interrupted: AbortSignal): void {
+  const log = new ApplicationLog(join(data, "logs"));
+  const timer = setInterval(() => {
+    try {
+      for (const text of log.read()) note(text);
+    } catch (error) {
+      clearInterval(timer);
+      note(`the application's output is no longer shown: ${error instanceof Error ? error.message : error}`);
+    }
+  }, LOG_POLL_MS);
+  interrupted.addEventListener("abort", () => clearInterval(timer));
+}
+
+/** Returns what to tell. */
+async function serveNow(folder: string, data: string): Promise<string> {
+  return administer(data, async ({ applications }) => {
+    const { versions } = await applications.status.query();
+    // Every version that serves has a higher number than the one before; the contract's own is for releases.
+    const version = Math.max(...versions.map((each) => each.version)) + 1;
+    const made = await bundle(folder, join(resolve(data), "applications"), version);
+    if (!made.ok) return refused(made.problems);
+    const { problems } = await applications.check.query({ hash: made.hash });
+    if (problems.length > 0) return `${refused(problems)}\nto begin with other data, stop and remove ${data}`;
+    await applications.deploy.mutate({ hash: made.hash, trialRequests: TRIAL_REQUESTS, reason: "redoubt dev" });
+    return `the change serves (${version})`;
+  });
+}
+
+const refused = (problems: readonly Problem[]): string =>
+  `not taken in, the version before goes on:\n${problems.map((problem) => `  ${lineOf(problem)}`).join("\n")}`;

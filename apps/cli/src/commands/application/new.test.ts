@@ -1,0 +1,59 @@
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, test } from "vitest";
+import { makeService } from "./new.ts";
+
+let folder = "";
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), "redoubt-new-"));
+});
+afterEach(() => rmSync(folder, { recursive: true }));
+
+const root = new URL("../../../../../", import.meta.url);
+const read = (path: string | URL): string => readFileSync(path, "utf8");
+
+test("a new service has the name of its folder and imports the installed package", () => {
+  const files = makeService(join(folder, "my-service"));
+  const texts = files.map((file) => read(join(folder, "my-service", file)));
+  expect(texts[files.indexOf("contract.ts")]).toContain('name: "my-service"');
+  expect(texts[files.indexOf("service.test.ts")]).toContain('from "redoubt/test"');
+  expect(texts.filter((text) => /@redoubt|starter/.test(text))).toEqual([]);
+});
+
+test("its tools are those that this version was tried with", () => {
+  makeService(join(folder, "shop"));
+  const made = JSON.parse(read(join(folder, "shop", "package.json")));
+  const own = JSON.parse(read(new URL("package.json", root)));
+  const { redoubt, ...others } = { ...made.dependencies, ...made.devDependencies };
+  expect({ ...own.dependencies, ...own.devDependencies }).toMatchObject(others);
+  expect(redoubt).toMatch(/^file:\.\./);
+});
+
+test("a folder in which the package was installed keeps what npm wrote there", () => {
+  const target = join(folder, "shop");
+  mkdirSync(join(target, "node_modules"), { recursive: true });
+  const present = {
+    type: "commonjs",
+    author: "ada",
+    scripts: { test: "exit 1", lint: "x" },
+    dependencies: { pg: "8" },
+  };
+  writeFileSync(join(target, "package.json"), JSON.stringify(present));
+  makeService(target);
+  expect(JSON.parse(read(join(target, "package.json")))).toMatchObject({
+    name: "shop",
+    type: "module",
+    author: "ada",
+    scripts: { test: "vitest run", lint: "x" },
+    dependencies: { pg: "8", redoubt: expect.stringMatching(/^file:/) },
+  });
+});
+
+test.each([
+  ["My Service", "folder is My Service: small letters"],
+  ["taken", "holds files already, such as .gitignore"],
+])("a service cannot be made in %j", (name, message) => {
+  makeService(join(folder, "taken"));
+  expect(() => makeService(join(folder, name))).toThrow(message);
+});

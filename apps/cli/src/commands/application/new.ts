@@ -1,0 +1,91 @@
+/** `redoubt new`: a small service to start from, with contract, execution, acceptance test and tests. */
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { basename, dirname, join, relative, resolve } from "node:path";
+import { shellWord } from "@redoubt/shared";
+import type { Command } from "commander";
+import { CommandFailure } from "../../failure.ts";
+import { INSTALLATION_ROOT } from "../../installation-root.ts";
+import { print, printJson } from "../../output.ts";
+
+const starter = join(INSTALLATION_ROOT, "apps", "cli", "starter");
+
+/** As a contract takes it, where it is a part of names. */
+const NAME = /^[a-z][a-z0-9-]{0,63}$/;
+
+interface Manifest {
+  readonly scripts?: Readonly<Record<string, string>>;
+  readonly dependencies?: Readonly<Record<string, string>>;
+  readonly devDependencies?: Readonly<Record<string, string>>;
+}
+
+export function registerNew(program: Command): void {
+  program
+    .command("new")
+    .argument("<folder>", "where it is made, . for here; its last part becomes the service's name")
+    .description("make a small service to start from, with tests")
+    .option("--json", "one line of JSON on standard output", false)
+    .action((folder: string, { json }: { readonly json: boolean }) => {
+      const files = makeService(folder);
+      if (json) return printJson({ folder: resolve(folder), files });
+      const enter = resolve(folder) === resolve() ? "" : `\n  cd ${shellWord(folder)}`;
+      print(`${folder} holds ${files.join(", ")}
+${enter}
+  npm install
+  npm test             tries it without a cluster
+  npm run dev          runs it here, and again whenever a file changes
+  npm start            runs it for real`);
+    });
+}
+
+/** What `npm install` of this package leaves in an empty folder. */
+const LEFT_BY_INSTALLATION = /^(node_modules|package(-lock)?\.json|\.git|.*\.tgz)$/;
+
+/** Returns the names of the files it has written. */
+export function makeService(folder: string): string[] {
+  const target = resolve(folder);
+  const name = basename(target);
+  if (!NAME.test(name))
+    throw new CommandFailure(`folder is ${name}: small letters, digits and dashes expected, such as my-service`, 2);
+  const foreign = existsSync(target) ? readdirSync(target).find((file) => !LEFT_BY_INSTALLATION.test(file)) : undefined;
+  if (foreign !== undefined)
+    throw new CommandFailure(`${folder} holds files already, such as ${foreign}: name a new folder`);
+  mkdirSync(target, { recursive: true });
+  const files: Record<string, string> = { ".gitignore": "node_modules/\n.redoubt*/\n" };
+  for (const file of readdirSync(starter)) {
+    const text = readFileSync(join(starter, file), "utf8");
+    if (file === "manifest.json") files["package.json"] = manifest(text, name, target);
+    else files[file] = source(text, name);
+  }
+  for (const [file, text] of Object.entries(files)) writeFileSync(join(target, file), text);
+  return Object.keys(files);
+}
+
+/** In this repository the starter is a part of a package and imports its neighbours by their names here. */
+const source = (text: string, name: string): string =>
+  text
+    .replaceAll("@redoubt/application/test", "redoubt/test")
+    .replaceAll("@redoubt/", "redoubt/")
+    .replaceAll("starter", name);
+
+/** What the folder's own manifest says besides is kept. */
+function manifest(text: string, name: string, target: string): string {
+  const made = JSON.parse(text) as Manifest;
+  const file = join(target, "package.json");
+  const kept = existsSync(file) ? (JSON.parse(readFileSync(file, "utf8")) as Manifest) : {};
+  const dependencies = { ...kept.dependencies, ...made.dependencies, redoubt: installedFrom(target) };
+  const devDependencies = { ...kept.devDependencies, ...made.devDependencies };
+  const scripts = { ...kept.scripts, ...made.scripts };
+  return `${JSON.stringify({ ...kept, ...made, name, scripts, dependencies, devDependencies }, null, 2)}\n`;
+}
+
+/** Where this installation came from, so that the service gets the same: what npm was told in the folder that holds it. */
+function installedFrom(target: string): string {
+  const home = existsSync(join(INSTALLATION_ROOT, "package.json")) ? INSTALLATION_ROOT : dirname(INSTALLATION_ROOT);
+  const holder = dirname(dirname(home));
+  const file = join(holder, "package.json");
+  if (basename(dirname(home)) !== "node_modules" || !existsSync(file)) return `file:${relative(target, home)}`;
+  const { dependencies, devDependencies } = JSON.parse(readFileSync(file, "utf8")) as Manifest;
+  const told = dependencies?.redoubt ?? devDependencies?.redoubt ?? `file:${home}`;
+  const path = /^file:(?!\/)(.*)$/.exec(told)?.[1];
+  return path === undefined ? told : `file:${relative(target, resolve(holder, path))}`;
+}

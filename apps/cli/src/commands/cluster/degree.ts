@@ -1,0 +1,147 @@
+/** `redoubt degree`: replication degrees, always through a plan. */
+import type { ServerComponent } from "@redoubt/shared";
+import type { Command } from "commander";
+import { type Administration, administer } from "../../administration.ts";
+import { applyPlan } from "../../apply-plan.ts";
+import { CommandFailure } from "../../failure.ts";
+import { note, print, printJson, printTable } from "../../output.ts";
+import { componentArgument } from "./component-argument.ts";
+import { registerFailures } from "./degree-failures.ts";
+import { type CommonOptions, wholeNumber, withCommonOptions } from "../shared-options.ts";
+
+/** A manager that is not heard from for so long is not waited for. */
+const SILENCE_LIMIT_MS = 60_000;
+const POLL_MS = 300;
+
+interface TargetOptions extends CommonOptions {
+  readonly faults?: number;
+  readonly count?: number;
+}
+
+const withTarget = (command: Command): Command =>
+  withCommonOptions(
+    command
+      .option("--faults <n>", "faults to tolerate", wholeNumber(0))
+      .option("--count <n>", "number of servers; 3, 5, 7 … for replicas and masters", wholeNumber(0)),
+  );
+
+export function registerDegree(program: Command): void {
+  const degree = program.command("degree").description("replication degrees");
+  withCommonOptions(degree.command("get").description("wanted, live and tolerated faults of every component")).action(
+    async (options: CommonOptions) => {
+      const degrees = await administer(options.data, (administration) => administration.degrees.list.query());
+      if (options.json) return printJson(degrees);
+      printTable(
+        ["component", "wanted", "live", "quorum", "faults tolerated now", "by design", "recommended", "decided by"],
+        degrees.map((entry) => [
+          entry.component,
+          entry.wanted,
+          entry.live,
+          entry.quorum,
+          entry.faultsToleratedNow,
+          entry.faultsToleratedByDesign,
+          entry.recommended?.faults ?? "",
+          entry.decidedBy.name,
+        ]),
+      );
+      for (const { component: name, recommended, faultsToleratedByDesign } of degrees)
+        if (recommended && recommended.faults > faultsToleratedByDesign) note(`${name}: ${recommended.sentence}`);
+    },
+  );
+  registerFailures(degree);
+  withTarget(
+    degree.command("plan").addArgument(componentArgument()).description("what a change would do; changes nothing"),
+  ).action(async (name: ServerComponent, options: TargetOptions) => {
+    const target = targetOf(options);
+    const plan = await administer(options.data, (administration) => planFor(administration, name, target));
+    if (options.json) return printJson(plan);
+    printPlan(plan);
+  });
+  withTarget(
+    degree
+      .command("apply")
+      .addArgument(componentArgument())
+      .description("plan and apply; returns when the live number is the wanted one"),
+  ).action(async (name: ServerComponent, options: TargetOptions) => {
+    const target = targetOf(options);
+    const result = await administer(options.data, async (administration) => {
+      const plan = await planFor(administration, name, target);
+      const [blocker] = plan.blockers;
+      if (blocker) throw new CommandFailure(`${blocker.sentence} ${blocker.remedy}`);
+      if (!options.json) printPlan(plan);
+      const change = await applyPlan(administration.degrees, plan);
+      return awaitChange(administration, change);
+    });
+    if (options.json) printJson(result);
+    else print(`${name}: ${result.live} of ${result.wanted} live`);
+  });
+  for (const action of ["stop", "rollback"] as const) {
+    withCommonOptions(
+      degree
+        .command(`${action} <changeId>`)
+        .description(action === "stop" ? "stop a change at a consistent point" : "plan the way back from a change"),
+    ).action(async (changeId: string, options: CommonOptions) => {
+      if (action === "stop") {
+        const change = await administer(options.data, ({ degrees }) => degrees.stop.mutate({ changeId }));
+        if (options.json) printJson(change);
+        else print(`${change.component}: ${change.state}, ${change.live} of ${change.wanted} live; ${change.detail}`);
+      } else {
+        const plan = await administer(options.data, ({ degrees }) => degrees.rollback.mutate({ changeId }));
+        if (options.json) printJson(plan);
+        else printPlan(plan);
+      }
+    });
+  }
+}
+
+type Plan = Awaited<ReturnType<Administration["degrees"]["plan"]["mutate"]>>;
+
+interface Target {
+  readonly unit: "count" | "faults";
+  readonly target: number;
+}
+
+function targetOf({ faults, count }: TargetOptions): Target {
+  if ((faults === undefined) === (count === undefined))
+    throw new CommandFailure("exactly one of --faults N and --count N expected", 2);
+  return faults === undefined ? { unit: "count", target: count ?? 0 } : { unit: "faults", target: faults };
+}
+
+const planFor = (administration: Administration, component: ServerComponent, target: Target): Promise<Plan> =>
+  administration.degrees.plan.mutate({ component, ...target });
+
+function printPlan(plan: Plan): void {
+  print(
+    `${plan.component}: ${plan.from.wanted} → ${plan.to.wanted} servers, faults tolerated ${plan.from.faultsToleratedByDesign} → ${plan.to.faultsToleratedByDesign}`,
+  );
+  for (const step of plan.steps) print(`  ${step.action} ${step.server} on ${step.node}: ${step.why}`);
+  for (const { sentence, remedy } of plan.blockers) note(`cannot be applied: ${sentence} ${remedy}`);
+  for (const warning of plan.warnings) note(`warning: ${warning}`);
+  print(`availability: ${plan.availability.sentence}\ndurability: ${plan.durability.sentence}`);
+}
+
+/** Returns when the change is carried out: as many live, and count, as shall. A manager that is being replaced is waited for. */
+async function awaitChange(
+  administration: Administration,
+  { changeId, component, wanted }: { readonly changeId: string; readonly component: string; readonly wanted: number },
+): Promise<{ component: string; wanted: number; live: number }> {
+  let told = "";
+  let heardAt = Date.now();
+  for (;;) {
+    const degrees = await administration.degrees.list.query().catch((error: unknown) => {
+      if (Date.now() - heardAt > SILENCE_LIMIT_MS) throw error;
+    });
+    if (degrees) {
+      heardAt = Date.now();
+      const change = degrees.find((degree) => degree.component === component)?.change;
+      if (change?.changeId !== changeId)
+        throw new CommandFailure(`${component}: another change came after this one; see redoubt degree get`);
+      const { state, live, detail } = change;
+      if (state === "done") return { component, wanted, live };
+      if (state !== "running") throw new CommandFailure(`${component}: ${state}, ${live} of ${wanted} live; ${detail}`);
+      if (detail !== told) note(`${component}: ${detail}`);
+      told = detail;
+    }
+    await new Promise((resume) => setTimeout(resume, POLL_MS));
+  }
+}

@@ -1,0 +1,45 @@
+/** `redoubt heartbeat`: regular requests to an outside monitor, which raises the alarm when they stop. */
+import type { Command } from "commander";
+import { type Administration, administer } from "../../administration.ts";
+import { CommandFailure } from "../../failure.ts";
+import { print, printJson } from "../../output.ts";
+import { type CommonOptions, duration, withCommonOptions } from "../shared-options.ts";
+
+type Status = Awaited<ReturnType<Administration["monitoring"]["heartbeat"]["query"]>>;
+
+function show(status: Status, { json }: CommonOptions): void {
+  if (json) printJson(status);
+  else if (status === null) print("no heartbeat is configured; set one with: redoubt heartbeat set URL");
+  else {
+    print(`heartbeat to ${status.address} every ${status.intervalSeconds} s`);
+    print(`last accepted: ${status.lastSentAt ?? "never"}`);
+    if (status.problem !== null) print(`problem: ${status.problem}`);
+  }
+}
+
+export function registerHeartbeat(program: Command): void {
+  const heartbeat = program
+    .command("heartbeat")
+    .description("request an outside URL regularly, so that a dead cluster is noticed");
+  withCommonOptions(heartbeat.command("show").description("where it goes, and whether it is accepted")).action(
+    async (options: CommonOptions) =>
+      show(await administer(options.data, ({ monitoring }) => monitoring.heartbeat.query()), options),
+  );
+  withCommonOptions(
+    heartbeat
+      .command("set <url>")
+      .description("save the URL and send the first heartbeat; exit 1 if that fails")
+      .option("--every <time>", "interval, from 5s to 1h (default: 1m)", duration),
+  ).action(async (address: string, options: CommonOptions & { readonly every?: number }) => {
+    const interval = options.every === undefined ? {} : { intervalSeconds: options.every / 1_000 };
+    const status = await administer(options.data, ({ monitoring }) =>
+      monitoring.setHeartbeat.mutate({ address, ...interval }),
+    );
+    show(status, options);
+    if (status?.problem) throw new CommandFailure("the URL is saved, but the first heartbeat was not delivered");
+  });
+  withCommonOptions(heartbeat.command("off").description("stop sending heartbeats")).action(
+    async (options: CommonOptions) =>
+      show(await administer(options.data, ({ monitoring }) => monitoring.setHeartbeat.mutate(null)), options),
+  );
+}

@@ -1,0 +1,105 @@
+/** `redoubt rejuvenate`: clean processes for servers, one after the other. Returns when all have theirs. */
+import type { Command } from "commander";
+import { type Administration, administer } from "../../administration.ts";
+import { CommandFailure } from "../../failure.ts";
+import { note, print, printJson, printTable } from "../../output.ts";
+import { type CommonOptions, withCommonOptions } from "../shared-options.ts";
+
+/** Without a further server that is done, and without others that copy to stand in: something keeps the next one from being spared. */
+const SILENCE_LIMIT_MS = 5 * 60_000;
+const POLL_MS = 500;
+const ROUND_LIMIT_MS = 60_000;
+
+interface RejuvenateOptions extends CommonOptions {
+  readonly reason: string;
+  readonly list: boolean;
+}
+
+export function registerRejuvenate(program: Command): void {
+  withCommonOptions(
+    program
+      .command("rejuvenate")
+      .description(
+        "replace the processes of servers and node agents by clean ones, one after the other; all without a name",
+      )
+      .argument("[servers...]", "such as state-replica-2 or node-1")
+      .option(
+        "--list",
+        "show since when each process has run, what comes next and what it waits for, and change nothing",
+        false,
+      )
+      .option("--reason <text>", "for the audit log", "rejuvenation"),
+  ).action(rejuvenate);
+}
+
+async function rejuvenate(servers: string[], { data, json, reason, list }: RejuvenateOptions): Promise<void> {
+  if (list) return showAges({ data, json });
+  const startedAt = performance.now();
+  const { renewed, round } = await administer(data, async (administration) => {
+    const before = await startTimes(administration);
+    const asked = await administration.servers.renew.mutate({ servers, reason });
+    await awaitAll(administration, asked, before);
+    return { renewed: asked, round: await endOfRound(administration) };
+  });
+  const seconds = Math.round((performance.now() - startedAt) / 1000);
+  if (json) return printJson({ renewed, seconds, round });
+  print(`${renewed.length} servers and agents have new processes, after ${seconds} s`);
+  for (const { component, least, byDesign } of round?.components ?? [])
+    print(`${component}: at least ${least} faults tolerated all the time, by design ${byDesign}`);
+}
+
+/** Those that stood in go last. */
+async function endOfRound(administration: Administration) {
+  for (const limit = performance.now() + ROUND_LIMIT_MS; ; ) {
+    const round = await administration.servers.round.query().catch(() => null);
+    if (round?.endedAt || performance.now() > limit) return round;
+    await new Promise((resume) => setTimeout(resume, POLL_MS));
+  }
+}
+
+async function showAges({ data, json }: CommonOptions): Promise<void> {
+  const ages = await administer(data, (administration) => administration.servers.ages.query());
+  if (json) return printJson(ages);
+  printTable(
+    ["server", "state", "process since", "next", "now"],
+    ages.map(({ name, state, startedAt, dueAt, renewal }) => [
+      ...[name, state, startedAt ?? "–"],
+      ...[dueAt ?? "when asked for", renewal ?? "–"],
+    ]),
+  );
+}
+
+type Times = ReadonlyMap<string, string | null>;
+
+async function startTimes(administration: Administration): Promise<Times> {
+  const servers = await administration.servers.ages.query();
+  return new Map(servers.map(({ name, state, startedAt }) => [name, state === "up" ? startedAt : null]));
+}
+
+/** The manager is replaced, too: it does not answer for a while. */
+async function awaitAll(administration: Administration, asked: readonly string[], before: Times): Promise<void> {
+  const waiting = new Set(asked);
+  let heardAt = performance.now();
+  while (waiting.size > 0) {
+    const now = await startTimes(administration).catch(() => undefined);
+    for (const server of waiting) {
+      const startedAt = now?.get(server);
+      if (!startedAt || startedAt === before.get(server)) continue;
+      waiting.delete(server);
+      heardAt = performance.now();
+      note(`${server} has a new process; ${waiting.size} to go`);
+    }
+    if (performance.now() - heardAt > SILENCE_LIMIT_MS && (await isChanging(administration)))
+      heardAt = performance.now();
+    if (performance.now() - heardAt > SILENCE_LIMIT_MS)
+      throw new CommandFailure(
+        `${[...waiting].join(", ")}: no new process yet; redoubt rejuvenate --list says what is waited for`,
+      );
+    await new Promise((resume) => setTimeout(resume, POLL_MS));
+  }
+}
+
+async function isChanging(administration: Administration): Promise<boolean> {
+  const degrees = await administration.degrees.list.query().catch(() => []);
+  return degrees.some(({ change }) => change?.state === "running");
+}

@@ -1,0 +1,302 @@
+/** `redoubt up` and `redoubt down`: the cluster as processes of this machine. */
+import { spawn } from "node:child_process";
+import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { shellWord } from "@redoubt/shared";
+import { type Command, InvalidArgumentError, Option } from "commander";
+import { isStoppedElsewhere } from "../../data-folder.ts";
+import { defaultClientKey } from "../../default-client.ts";
+import { environmentWith } from "../../env.ts";
+import { CommandFailure } from "../../failure.ts";
+import { INSTALLATION_ROOT } from "../../installation-root.ts";
+import { note, print, printJson, stayWithoutReader } from "../../output.ts";
+import { type CommonOptions, wholeNumber, withCommonOptions, withDatabases } from "../shared-options.ts";
+
+/** What is absent was not given: the data folder's record holds then, or the default at a first start. */
+interface UpOptions extends CommonOptions {
+  readonly app?: string;
+  readonly profile?: string;
+  readonly strictPaper?: boolean;
+  readonly portBase?: number;
+  readonly nodes?: number;
+  readonly degree: Record<string, number>;
+  readonly setting: Record<string, string>;
+  readonly detach: boolean;
+  /** False with `--no-drills`; commander says true when it is absent. */
+  readonly drills: boolean;
+  readonly production?: boolean;
+  readonly debug: boolean;
+  readonly clientAddress?: string;
+  readonly tlsCert?: string;
+  readonly tlsKey?: string;
+  readonly trustProxy: readonly string[];
+  readonly publicUrl?: string;
+  readonly userIssuer?: readonly string[];
+  readonly database: Record<string, string>;
+}
+
+interface Launched {
+  readonly data: string;
+  /** With an earlier version, whose place this one has taken: clients were and are served. */
+  readonly wasRunning: boolean;
+  readonly clientUrl: string;
+  /** Null without `--public-url` or a certificate. */
+  readonly publicUrl: string | null;
+  readonly consoleUrl: string;
+  readonly administrator: { readonly email: string; readonly password: string } | null;
+  /** Something to try; null when the launcher could think of nothing that the application takes. */
+  readonly example: { readonly operation: string; readonly input: unknown; readonly isChange: boolean } | null;
+}
+
+function degree(text: string, previous: Record<string, number>): Record<string, number> {
+  const match = /^([a-z-]+)=(\d+)$/.exec(text);
+  if (!match) throw new InvalidArgumentError("component=N expected, such as execution-server=5");
+  return { ...previous, [match[1] as string]: Number(match[2]) };
+}
+
+function setting(text: string, previous: Record<string, string>): Record<string, string> {
+  const match = /^([A-Za-z]+)=(\d+)$/.exec(text);
+  if (!match) throw new InvalidArgumentError("name=N expected, such as scrubPeriodMs=5000");
+  return { ...previous, [match[1] as string]: match[2] as string };
+}
+
+const several = (value: string, previous: readonly string[]): string[] => [...previous, value];
+
+/** `none` takes back what an earlier start has said. */
+const fileOrNone = (file: string | undefined): string | undefined =>
+  file === undefined || file === "none" ? file : resolve(file);
+
+export function registerUp(program: Command): void {
+  withCommonOptions(
+    withDatabases(program.command("up"))
+      .description("start a cluster with its console and the protected application")
+      .option("--app <folder>", "application to protect (first start: the bank in examples/)")
+      .addOption(new Option("--profile <name>", "first start: optimized").choices(["optimized", "basic"]))
+      .option("--strict-paper", "blame and block at once, as the paper does, without a shadow run first")
+      .option("--port-base <n>", "first of a block of 100 ports (first start: 7400)", wholeNumber(0))
+      .option("--nodes <n>", "number of nodes, loopback addresses (first start: 5)", wholeNumber(1))
+      .option("--degree <component=n>", "number of servers of a component at the first start (repeatable)", degree, {})
+      .option(
+        "--setting <name=n>",
+        "setting of replicas, masters or testers at the first start (repeatable; metadataRetentionMs at any)",
+        setting,
+        {},
+      )
+      .option(
+        "--client-address <address>",
+        "where clients reach the service, 0.0.0.0: everywhere (first start: 127.0.0.1)",
+      )
+      .option("--tls-cert <file>", "certificate with its chain (PEM) shown to clients; read again when it changes")
+      .option("--tls-key <file>", "its private key (PEM)")
+      .option(
+        "--trust-proxy <network>",
+        "believe proxies from there about clients' addresses (repeatable)",
+        several,
+        [],
+      )
+      .option("--public-url <url>", "the URL by which clients know the service, for links in its replies")
+      .option(
+        "--user-issuer <issuer=audience>",
+        "accept end users' tokens from this OpenID Connect issuer (repeatable; none: no issuer)",
+        several,
+        [],
+      )
+      .option("--no-drills", "refuse drills in this cluster")
+      .option("--production", "with --app: its first version is not on trial, and clients are not told of its faults")
+      .option("--detach", "return when everything is ready; the cluster goes on", false)
+      .option("--debug", "log every detail", false)
+      .addHelpText(
+        "after",
+        "\nWhat a cluster is, is said at its first start and recorded in its data folder: later only --data is needed.",
+      ),
+  ).action((options: UpOptions) => up(options));
+  withCommonOptions(program.command("down").description("stop the cluster of a data folder; its data stays")).action(
+    async (options: CommonOptions) => {
+      const { ended } = (await launch({ command: "down", data: options.data })) as { ended: number };
+      if (options.json) printJson({ ended });
+      else print(ended === 0 ? nothingToStop(options.data) : "the cluster is stopped");
+    },
+  );
+}
+
+/** Whoever mistyped the folder must not believe that their cluster is stopped. */
+const nothingToStop = (data: string): string =>
+  existsSync(join(resolve(data), "cluster.json"))
+    ? "nothing was running"
+    : `nothing was running: no cluster has run on ${resolve(data)}`;
+
+const defaultApplication = (): string => join(INSTALLATION_ROOT, "examples", "bank");
+
+const UNSAID = {
+  degree: {},
+  setting: {},
+  trustProxy: [],
+  database: {},
+  detach: false,
+  drills: true,
+  debug: false,
+  json: false,
+};
+
+/**
+ * Starts a cluster, and unless it is detached stays until it is interrupted.
+ * @param whileServing called once it serves
+ */
+export async function up(
+  given: Partial<UpOptions> & Pick<UpOptions, "data">,
+  whileServing?: (interrupted: AbortSignal) => void,
+): Promise<void> {
+  const options: UpOptions = { ...UNSAID, ...given };
+  stayWithoutReader();
+  const interrupted = whenInterrupted();
+  const launched = (await launch(
+    {
+      command: "up",
+      data: options.data,
+      debug: options.debug,
+      options: {
+        application: options.app === undefined ? undefined : resolve(options.app),
+        defaultApplication: defaultApplication(),
+        profile: options.profile,
+        strictPaper: options.strictPaper,
+        drills: options.drills ? undefined : false,
+        production: options.production,
+        portBase: options.portBase,
+        nodes: options.nodes,
+        degrees: options.degree,
+        settings: options.setting,
+        door: {
+          userIssuer: options.userIssuer,
+          clientAddress: options.clientAddress,
+          tlsCert: fileOrNone(options.tlsCert),
+          tlsKey: fileOrNone(options.tlsKey),
+          trustProxy: options.trustProxy,
+          publicUrl: options.publicUrl,
+        },
+      },
+    },
+    interrupted,
+    options.database,
+  )) as Launched;
+  try {
+    interrupted.throwIfAborted();
+    await present(launched, options);
+    interrupted.throwIfAborted();
+  } catch (error) {
+    if (launched.wasRunning) throw error;
+    // Whoever was not told how to use it does not know that it runs.
+    note("stopping what was started");
+    await launch({ command: "down", data: options.data });
+    throw error;
+  }
+  whileServing?.(interrupted);
+  if (!options.detach) await untilInterrupted(options, interrupted);
+}
+
+/** Tells the person how to use what has been started. */
+async function present(launched: Launched, options: UpOptions): Promise<void> {
+  const key = await defaultClientKey(options.data);
+  const summary = {
+    client: { url: launched.clientUrl, key, ...(launched.publicUrl && { publicUrl: launched.publicUrl }) },
+    console: {
+      url: launched.consoleUrl,
+      email: launched.administrator?.email ?? consoleEmail(options.data),
+      password: launched.administrator?.password ?? null,
+    },
+    data: launched.data,
+  };
+  if (options.json) printJson(summary);
+  else describe(summary, launched.example);
+  rememberShown(options.data, summary.console.email);
+}
+
+/** Aborted by what ends a command in front: Ctrl-C, SIGTERM, a terminal that is closed. */
+export function whenInterrupted(): AbortSignal {
+  const interrupted = new AbortController();
+  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const)
+    process.on(signal, () => interrupted.abort(new CommandFailure(`interrupted by ${signal}`)));
+  return interrupted.signal;
+}
+
+/**
+ * The cluster's own launcher does the work; its progress is on stderr, its answer one line on stdout. It stops what it has
+ * started when it is interrupted, or when this process ends, which closes its standard input.
+ */
+export function launch(
+  request: object,
+  interrupted?: AbortSignal,
+  databases: Readonly<Record<string, string>> = {},
+): Promise<unknown> {
+  const entry = join(INSTALLATION_ROOT, "apps", "cluster", "dist", "launch.js");
+  return new Promise((done, failed) => {
+    const isAttached = interrupted !== undefined;
+    const child = spawn(process.execPath, [entry, JSON.stringify({ ...request, isAttached })], {
+      stdio: [isAttached ? "pipe" : "ignore", "pipe", "inherit"],
+      env: environmentWith(databases),
+    });
+    const interrupt = (): void => void child.kill("SIGTERM");
+    interrupted?.addEventListener("abort", interrupt);
+    let output = "";
+    child.stdout?.setEncoding("utf8").on("data", (chunk: string) => {
+      output += chunk;
+    });
+    child.once("error", failed);
+    child.once("close", (code) => {
+      interrupted?.removeEventListener("abort", interrupt);
+      if (code === 0) done(JSON.parse(output));
+      else failed(new CommandFailure("", code === 2 ? 2 : 1));
+    });
+  });
+}
+
+const shownFile = (data: string): string => join(resolve(data), "secrets", "console-admin-shown");
+
+const consoleEmail = (data: string): string =>
+  existsSync(shownFile(data)) ? readFileSync(shownFile(data), "utf8").trim() : "admin@redoubt.local";
+
+/** The first administrator's password is shown once and then nowhere kept in clear. */
+function rememberShown(data: string, email: string): void {
+  writeFileSync(shownFile(data), `${email}\n`, { mode: 0o600 });
+  rmSync(join(resolve(data), "secrets", "console-first-admin.json"), { force: true });
+}
+
+function describe(
+  summary: {
+    client: { url: string; key: string; publicUrl?: string };
+    console: { url: string; email: string; password: string | null };
+    data: string;
+  },
+  example: Launched["example"],
+): void {
+  const { client, console: page } = summary;
+  print(`
+  Console   ${page.url}
+            ${page.email}${page.password === null ? "" : `  password ${page.password}  (shown this once)`}
+  Clients   ${client.url}
+            ${client.publicUrl ? `${client.publicUrl} for others\n            ` : ""}key ${client.key}
+  Data      ${summary.data}
+
+  Try:  ${exampleCommand(client, example)}
+  Stop: redoubt down --data ${shellWord(summary.data)}
+`);
+}
+
+/** For a shell: what an application's names and texts may hold stays text. */
+function exampleCommand({ url, key }: { url: string; key: string }, example: Launched["example"]): string {
+  if (example === null) return `curl -s ${url}/v1/openapi.json`;
+  const input = JSON.stringify(example.input).replaceAll("'", "'\\''");
+  const idempotency = example.isChange ? " -H 'idempotency-key: first-try'" : "";
+  return `curl -s ${url}/v1/operations/${encodeURIComponent(example.operation)} -H 'authorization: Bearer ${key}' \\
+             -H 'content-type: application/json'${idempotency} -d '${input}'`;
+}
+
+/** Stops the cluster when it is interrupted; ends by itself when another command stopped it, so as to stop no later one. */
+async function untilInterrupted({ data }: UpOptions, interrupted: AbortSignal): Promise<void> {
+  note("running; Ctrl-C stops the cluster");
+  if (await isStoppedElsewhere(data, interrupted)) {
+    note("the cluster was stopped by another command");
+    return;
+  }
+  note("stopping");
+  await launch({ command: "down", data });
+}

@@ -1,0 +1,32 @@
+/** `redoubt state value`: the value of an object's newest verified version. */
+import type { Command } from "commander";
+import { administer } from "../../administration.ts";
+import { CommandFailure } from "../../failure.ts";
+import { note, print, printJson } from "../../output.ts";
+import { type CommonOptions, withCommonOptions } from "../shared-options.ts";
+
+interface ValueOptions extends CommonOptions {
+  readonly reason?: string;
+  readonly unmask: boolean;
+}
+
+export function registerValue(state: Command): void {
+  withCommonOptions(
+    state
+      .command("value")
+      .argument("<object>", "type/key, such as account/1")
+      .description("the value of the newest verified version (audited)")
+      .option("--reason <text>", "for the audit log; required of administrators, and with --unmask")
+      .option("--unmask", "show confidential fields too", false),
+  ).action(async (object: string, { data, json, reason, unmask }: ValueOptions) => {
+    const value = await administer(data, async (administration) => {
+      const { versions } = await administration.state.show.query({ object, limit: 1 });
+      const newest = versions.findLast(({ status }) => status === "verified");
+      if (newest === undefined) throw new CommandFailure(`${object} has no verified version`);
+      return administration.state.value.mutate({ object, number: newest.number, c1: newest.c1, reason, unmask });
+    });
+    if (json) return printJson(value);
+    print(value.text);
+    note(`version ${value.number}${value.deleted ? " deletes the object" : ""}`);
+  });
+}

@@ -1,0 +1,103 @@
+/** `redoubt audit`: who did what, and whether the record of it is intact. */
+import { readFileSync } from "node:fs";
+import { type Command, Option } from "commander";
+import { type Administration, administer } from "../../administration.ts";
+import { CommandFailure } from "../../failure.ts";
+import { note, print, printJson, printTable } from "../../output.ts";
+import { type CommonOptions, readTime, wholeNumber, withCommonOptions } from "../shared-options.ts";
+
+type Verification = Extract<Parameters<Administration["audit"]["verify"]["mutate"]>[0], object>;
+
+interface FilterOptions extends CommonOptions {
+  readonly text?: string;
+  readonly who?: string;
+  readonly action?: string;
+  readonly outcome?: "succeeded" | "refused" | "failed" | "unknown";
+  readonly from?: string;
+  readonly to?: string;
+}
+
+const withFilters = (command: Command): Command =>
+  withCommonOptions(
+    command
+      .option("--text <words>", "somewhere in the entry")
+      .option("--who <name>", "by this person; a part of the address is enough")
+      .option("--action <action>", "such as quarantine or quarantine.release")
+      .addOption(
+        new Option("--outcome <outcome>", "how it ended").choices(["succeeded", "refused", "failed", "unknown"]),
+      )
+      .option("--from <time>", "from this time on, such as 2026-03-01T12:00Z", readTime)
+      .option("--to <time>", "before this time", readTime),
+  );
+
+const filterOf = ({ text, who, action, outcome, from, to }: FilterOptions) => ({
+  text,
+  actor: who,
+  action,
+  outcome,
+  from,
+  to,
+});
+
+export function registerAudit(program: Command): void {
+  const audit = program.command("audit").description("who did what");
+  withFilters(
+    audit
+      .command("list")
+      .description("the newest entries first")
+      .option("--limit <n>", "how many", wholeNumber(1, 500), 50)
+      .option("--before <number>", "older than this entry", wholeNumber(1)),
+  ).action(async (options: FilterOptions & { limit: number; before?: number }) => {
+    const { data, json, limit, before } = options;
+    const { entries } = await administer(data, (administration) =>
+      administration.audit.list.query({ limit, before, ...filterOf(options) }),
+    );
+    if (json) return printJson(entries);
+    printTable(
+      ["number", "at", "who", "action", "summary", "outcome", "reason"],
+      entries.map((entry) => [
+        String(entry.number),
+        entry.at,
+        `${entry.actor} (${entry.via})`,
+        entry.action,
+        entry.summary,
+        entry.error === null ? entry.outcome : `${entry.outcome}: ${entry.error}`,
+        entry.reason ?? "",
+      ]),
+    );
+  });
+  withFilters(
+    audit.command("export").description("all entries that match, newest first: a table for spreadsheets, or --json"),
+  ).action(async (options: FilterOptions) => {
+    const format = options.json ? "json" : "csv";
+    const { entries, isWhole, text } = await administer(options.data, (administration) =>
+      administration.audit.export.mutate({ format, ...filterOf(options) }),
+    );
+    if (options.json) printJson(JSON.parse(text));
+    else process.stdout.write(text);
+    if (!isWhole) note(`the newest ${entries}; older ones: --to with the time of the last one`);
+  });
+  withCommonOptions(
+    audit
+      .command("verify")
+      .description("check that the audit log is intact; exit 1 if not")
+      .option("--head <file>", "a copy of DATA/audit-head.json that was kept elsewhere", headIn),
+  ).action(async (options: CommonOptions & Verification) => {
+    const { head } = options;
+    const verification = await administer(options.data, (administration) =>
+      administration.audit.verify.mutate(head && { head }),
+    );
+    if (options.json) printJson(verification);
+    else print(verification.sentence);
+    if (!verification.intact) throw new CommandFailure("");
+  });
+}
+
+/** Whether it is a head is for the manager to say. */
+function headIn(file: string): Verification["head"] {
+  try {
+    return JSON.parse(readFileSync(file, "utf8"));
+  } catch (error) {
+    throw new CommandFailure(`--head: ${file} cannot be read: ${error instanceof Error ? error.message : error}`, 2);
+  }
+}

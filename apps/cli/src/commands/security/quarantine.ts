@@ -1,0 +1,191 @@
+/** `redoubt quarantine`, `signatures`: what was held back and what follows from it. */
+import { checkTitle } from "@redoubt/shared";
+import type { Command } from "commander";
+import { type Administration, administer } from "../../administration.ts";
+import { print, printJson, printTable, shortened } from "../../output.ts";
+import { wholeRequestId } from "../../request-id.ts";
+import { type CommonOptions, wholeNumber, withCommonOptions } from "../shared-options.ts";
+
+export function registerQuarantine(program: Command): void {
+  const quarantine = program.command("quarantine").description("requests that carried an attack (log L1)");
+  registerList(quarantine);
+  registerShow(quarantine);
+  registerGroups(quarantine);
+  registerDecision(
+    quarantine,
+    "release",
+    "it was no attack: lift its blocks; a held request runs, a rejected one only with --rerun",
+  );
+  registerDecision(quarantine, "confirm", "confirm the attack: block its sender and keep a signature of its payload");
+  registerDecision(quarantine, "reopen", "undo a decision, so that the request can be reviewed again");
+  registerSignatures(program);
+}
+
+function registerList(quarantine: Command): void {
+  withCommonOptions(
+    quarantine
+      .command("list")
+      .description("quarantined requests, newest first")
+      .option("--limit <n>", "at most this many", wholeNumber(1), 100),
+  ).action(async (options: CommonOptions & { limit: number }) => {
+    const { items } = await administer(options.data, (administration) =>
+      administration.quarantine.list.query({ limit: options.limit }),
+    );
+    const rows = items.map(({ requestId, operation, client, host, reason, check, at, state, heldUntil }) => ({
+      requestId,
+      operation,
+      client,
+      host,
+      reason,
+      check,
+      at,
+      state,
+      ...(heldUntil === null ? {} : { heldUntil }),
+    }));
+    if (options.json) return printJson(rows);
+    printTable(
+      ["request", "operation", "client", "host", "reason", "check", "at", "state"],
+      rows.map((row) => [
+        shortened(row.requestId),
+        row.operation,
+        row.client,
+        row.host,
+        row.reason,
+        row.reason === "signature" || row.reason === "rule" ? row.check : checkTitle(row.check),
+        row.at,
+        row.heldUntil === undefined ? row.state : `${row.state}, held until ${row.heldUntil}`,
+      ]),
+    );
+  });
+}
+
+function registerShow(quarantine: Command): void {
+  withCommonOptions(quarantine.command("show <requestId>").description("the evidence on one request")).action(
+    async (requestId: string, options: CommonOptions) => {
+      const item = await administer(options.data, async (administration) =>
+        administration.quarantine.item.query({ requestId: await wholeRequestId(administration, requestId) }),
+      );
+      if (options.json) return printJson(item);
+      print(
+        `${item.verdict.sentence}\n\n${item.title}\nclient ${item.client}, host ${item.host}, ${item.at}, ${item.state}`,
+      );
+      if (item.heldUntil !== null)
+        print(`held until ${item.heldUntil}: released it runs once, else it is rejected then`);
+      print(`shadow run: ${item.replay?.sentence ?? "not run"}`);
+    },
+  );
+}
+
+function registerSignatures(program: Command): void {
+  withCommonOptions(program.command("signatures").description("signatures of malformed requests")).action(
+    async (options: CommonOptions) => {
+      const signatures = await administer(options.data, (administration) => administration.signatures.list.query());
+      if (options.json) return printJson(signatures);
+      printTable(
+        ["signature", "operation", "mode", "hits", "from request"],
+        signatures.map((entry) => [
+          entry.signatureId,
+          entry.operation,
+          entry.mode,
+          entry.hits,
+          shortened(entry.requestId),
+        ]),
+      );
+    },
+  );
+}
+
+function registerGroups(quarantine: Command): void {
+  withCommonOptions(
+    quarantine
+      .command("groups")
+      .description("undecided requests, one line per payload")
+      .option("--limit <n>", "at most this many payloads", wholeNumber(1, 500), 100),
+  ).action(async (options: CommonOptions & { limit: number }) => {
+    const { groups } = await administer(options.data, (administration) =>
+      administration.quarantine.groups.query({ limit: options.limit, states: [...UNDECIDED] }),
+    );
+    if (options.json) return printJson(groups);
+    printTable(
+      ["first request", "operation", "requests", "clients", "signature", "last"],
+      groups.map(({ first, total, clients, signatureId, lastAt }) => [
+        shortened(first.requestId),
+        first.operation,
+        total,
+        clients.slice(0, 4).join(", ") + (clients.length > 4 ? ` and ${clients.length - 4} more` : ""),
+        signatureId ?? "",
+        lastAt,
+      ]),
+    );
+  });
+}
+
+const UNDECIDED = ["new", "claimed", "waiting-second"] as const;
+const PAST = { release: "released", confirm: "confirmed", reopen: "reopened" } as const;
+type Decision = keyof typeof PAST;
+
+interface DecisionOptions extends CommonOptions {
+  readonly reason: string;
+  readonly rerun?: boolean;
+  readonly samePayload?: boolean;
+  readonly dryRun?: boolean;
+}
+
+function registerDecision(parent: Command, decision: Decision, description: string): void {
+  const command = withCommonOptions(
+    parent
+      .command(`${decision} <requestId...>`)
+      .description(description)
+      .option("--reason <text>", "why, for the audit log", `${PAST[decision]} from the command line`)
+      .option("--same-payload", `also the other ${decision === "reopen" ? "" : "un"}decided requests with this payload`)
+      .option("--dry-run", "print what it would do, and change nothing"),
+  );
+  if (decision === "release")
+    command.option("--rerun", "run the request again, under an id derived from this one", false);
+  command.action((given: string[], options: DecisionOptions) =>
+    administer(options.data, async (administration) => {
+      const { quarantine } = administration;
+      const { reason, rerun = false, samePayload = false, dryRun, json } = options;
+      const requestIds = await requestsMeant(administration, decision, given, samePayload);
+      if (dryRun) {
+        const preview = await quarantine.preview.mutate({ decision, requestIds, rerun });
+        return json ? printJson(preview) : printEffects(requestIds, "nothing was changed (dry run)", preview.sentences);
+      }
+      if (given.length > 1 || samePayload) {
+        const done = await quarantine.decide.mutate({ decision, requestIds, rerun, reason });
+        return json ? printJson(done) : printEffects(done.requestIds, done.state, done.sentences);
+      }
+      const order = { requestId: requestIds.join(), reason };
+      const done = await (decision === "release"
+        ? quarantine.release.mutate({ ...order, rerun })
+        : quarantine[decision].mutate(order));
+      return json ? printJson(done) : printEffects(requestIds, done.state, done.effects);
+    }),
+  );
+}
+
+async function requestsMeant(
+  administration: Administration,
+  decision: Decision,
+  given: string[],
+  samePayload: boolean,
+): Promise<string[]> {
+  const meant = new Set<string>();
+  for (const part of given) {
+    const requestId = await wholeRequestId(administration, part);
+    meant.add(requestId);
+    if (!samePayload) continue;
+    for (const { requestId: other, state, onQuarantine } of (await administration.quarantine.item.query({ requestId }))
+      .samePayload) {
+      const isUndecided = UNDECIDED.some((each) => each === state);
+      const hasRun = state === "released" && onQuarantine === "hold";
+      if (decision === "reopen" ? !isUndecided && !hasRun : isUndecided) meant.add(other);
+    }
+  }
+  return [...meant];
+}
+
+function printEffects(requestIds: readonly string[], state: string, effects: readonly string[]): void {
+  print(`${requestIds.length === 1 ? shortened(requestIds.join()) : `${requestIds.length} requests`}: ${state}`);
+  for (const effect of effects) print(`  ${effect}`);
+}
