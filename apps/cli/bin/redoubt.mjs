@@ -9,7 +9,7 @@ import { fileURLToPath } from "node:url";
 
 const [major, minor] = process.versions.node.split(".").map(Number);
 if (major < 20 || (major === 20 && minor < 19)) {
-  process.stderr.write(`redoubt: Node.js 20.19 or later expected, this is ${process.versions.node}\n`);
+  process.stderr.write(`redoubt: Node.js 20.19 or later is required, but this is ${process.versions.node}\n`);
   process.exit(1);
 }
 const pathOf = (relative) => fileURLToPath(new URL(relative, import.meta.url));

@@ -43,13 +43,13 @@ describe("a manager that ends over a request", () => {
 
   test("is not ordered the same again: that may have been done", async () => {
     const stopped = administer(data, ({ degrees }) => degrees.stop.mutate({ changeId: "change-1" }));
-    await expect(stopped).rejects.toThrow(/does not answer/);
+    await expect(stopped).rejects.toThrow(/is not responding/);
     expect(methods).toEqual(["POST"]);
   });
 
   test("is not waited for when the cluster does not run", async () => {
     rmSync(join(data, "run", "node-1.json"));
-    await expect(administer(data, ({ degrees }) => degrees.list.query())).rejects.toThrow(/is the cluster running/);
+    await expect(administer(data, ({ degrees }) => degrees.list.query())).rejects.toThrow(/if the cluster is stopped/);
     expect(methods).toEqual(["GET"]);
   });
 });

@@ -1,4 +1,6 @@
-/** Typed access to the administration interface. Its refusals become sentences for the person at the terminal. */
+/**
+ * Typed client of the administration API. It retries during a manager failover and turns API errors into CLI errors.
+ */
 import type { AdministrationRouter } from "@redoubt/cluster/api";
 import { shellWord } from "@redoubt/shared";
 import { createTRPCClient, httpBatchLink, TRPCClientError } from "@trpc/client";
@@ -75,7 +77,7 @@ const isUsage = (error: unknown): boolean =>
 function explain(error: unknown, access: Access): string {
   if (!(error instanceof TRPCClientError)) return error instanceof Error ? error.message : String(error);
   if (error.data === undefined || error.data === null) {
-    return `the configuration manager at ${access.url} does not answer (${error.message}); is the cluster running? redoubt up --data ${shellWord(access.data)}`;
+    return `the configuration manager at ${access.url} is not responding (${error.message}); if the cluster is stopped, start it with: redoubt up --data ${shellWord(access.data)}`;
   }
   return issuesIn(error.message) ?? error.message;
 }

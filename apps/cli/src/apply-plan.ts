@@ -1,4 +1,4 @@
-/** Applies a plan once, whatever becomes of the manager meanwhile. */
+/** Applies a scaling plan exactly once, even if the manager fails over during the call. */
 import { TRPCClientError } from "@trpc/client";
 import type { Administration } from "./administration.ts";
 

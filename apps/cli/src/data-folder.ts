@@ -1,4 +1,4 @@
-/** Finds a running cluster from its data folder: where managers are, and the token that this machine's administrator may use. */
+/** Locates a running cluster from its data folder: the manager's address and the local administration token. */
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { setInterval } from "node:timers/promises";
@@ -25,19 +25,17 @@ export function findCluster(folder: string, apiToken?: string): Access {
   const manager = administration.find((entry) => entry.primary) ?? administration[0];
   const token = apiToken ?? readOwn(data, "secrets/admin-token")?.trim();
   if (!manager || !token)
-    throw new CommandFailure(
-      `${data} holds no administration token; the next redoubt up --data ${shellWord(data)} makes one`,
-    );
+    throw new CommandFailure(`${data} has no administration token; redoubt up --data ${shellWord(data)} creates one`);
   return { data, url: manager.url, token };
 }
 
 /** A stopped cluster is there, and must not be taken for none. */
 function absence(data: string, folder: string): string {
   if (statSync(data, { throwIfNoEntry: false })?.isDirectory() === false)
-    return `${data} is a file: name the folder of a cluster with --data`;
+    return `${data} is a file; --data must be a cluster's data folder`;
   return readOwn(data, "cluster.json") === undefined
-    ? `no cluster has run on ${data}; start one with: redoubt up --data ${shellWord(folder)}, or name its folder with --data`
-    : `the cluster of ${data} is not running; start it with: redoubt up --data ${shellWord(folder)}`;
+    ? `no cluster found in ${data}; start one with: redoubt up --data ${shellWord(folder)}, or pass another folder with --data`
+    : `the cluster in ${data} is not running; start it with: redoubt up --data ${shellWord(folder)}`;
 }
 
 /** A file of the data folder; undefined when there is none. One that is there and not for us to read is said so. */
@@ -48,7 +46,7 @@ function readOwn(data: string, file: string): string | undefined {
     const { code } = error as NodeJS.ErrnoException;
     if (code === "ENOENT" || code === "ENOTDIR") return undefined;
     if (code !== "EACCES" && code !== "EPERM") throw error;
-    throw new CommandFailure(`${join(data, file)} may be read by ${ownerOf(data)} only: run this as that user`);
+    throw new CommandFailure(`${join(data, file)} is readable only by ${ownerOf(data)}; run this command as that user`);
   }
 }
 

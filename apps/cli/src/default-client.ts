@@ -1,4 +1,7 @@
-/** The client that a first start makes, so that there is something to try; its key is kept beside the other secrets. */
+/**
+ * Creates the client `default` at the first start, so that the service can be tried at once. Its key is stored in
+ * `secrets/`.
+ */
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { administer } from "./administration.ts";

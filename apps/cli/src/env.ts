@@ -1,4 +1,4 @@
-/** Environment of the command, parsed once; the only file of it that reads process.env. */
+/** The CLI's environment variables. No other file of the CLI reads `process.env`. */
 import { z } from "zod";
 import { CommandFailure } from "./failure.ts";
 
@@ -8,13 +8,13 @@ const schema = z.object({
   /** Used instead of the data folder's administration token. */
   REDOUBT_API_TOKEN: z
     .string()
-    .regex(/^rat_[\w-]+$/, "REDOUBT_API_TOKEN: a token from redoubt token create expected")
+    .regex(/^rat_[\w-]+$/, "REDOUBT_API_TOKEN must be a token from redoubt token create")
     .optional(),
   /** With an API token: the console through which a remote cluster is reached. */
-  REDOUBT_API_URL: z.url({ protocol: /^https?$/, error: "REDOUBT_API_URL: the console's URL expected" }).optional(),
+  REDOUBT_API_URL: z.url({ protocol: /^https?$/, error: "REDOUBT_API_URL must be the console's URL" }).optional(),
   /** Of the first administrator; checked here, used by the launcher, which has the same environment. */
-  REDOUBT_ADMIN_EMAIL: z.email("REDOUBT_ADMIN_EMAIL: an e-mail address expected").optional(),
-  REDOUBT_ADMIN_PASSWORD: z.string().min(12, "REDOUBT_ADMIN_PASSWORD: at least 12 characters expected").optional(),
+  REDOUBT_ADMIN_EMAIL: z.email("REDOUBT_ADMIN_EMAIL must be an e-mail address").optional(),
+  REDOUBT_ADMIN_PASSWORD: z.string().min(12, "REDOUBT_ADMIN_PASSWORD must have at least 12 characters").optional(),
 });
 
 export interface CommandEnvironment {

@@ -1,4 +1,4 @@
-/** The `redoubt` command. Exit codes: 0 done, 1 refused or failed, 2 usage. */
+/** Entry point of the `redoubt` command. Exit codes: 0 success, 1 refused or failed, 2 invalid usage. */
 import { CommanderError } from "commander";
 import { CommandFailure } from "./failure.ts";
 import { note, outputClosed } from "./output.ts";

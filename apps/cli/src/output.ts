@@ -1,4 +1,4 @@
-/** What a command prints: one line of JSON with `--json`, tables and sentences for people otherwise. */
+/** Command output: one line of JSON with `--json`, otherwise tables and text with terminal escape sequences removed. */
 
 import { inert } from "@redoubt/shared";
 import Table from "cli-table3";

@@ -66,7 +66,7 @@ describe("what is wrong is named, with what is right", () => {
     [["degree", "apply", "state-replica", "--faults", "-1"], "--faults", "a whole number from 0 expected"],
     [["log", "L2", "--limit", "all"], "--limit", "a whole number from 1 expected"],
     [["log", "L4"], "log", "Allowed choices are L1, L2, L3"],
-    [["drill", "Z9"], "name", "some of A1, A2, A3"],
+    [["drill", "Z9"], "name", "one or more of A1, A2, A3"],
     [["simulate", "--seeds", "0"], "--seeds", "a whole number from 1 expected"],
     [["state", "show"], "missing required argument", "object"],
     [["state", "show", "account/1", "--limit", "201"], "--limit", "a whole number from 1 to 200 expected"],
@@ -88,7 +88,7 @@ describe("what is wrong is named, with what is right", () => {
 
   test.each([
     [["state", "list", "account/", "--server", "execution-server-1"], "a prefix and --after list objects"],
-    [["state", "list", "--before", "1.2.3"], "--before goes with"],
+    [["state", "list", "--before", "1.2.3"], "--before requires"],
     [["degree", "plan", "execution-server"], "exactly one of --faults N and --count N"],
     [
       ["degree", "apply", "execution-server", "--faults", "1", "--count", "3"],
@@ -104,7 +104,7 @@ describe("what is wrong is named, with what is right", () => {
     vi.stubEnv("REDOUBT_ADMIN_EMAIL", "nobody");
     const failure = await run("status").catch((error: unknown) => error);
     vi.unstubAllEnvs();
-    expect(failure).toMatchObject({ exitCode: 2, message: "REDOUBT_ADMIN_EMAIL: an e-mail address expected" });
+    expect(failure).toMatchObject({ exitCode: 2, message: "REDOUBT_ADMIN_EMAIL must be an e-mail address" });
   });
 
   test("a cluster that is stopped is not taken for none", async () => {

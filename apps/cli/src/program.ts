@@ -1,4 +1,4 @@
-/** The `redoubt` command as a tree of commands, one file per subject; it is run by main.ts. */
+/** Builds the `redoubt` command tree from the folders in `commands/`. main.ts runs it. */
 import { Command } from "commander";
 import { registerApp } from "./commands/application/app.ts";
 import { registerAttempts } from "./commands/security/attempts.ts";
@@ -32,9 +32,9 @@ import { requestIdText } from "./request-id.ts";
 /** Throws CommanderError instead of ending the process. */
 export function buildProgram(): Command {
   const program = new Command("redoubt")
-    .description("Intrusion tolerance for mission-critical services: start, watch and administer a cluster")
+    .description("Start, monitor and administer an intrusion-tolerant Redoubt cluster")
     .version("0.1.0")
-    .showHelpAfterError("(add --help for what is right)")
+    .showHelpAfterError("(add --help for usage)")
     .showSuggestionAfterError()
     .configureHelp({ showGlobalOptions: true });
   for (const register of [

@@ -11,7 +11,7 @@ describe("a request id", () => {
   });
 
   test.each(["", "abc", "zzzzzz", `${id("a")}0`, "../../x"])("%j is refused, naming what was expected", (given) => {
-    expect(() => requestIdText(given)).toThrow(/^64 hex digits/);
+    expect(() => requestIdText(given)).toThrow(/^expected a request ID: 64 hex digits/);
   });
 
   test("may be given by its beginning while that names one request", () => {

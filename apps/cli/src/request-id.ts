@@ -1,4 +1,4 @@
-/** Request ids are 64 hex digits; tables show the first twelve, which people may give back. */
+/** Request IDs are 64 hex digits. Tables show the first twelve, so commands also accept a unique prefix. */
 
 import { InvalidArgumentError } from "commander";
 import type { Administration } from "./administration.ts";
@@ -13,7 +13,7 @@ const LOOKED_AT = 500;
 export function requestIdText(given: string): string {
   const text = given.toLowerCase();
   if (WHOLE.test(text) || BEGINNING.test(text)) return text;
-  throw new InvalidArgumentError("64 hex digits, or the first 6 or more of them, expected");
+  throw new InvalidArgumentError("expected a request ID: 64 hex digits, or the first 6 or more");
 }
 
 /** The whole id: as given, or the only one among the newest of each log that begins so. */
@@ -23,8 +23,8 @@ export async function wholeRequestId(administration: Administration, text: strin
     LOGS.map((log) => administration.requests.log.query({ log, limit: LOOKED_AT }).then(({ entries }) => entries)),
   );
   const found = onlyMatch(text, pages.flat());
-  if (found === "none") throw new CommandFailure(`no request of late begins with ${text}; give its whole id`);
-  if (found === "several") throw new CommandFailure(`several requests begin with ${text}; give more of the id`);
+  if (found === "none") throw new CommandFailure(`no recent request ID starts with ${text}; use the full ID`);
+  if (found === "several") throw new CommandFailure(`several request IDs start with ${text}; use a longer prefix`);
   return found.requestId;
 }
 

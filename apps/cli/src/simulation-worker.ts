@@ -1,4 +1,4 @@
-/** Thread that runs the seeds it is sent. */
+/** Worker thread of `redoubt simulate`: runs the seeds that it is sent. */
 import { createHash, createHmac } from "node:crypto";
 import { parentPort } from "node:worker_threads";
 import type { Digest } from "@redoubt/shared";

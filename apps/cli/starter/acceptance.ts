@@ -1,6 +1,6 @@
 /**
- * When a change and its reply are right, whatever execution.ts did. Runs on other servers, which the request never reached; may
- * import ./contract.ts, @redoubt/application and zod only.
+ * Acceptance tests: they decide whether a change and its reply are correct, without trusting execution.ts. They run on
+ * servers that the request never reached, and may import only ./contract.ts, @redoubt/application and zod.
  */
 import type { AcceptanceView, ValueOf } from "@redoubt/application";
 import { all, conserves, defineAcceptance, must, onlyChanges, unchanged } from "@redoubt/application";

@@ -1,4 +1,4 @@
-/** What the service holds and what can be asked of it. Data only: this file is read once, and no server runs it. */
+/** The contract: the service's objects and operations. It is compiled to JSON once; no server runs this file. */
 import { defineContract } from "@redoubt/application";
 import { z } from "zod";
 

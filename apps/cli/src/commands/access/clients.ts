@@ -1,15 +1,15 @@
-/** `redoubt client`: who may call the protected service. */
+/** `redoubt client`: manages the clients of the protected service and their keys. */
 import { type Command, Option } from "commander";
 import { administer } from "../../administration.ts";
 import { note, print, printJson, printTable } from "../../output.ts";
 import { type CommonOptions, duration, withCommonOptions } from "../shared-options.ts";
 
 export function registerClients(program: Command): void {
-  const client = program.command("client").description("clients of the protected service and their keys");
+  const client = program.command("client").description("manage clients of the protected service and their keys");
   withCommonOptions(
     client
       .command("add <name>")
-      .description("make a client; its key is shown this once")
+      .description("create a client and print its key, which is shown only once")
       .option("--role <role...>", "roles of the client", []),
   ).action(async (name: string, options: CommonOptions & { role: string[] }) => {
     const added = await administer(options.data, (administration) =>
@@ -17,9 +17,9 @@ export function registerClients(program: Command): void {
     );
     if (options.json) return printJson({ client: added.client, key: added.key });
     print(added.key);
-    note("shown this once; the cluster keeps only a hash of it");
+    note("the key is shown only once; the cluster stores only its hash");
   });
-  withCommonOptions(client.command("list").description("all clients")).action(async (options: CommonOptions) => {
+  withCommonOptions(client.command("list").description("list all clients")).action(async (options: CommonOptions) => {
     const clients = await administer(options.data, (administration) => administration.clients.list.query());
     if (options.json) return printJson(clients);
     printTable(
@@ -35,8 +35,13 @@ export function registerClients(program: Command): void {
   withCommonOptions(
     client
       .command("rotate <name>")
-      .description("give it a new key, shown this once; the old one is refused from now on")
-      .addOption(new Option("--keep <time>", "take the old key so much longer, such as 2h or 7d").argParser(duration)),
+      .description("replace a client's key and print the new one, which is shown only once")
+      .addOption(
+        new Option(
+          "--keep <time>",
+          "grace period in which the old key still works, such as 2h or 7d (default: none)",
+        ).argParser(duration),
+      ),
   ).action(async (name: string, options: CommonOptions & { keep?: number }) => {
     const keepSeconds = Math.ceil((options.keep ?? 0) / 1_000);
     const rotated = await administer(options.data, (administration) =>
@@ -44,14 +49,14 @@ export function registerClients(program: Command): void {
     );
     if (options.json) return printJson({ client: rotated.client, key: rotated.key });
     print(rotated.key);
-    const old = keepSeconds === 0 ? "is refused from now on" : `is refused after ${keepSeconds} s`;
-    note(`shown this once; the old key ${old}`);
+    const old = keepSeconds === 0 ? "no longer works" : `stops working in ${keepSeconds} s`;
+    note(`the key is shown only once; the old key ${old}`);
   });
-  withCommonOptions(client.command("revoke <name>").description("its key is refused from now on")).action(
+  withCommonOptions(client.command("revoke <name>").description("revoke a client's key")).action(
     async (name: string, options: CommonOptions) => {
       await administer(options.data, (administration) => administration.clients.revoke.mutate({ client: name }));
       if (options.json) printJson({ client: name, revoked: true });
-      else print(`${name} is revoked: its key is refused from now on; blocks stay as they are (redoubt hosts)`);
+      else print(`${name} is revoked and its key no longer works; existing blocks are unchanged (see redoubt hosts)`);
     },
   );
 }

@@ -1,4 +1,6 @@
-/** `redoubt people console-address`: nobody can log in behind a proxy to set the address until it is set. */
+/**
+ * `redoubt people console-address`: sets the console's public URL. Behind a proxy, nobody can log in until it is set.
+ */
 import type { Command } from "commander";
 import { administer } from "../../administration.ts";
 import { note, print, printJson } from "../../output.ts";

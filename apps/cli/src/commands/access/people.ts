@@ -1,4 +1,4 @@
-/** `redoubt people`: who may enter the console, for whoever has no browser at hand or cannot log in. */
+/** `redoubt people`: manages console users without a browser, which also helps when nobody can log in. */
 import { type Role, roles } from "@redoubt/shared";
 import { Argument, type Command, Option } from "commander";
 import { type Administration, administer } from "../../administration.ts";
@@ -14,14 +14,14 @@ interface LinkOptions extends CommonOptions {
 }
 
 export function registerPeople(program: Command): void {
-  const people = program.command("people").description("who may enter the console, their roles and sessions");
-  withCommonOptions(people.command("list").description("everybody, with role, second factor and sessions")).action(
-    async (options: CommonOptions) => {
-      const all = await administer(options.data, (administration) => administration.people.list.query());
-      if (options.json) return printJson(all);
-      printTable(["e-mail", "name", "role", "state", "second factor", "logged in"], all.map(rowOf));
-    },
-  );
+  const people = program.command("people").description("manage console users, their roles and sessions");
+  withCommonOptions(
+    people.command("list").description("list users with their role, second factor and sessions"),
+  ).action(async (options: CommonOptions) => {
+    const all = await administer(options.data, (administration) => administration.people.list.query());
+    if (options.json) return printJson(all);
+    printTable(["e-mail", "name", "role", "state", "second factor", "logged in"], all.map(rowOf));
+  });
   registerLinks(people);
   registerSignOn(people);
   registerConsoleAddress(people);
@@ -34,19 +34,19 @@ const rowOf = ({ email, name, role, state, linkUntil, hasSecondFactor, sessions 
   role,
   state === "invited" && linkUntil !== null ? `invited until ${linkUntil}` : state,
   hasSecondFactor ? "yes" : "no",
-  sessions.map(({ address, since }) => `${address ?? "somewhere"} since ${since}`).join("; ") || "–",
+  sessions.map(({ address, since }) => `${address ?? "unknown address"} since ${since}`).join("; ") || "–",
 ];
 
 function registerLinks(people: Command): void {
   const validOption = () =>
-    new Option("--valid <time>", "how long the link can be used, such as 2h or 7d (a day)").argParser(duration);
+    new Option("--valid <time>", "how long the link is valid, such as 2h or 7d (default: 1d)").argParser(duration);
   const validity = ({ valid }: LinkOptions) => (valid === undefined ? {} : { forMs: valid });
   withCommonOptions(
     people
       .command("invite <email>")
-      .description("let somebody in; prints the link by which they choose their password")
-      .addOption(new Option("--role <role>", "what they may do").choices([...roles]).default("viewer"))
-      .option("--name <name>", "how they are called (what stands before the @)")
+      .description("invite a user and print a link for setting their password")
+      .addOption(new Option("--role <role>", "role of the user").choices([...roles]).default("viewer"))
+      .option("--name <name>", "display name (default: the part of the address before the @)")
       .addOption(validOption()),
   ).action(async (email: string, options: LinkOptions & { role: Role; name?: string }) => {
     const { role, name = email.split("@")[0] ?? email } = options;
@@ -56,7 +56,7 @@ function registerLinks(people: Command): void {
   withCommonOptions(
     people
       .command("password <email>")
-      .description("prints a link by which somebody chooses a new password; the old one works until then")
+      .description("print a password reset link; the old password works until the link is used")
       .addOption(validOption()),
   ).action(async (email: string, options: LinkOptions) => {
     const order = { email, ...validity(options) };
@@ -68,7 +68,7 @@ function printLink(made: PasswordLink, { json }: CommonOptions): void {
   if (json) printJson(made);
   else {
     print(made.link);
-    note(`for ${made.email}, once, until ${made.until}; whoever has it becomes this person`);
+    note(`single-use link for ${made.email}, valid until ${made.until}; anyone who has it can take over this account`);
   }
 }
 
@@ -83,7 +83,7 @@ function registerAccess(people: Command): void {
   withCommonOptions(
     people
       .command("role <email>")
-      .description("give somebody another role; they log in again")
+      .description("change a user's role; they must log in again")
       .addArgument(new Argument("<role>").choices([...roles])),
   ).action(async (email: string, role: Role, options: CommonOptions) => {
     const person = await administer(options.data, ({ people: orders }) => orders.setRole.mutate({ email, role }));
@@ -93,24 +93,24 @@ function registerAccess(people: Command): void {
   withCommonOptions(
     people
       .command("disable <email>")
-      .description("end somebody's sessions and refuse new ones")
-      .option("--reason <text>", "why, for the audit log", "disabled from the command line"),
+      .description("disable a user and end their sessions")
+      .option("--reason <text>", "reason to record in the audit log", "disabled from the command line"),
   ).action(async (email: string, options: CommonOptions & { reason: string }) => {
     const { reason } = options;
     const person = await administer(options.data, ({ people: orders }) => orders.disable.mutate({ email, reason }));
     if (options.json) printJson(person);
     else print(`${person.email} is disabled`);
   });
-  order(people.command("enable <email>").description("let somebody in again"), ({ people: orders }, email) =>
+  order(people.command("enable <email>").description("enable a disabled user"), ({ people: orders }, email) =>
     orders.enable.mutate({ email }),
   );
   order(
     people
       .command("reset-second-factor <email>")
-      .description("the password alone opens the console, until they set up another second factor"),
+      .description("remove a user's second factor; they log in with their password alone until they set up a new one"),
     ({ people: orders }, email) => orders.removeSecondFactor.mutate({ email }),
   );
-  withCommonOptions(people.command("log-out <email>").description("end all sessions of somebody")).action(
+  withCommonOptions(people.command("log-out <email>").description("end all sessions of a user")).action(
     async (email: string, options: CommonOptions) => {
       const answer = await administer(options.data, ({ people: orders }) => orders.endSessions.mutate({ email }));
       if (options.json) printJson({ email, ...answer });

@@ -1,4 +1,4 @@
-/** `redoubt people sign-on`: the identity provider by which people log in. */
+/** `redoubt people sign-on`: configures single sign-on to the console. */
 import { readFileSync } from "node:fs";
 import { type Role, roles } from "@redoubt/shared";
 import { type Command, InvalidArgumentError } from "commander";
@@ -19,26 +19,26 @@ interface SetOptions extends CommonOptions {
 }
 
 export function registerSignOn(people: Command): void {
-  const signOn = people.command("sign-on").description("log-in by an identity provider (OpenID Connect)");
-  withCommonOptions(signOn.command("show").description("the provider, and what it has to be told")).action(
-    async (options: CommonOptions) => {
-      show(await administer(options.data, ({ people: orders }) => orders.singleSignOn.query()), options);
-    },
-  );
+  const signOn = people.command("sign-on").description("configure single sign-on (OpenID Connect)");
+  withCommonOptions(
+    signOn.command("show").description("show the identity provider and the redirect URI to register with it"),
+  ).action(async (options: CommonOptions) => {
+    show(await administer(options.data, ({ people: orders }) => orders.singleSignOn.query()), options);
+  });
   withCommonOptions(
     signOn
       .command("set <issuer>")
-      .description("let people log in by this provider: those who were invited, and whoever a claim gives a role")
-      .requiredOption("--client-id <id>", "what the provider calls this console")
-      .option("--secret-file <file>", "file with the secret that the provider gave (- for standard input)")
-      .option("--claim <name>", "what the provider tells of people and decides the role of the uninvited")
-      .option("--role <value=role>", "role for a value of the claim (repeatable)", roleAt, {})
+      .description("enable single sign-on for invited users, and for anyone whose claim maps to a role")
+      .requiredOption("--client-id <id>", "the console's client ID at the provider")
+      .option("--secret-file <file>", "file with the client secret (- for standard input)")
+      .option("--claim <name>", "claim that determines the role of users who were not invited")
+      .option("--role <value=role>", "map a claim value to a role (repeatable)", roleAt, {})
       .option(
         "--trust-addresses",
-        "count e-mail addresses as verified when the provider does not say; only where nobody can enter another's there",
+        "treat e-mail addresses as verified if the provider omits email_verified; safe only if users cannot choose their address there",
         false,
       )
-      .option("--unchecked", "do not ask the provider first whether it knows this console", false),
+      .option("--unchecked", "save the settings without testing them against the provider", false),
   ).action(async (issuer: string, options: SetOptions) => {
     const { clientId, secretFile, claim, role, trustAddresses, unchecked } = options;
     const secret = secretFile === undefined ? undefined : secretIn(secretFile);
@@ -53,7 +53,7 @@ export function registerSignOn(people: Command): void {
     });
     show(made, options);
   });
-  withCommonOptions(signOn.command("off").description("people log in here only")).action(
+  withCommonOptions(signOn.command("off").description("single sign-on is off")).action(
     async (options: CommonOptions) => {
       show(await administer(options.data, ({ people: orders }) => orders.setSingleSignOn.mutate(null)), options);
     },
@@ -66,20 +66,22 @@ function show(signOn: SignOn, { json }: CommonOptions): void {
     printJson(signOn);
     return;
   }
-  if (problem !== null) print(`the settings are wrong: ${problem}`);
-  else if (provider === null) print("people log in here only");
+  if (problem !== null) print(`invalid settings: ${problem}`);
+  else if (provider === null) print("single sign-on is off");
   else {
-    print(`people log in by ${provider.issuer} as well; it knows this console as ${provider.clientId}`);
+    print(`single sign-on is enabled with ${provider.issuer}, client ID ${provider.clientId}`);
     for (const [value, role] of Object.entries(provider.roles)) print(`${provider.claim} ${value}: ${role}`);
-    if (provider.trustsAddresses) print("its e-mail addresses count as verified when it does not say");
+    if (provider.trustsAddresses)
+      print("e-mail addresses are treated as verified if the provider omits email_verified");
   }
-  note(`the provider has to send people back to ${callback}`);
+  note(`register this redirect URI with the provider: ${callback}`);
 }
 
 function roleAt(text: string, before: Record<string, Role>): Record<string, Role> {
   const [, value = "", name] = /^(.+)=(\w+)$/.exec(text) ?? [];
   const role = roles.find((each) => each === name);
-  if (role === undefined) throw new InvalidArgumentError(`value=role expected, with one of ${roles.join(", ")}`);
+  if (role === undefined)
+    throw new InvalidArgumentError(`expected value=role, where role is one of ${roles.join(", ")}`);
   return { ...before, [value]: role };
 }
 

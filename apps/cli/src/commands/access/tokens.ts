@@ -12,20 +12,20 @@ interface CreateOptions extends CommonOptions {
 }
 
 export function registerTokens(program: Command): void {
-  const token = program.command("token").description("API tokens for scripts and monitoring");
+  const token = program.command("token").description("manage API tokens for scripts and monitoring");
   withCommonOptions(
     token
       .command("create <name>")
       .description("create a token; it is shown only once")
-      .addOption(new Option("--role <role>", "what the token may do").choices(roles).default("viewer"))
+      .addOption(new Option("--role <role>", "role of the token").choices(roles).default("viewer"))
       .addOption(
         new Option("--expires <time>", "lifetime such as 12h or 30d, or never (default: 90d)").argParser((text) =>
           text === "never" ? text : duration(text),
         ),
       ),
   ).action(create);
-  withCommonOptions(token.command("list").description("all tokens, with expiry and last use")).action(list);
-  withCommonOptions(token.command("revoke <name>").description("reject the token from now on")).action(
+  withCommonOptions(token.command("list").description("list tokens with their expiry and last use")).action(list);
+  withCommonOptions(token.command("revoke <name>").description("revoke a token")).action(
     async (name: string, { data, json }: CommonOptions) => {
       const revoked = await administer(data, (administration) => administration.tokens.revoke.mutate({ name }));
       if (json) printJson(revoked);

@@ -1,4 +1,6 @@
-/** `redoubt app attack`: how much of a captured server's work an application's acceptance tests let through, without a cluster. */
+/**
+ * `redoubt app attack`: measures, without a cluster, how many forged results an application's acceptance tests accept.
+ */
 import type { AttackReport, Survivor } from "@redoubt/application/test";
 import { type Command, InvalidArgumentError } from "commander";
 import { CommandFailure } from "../../failure.ts";
@@ -15,7 +17,7 @@ interface AttackCommandOptions {
 const CASES_MAX = 2_000;
 
 function folderName(text: string): string {
-  if (text === "") throw new InvalidArgumentError("the folder of an application expected");
+  if (text === "") throw new InvalidArgumentError("expected the path of an application folder");
   return text;
 }
 
@@ -23,13 +25,13 @@ export function registerAppAttack(app: Command): void {
   app
     .command("attack")
     .description(
-      "forge an application's work in every known way and by every mutant of its execution.ts, and say what its acceptance tests accept and which combinator would not; runs the application's code on this machine; starts from the folder's scenarios.ts if there is one; exit 1 when a wrong change of the state is accepted or an operation never succeeded",
+      "test how well the acceptance tests detect a compromised server: forges results in every known way and with mutants of execution.ts, reports what is accepted and suggests checks that would reject it. Runs the application's code on this machine, starting from scenarios.ts if present. Exits with 1 if a wrong state change is accepted or an operation never succeeds",
     )
     .argument("<folder>", "folder with contract.ts, execution.ts and acceptance.ts", folderName)
-    .option("--seed <n>", "the same seed gives the same requests", wholeNumber(1), 1)
-    .option("--cases <n>", "requests for each operation", wholeNumber(4, CASES_MAX), 40)
-    .option("--no-mutants", "leave the mutants of execution.ts out")
-    .option("--json", "one line of JSON on standard output", false)
+    .option("--seed <n>", "random seed; the same seed generates the same requests", wholeNumber(1), 1)
+    .option("--cases <n>", "number of requests per operation", wholeNumber(4, CASES_MAX), 40)
+    .option("--no-mutants", "skip the mutants of execution.ts")
+    .option("--json", "print the result as one line of JSON", false)
     .action((folder: string, options: AttackCommandOptions) => attackApplication(folder, options));
 }
 
@@ -48,7 +50,7 @@ async function attackApplication(folder: string, { seed, cases, mutants, json }:
 }
 
 function failuresOf({ stateChanging: { tried, caught }, neverSucceeded }: AttackReport): string[] {
-  const accepted = caught < tried ? [`${tried - caught} wrong changes of the state are accepted`] : [];
+  const accepted = caught < tried ? [`${tried - caught} wrong state changes are accepted`] : [];
   if (neverSucceeded.length === 0) return accepted;
   return [
     ...accepted,
@@ -70,14 +72,14 @@ function describe(report: AttackReport): void {
   if (report.mutants) {
     const count = (fate: string): number => report.mutants?.filter((mutant) => mutant.fate === fate).length ?? 0;
     print(
-      `${report.mutants.length} mutants: ${count("caught")} caught, ${count("survived")} survived, ${count("crashed")} crashed or never ended, ${count("equivalent")} showed no difference`,
+      `${report.mutants.length} mutants: ${count("caught")} caught, ${count("survived")} survived, ${count("crashed")} crashed or timed out, ${count("equivalent")} showed no difference`,
     );
   }
   describeSurvivors(report.survivors);
   const { tried, caught } = report.stateChanging;
   const { operations, neverSucceeded } = report;
   print(`${operations.length - neverSucceeded.length} of ${operations.length} operations exercised`);
-  print(`${caught} of ${tried} wrong changes of the state caught, in ${report.seconds} s (seed ${report.seed})`);
+  print(`${caught} of ${tried} wrong state changes caught in ${report.seconds} s (seed ${report.seed})`);
 }
 
 const share = ({ tried, caught }: { readonly tried: number; readonly caught: number }): string =>
@@ -89,18 +91,18 @@ function describeHonest({ operations }: AttackReport): void {
     if (succeeded === 0) print(`${operation}: never succeeded in ${cases} requests${refused.join("")}`);
     if (crashed > 0) note(`${operation}: the handler threw in ${crashed} of ${cases} requests`);
     if (unstable)
-      note(`${operation}: two executions of the same request differ, so its mutants cannot all be told from it`);
+      note(`${operation}: the handler is not deterministic, so some mutants cannot be distinguished from it`);
     if (rejection)
       note(
-        `${operation}: ${rejected} of ${cases} honest changes are rejected (${rejection.check}: ${rejection.detail})`,
+        `${operation}: ${rejected} of ${cases} correct changes are rejected (${rejection.check}: ${rejection.detail})`,
       );
   }
 }
 
 const HARMS = {
-  state: "wrong changes of the state are accepted",
+  state: "wrong state changes are accepted",
   reply: "wrong replies are accepted",
-  access: "accesses are accepted that differ from honest ones",
+  access: "wrong read or write sets are accepted",
 } as const;
 const LISTED_MAX = 6;
 
@@ -118,7 +120,7 @@ function describeSurvivors(survivors: readonly Survivor[]): void {
       print(`    ${behaviour === "mutant" ? "" : `${behaviour}: `}${what} (${accepted} of ${tried})`);
     if (group.length > LISTED_MAX) print(`    and ${group.length - LISTED_MAX} more kinds`);
     if (caughtBy.length === 0)
-      print("  no combinator that was tried tells them from honest work; resultsIn() states a change exactly");
+      print("  none of the suggested checks detects these; use resultsIn() to specify the exact change");
     for (const { where, text } of caughtBy) print(`  would be caught by ${where}: ${text}`);
   }
 }

@@ -1,4 +1,4 @@
-/** Makes a bundle of an application's folder for the commands that need one, and says what is wrong with it. */
+/** Bundles an application folder for `app check`, `app deploy` and `dev`, and formats the problems found. */
 import { spawn } from "node:child_process";
 import { resolve } from "node:path";
 import { CommandFailure } from "../../failure.ts";

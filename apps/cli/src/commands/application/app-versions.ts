@@ -1,4 +1,7 @@
-/** `redoubt app check|deploy|versions|rollback`: versions of the application: bundle and check one, deploy it while the cluster serves, go back in one step. */
+/**
+ * `redoubt app check|deploy|versions|rollback`: validate, deploy without downtime, list and roll back application
+ * versions.
+ */
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
@@ -26,7 +29,9 @@ export function registerAppVersions(app: Command): void {
     app
       .command("check")
       .argument("<folder>", "folder with contract.ts, execution.ts and acceptance.ts")
-      .description("bundle it, and compare it with the version that serves; exit 1 when it cannot take its place"),
+      .description(
+        "validate an application and check that it is compatible with the active version; exits with 1 if it cannot be deployed",
+      ),
   ).action(check);
   withCommonOptions(
     app
@@ -34,22 +39,22 @@ export function registerAppVersions(app: Command): void {
       .argument("<folder>", "folder with contract.ts, execution.ts and acceptance.ts")
       .option(
         "--trial <n>",
-        "requests in which the breaker looks at all failures together",
+        "length of the trial (canary) period in requests, during which the circuit breaker counts all failures together",
         wholeNumber(0),
         TRIAL_REQUESTS,
       )
-      .option("--reason <text>", "why, for the audit log", "deployed from the command line")
-      .description("admit requests under this version; those under way finish on theirs"),
+      .option("--reason <text>", "reason to record in the audit log", "deployed from the command line")
+      .description("deploy a new version without downtime; requests in flight finish on the version they started with"),
   ).action(deploy);
   withCommonOptions(
-    app.command("versions").description("every version there was, their trial, and the breaker"),
+    app.command("versions").description("list all deployed versions, their trial progress and the circuit breakers"),
   ).action(versions);
   withCommonOptions(
     app
       .command("rollback")
-      .option("--to <hash>", "content address of an earlier version; default: the one before")
-      .option("--reason <text>", "why, for the audit log", "rolled back from the command line")
-      .description("admit requests under the version before again, in one step"),
+      .option("--to <hash>", "hash of the version to restore (default: the previous version)")
+      .option("--reason <text>", "reason to record in the audit log", "rolled back from the command line")
+      .description("roll back to an earlier version"),
   ).action(rollback);
 }
 
@@ -64,15 +69,15 @@ async function check(folder: string, options: CommonOptions): Promise<void> {
     if (isAlone) {
       if (options.json) printJson({ ...made, comparedWith: null, problems: [], notes: [], rollback: null });
       else
-        print(`version ${made.version} (${shortened(made.hash)}) is in order; there is no cluster to compare it with`);
+        print(
+          `version ${made.version} (${shortened(made.hash)}) is valid; no cluster is running, so compatibility was not checked`,
+        );
       return;
     }
     const result = await administer(options.data, ({ applications }) => applications.check.query({ hash: made.hash }));
     if (result.problems.length > 0) return refuse(options, result);
     if (options.json) return printJson(result);
-    print(
-      `version ${result.version} (${shortened(result.hash)}) can take the place of ${shortened(result.comparedWith)}`,
-    );
+    print(`version ${result.version} (${shortened(result.hash)}) can replace ${shortened(result.comparedWith)}`);
     for (const each of result.notes) print(`  note: ${lineOf(each)}`);
     print(result.rollback.possible ? `it can be rolled back. ${result.rollback.sentence}` : result.rollback.sentence);
   } finally {
@@ -102,7 +107,7 @@ async function deploy(folder: string, options: DeployOptions): Promise<void> {
     return administration.applications.deploy.mutate({ hash, trialRequests: options.trial, reason: options.reason });
   });
   if (options.json) printJson(deployed);
-  else print(`version ${deployed.version} (${shortened(deployed.hash)}) admits requests`);
+  else print(`version ${deployed.version} (${shortened(deployed.hash)}) is now active`);
 }
 
 async function tellAboutWayBack(administration: Administration, hash: string): Promise<void> {
@@ -147,5 +152,5 @@ async function rollback(options: RollbackOptions): Promise<void> {
     applications.rollback.mutate({ ...(options.to === undefined ? {} : { to: options.to }), reason: options.reason }),
   );
   if (options.json) printJson(restored);
-  else print(`version ${restored.version} (${shortened(restored.hash)}) admits requests again`);
+  else print(`version ${restored.version} (${shortened(restored.hash)}) is active again`);
 }

@@ -1,12 +1,10 @@
-/** `redoubt app`: everything about applications, a file for each command. */
+/** `redoubt app`. This folder has the commands for writing, checking and deploying an application. */
 import type { Command } from "commander";
 import { registerAppAttack } from "./app-attack.ts";
 import { registerAppVersions } from "./app-versions.ts";
 
 export function registerApp(program: Command): void {
-  const app = program
-    .command("app")
-    .description("applications: how strong their acceptance tests are, and their versions");
+  const app = program.command("app").description("check, test, deploy and roll back applications");
   registerAppAttack(app);
   registerAppVersions(app);
 }

@@ -1,6 +1,6 @@
 /**
- * `redoubt dev`: a cluster for whoever is writing a service. It has a data folder of its own, and each change of the service's
- * files serves as soon as it is in order; what is wrong is said, and the version before goes on.
+ * `redoubt dev`: a development cluster with its own data folder. Every valid change to the source files is deployed at
+ * once. An invalid change is reported, and the previous version keeps running.
  */
 import { existsSync } from "node:fs";
 import { join, relative, resolve } from "node:path";
@@ -21,9 +21,9 @@ export function registerDev(program: Command): void {
   program
     .command("dev")
     .argument("[folder]", "folder with contract.ts, execution.ts and acceptance.ts", ".")
-    .description("run an application while it is written: each change serves at once")
-    .option("--port-base <n>", "first of a block of 100 ports (first start: 7400)", wholeNumber(0))
-    .option("--data <dir>", `data folder, kept from run to run (default: ${DATA} in the application's folder)`)
+    .description("run an application in a development cluster and redeploy it whenever a file changes")
+    .option("--port-base <n>", "first port of a block of 100 (default at the first start: 7400)", wholeNumber(0))
+    .option("--data <dir>", `data folder, kept between runs (default: ${DATA} in the application's folder)`)
     .action((folder: string, options: { readonly portBase?: number; readonly data?: string }) => {
       const data = options.data ?? join(relative("", folder), DATA);
       // The record of an earlier run names the application as it was then.
@@ -50,7 +50,7 @@ async function serveChanges(folder: string, data: string, isChanged: boolean, in
   const onError = (error: Error): void => note(`changes in ${folder} may go unnoticed: ${error.message}`);
   await watchSources({ folder, data, onChange: serve, onError, signal: interrupted });
   if (isChanged) serve();
-  note(`each change in ${folder} serves at once`);
+  note(`watching ${folder} for changes`);
 }
 
 function printApplicationLog(data: string, interrupted: AbortSignal): void {
@@ -75,11 +75,12 @@ async function serveNow(folder: string, data: string): Promise<string> {
     const made = await bundle(folder, join(resolve(data), "applications"), version);
     if (!made.ok) return refused(made.problems);
     const { problems } = await applications.check.query({ hash: made.hash });
-    if (problems.length > 0) return `${refused(problems)}\nto begin with other data, stop and remove ${data}`;
+    if (problems.length > 0)
+      return `${refused(problems)}\nto start again with empty data, stop this command and remove ${data}`;
     await applications.deploy.mutate({ hash: made.hash, trialRequests: TRIAL_REQUESTS, reason: "redoubt dev" });
-    return `the change serves (${version})`;
+    return `change deployed (version ${version})`;
   });
 }
 
 const refused = (problems: readonly Problem[]): string =>
-  `not taken in, the version before goes on:\n${problems.map((problem) => `  ${lineOf(problem)}`).join("\n")}`;
+  `change not deployed; the previous version is still active:\n${problems.map((problem) => `  ${lineOf(problem)}`).join("\n")}`;

@@ -7,25 +7,27 @@ import { type CommonOptions, withCommonOptions } from "../shared-options.ts";
 const SECRET_NOTE = "This is the signing secret. It is shown only once: give it to the receiver.";
 
 export function registerEffects(program: Command): void {
-  const effects = program.command("effects").description("the application's mail, webhooks and scheduled operations");
+  const effects = program
+    .command("effects")
+    .description("manage the application's mail, webhooks and scheduled operations");
   const command = (usage: string, description: string): Command =>
     withCommonOptions(effects.command(usage).description(description));
-  command("list", "every effect with its destination and its pending and failed deliveries").action(list);
-  command("deliveries <effect>", "the failed deliveries of an effect, oldest first")
-    .option("--pending", "the pending ones instead")
+  command("list", "list effects with their destinations and their pending and failed deliveries").action(list);
+  command("deliveries <effect>", "list the failed deliveries of an effect, oldest first")
+    .option("--pending", "list pending deliveries instead")
     .option("--after <cursor>", "continue a previous listing")
     .action(deliveries);
   command("retry <effect> [id]", "retry one delivery now, or all failed ones of the effect").action(retry);
-  command("discard <effect> [id]", "give up one delivery, or all failed ones of the effect")
-    .requiredOption("--reason <text>", "why, for the audit log")
+  command("discard <effect> [id]", "discard one delivery, or all failed ones of the effect")
+    .requiredOption("--reason <text>", "reason to record in the audit log")
     .action(discard);
   command("webhook <effect> <url>", "set where a webhook is posted; prints its signing secret the first time").action(
     setWebhook,
   );
-  command("rotate <effect>", "make a new signing secret; the previous one also signs for 24 hours").action(rotate);
+  command("rotate <effect>", "create a new signing secret; the previous one also signs for 24 hours").action(rotate);
   command("mail <effect>", "allow a mail effect to send, through the mail server that alerts use")
     .requiredOption("--domains <list>", "recipient domains, separated by commas; '*' for all")
-    .option("--from <address>", "the sender (default: the mail server's)")
+    .option("--from <address>", "sender address (default: the one configured for the mail server)")
     .action(setMail);
   command("unset <effect>", "remove a destination; deliveries fail until another is set").action(unset);
 }
@@ -52,7 +54,7 @@ async function deliveries(name: string, options: CommonOptions & { pending?: boo
     ["id", "emitted by", pending ? "due" : "failed at", "attempts", "last error"],
     page.deliveries.map(({ id, emittedBy, at, attempts, error }) => [id, emittedBy, at, attempts, error ?? ""]),
   );
-  if (page.next !== null) print(`\n${page.total} in all. For the next page add: --after ${page.next}`);
+  if (page.next !== null) print(`\n${page.total} in total. For the next page add: --after ${page.next}`);
 }
 
 async function retry(name: string, id: string | undefined, { data, json }: CommonOptions): Promise<void> {

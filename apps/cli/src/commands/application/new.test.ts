@@ -51,8 +51,8 @@ test("a folder in which the package was installed keeps what npm wrote there", (
 });
 
 test.each([
-  ["My Service", "folder is My Service: small letters"],
-  ["taken", "holds files already, such as .gitignore"],
+  ["My Service", "invalid folder name My Service: use lowercase"],
+  ["taken", "is not empty (it contains .gitignore)"],
 ])("a service cannot be made in %j", (name, message) => {
   makeService(join(folder, "taken"));
   expect(() => makeService(join(folder, name))).toThrow(message);

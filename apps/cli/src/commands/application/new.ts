@@ -1,4 +1,4 @@
-/** `redoubt new`: a small service to start from, with contract, execution, acceptance test and tests. */
+/** `redoubt new`: creates a starter service with a contract, handlers, acceptance tests and unit tests. */
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { shellWord } from "@redoubt/shared";
@@ -21,19 +21,19 @@ interface Manifest {
 export function registerNew(program: Command): void {
   program
     .command("new")
-    .argument("<folder>", "where it is made, . for here; its last part becomes the service's name")
-    .description("make a small service to start from, with tests")
-    .option("--json", "one line of JSON on standard output", false)
+    .argument("<folder>", "folder to create, or . for the current one; its name becomes the service's name")
+    .description("create a small starter service with tests")
+    .option("--json", "print the result as one line of JSON", false)
     .action((folder: string, { json }: { readonly json: boolean }) => {
       const files = makeService(folder);
       if (json) return printJson({ folder: resolve(folder), files });
       const enter = resolve(folder) === resolve() ? "" : `\n  cd ${shellWord(folder)}`;
-      print(`${folder} holds ${files.join(", ")}
+      print(`created in ${folder}: ${files.join(", ")}
 ${enter}
   npm install
-  npm test             tries it without a cluster
-  npm run dev          runs it here, and again whenever a file changes
-  npm start            runs it for real`);
+  npm test             run the tests without a cluster
+  npm run dev          run the service and redeploy it whenever a file changes
+  npm start            run the service in production mode`);
     });
 }
 
@@ -45,10 +45,13 @@ export function makeService(folder: string): string[] {
   const target = resolve(folder);
   const name = basename(target);
   if (!NAME.test(name))
-    throw new CommandFailure(`folder is ${name}: small letters, digits and dashes expected, such as my-service`, 2);
+    throw new CommandFailure(
+      `invalid folder name ${name}: use lowercase letters, digits and dashes, such as my-service`,
+      2,
+    );
   const foreign = existsSync(target) ? readdirSync(target).find((file) => !LEFT_BY_INSTALLATION.test(file)) : undefined;
   if (foreign !== undefined)
-    throw new CommandFailure(`${folder} holds files already, such as ${foreign}: name a new folder`);
+    throw new CommandFailure(`${folder} is not empty (it contains ${foreign}); choose a new folder`);
   mkdirSync(target, { recursive: true });
   const files: Record<string, string> = { ".gitignore": "node_modules/\n.redoubt*/\n" };
   for (const file of readdirSync(starter)) {

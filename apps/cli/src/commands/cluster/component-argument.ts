@@ -1,4 +1,4 @@
-/** Which component a command is about. */
+/** The `<component>` argument of the `degree` commands. */
 import { SERVER_COMPONENTS, type ServerComponent } from "@redoubt/shared";
 import { Argument, InvalidArgumentError } from "commander";
 
@@ -9,4 +9,4 @@ function component(text: string): ServerComponent {
 }
 
 export const componentArgument = (): Argument =>
-  new Argument("<component>", "whose servers are counted").choices(SERVER_COMPONENTS).argParser(component);
+  new Argument("<component>", "component to scale").choices(SERVER_COMPONENTS).argParser(component);

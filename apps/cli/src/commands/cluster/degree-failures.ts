@@ -1,4 +1,4 @@
-/** What has failed so far, and whether the manager follows it by itself. */
+/** `redoubt degree failures|automatic`: failure statistics, and automatic scaling based on them. */
 import type { ServerComponent } from "@redoubt/shared";
 import type { Command } from "commander";
 import { administer } from "../../administration.ts";
@@ -18,11 +18,11 @@ export function registerFailures(degree: Command): void {
   withCommonOptions(
     degree
       .command("failures")
-      .description("what has failed, by component, node and cause: what recommendations rest on"),
+      .description("show failures by component, node and cause; recommended degrees are based on these"),
   ).action(async (options: CommonOptions) => {
     const statistics = await administer(options.data, ({ degrees }) => degrees.failures.query());
     if (options.json) return printJson(statistics);
-    if (statistics.failures.length === 0) return print(`nothing has failed in the last ${statistics.days} days`);
+    if (statistics.failures.length === 0) return print(`no failures in the last ${statistics.days} days`);
     printTable(
       ["component", "node", "cause", "failures", "hours between", "last"],
       statistics.failures.map(({ component, node, cause, count, meanBetweenMs, lastAt }) => [
@@ -35,12 +35,12 @@ export function registerFailures(degree: Command): void {
     degree
       .command("automatic")
       .addArgument(componentArgument())
-      .description("have the manager raise the degree by itself when failures recommend it")
-      .option("--faults-max <n>", "until so many faults are tolerated", wholeNumber(1))
+      .description("turn automatic scaling on or off; when on, the manager raises the degree to the recommended one")
+      .option("--faults-max <n>", "turn it on, and scale up to at most this many tolerated faults", wholeNumber(1))
       .option("--off", "turn automatic scaling off"),
   ).action(async (component: ServerComponent, { data, json, faultsMax, off = false }: AutomaticOptions) => {
     if ((faultsMax === undefined) !== off)
-      throw new CommandFailure("exactly one of --faults-max N and --off expected", 2);
+      throw new CommandFailure("specify exactly one of --faults-max N and --off", 2);
     const order = { component, faultsMax: faultsMax ?? null };
     await administer(data, ({ degrees }) => degrees.automate.mutate(order));
     if (json) printJson(order);

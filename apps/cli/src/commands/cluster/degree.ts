@@ -1,4 +1,4 @@
-/** `redoubt degree`: replication degrees, always through a plan. */
+/** `redoubt degree`: shows and changes replication degrees. Every change is planned before it is applied. */
 import type { ServerComponent } from "@redoubt/shared";
 import type { Command } from "commander";
 import { type Administration, administer } from "../../administration.ts";
@@ -21,36 +21,38 @@ interface TargetOptions extends CommonOptions {
 const withTarget = (command: Command): Command =>
   withCommonOptions(
     command
-      .option("--faults <n>", "faults to tolerate", wholeNumber(0))
+      .option("--faults <n>", "number of faults to tolerate", wholeNumber(0))
       .option("--count <n>", "number of servers; 3, 5, 7 … for replicas and masters", wholeNumber(0)),
   );
 
 export function registerDegree(program: Command): void {
-  const degree = program.command("degree").description("replication degrees");
-  withCommonOptions(degree.command("get").description("wanted, live and tolerated faults of every component")).action(
-    async (options: CommonOptions) => {
-      const degrees = await administer(options.data, (administration) => administration.degrees.list.query());
-      if (options.json) return printJson(degrees);
-      printTable(
-        ["component", "wanted", "live", "quorum", "faults tolerated now", "by design", "recommended", "decided by"],
-        degrees.map((entry) => [
-          entry.component,
-          entry.wanted,
-          entry.live,
-          entry.quorum,
-          entry.faultsToleratedNow,
-          entry.faultsToleratedByDesign,
-          entry.recommended?.faults ?? "",
-          entry.decidedBy.name,
-        ]),
-      );
-      for (const { component: name, recommended, faultsToleratedByDesign } of degrees)
-        if (recommended && recommended.faults > faultsToleratedByDesign) note(`${name}: ${recommended.sentence}`);
-    },
-  );
+  const degree = program
+    .command("degree")
+    .description("show and change replication degrees (the number of servers per component)");
+  withCommonOptions(
+    degree.command("get").description("show each component's desired and live servers and its fault tolerance"),
+  ).action(async (options: CommonOptions) => {
+    const degrees = await administer(options.data, (administration) => administration.degrees.list.query());
+    if (options.json) return printJson(degrees);
+    printTable(
+      ["component", "wanted", "live", "quorum", "faults tolerated now", "by design", "recommended", "decided by"],
+      degrees.map((entry) => [
+        entry.component,
+        entry.wanted,
+        entry.live,
+        entry.quorum,
+        entry.faultsToleratedNow,
+        entry.faultsToleratedByDesign,
+        entry.recommended?.faults ?? "",
+        entry.decidedBy.name,
+      ]),
+    );
+    for (const { component: name, recommended, faultsToleratedByDesign } of degrees)
+      if (recommended && recommended.faults > faultsToleratedByDesign) note(`${name}: ${recommended.sentence}`);
+  });
   registerFailures(degree);
   withTarget(
-    degree.command("plan").addArgument(componentArgument()).description("what a change would do; changes nothing"),
+    degree.command("plan").addArgument(componentArgument()).description("preview a change without applying it"),
   ).action(async (name: ServerComponent, options: TargetOptions) => {
     const target = targetOf(options);
     const plan = await administer(options.data, (administration) => planFor(administration, name, target));
@@ -61,7 +63,7 @@ export function registerDegree(program: Command): void {
     degree
       .command("apply")
       .addArgument(componentArgument())
-      .description("plan and apply; returns when the live number is the wanted one"),
+      .description("apply a change and wait until the desired number of servers is live"),
   ).action(async (name: ServerComponent, options: TargetOptions) => {
     const target = targetOf(options);
     const result = await administer(options.data, async (administration) => {
@@ -79,7 +81,11 @@ export function registerDegree(program: Command): void {
     withCommonOptions(
       degree
         .command(`${action} <changeId>`)
-        .description(action === "stop" ? "stop a change at a consistent point" : "plan the way back from a change"),
+        .description(
+          action === "stop"
+            ? "stop a running change at the next consistent point"
+            : "show a plan that reverses a change",
+        ),
     ).action(async (changeId: string, options: CommonOptions) => {
       if (action === "stop") {
         const change = await administer(options.data, ({ degrees }) => degrees.stop.mutate({ changeId }));
@@ -103,7 +109,7 @@ interface Target {
 
 function targetOf({ faults, count }: TargetOptions): Target {
   if ((faults === undefined) === (count === undefined))
-    throw new CommandFailure("exactly one of --faults N and --count N expected", 2);
+    throw new CommandFailure("specify exactly one of --faults N and --count N", 2);
   return faults === undefined ? { unit: "count", target: count ?? 0 } : { unit: "faults", target: faults };
 }
 
@@ -135,7 +141,7 @@ async function awaitChange(
       heardAt = Date.now();
       const change = degrees.find((degree) => degree.component === component)?.change;
       if (change?.changeId !== changeId)
-        throw new CommandFailure(`${component}: another change came after this one; see redoubt degree get`);
+        throw new CommandFailure(`${component}: this change was superseded by another; see redoubt degree get`);
       const { state, live, detail } = change;
       if (state === "done") return { component, wanted, live };
       if (state !== "running") throw new CommandFailure(`${component}: ${state}, ${live} of ${wanted} live; ${detail}`);

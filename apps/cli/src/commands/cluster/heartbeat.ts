@@ -20,15 +20,15 @@ function show(status: Status, { json }: CommonOptions): void {
 export function registerHeartbeat(program: Command): void {
   const heartbeat = program
     .command("heartbeat")
-    .description("request an outside URL regularly, so that a dead cluster is noticed");
-  withCommonOptions(heartbeat.command("show").description("where it goes, and whether it is accepted")).action(
+    .description("send heartbeats to an external monitor, so that it notices a dead cluster");
+  withCommonOptions(heartbeat.command("show").description("show the heartbeat URL and the last delivery")).action(
     async (options: CommonOptions) =>
       show(await administer(options.data, ({ monitoring }) => monitoring.heartbeat.query()), options),
   );
   withCommonOptions(
     heartbeat
       .command("set <url>")
-      .description("save the URL and send the first heartbeat; exit 1 if that fails")
+      .description("save the URL and send the first heartbeat; exits with 1 if that fails")
       .option("--every <time>", "interval, from 5s to 1h (default: 1m)", duration),
   ).action(async (address: string, options: CommonOptions & { readonly every?: number }) => {
     const interval = options.every === undefined ? {} : { intervalSeconds: options.every / 1_000 };

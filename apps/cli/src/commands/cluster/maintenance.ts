@@ -1,4 +1,4 @@
-/** `redoubt maintenance`: while somebody works on a node, nobody is told that it or a server of it is away. */
+/** `redoubt maintenance`: maintenance windows, which suppress down alerts for a node and its servers. */
 import type { Command } from "commander";
 import { administer } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
@@ -16,8 +16,8 @@ interface BeginOptions extends CommonOptions {
 export function registerMaintenance(program: Command): void {
   const maintenance = program
     .command("maintenance")
-    .description("work on a node: nobody is alerted that it or a server of it is away");
-  withCommonOptions(maintenance.command("list").description("which nodes are worked on, and when")).action(
+    .description("suppress down alerts for a node and its servers during maintenance");
+  withCommonOptions(maintenance.command("list").description("list current and scheduled maintenance windows")).action(
     async (options: CommonOptions) => {
       const windows = await administer(options.data, (administration) => administration.maintenance.list.query());
       if (options.json) return printJson(windows);
@@ -30,13 +30,13 @@ export function registerMaintenance(program: Command): void {
   withCommonOptions(
     maintenance
       .command("begin <node>")
-      .description("from now on, or later; what is still away at the end is told then")
-      .option("--for <time>", "how long, such as 30m or 2h", duration, HOUR_MS)
-      .option("--in <time>", "begin so much later", duration)
-      .option("--reason <text>", "why, for others and for the audit log", "maintenance"),
+      .description("start or schedule a maintenance window; anything still down when it ends raises an alert")
+      .option("--for <time>", "duration, such as 30m or 2h", duration, HOUR_MS)
+      .option("--in <time>", "delay before the window starts, such as 10m", duration)
+      .option("--reason <text>", "reason shown to other users and recorded in the audit log", "maintenance"),
   ).action(begin);
   withCommonOptions(
-    maintenance.command("end <node>").description("alerts about the node again, and no window of it any more"),
+    maintenance.command("end <node>").description("end or cancel all maintenance windows of a node"),
   ).action(end);
 }
 
@@ -51,16 +51,16 @@ async function begin(node: string, { data, json, reason, ...times }: BeginOption
     }),
   );
   if (json) return printJson(window);
-  print(`nobody is alerted that ${node} is away from ${window.since} until ${window.until}`);
+  print(`down alerts for ${node} are suppressed from ${window.since} until ${window.until}`);
 }
 
 async function end(node: string, { data, json }: CommonOptions): Promise<void> {
   const ended = await administer(data, async (administration) => {
     const windows = (await administration.maintenance.list.query()).filter((window) => window.node === node);
-    if (windows.length === 0) throw new CommandFailure(`there is no maintenance of ${node}`);
+    if (windows.length === 0) throw new CommandFailure(`${node} has no maintenance window`);
     for (const { windowId } of windows) await administration.maintenance.end.mutate({ windowId });
     return windows;
   });
   if (json) return printJson(ended);
-  print(`alerts tell of ${node} again`);
+  print(`alerts for ${node} are enabled again`);
 }

@@ -1,4 +1,7 @@
-/** `redoubt masters`: who leads, who lags, whether their databases hold the same, and how the replicas' scrub stands. */
+/**
+ * `redoubt masters`: the leader, replication lag, consistency of the masters' databases, and scrub progress of the
+ * replicas.
+ */
 import type { Command } from "commander";
 import { administer } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
@@ -8,10 +11,12 @@ import { type CommonOptions, withCommonOptions } from "../shared-options.ts";
 const PERCENT = 100;
 
 export function registerMasters(program: Command): void {
-  const masters = program.command("masters").description("state masters");
+  const masters = program.command("masters").description("inspect the state masters");
   registerMastersStatus(masters);
   withCommonOptions(
-    masters.command("compare").description("does each master's own Postgres hold the same metadata? exit 1 if not"),
+    masters
+      .command("compare")
+      .description("check that all masters' databases hold the same metadata; exits with 1 if they differ"),
   ).action(async (options: CommonOptions) => {
     const comparison = await administer(options.data, (administration) => administration.masters.compare.query());
     if (options.json) printJson(comparison);
@@ -27,7 +32,7 @@ export function registerMasters(program: Command): void {
       );
       if (comparison.comparedAfter > 0)
         print(
-          `compared after slot ${comparison.comparedAfter}; what is older is beyond the retention window, and only rows with newest versions are compared`,
+          `compared in full after slot ${comparison.comparedAfter}; older slots are outside the retention window, so only their rows with the newest versions were compared`,
         );
       print(comparison.equal ? "equal" : `not equal: ${comparison.differences.join("; ")}`);
     }
@@ -37,12 +42,14 @@ export function registerMasters(program: Command): void {
 
 function registerMastersStatus(masters: Command): void {
   withCommonOptions(
-    masters.command("status").description("leader, decided and applied slots, databases, learners, scrub of replicas"),
+    masters
+      .command("status")
+      .description("show the leader, decided and applied slots, databases, learners and the replicas' scrub progress"),
   ).action(async (options: CommonOptions) => {
     const status = await administer(options.data, (administration) => administration.masters.status.query());
     if (options.json) return printJson(status);
     print(
-      `leader ${status.leader ?? "none"}, ${status.live} live of which ${status.quorum} must agree, decided through slot ${status.decidedThrough ?? "–"}\n`,
+      `leader ${status.leader ?? "none"}, ${status.live} live, quorum ${status.quorum}, decided through slot ${status.decidedThrough ?? "–"}\n`,
     );
     printTable(
       ["master", "node", "state", "role", "decided through", "applied slot", "behind", "database", "snapshot"],
@@ -61,7 +68,7 @@ function registerMastersStatus(masters: Command): void {
     for (const master of status.masters) if (master.retention) print(`${master.server} ${describe(master.retention)}`);
     print("");
     printTable(
-      ["replica", "node", "state", "whole scrubs", "last took", "last read", "damage found", "repaired"],
+      ["replica", "node", "state", "completed scrubs", "last duration", "last read", "damage found", "repaired"],
       status.scrub.map((replica) => [
         replica.server,
         replica.node,
@@ -91,8 +98,8 @@ function describe({
   const hours = windowMs / MS_PER_HOUR;
   const window = hours >= 48 ? `${Math.round(hours / 24)} days` : `${Number(hours.toFixed(2))} hours`;
   return keptFrom === null
-    ? `keeps metadata for ${window}, and nothing is older yet`
-    : `keeps metadata for ${window}: whole after slot ${reducedThrough}, decided until ${keptFrom}`;
+    ? `keeps metadata for ${window}; nothing has expired yet`
+    : `keeps metadata for ${window}; complete after slot ${reducedThrough} (${keptFrom})`;
 }
 
 const share = (done: number, total: number): string =>

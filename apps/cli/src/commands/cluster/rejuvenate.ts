@@ -1,4 +1,4 @@
-/** `redoubt rejuvenate`: clean processes for servers, one after the other. Returns when all have theirs. */
+/** `redoubt rejuvenate`: a rolling restart that gives each server a clean process. Returns when all have restarted. */
 import type { Command } from "commander";
 import { type Administration, administer } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
@@ -19,16 +19,10 @@ export function registerRejuvenate(program: Command): void {
   withCommonOptions(
     program
       .command("rejuvenate")
-      .description(
-        "replace the processes of servers and node agents by clean ones, one after the other; all without a name",
-      )
-      .argument("[servers...]", "such as state-replica-2 or node-1")
-      .option(
-        "--list",
-        "show since when each process has run, what comes next and what it waits for, and change nothing",
-        false,
-      )
-      .option("--reason <text>", "for the audit log", "rejuvenation"),
+      .description("restart servers and node agents with clean processes, one at a time (rolling restart)")
+      .argument("[servers...]", "servers or nodes, such as state-replica-2 or node-1 (default: all)")
+      .option("--list", "only show when each process started, when it is due, and what delays its restart", false)
+      .option("--reason <text>", "reason to record in the audit log", "rejuvenation"),
   ).action(rejuvenate);
 }
 
@@ -43,9 +37,9 @@ async function rejuvenate(servers: string[], { data, json, reason, list }: Rejuv
   });
   const seconds = Math.round((performance.now() - startedAt) / 1000);
   if (json) return printJson({ renewed, seconds, round });
-  print(`${renewed.length} servers and agents have new processes, after ${seconds} s`);
+  print(`restarted ${renewed.length} servers and agents in ${seconds} s`);
   for (const { component, least, byDesign } of round?.components ?? [])
-    print(`${component}: at least ${least} faults tolerated all the time, by design ${byDesign}`);
+    print(`${component}: tolerated at least ${least} faults throughout (${byDesign} by design)`);
 }
 
 /** Those that stood in go last. */
@@ -61,10 +55,10 @@ async function showAges({ data, json }: CommonOptions): Promise<void> {
   const ages = await administer(data, (administration) => administration.servers.ages.query());
   if (json) return printJson(ages);
   printTable(
-    ["server", "state", "process since", "next", "now"],
+    ["server", "state", "started", "next", "now"],
     ages.map(({ name, state, startedAt, dueAt, renewal }) => [
       ...[name, state, startedAt ?? "–"],
-      ...[dueAt ?? "when asked for", renewal ?? "–"],
+      ...[dueAt ?? "on request", renewal ?? "–"],
     ]),
   );
 }
@@ -87,13 +81,13 @@ async function awaitAll(administration: Administration, asked: readonly string[]
       if (!startedAt || startedAt === before.get(server)) continue;
       waiting.delete(server);
       heardAt = performance.now();
-      note(`${server} has a new process; ${waiting.size} to go`);
+      note(`${server} restarted; ${waiting.size} remaining`);
     }
     if (performance.now() - heardAt > SILENCE_LIMIT_MS && (await isChanging(administration)))
       heardAt = performance.now();
     if (performance.now() - heardAt > SILENCE_LIMIT_MS)
       throw new CommandFailure(
-        `${[...waiting].join(", ")}: no new process yet; redoubt rejuvenate --list says what is waited for`,
+        `timed out waiting for ${[...waiting].join(", ")} to restart; see redoubt rejuvenate --list for the cause`,
       );
     await new Promise((resume) => setTimeout(resume, POLL_MS));
   }

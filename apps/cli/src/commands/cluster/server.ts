@@ -1,4 +1,4 @@
-/** `redoubt server`: ends one server and keeps it so, or starts it again. Returns when it is done. */
+/** `redoubt server`: stops or starts one server and waits for the result, or prints its log. */
 import { type Command, Option } from "commander";
 import { type Administration, administer } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
@@ -18,32 +18,32 @@ interface StopOptions extends ReasonOptions {
 }
 
 export function registerServer(program: Command): void {
-  const server = program.command("server").description("stop or start a single server; read its log");
+  const server = program.command("server").description("stop or start a single server, or read its log");
   const withReason = (command: Command, usual: string): Command =>
-    withCommonOptions(command.option("--reason <text>", "for the audit log", usual));
+    withCommonOptions(command.option("--reason <text>", "reason to record in the audit log", usual));
   withReason(
     server
       .command("stop")
-      .description("end a server; it keeps its place and its data and is not started again, nor after a restart")
-      .argument("<server>", "such as state-replica-2")
-      .option("--kill", "without notice (SIGKILL), as a crash would", false)
-      .option("--force", "also when requests cannot be decided without it", false),
+      .description("stop a server; it keeps its membership and data, and stays stopped across cluster restarts")
+      .argument("<server>", "server name, such as state-replica-2")
+      .option("--kill", "use SIGKILL, to simulate a crash", false)
+      .option("--force", "proceed even if the cluster loses its quorum", false),
     "maintenance",
   ).action((name: string, options: StopOptions) => stop(name, options));
   withReason(
     server
       .command("start")
-      .description("let a stopped server run again")
-      .argument("<server>", "such as state-replica-2"),
+      .description("start a stopped server")
+      .argument("<server>", "server name, such as state-replica-2"),
     "end of maintenance",
   ).action((name: string, options: ReasonOptions) => start(name, options));
   withCommonOptions(
     server
       .command("log")
-      .description("the last lines of the log of a server or a node's agent")
-      .argument("<server>", "such as state-replica-2 or node-1")
+      .description("print the last lines of a server's or node agent's log")
+      .argument("<server>", "server or node name, such as state-replica-2 or node-1")
       .addOption(new Option("--level <level>", "lowest level shown").choices(levels).default("debug"))
-      .option("--limit <n>", "at most this many lines", wholeNumber(1, 500), 100),
+      .option("--limit <n>", "maximum number of lines", wholeNumber(1, 500), 100),
   ).action((name: string, options: LogOptions) => showLog(name, options));
 }
 
@@ -66,12 +66,12 @@ async function stop(server: string, { data, json, kill, force, reason }: StopOpt
     await waitFor(
       administration,
       server,
-      `${server} has not ended`,
+      `${server} has not stopped`,
       ({ state, pid }) => state === "down" && pid === null,
     );
   });
   if (json) printJson({ server, state: "down" });
-  else print(`${server} has ended and stays so; start it again with: redoubt server start ${server}`);
+  else print(`${server} is stopped; start it again with: redoubt server start ${server}`);
 }
 
 async function start(server: string, { data, json, reason }: ReasonOptions): Promise<void> {

@@ -1,4 +1,4 @@
-/** `redoubt log`, `incidents`: what the cluster remembers. */
+/** `redoubt log` and `incidents`. This folder has the commands that read what the cluster has recorded. */
 import { Argument, type Command } from "commander";
 import { administer } from "../../administration.ts";
 import { print, printJson, printTable, shortened } from "../../output.ts";
@@ -14,16 +14,16 @@ function registerLog(program: Command): void {
   withCommonOptions(
     program
       .command("log")
-      .description("entries of one of the regulator's logs")
+      .description("list entries of a request log: L1 (rejected), L2 (replied) or L3 (pending)")
       .addArgument(new Argument("<log>").choices(["L1", "L2", "L3"]))
       .option("--client <name>", "only this client's requests")
-      .option("--limit <n>", "at most this many", wholeNumber(1), 50),
+      .option("--limit <n>", "maximum number of entries", wholeNumber(1), 50),
   ).action(async (log: "L1" | "L2" | "L3", options: CommonOptions & { limit: number; client?: string }) => {
     const page = await administer(options.data, (administration) =>
       administration.requests.log.query({ log, limit: options.limit, client: options.client }),
     );
     if (options.json) return printJson(page);
-    print(`${page.log}: ${page.total} in all`);
+    print(`${page.log}: ${page.total} in total`);
     printTable(
       ["at", "request", "operation", "client", "host", "outcome"],
       page.entries.map((entry) => [
@@ -39,7 +39,7 @@ function registerLog(program: Command): void {
 }
 
 function registerIncidents(program: Command): void {
-  withCommonOptions(program.command("incidents").description("what went wrong, newest first")).action(
+  withCommonOptions(program.command("incidents").description("list incidents, newest first")).action(
     async (options: CommonOptions) => {
       const incidents = await administer(options.data, (administration) => administration.incidents.list.query({}));
       if (options.json) return printJson(incidents);

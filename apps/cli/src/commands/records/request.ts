@@ -1,4 +1,4 @@
-/** `redoubt request show`: everything that is known of one request, and what is not. */
+/** `redoubt request show`: prints the trace of one request, and says which parts of it are unavailable. */
 import type { Command } from "commander";
 import { type Administration, administer } from "../../administration.ts";
 import { print, printJson, printTable } from "../../output.ts";
@@ -8,11 +8,11 @@ import { type CommonOptions, withCommonOptions } from "../shared-options.ts";
 type RequestHistory = Awaited<ReturnType<Administration["requests"]["show"]["query"]>>;
 
 export function registerRequest(program: Command): void {
-  const request = program.command("request").description("one request's way");
+  const request = program.command("request").description("trace a request");
   withCommonOptions(
     request
       .command("show <requestId>")
-      .description("every hop with its time, attempts, verdicts, versions, who was at fault, how it was answered"),
+      .description("show a request's hops, attempts, verdicts, versions, fault attribution and outcome"),
   ).action(async (requestId: string, options: CommonOptions) => {
     const history = await administer(options.data, async (administration) =>
       administration.requests.show.query({ requestId: await wholeRequestId(administration, requestId) }),
@@ -45,5 +45,5 @@ function printHistory(history: RequestHistory): void {
       ["object", "version", "epoch", "status", "slot"],
       history.versions.map((each) => [each.object, each.number, each.epoch, each.status, each.slot ?? "–"]),
     );
-  for (const sentence of history.unknown) print(`Not known: ${sentence}`);
+  for (const sentence of history.unknown) print(`Unavailable: ${sentence}`);
 }

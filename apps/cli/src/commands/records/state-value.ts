@@ -14,9 +14,9 @@ export function registerValue(state: Command): void {
   withCommonOptions(
     state
       .command("value")
-      .argument("<object>", "type/key, such as account/1")
-      .description("the value of the newest verified version (audited)")
-      .option("--reason <text>", "for the audit log; required of administrators, and with --unmask")
+      .argument("<object>", "object name as type/key, such as account/1")
+      .description("print the value of an object's newest verified version (audited)")
+      .option("--reason <text>", "reason to record in the audit log; required for administrators and with --unmask")
       .option("--unmask", "show confidential fields too", false),
   ).action(async (object: string, { data, json, reason, unmask }: ValueOptions) => {
     const value = await administer(data, async (administration) => {

@@ -1,4 +1,4 @@
-/** `redoubt state`, `placement`: objects, their versions, who made them, and where they are kept. */
+/** `redoubt state` and `placement`: objects, their versions and provenance, and the replicas that store them. */
 import { type Command, Option } from "commander";
 import { type Administration, administer } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
@@ -12,7 +12,7 @@ const SHOW_MAX = 200;
 const LIST_MAX = 500;
 
 export function registerState(program: Command): void {
-  const state = program.command("state").description("objects, their versions, and who made them");
+  const state = program.command("state").description("inspect objects, their versions and their provenance");
   registerShow(state);
   registerList(state);
   registerValue(state);
@@ -29,10 +29,10 @@ function registerShow(state: Command): void {
   withCommonOptions(
     state
       .command("show")
-      .argument("<object>", "type/key, such as account/1")
-      .description("the newest versions: C1 on each replica, C2, status, provenance")
-      .option("--limit <n>", `at most this many, ${SHOW_MAX} at most`, wholeNumber(1, SHOW_MAX), PAGE_DEFAULT)
-      .option("--before <place>", "older ones: the place that the page before ended with"),
+      .argument("<object>", "object name as type/key, such as account/1")
+      .description("show an object's newest versions with their status, checksums (C1 per replica, C2) and provenance")
+      .option("--limit <n>", `maximum number of versions, up to ${SHOW_MAX}`, wholeNumber(1, SHOW_MAX), PAGE_DEFAULT)
+      .option("--before <place>", "show older versions, using the cursor printed with the previous page"),
   ).action(async (object: string, options: ShowOptions) => {
     const { limit, before } = options;
     const history = await administer(options.data, (administration) =>
@@ -43,7 +43,7 @@ function registerShow(state: Command): void {
     print(history.object);
     if (placement)
       print(
-        `object cluster ${placement.cluster}, epoch ${placement.epoch}, held by ${placement.holder}, kept by ${placement.members.join(", ")}`,
+        `object cluster ${placement.cluster}, epoch ${placement.epoch}, lease held by ${placement.holder}, stored on ${placement.members.join(", ")}`,
       );
     printTable(
       ["version", "epoch", "status", "C1", "C2", "request", "executed by", "tested by", "decided", "replicas"],
@@ -62,9 +62,9 @@ function registerShow(state: Command): void {
     );
     if (history.isCut && history.keptFrom)
       print(
-        `older than the retention window: the masters keep every version since ${history.keptFrom}, and of older ones the newest of each object; others are shown as replicas have them`,
+        `versions before ${history.keptFrom} are outside the retention window: the masters keep only each object's newest one, and the rest come from the replicas`,
       );
-    if (history.older) print(`older ones: redoubt state show ${object} --before ${history.older}`);
+    if (history.older) print(`older versions: redoubt state show ${object} --before ${history.older}`);
   });
 }
 
@@ -86,9 +86,9 @@ function registerCorrupt(state: Command): void {
   withCommonOptions(
     state
       .command("corrupt")
-      .description("damage a replica's disk on purpose, to see it found and repaired (clusters of one machine only)")
-      .requiredOption("--server <server>", "such as state-replica-1")
-      .requiredOption("--object <object>", "type/key, such as account/7: its newest verified version there"),
+      .description("corrupt a record on a replica's disk, to test detection and repair (single-machine clusters only)")
+      .requiredOption("--server <server>", "replica to corrupt, such as state-replica-1")
+      .requiredOption("--object <object>", "object whose newest verified version is corrupted, such as account/7"),
   ).action(async ({ data, server, object, json }: CorruptOptions) => {
     const done = await administer(data, (administration) => administration.state.corrupt.mutate({ server, object }));
     if (json) return printJson(done);
@@ -117,31 +117,32 @@ function registerList(state: Command): void {
   withCommonOptions(
     state
       .command("list")
-      .argument("[prefix]", "beginning of the objects' names, such as account/1", "")
+      .argument("[prefix]", "only objects whose names start with this, such as account/1", "")
       .description(
-        "objects by name; with --request, --server, --status or a time: the versions that these made, pending, verified and invalid, and what was read, newest first",
+        "list objects by name; with --request, --server, --status or a time filter, list the matching versions and reads instead, newest first",
       )
-      .option("--request <id>", "versions of this request (the id or its beginning)", requestIdText)
-      .option("--server <server>", "versions made by this execution server")
-      .addOption(new Option("--status <status>", "only these").choices(["pending", "verified", "invalid"]))
-      .option("--last [time]", "versions of the last 10 minutes, or of 90s, 2h, 7d …", duration)
-      .option("--from <time>", "versions decided from this time on, such as 2026-03-01T12:00Z", readTime)
-      .option("--to <time>", "versions decided until this time", readTime)
-      .option("--limit <n>", `at most this many, ${LIST_MAX} at most`, wholeNumber(1, LIST_MAX), PAGE_DEFAULT)
-      .option("--after <object>", "objects: those after this name")
-      .option("--before <place>", "versions: the place that the page before ended with"),
+      .option("--request <id>", "versions written by this request (ID or ID prefix)", requestIdText)
+      .option("--server <server>", "versions written by this execution server")
+      .addOption(
+        new Option("--status <status>", "versions with this status").choices(["pending", "verified", "invalid"]),
+      )
+      .option("--last [time]", "versions from the last 10 minutes, or from a period such as 90s, 2h or 7d", duration)
+      .option("--from <time>", "versions decided at or after this time, such as 2026-03-01T12:00Z", readTime)
+      .option("--to <time>", "versions decided up to this time", readTime)
+      .option("--limit <n>", `maximum number of entries, up to ${LIST_MAX}`, wholeNumber(1, LIST_MAX), PAGE_DEFAULT)
+      .option("--after <object>", "when listing objects, start after this name")
+      .option("--before <place>", "when listing versions, continue from the cursor printed with the previous page"),
   ).action(async (prefix: string, options: ListOptions) => {
     const { request, server, status, last, from, to, after, before } = options;
     const wantsVersions = [request, server, status, last, from, to].some((value) => value !== undefined);
     if (wantsVersions && (prefix !== "" || after !== undefined))
       throw new CommandFailure(
-        "a prefix and --after list objects; --request, --server, --status, --last, --from and --to list versions",
+        "a prefix and --after list objects, and cannot be combined with --request, --server, --status, --last, --from or --to",
         2,
       );
-    if (last !== undefined && from !== undefined)
-      throw new CommandFailure("--last and --from both say where to begin: give one of them", 2);
+    if (last !== undefined && from !== undefined) throw new CommandFailure("--last and --from cannot be combined", 2);
     if (!wantsVersions && before !== undefined)
-      throw new CommandFailure("--before goes with --request, --server, --status, --last, --from or --to", 2);
+      throw new CommandFailure("--before requires --request, --server, --status, --last, --from or --to", 2);
     await administer(options.data, (administration) =>
       wantsVersions ? listVersions(administration, options) : listObjects(administration, prefix, options),
     );
@@ -200,11 +201,11 @@ async function listVersions(administration: Administration, options: ListOptions
     ]),
   );
   printReasons(page.versions);
-  if (page.unverifiedUnknown) print("no state replica answered: pending and invalid versions are not shown");
+  if (page.unverifiedUnknown) print("no state replica responded, so pending and invalid versions are not shown");
   printReads(page.reads ?? []);
   if (page.next === null && page.keptFrom)
-    print(`nothing older than the retention window is found: the masters keep every version since ${page.keptFrom}`);
-  if (page.next) print(`older ones: the same with --before ${page.next}`);
+    print(`versions before ${page.keptFrom} are outside the retention window and were not searched`);
+  if (page.next) print(`older versions: repeat the command with --before ${page.next}`);
 }
 
 type VersionPage = Awaited<ReturnType<Administration["state"]["versions"]["query"]>>;
@@ -222,9 +223,9 @@ function printReasons(versions: VersionPage["versions"]): void {
 
 function printReads(reads: NonNullable<VersionPage["reads"]>): void {
   if (reads.length === 0) return;
-  print("\nread meanwhile:");
+  print("\nreads:");
   printTable(
-    ["object", "version", "by", "request", "its own versions", "executed by", "at"],
+    ["object", "version", "by", "request", "its writes", "executed by", "at"],
     reads.map((read) => [
       read.object,
       read.number === 0 ? "none" : read.number,
@@ -241,12 +242,12 @@ function registerPlacement(program: Command): void {
   withCommonOptions(
     program
       .command("placement")
-      .description("where object clusters are kept: epoch, holder of the lease, members and what became of them"),
+      .description("show the epoch, lease holder, replicas and fault tolerance of each object cluster"),
   ).action(async (options: CommonOptions) => {
     const placement = await administer(options.data, (administration) => administration.state.placement.query());
     if (options.json) return printJson(placement);
     printTable(
-      ["object clusters", "epoch", "settled", "holder", "members", "tolerated now", "by design", "whole since"],
+      ["object clusters", "epoch", "settled", "holder", "members", "tolerated now", "by design", "in sync since"],
       placement.groups.map((group) => [
         group.clusters.map(({ from, to }) => (from === to ? String(from) : `${from}–${to}`)).join(" "),
         group.epoch,

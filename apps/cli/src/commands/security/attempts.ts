@@ -1,4 +1,4 @@
-/** `redoubt attempts`: what the application's code tried, in workers of execution servers, and may not (ADR 0015). */
+/** `redoubt attempts`: sandbox violations by application code in the workers of execution servers (ADR 0015). */
 import type { Command } from "commander";
 import { administer } from "../../administration.ts";
 import { printJson, printTable, shortened } from "../../output.ts";
@@ -11,8 +11,8 @@ export function registerAttempts(program: Command): void {
   withCommonOptions(
     program
       .command("attempts")
-      .description("what code in workers tried and may not, among the newest events of the feed")
-      .option("--limit <n>", "at most this many", wholeNumber(1), 50),
+      .description("list recent sandbox violations by application code")
+      .option("--limit <n>", "maximum number of entries", wholeNumber(1), 50),
   ).action(async (options: CommonOptions & { limit: number }) => {
     const { events } = await administer(options.data, (administration) =>
       administration.cluster.events.query({ limit: EVENTS_READ }),

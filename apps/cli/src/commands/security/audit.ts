@@ -1,4 +1,4 @@
-/** `redoubt audit`: who did what, and whether the record of it is intact. */
+/** `redoubt audit`: lists, exports and verifies the audit log. */
 import { readFileSync } from "node:fs";
 import { type Command, Option } from "commander";
 import { type Administration, administer } from "../../administration.ts";
@@ -20,14 +20,19 @@ interface FilterOptions extends CommonOptions {
 const withFilters = (command: Command): Command =>
   withCommonOptions(
     command
-      .option("--text <words>", "somewhere in the entry")
-      .option("--who <name>", "by this person; a part of the address is enough")
-      .option("--action <action>", "such as quarantine or quarantine.release")
+      .option("--text <words>", "only entries that contain this text")
+      .option("--who <name>", "only actions by this user; part of the e-mail address is enough")
+      .option("--action <action>", "only this action, such as quarantine or quarantine.release")
       .addOption(
-        new Option("--outcome <outcome>", "how it ended").choices(["succeeded", "refused", "failed", "unknown"]),
+        new Option("--outcome <outcome>", "only actions with this outcome").choices([
+          "succeeded",
+          "refused",
+          "failed",
+          "unknown",
+        ]),
       )
-      .option("--from <time>", "from this time on, such as 2026-03-01T12:00Z", readTime)
-      .option("--to <time>", "before this time", readTime),
+      .option("--from <time>", "only entries at or after this time, such as 2026-03-01T12:00Z", readTime)
+      .option("--to <time>", "only entries before this time", readTime),
   );
 
 const filterOf = ({ text, who, action, outcome, from, to }: FilterOptions) => ({
@@ -40,13 +45,13 @@ const filterOf = ({ text, who, action, outcome, from, to }: FilterOptions) => ({
 });
 
 export function registerAudit(program: Command): void {
-  const audit = program.command("audit").description("who did what");
+  const audit = program.command("audit").description("read and verify the audit log");
   withFilters(
     audit
       .command("list")
-      .description("the newest entries first")
-      .option("--limit <n>", "how many", wholeNumber(1, 500), 50)
-      .option("--before <number>", "older than this entry", wholeNumber(1)),
+      .description("list audit entries, newest first")
+      .option("--limit <n>", "maximum number of entries", wholeNumber(1, 500), 50)
+      .option("--before <number>", "only entries older than this entry number", wholeNumber(1)),
   ).action(async (options: FilterOptions & { limit: number; before?: number }) => {
     const { data, json, limit, before } = options;
     const { entries } = await administer(data, (administration) =>
@@ -67,7 +72,7 @@ export function registerAudit(program: Command): void {
     );
   });
   withFilters(
-    audit.command("export").description("all entries that match, newest first: a table for spreadsheets, or --json"),
+    audit.command("export").description("export matching entries as CSV (or JSON with --json), newest first"),
   ).action(async (options: FilterOptions) => {
     const format = options.json ? "json" : "csv";
     const { entries, isWhole, text } = await administer(options.data, (administration) =>
@@ -75,13 +80,14 @@ export function registerAudit(program: Command): void {
     );
     if (options.json) printJson(JSON.parse(text));
     else process.stdout.write(text);
-    if (!isWhole) note(`the newest ${entries}; older ones: --to with the time of the last one`);
+    if (!isWhole)
+      note(`only the newest ${entries} entries were exported; for older ones, set --to to the time of the last entry`);
   });
   withCommonOptions(
     audit
       .command("verify")
-      .description("check that the audit log is intact; exit 1 if not")
-      .option("--head <file>", "a copy of DATA/audit-head.json that was kept elsewhere", headIn),
+      .description("check that the audit log is intact; exits with 1 if it is not")
+      .option("--head <file>", "also check against a copy of DATA/audit-head.json that was stored elsewhere", headIn),
   ).action(async (options: CommonOptions & Verification) => {
     const { head } = options;
     const verification = await administer(options.data, (administration) =>

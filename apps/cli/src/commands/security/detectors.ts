@@ -1,4 +1,4 @@
-/** `redoubt detectors`: files of intrusion detection systems that node agents follow, and the suspicion they raise. */
+/** `redoubt detectors`: connects intrusion detection systems by having node agents follow their log files. */
 import { DETECTORS, type Detector } from "@redoubt/shared";
 import { Argument, type Command } from "commander";
 import { administer } from "../../administration.ts";
@@ -7,29 +7,29 @@ import { print, printJson, printTable } from "../../output.ts";
 import { type CommonOptions, withCommonOptions } from "../shared-options.ts";
 
 const HELP = `
-What each tool has to write, and what of it counts:
+Required output of each tool, and what counts as a finding:
   aide      report_url=file:/var/log/aide/aide.log, as text or JSON: every difference
-  auditd    /var/log/audit/audit.log: anomalies, failed integrity checks, and rules with a key that begins with redoubt,
+  auditd    /var/log/audit/audit.log: anomalies, failed integrity checks, and rules whose key starts with redoubt,
             such as auditctl -w /etc/passwd -p wa -k redoubt-accounts
-  falco     a file_output with json_output: true: from priority notice on
+  falco     a file_output with json_output: true: priority notice and above
   suricata  eve.json: alerts of severity 1 and 2
-  wazuh     alerts.json: from level 7 on
+  wazuh     alerts.json: level 7 and above
 
-The agent reads the file as the user who runs the cluster, from the moment on when it is told to.
-Suspicion is an incident. Nothing is ended for it.`;
+The node agent reads the file as the user who runs the cluster, and ignores lines written before this command.
+A finding marks the node as suspect and opens an incident. It does not stop any server.`;
 
 export function registerDetectors(program: Command): void {
   const detectors = program
     .command("detectors")
-    .description("intrusion detection systems of the nodes: AIDE, auditd, Falco, Suricata, Wazuh");
-  withCommonOptions(detectors.command("list").description("files that are followed, and what was found")).action(list);
+    .description("connect intrusion detection systems: AIDE, auditd, Falco, Suricata, Wazuh");
+  withCommonOptions(detectors.command("list").description("list the followed log files and the findings")).action(list);
   withCommonOptions(
     detectors
       .command("follow")
-      .description("read what a tool writes into a file of a node")
-      .argument("<node>", "such as node-1")
-      .addArgument(new Argument("<tool>", "who writes it").choices(DETECTORS))
-      .argument("<path>", "the whole path of the file on that node")
+      .description("follow a tool's log file on a node")
+      .argument("<node>", "node name, such as node-1")
+      .addArgument(new Argument("<tool>", "tool that writes the file").choices(DETECTORS))
+      .argument("<path>", "absolute path of the file on that node")
       .addHelpText("after", HELP),
   ).action(async (node: string, detector: Detector, file: string, { data, json }: CommonOptions) => {
     const feed = await administer(data, (administration) =>
@@ -38,18 +38,18 @@ export function registerDetectors(program: Command): void {
     if (json) return printJson(feed);
     print(`${node} follows ${file}`);
   });
-  withCommonOptions(detectors.command("unfollow <node> <path>").description("leave a file alone from now on")).action(
+  withCommonOptions(detectors.command("unfollow <node> <path>").description("stop following a log file")).action(
     unfollow,
   );
   withCommonOptions(
     detectors
       .command("clear <node>")
-      .description("somebody has looked: the node is under suspicion no more")
-      .requiredOption("--reason <text>", "what it was, for the audit log"),
+      .description("clear the suspicion on a node after you have investigated it")
+      .requiredOption("--reason <text>", "result of the investigation, for the audit log"),
   ).action(async (node: string, { data, json, reason }: CommonOptions & { reason: string }) => {
     await administer(data, (administration) => administration.detectors.clear.mutate({ node, reason }));
     if (json) return printJson({ node, reason });
-    print(`${node} is under suspicion no more`);
+    print(`${node} is no longer under suspicion`);
   });
 }
 
@@ -78,5 +78,5 @@ async function unfollow(node: string, file: string, { data, json }: CommonOption
     return found;
   });
   if (json) return printJson(feed);
-  print(`${node} leaves ${file} alone`);
+  print(`${node} no longer follows ${file}`);
 }

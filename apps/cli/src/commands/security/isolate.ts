@@ -1,4 +1,4 @@
-/** `redoubt isolate` and `redoubt isolated`: a server is frozen and kept for a closer look, and a clean one takes its place. */
+/** `redoubt isolate` and `redoubt isolated`: freezes a server, archives it for forensics and replaces it. */
 import { createHash } from "node:crypto";
 import { createWriteStream, existsSync, openSync, rmSync } from "node:fs";
 import { resolve } from "node:path";
@@ -19,33 +19,31 @@ const POLICIES = ["shut-down", "isolate"] as const;
 type Archive = Awaited<ReturnType<Administration["isolation"]["show"]["query"]>>["archives"][number];
 
 const sizeText = ({ bytes, failure }: Archive): string =>
-  failure === null ? `${(bytes / MEGABYTE).toFixed(1)} MB` : `nothing: ${failure}`;
+  failure === null ? `${(bytes / MEGABYTE).toFixed(1)} MB` : `no archive: ${failure}`;
 
 export function registerIsolate(program: Command): void {
   withCommonOptions(
     program
       .command("isolate")
-      .description(
-        "freeze a server, keep its memory, files and log for a closer look, and start a clean one in its place",
-      )
+      .description("freeze a server, archive its memory, files and log for forensics, and start a clean replacement")
       .argument("<server>", "an execution server, state replica or acceptance test server, such as execution-server-2")
-      .option("--force", "also when requests cannot be decided without it", false)
-      .option("--reason <text>", "for the audit log", "suspicion"),
+      .option("--force", "proceed even if the cluster loses its quorum", false)
+      .option("--reason <text>", "reason to record in the audit log", "suspicion"),
   ).action(isolate);
-  const isolated = program.command("isolated").description("what was kept of isolated servers");
-  withCommonOptions(isolated.command("list").description("the archives there are, newest first")).action(list);
+  const isolated = program.command("isolated").description("manage the forensic archives of isolated servers");
+  withCommonOptions(isolated.command("list").description("list archives, newest first")).action(list);
   withCommonOptions(
     isolated
       .command("export")
-      .description("save an archive; it holds what clients told the server")
-      .argument("<archive>", "as redoubt isolated list names it")
-      .argument("[file]", "file to make; default: the archive's name, here"),
+      .description("save an archive to a file; it contains client data")
+      .argument("<archive>", "archive name from redoubt isolated list")
+      .argument("[file]", "file to create (default: ARCHIVE.tar.gz in the current folder)"),
   ).action(save);
   withCommonOptions(
     isolated
       .command("policy")
-      .description("what becomes of servers that are found at fault; without an option: what it is now")
-      .addOption(new Option("--set <policy>", "from now on").choices(POLICIES)),
+      .description("show or set whether faulty servers are shut down or isolated")
+      .addOption(new Option("--set <policy>", "the new policy").choices(POLICIES)),
   ).action(policy);
 }
 
@@ -59,12 +57,12 @@ async function isolate(
   });
   if (json) printJson(archive);
   else if (archive.failure === null) {
-    print(`${server} was isolated, and a clean process has its place. Kept of it: ${sizeText(archive)}`);
-    for (const missing of archive.leftOut) print(`not in it: ${missing}`);
+    print(`${server} was isolated and replaced by a clean process. Archive size: ${sizeText(archive)}`);
+    for (const missing of archive.leftOut) print(`not included: ${missing}`);
     print(`Save it with: redoubt isolated export ${archive.archiveId}`);
   }
   if (archive.failure !== null)
-    throw new CommandFailure(`${server} was replaced, and nothing kept: ${archive.failure}`);
+    throw new CommandFailure(`${server} was replaced, but no archive was created: ${archive.failure}`);
 }
 
 /** Until what was kept is there and the server is up again. */
@@ -79,7 +77,7 @@ async function awaitArchive(administration: Administration, server: string, arch
     if (archive && isUp && !underWay.includes(server)) return archive;
     await new Promise((resume) => setTimeout(resume, POLL_MS));
   }
-  throw new CommandFailure(`${server} is not back after ${BACK_LIMIT_MS / 1000} s; redoubt status says why`);
+  throw new CommandFailure(`${server} is still down after ${BACK_LIMIT_MS / 1000} s; see redoubt status`);
 }
 
 async function list({ data, json }: CommonOptions): Promise<void> {
@@ -96,17 +94,17 @@ async function list({ data, json }: CommonOptions): Promise<void> {
 
 async function save(archiveId: string, file: string | undefined, { data, json }: CommonOptions): Promise<void> {
   const path = resolve(file ?? `${archiveId}.tar.gz`);
-  if (existsSync(path)) throw new CommandFailure(`${path} exists already; name another file`, 2);
+  if (existsSync(path)) throw new CommandFailure(`${path} already exists; choose another file name`, 2);
   const saved = await administer(data, async (administration, access) => {
     const { archives } = await administration.isolation.show.query();
     const archive = archives.find((each) => each.archiveId === archiveId && each.failure === null);
-    if (!archive) throw new CommandFailure(`there is no archive ${archiveId}; redoubt isolated list names them`);
+    if (!archive) throw new CommandFailure(`archive ${archiveId} not found; see redoubt isolated list`);
     await download(access, archive, path);
     return { file: path, archiveId, bytes: archive.bytes, sha256: archive.sha256 };
   });
   if (json) return printJson(saved);
-  print(`saved in ${path} (${(saved.bytes / MEGABYTE).toFixed(1)} MB), SHA-256 ${saved.sha256}
-It holds what clients told the server; only you can read it (0600). Its last file, SHA256SUMS, has the hash of every other.`);
+  print(`saved to ${path} (${(saved.bytes / MEGABYTE).toFixed(1)} MB), SHA-256 ${saved.sha256}
+The archive contains client data and is readable only by you (0600). Its last file, SHA256SUMS, lists the hashes of all the others.`);
 }
 
 async function download({ url, token }: Access, { archiveId, sha256 }: Archive, path: string): Promise<void> {
@@ -128,7 +126,8 @@ async function download({ url, token }: Access, { archiveId, sha256 }: Archive, 
       },
       createWriteStream(path, { fd: openSync(path, "wx", 0o600) }),
     );
-    if (hash.digest("hex") !== sha256) throw new CommandFailure(`${archiveId} arrived damaged; try again`);
+    if (hash.digest("hex") !== sha256)
+      throw new CommandFailure(`the download of ${archiveId} failed its checksum; try again`);
   } catch (error) {
     rmSync(path, { force: true });
     throw error;
@@ -141,5 +140,5 @@ async function policy({ data, json, set }: CommonOptions & { set?: (typeof POLIC
     return (await administration.isolation.show.query()).policy;
   });
   if (json) printJson({ policy: now });
-  else print(now === "isolate" ? "servers at fault are isolated" : "servers at fault are shut down");
+  else print(now === "isolate" ? "faulty servers are isolated" : "faulty servers are shut down");
 }

@@ -1,4 +1,4 @@
-/** `redoubt quarantine`, `signatures`: what was held back and what follows from it. */
+/** `redoubt quarantine` and `signatures`: review quarantined requests and list the signatures derived from them. */
 import { checkTitle } from "@redoubt/shared";
 import type { Command } from "commander";
 import { type Administration, administer } from "../../administration.ts";
@@ -7,14 +7,16 @@ import { wholeRequestId } from "../../request-id.ts";
 import { type CommonOptions, wholeNumber, withCommonOptions } from "../shared-options.ts";
 
 export function registerQuarantine(program: Command): void {
-  const quarantine = program.command("quarantine").description("requests that carried an attack (log L1)");
+  const quarantine = program
+    .command("quarantine")
+    .description("review requests that were quarantined as attacks (log L1)");
   registerList(quarantine);
   registerShow(quarantine);
   registerGroups(quarantine);
   registerDecision(
     quarantine,
     "release",
-    "it was no attack: lift its blocks; a held request runs, a rejected one only with --rerun",
+    "release a request that was not an attack and lift its blocks; a held request runs, a rejected one only with --rerun",
   );
   registerDecision(quarantine, "confirm", "confirm the attack: block its sender and keep a signature of its payload");
   registerDecision(quarantine, "reopen", "undo a decision, so that the request can be reviewed again");
@@ -25,8 +27,8 @@ function registerList(quarantine: Command): void {
   withCommonOptions(
     quarantine
       .command("list")
-      .description("quarantined requests, newest first")
-      .option("--limit <n>", "at most this many", wholeNumber(1), 100),
+      .description("list quarantined requests, newest first")
+      .option("--limit <n>", "maximum number of requests", wholeNumber(1), 100),
   ).action(async (options: CommonOptions & { limit: number }) => {
     const { items } = await administer(options.data, (administration) =>
       administration.quarantine.list.query({ limit: options.limit }),
@@ -60,7 +62,7 @@ function registerList(quarantine: Command): void {
 }
 
 function registerShow(quarantine: Command): void {
-  withCommonOptions(quarantine.command("show <requestId>").description("the evidence on one request")).action(
+  withCommonOptions(quarantine.command("show <requestId>").description("show the evidence for one request")).action(
     async (requestId: string, options: CommonOptions) => {
       const item = await administer(options.data, async (administration) =>
         administration.quarantine.item.query({ requestId: await wholeRequestId(administration, requestId) }),
@@ -70,37 +72,37 @@ function registerShow(quarantine: Command): void {
         `${item.verdict.sentence}\n\n${item.title}\nclient ${item.client}, host ${item.host}, ${item.at}, ${item.state}`,
       );
       if (item.heldUntil !== null)
-        print(`held until ${item.heldUntil}: released it runs once, else it is rejected then`);
+        print(`held until ${item.heldUntil}: it runs once if released before then, and is rejected otherwise`);
       print(`shadow run: ${item.replay?.sentence ?? "not run"}`);
     },
   );
 }
 
 function registerSignatures(program: Command): void {
-  withCommonOptions(program.command("signatures").description("signatures of malformed requests")).action(
-    async (options: CommonOptions) => {
-      const signatures = await administer(options.data, (administration) => administration.signatures.list.query());
-      if (options.json) return printJson(signatures);
-      printTable(
-        ["signature", "operation", "mode", "hits", "from request"],
-        signatures.map((entry) => [
-          entry.signatureId,
-          entry.operation,
-          entry.mode,
-          entry.hits,
-          shortened(entry.requestId),
-        ]),
-      );
-    },
-  );
+  withCommonOptions(
+    program.command("signatures").description("list the signatures that block known malformed requests"),
+  ).action(async (options: CommonOptions) => {
+    const signatures = await administer(options.data, (administration) => administration.signatures.list.query());
+    if (options.json) return printJson(signatures);
+    printTable(
+      ["signature", "operation", "mode", "hits", "from request"],
+      signatures.map((entry) => [
+        entry.signatureId,
+        entry.operation,
+        entry.mode,
+        entry.hits,
+        shortened(entry.requestId),
+      ]),
+    );
+  });
 }
 
 function registerGroups(quarantine: Command): void {
   withCommonOptions(
     quarantine
       .command("groups")
-      .description("undecided requests, one line per payload")
-      .option("--limit <n>", "at most this many payloads", wholeNumber(1, 500), 100),
+      .description("list requests awaiting review, grouped by payload")
+      .option("--limit <n>", "maximum number of groups", wholeNumber(1, 500), 100),
   ).action(async (options: CommonOptions & { limit: number }) => {
     const { groups } = await administer(options.data, (administration) =>
       administration.quarantine.groups.query({ limit: options.limit, states: [...UNDECIDED] }),
@@ -136,12 +138,15 @@ function registerDecision(parent: Command, decision: Decision, description: stri
     parent
       .command(`${decision} <requestId...>`)
       .description(description)
-      .option("--reason <text>", "why, for the audit log", `${PAST[decision]} from the command line`)
-      .option("--same-payload", `also the other ${decision === "reopen" ? "" : "un"}decided requests with this payload`)
+      .option("--reason <text>", "reason to record in the audit log", `${PAST[decision]} from the command line`)
+      .option(
+        "--same-payload",
+        `also apply to the other ${decision === "reopen" ? "reviewed" : "unreviewed"} requests with the same payload`,
+      )
       .option("--dry-run", "print what it would do, and change nothing"),
   );
   if (decision === "release")
-    command.option("--rerun", "run the request again, under an id derived from this one", false);
+    command.option("--rerun", "run the request again, with an ID derived from the original one", false);
   command.action((given: string[], options: DecisionOptions) =>
     administer(options.data, async (administration) => {
       const { quarantine } = administration;

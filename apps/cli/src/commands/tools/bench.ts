@@ -1,4 +1,4 @@
-/** `redoubt bench`: measures a cluster of its own beside other servers. What measures is part of the repository, not of the package. */
+/** `redoubt bench`: runs the benchmarks, which are in the repository but not in the installed package. */
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
@@ -11,13 +11,15 @@ const scripts = resolve(INSTALLATION_ROOT, "tooling", "setup", "run.mjs");
 export function registerBench(program: Command): void {
   program
     .command("bench")
-    .description("measure what protection costs, beside servers without it; in a clone of the repository")
-    .argument("[flags...]", "as npm run bench has them; --paper: the whole evaluation")
+    .description("benchmark a temporary cluster against unprotected servers (needs a clone of the repository)")
+    .argument("[flags...]", "flags of npm run bench, such as --paper for the full evaluation")
     .allowUnknownOption()
-    .addHelpText("after", "\nAll its flags: npm run bench -- --help")
+    .addHelpText("after", "\nFor all flags, run: npm run bench -- --help")
     .action((flags: readonly string[]) => {
       if (!existsSync(scripts))
-        throw new CommandFailure("bench: only in a clone of the repository; this is the installed package");
+        throw new CommandFailure(
+          "bench needs a clone of the repository; the installed package does not include the benchmarks",
+        );
       const given = flags.map((flag, index) => (flags[index - 1] === "--out" ? resolve(flag) : flag));
       const { status } = spawnSync(process.execPath, [scripts, "bench", ...given], { stdio: "inherit" });
       process.exitCode = status ?? 1;

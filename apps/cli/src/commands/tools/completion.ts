@@ -1,6 +1,6 @@
 /**
- * `redoubt completion`: a script by which a shell completes commands, options and their values. What it knows is made of the
- * commands' own descriptions, so that nothing is to be kept up here when a command is added.
+ * `redoubt completion`: prints a shell completion script. It is generated from the command tree, so a new command needs
+ * no change here.
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -30,8 +30,8 @@ const KINDS: Readonly<Record<string, string>> = {
 export function registerCompletion(program: Command): void {
   program
     .command("completion")
-    .addArgument(new Argument("<shell>", "whose completion is wanted").choices(SHELLS))
-    .description("print what makes a shell complete this command")
+    .addArgument(new Argument("<shell>", "shell to generate the script for").choices(SHELLS))
+    .description("print a shell completion script")
     .addHelpText(
       "after",
       `
@@ -39,7 +39,7 @@ bash  redoubt completion bash > ~/.redoubt-completion; echo '. ~/.redoubt-comple
 zsh   redoubt completion zsh > ~/.redoubt-completion; echo '. ~/.redoubt-completion' >> ~/.zshrc
 fish  redoubt completion fish > ~/.config/fish/conf.d/redoubt.fish
 
-Where redoubt is installed in a service's folder only, "redoubt" then means "npx redoubt".`,
+If redoubt is installed only in a service's folder, the script makes "redoubt" run "npx redoubt".`,
     )
     .action((shell: Shell) => print(completionScript(program, shell)));
 }

@@ -1,4 +1,4 @@
-/** `redoubt drill`: misbehaviour and faults in a running cluster, and what came of them. */
+/** `redoubt drill`: injects attacks and faults into a running cluster and reports the results. */
 import { DRILL_TITLES } from "@redoubt/adversary/drill-titles";
 import { TRPCClientError } from "@trpc/client";
 import { Argument, type Command, InvalidArgumentError } from "commander";
@@ -27,7 +27,7 @@ function drillNames(text: string): string {
   const unknown = name.split(",").find((each) => DRILL_TITLES.every((known) => known.name !== each));
   if (unknown === undefined) return name;
   const names = DRILL_TITLES.map((known) => known.name).join(", ");
-  throw new InvalidArgumentError(`some of ${names}, all or list expected`);
+  throw new InvalidArgumentError(`expected all, list, or one or more of ${names}`);
 }
 
 export function registerDrill(program: Command): void {
@@ -35,10 +35,10 @@ export function registerDrill(program: Command): void {
     program
       .command("drill")
       .description(
-        "make servers misbehave, or end some, in a running cluster, while clients of the drill's own ask; reports what was detected, in how long, and what the clients saw; exit 1 unless all went well",
+        "inject an attack or fault into a running cluster under test traffic; reports what was detected, how fast, and what clients saw. Exits with 1 if a drill fails",
       )
       .addArgument(
-        new Argument("<name>", "name of a drill or several with commas between them, all, or list")
+        new Argument("<name>", "a drill name, several names separated by commas, all, or list")
           .choices([...DRILL_TITLES.map(({ name }) => name), "all", "list"])
           .argParser(drillNames),
       ),

@@ -1,4 +1,4 @@
-/** `redoubt simulate`: seeded worlds of the real cores, on all cores of the machine. */
+/** `redoubt simulate`: runs deterministic simulations of the protocol cores, in parallel on all CPUs. */
 import { availableParallelism } from "node:os";
 import { Worker } from "node:worker_threads";
 import type { AdversaryMix, SeedResult } from "@redoubt/simulator";
@@ -20,22 +20,22 @@ export function registerSimulate(program: Command): void {
   withCommonOptions(
     program
       .command("simulate")
-      .description("run seeded simulations of a whole cluster; exit 1 on a violated invariant")
-      .option("--seeds <n>", "how many seeds", wholeNumber(1), 20)
+      .description("run deterministic simulations of a cluster; exits with 1 if an invariant is violated")
+      .option("--seeds <n>", "number of seeds to run", wholeNumber(1), 20)
       .option("--from <k>", "first seed", wholeNumber(1), 1)
-      .option("--seed <n>", "one seed, the same run every time", wholeNumber(1))
+      .option("--seed <n>", "run only this seed; the same seed always gives the same run", wholeNumber(1))
       .addOption(
         new Option(
           "--adversaries <mix>",
-          "usual: one seed in five composes Byzantine behaviours at random; mixed: every seed does, several behaviours " +
-            "in each of several captured execution servers, changing over time, and in t replicas; plain: none does",
+          "how often random Byzantine behaviours are combined. usual: in one seed of five; mixed: in every seed, changing " +
+            "over time, in several compromised execution servers and t replicas; plain: never",
         )
           .choices(["usual", "mixed", "plain"])
           .default("usual"),
       )
       .option(
         "--schedule",
-        "also a digest of each seed's schedule: two builds with the same one did the same in the same order",
+        "also print a digest of each seed's schedule; equal digests mean that two builds behaved identically",
         false,
       ),
   ).action((options: SimulateOptions) => simulate(options));
@@ -72,11 +72,11 @@ async function simulate(options: SimulateOptions): Promise<void> {
         .join(", "),
     );
     print(
-      `captured processes that did harm: ${compositions.processes}, in ${compositions.distinct} compositions of behaviours`,
+      `compromised processes that misbehaved: ${compositions.processes}, in ${compositions.distinct} combinations of behaviours`,
     );
   }
   for (const seed of new Set(violations.map((violation) => violation.seed)))
-    note(`to see it again: npx redoubt simulate --adversaries ${options.adversaries} --seed ${seed}`);
+    note(`to reproduce: npx redoubt simulate --adversaries ${options.adversaries} --seed ${seed}`);
   if (violations.length > 0) throw new CommandFailure("");
 }
 
