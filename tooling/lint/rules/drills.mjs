@@ -6,7 +6,7 @@
 const allowed = [
   /^apps\/cluster\/src\/drills\//,
   /^packages\/(adversary|simulator)\//,
-  /^apps\/cli\/src\/commands\/drill[^/]*(\/|$)/,
+  /^apps\/cli\/src\/commands\/tools\/drill[^/]*(\/|$)/,
 ];
 
 /** @type {import("../project.mjs").Rule} */
