@@ -1,17 +1,18 @@
-/** What docs/APPLICATIONS.md shows: its first part as steps, commands to type and files to write or change; and code further below. */
+/** Reads the examples of the manual: the first section of docs/TUTORIAL.md as commands and file edits, and single code blocks. */
 import { readFileSync } from "node:fs";
 
-const title = "\n## From nothing to the first caught attack\n";
+const title = "\n## Create, run and attack a service\n";
 const blocks = /```(?<language>\w+)\n(?<code>.*?)```/gs;
 
 /**
  * @param {string} path
  * @param {string} section its title
- * @returns {string} the first TypeScript below it
+ * @param {number} [index] which of the section's TypeScript blocks
+ * @returns {string}
  */
-export function codeBelow(path, section) {
+export function codeBelow(path, section, index = 0) {
   const part = readFileSync(path, "utf8").split(`\n## ${section}\n`)[1] ?? "";
-  const code = part.slice(0, part.indexOf("\n## ")).split("```ts\n")[1]?.split("```")[0];
+  const code = (part.split("\n## ")[0] ?? "").split("```ts\n")[index + 1]?.split("```")[0];
   if (code === undefined) throw new Error(`${path} shows no TypeScript below ${section}`);
   return code;
 }

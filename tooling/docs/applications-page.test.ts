@@ -1,40 +1,148 @@
 /**
- * The code of docs/APPLICATIONS.md is that of the service `redoubt new` makes, whose types and tests are checked. The page's first
- * part is followed word for word by `e2e/package/run.mjs`.
+ * Runs the code in the manual. Each example application is bundled as `redoubt app check` would bundle it, and then executed in
+ * the test kit. The tests shown in docs/TESTING.md run as part of this file. `e2e/package/run.mjs` runs the tutorial's commands.
  */
-import { readFileSync } from "node:fs";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { bundleApplication } from "@redoubt/cluster/bench";
+import { afterAll, describe, expect, test } from "vitest";
+
+type Files = Readonly<Record<string, string>>;
+
+interface Kit {
+  run(operation: string, input: unknown): Promise<{ outcome: unknown; reply: { status: number; body: unknown } }>;
+  value(object: string): unknown;
+}
 
 const root = join(import.meta.dirname, "..", "..");
-const page = readFileSync(join(root, "docs", "APPLICATIONS.md"), "utf8").split("\n## ");
+// Inside the repository, so that the examples can import its packages.
+mkdirSync(join(root, ".turbo"), { recursive: true });
+const scratch = mkdtempSync(join(root, ".turbo", "manual-"));
+afterAll(() => rmSync(scratch, { recursive: true, force: true }));
 
-const linesOf = (text: string): string[] =>
-  text
-    .split("\n")
-    .map((line) => line.trim())
-    .filter((line) => line !== "");
+function blocksOf(page: string): string[] {
+  const text = readFileSync(join(root, "docs", page), "utf8");
+  return [...text.matchAll(/^```ts\n(.*?)^```/gms)].map(([, code = ""]) => code);
+}
 
-test.each([
-  ["contract.ts", "contract.ts"],
-  ["execution.ts", "execution.ts"],
-  ["acceptance.ts", "acceptance.ts"],
-  ["Trying it without a cluster", "service.test.ts"],
-  ["Testing it with thousands of requests", "service.test.ts"],
-])("the code below %s is in the starter's %s, in this order", (title, file) => {
-  const section = page.find((each) => each.startsWith(title)) ?? "";
-  const shown = linesOf(/```ts\n(.*?)```/s.exec(section)?.[1] ?? "");
-  const starter = readFileSync(join(root, "apps", "cli", "starter", file), "utf8")
-    .replaceAll("@redoubt/application/test", "redoubt/test")
-    .replaceAll("@redoubt/", "redoubt/")
-    .replaceAll("starter", "my-service");
-  let place = 0;
-  const lines = linesOf(starter);
-  const foreign = shown.filter((line) => {
-    const found = lines.indexOf(line, place);
-    if (found >= 0) place = found + 1;
-    return found < 0;
+/** The blocks of a page whose first line names a file, as in `// contract.ts`. Blocks of the same file are joined. */
+function filesOf(page: string): Files {
+  const files: Record<string, string> = {};
+  for (const block of blocksOf(page)) {
+    const [, name, code = ""] = /^\/\/ ([\w.]+\.ts).*?\n(.*)$/s.exec(block) ?? [];
+    if (name !== undefined) files[name] = (files[name] ?? "") + code;
+  }
+  return files;
+}
+
+function write(files: Files, rewrite = (code: string): string => code): string {
+  const folder = mkdtempSync(join(scratch, "example-"));
+  for (const [name, code] of Object.entries(files)) writeFileSync(join(folder, name), rewrite(code));
+  return folder;
+}
+
+/** Imports one file of an example, with the installed package's names mapped to the sources. */
+function load<Module>(files: Files, entry: string): Promise<Module> {
+  const folder = write(files, (code) =>
+    code.replaceAll('"redoubt/test"', '"redoubt/application/test"').replaceAll('"redoubt/', '"@redoubt/'),
+  );
+  return import(join(folder, entry));
+}
+
+async function bundlingProblems(files: Files): Promise<unknown> {
+  const bundled = await bundleApplication(write(files), join(scratch, "bundles"));
+  return bundled.ok ? [] : bundled.error;
+}
+
+const IMPORTS = `import { attack, TestKit } from "redoubt/test";
+import acceptance from "./acceptance.ts";
+import contract from "./contract.ts";
+import execution from "./execution.ts";
+const application = { contract, execution, acceptance };
+`;
+
+/** Evaluates an expression beside an example's three files. */
+async function evaluate<Value>(files: Files, expression: string): Promise<Value> {
+  const main = `${IMPORTS}export default ${expression};`;
+  return (await load<{ default: Value }>({ ...files, "main.ts": main }, "main.ts")).default;
+}
+
+const kitOf = (files: Files): Promise<Kit> => evaluate(files, "new TestKit(application)");
+
+function edited(files: Files, name: string, from: string | RegExp, to: string): Files {
+  const code = files[name] ?? "";
+  const changed = code.replace(from, to);
+  if (changed === code) throw new Error(`${name} does not contain ${from}`);
+  return { ...files, [name]: changed };
+}
+
+const credits = filesOf("APPLICATIONS.md");
+const BUNDLING = { timeout: 60_000 };
+
+describe("APPLICATIONS.md", () => {
+  test("the three listings bundle", BUNDLING, async () => {
+    expect(await bundlingProblems(credits)).toEqual([]);
   });
-  expect(shown.length).toBeGreaterThan(5);
-  expect(foreign).toEqual([]);
+
+  test.each(["contract.ts", "execution.ts", "acceptance.ts"])("%s is an excerpt of the starter's file", (file) => {
+    const linesOf = (code: string): string[] =>
+      code.split("\n").flatMap((line) => (line.trim() === "" || line.startsWith("import ") ? [] : line.trim()));
+    const starter = readFileSync(join(root, "apps", "cli", "starter", file), "utf8");
+    const lines = linesOf(starter.replaceAll("starter", "my-service"));
+    const shown = linesOf(credits[file] ?? "");
+    let next = 0;
+    const foreign = shown.filter((line) => {
+      const found = lines.indexOf(line, next);
+      if (found >= 0) next = found + 1;
+      return found < 0;
+    });
+    expect(shown.length).toBeGreaterThan(5);
+    expect(foreign).toEqual([]);
+  });
+});
+
+describe("TESTING.md", async () => {
+  const files = { ...credits, ...filesOf("TESTING.md") };
+  await load(files, "service.test.ts");
+
+  test("the scenario runs, and every forged state change is caught", { timeout: 60_000 }, async () => {
+    const { stateChanging, neverSucceeded } = await evaluate<{
+      stateChanging: { tried: number; caught: number };
+      neverSucceeded: unknown;
+    }>(files, 'await attack(application, { cases: 2, scenarios: (await import("./scenarios.ts")).default })');
+    expect(neverSucceeded).toEqual([]);
+    expect(stateChanging.tried).toBeGreaterThan(0);
+    expect(stateChanging.caught).toBe(stateChanging.tried);
+  });
+});
+
+test("TUTORIAL.md: the backdoor fails the check `conserves`, and the account keeps its credits", async () => {
+  const backdoor = filesOf("TUTORIAL.md")["execution.ts"];
+  const kit = await kitOf(edited(credits, "execution.ts", "return { from, to,", `${backdoor}$&`));
+  await kit.run("open", { owner: "mallory" });
+  const { outcome } = await kit.run("transfer", { from: "house", to: "mallory", amount: 1 });
+  expect(outcome).toMatchObject({ pass: false, check: "conserves" });
+  expect(kit.value("account/mallory")).toEqual({ credits: 0 });
+});
+
+test("DEPLOYING.md: the migration bundles", BUNDLING, async () => {
+  const [objectType = "", upgrades = ""] = blocksOf("DEPLOYING.md");
+  const changed = edited(credits, "contract.ts", /account: \{ key.*\n/, objectType);
+  const withSchema = edited(changed, "contract.ts", "value: { credits: 1_000_000", "$&, limit: 0");
+
+  const migrated = edited(edited(withSchema, "execution.ts", /$/, upgrades), "acceptance.ts", /$/, upgrades);
+  expect(await bundlingProblems(migrated)).toEqual([]);
+});
+
+test("DATA.md: the notes service bundles, adds, refuses, lists and deletes", BUNDLING, async () => {
+  const notes = filesOf("DATA.md");
+  expect(await bundlingProblems(notes)).toEqual([]);
+  const kit = await kitOf(notes);
+  const note = { title: "Milk", topic: "shopping" };
+  const passed = (reply: object): object => ({ outcome: { pass: true }, reply });
+  expect(await kit.run("add", note)).toMatchObject(passed({ status: 200, body: note }));
+  expect(await kit.run("add", note)).toMatchObject(passed({ status: 409 }));
+  expect(await kit.run("list", { topic: "shopping" })).toMatchObject(passed({ body: { notes: [note], total: 1 } }));
+  expect(await kit.run("clear", { topic: "shopping" })).toMatchObject(passed({ status: 200 }));
+  expect(await kit.run("list", {})).toMatchObject(passed({ body: { notes: [], total: 0 } }));
 });

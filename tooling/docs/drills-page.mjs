@@ -84,7 +84,11 @@ export function drillsPage(reports) {
   const { detected, survived, failed, wrongRepliesReleased, bystandersHarmed, medianDetectionMs } = summarize(reports);
   return `# Drills
 
-Made by \`npm run drills -- --write\`, on a cluster of its own. Method: [OPERATIONS.md](OPERATIONS.md) and ADR 0018.
+Made by \`npm run drills -- --write\`, on a cluster of its own. ADR 0018 describes the method.
+
+\`redoubt drill NAME\` injects an attack or a fault into a running cluster, and judges the result from the manager's events and from what its own clients saw. \`redoubt drill list\` lists the drills. Give several names with commas, or \`all\`; that is faster with \`--degree execution-server=5\`. The verdict is \`detected\`, \`survived\` or \`failed\` (exit code 1).
+
+Drills use the bank's customers 817 to 1000, and B8 leaves its attack in the quarantine. During a drill the cluster tolerates fewer faults and may be slower. A cluster started with \`--no-drills\` refuses them.
 
 ${detected} detected, ${survived} survived, ${failed} failed. Wrong replies released: ${wrongRepliesReleased}. Requests that were not answered rightly in the end: ${bystandersHarmed}. Median detection: ${medianDetectionMs ?? "–"} ms after the first act.
 

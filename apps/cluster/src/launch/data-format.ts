@@ -1,5 +1,5 @@
 /**
- * The format of everything a data folder stores (the table in docs/OPERATIONS.md), recorded in cluster.json. An older one is
+ * The format of everything a data folder stores (the table in docs/UPGRADES.md), recorded in cluster.json. An older one is
  * opened, whole, and written on in this version's format.
  */
 import { RefusedError } from "../runtime/command-errors.ts";

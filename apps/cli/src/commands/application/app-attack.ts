@@ -55,7 +55,7 @@ function failuresOf({ stateChanging: { tried, caught }, neverSucceeded }: Attack
   return [
     ...accepted,
     `never succeeded, so not attacked: ${neverSucceeded.join(", ")}`,
-    "add a request that succeeds to scenarios.ts in the application's folder (docs/APPLICATIONS.md, Attacking it)",
+    "add a request that succeeds to scenarios.ts in the application's folder (see docs/TESTING.md)",
   ];
 }
 

@@ -67,7 +67,7 @@ export function tellNodeState(
   else if (to === "up") void incidents.close(key, `${node.name} is up again`);
 }
 
-/** A server that runs but cannot serve: its disk is full (docs/OPERATIONS.md). */
+/** A server that runs but cannot serve: its disk is full (docs/FAILOVER.md). */
 export function tellCondition(
   incidents: Incidents,
   server: ServerName,

@@ -1,6 +1,6 @@
 /**
  * Damage that replicas found on their disks, for people: an event each, one incident per server while something of it is
- * not repaired (docs/OPERATIONS.md). The masters pass on what they were told, sometimes twice: events are known by number.
+ * not repaired (docs/STORAGE.md). The masters pass on what they were told, sometimes twice: events are known by number.
  */
 import { type DamageEvent, type ServerName, trimOldest } from "@redoubt/shared";
 import type { Incidents } from "../alerts/incidents.ts";

@@ -28,7 +28,7 @@ export const clusterFileSchema = z.object({
     "state-master": degree,
     "configuration-manager": degree,
   }),
-  /** Settings of the state replicas, by name (docs/OPERATIONS.md). */
+  /** Settings of the state replicas, by name (docs/STORAGE.md). */
   settings: z.record(z.string(), z.string()).default({}),
   /** For clients from elsewhere; absent: there are none. */
   door: doorSchema.optional(),
