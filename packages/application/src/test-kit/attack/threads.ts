@@ -6,20 +6,14 @@ import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { Worker } from "node:worker_threads";
 import type { BuildContext, Plugin } from "esbuild";
 import { context } from "esbuild";
 import type { ContractJson } from "../../contract/contract-json.ts";
 import { isReserved } from "../../data/names.ts";
 import { platformPackages } from "../platform-packages.ts";
+import { HandlerThread } from "./handler-thread.ts";
 import type { Execution, ExecutionJob } from "./jobs.ts";
 import type { WorkerData } from "./worker-entry.ts";
-
-const TIME_LIMIT_MS = 1_000;
-const START_LIMIT_MS = 15_000;
-const MEMORY_MEGABYTES = 256;
-/** After so many jobs that did not end, nothing more is asked of these handlers. */
-const HANGS_MAX = 2;
 
 /** The handlers of one application's folder, as they are or with one file replaced. */
 export class Threads {
@@ -124,82 +118,3 @@ import { serve } from ${JSON.stringify(entry)};
 serve({ handlers, routines });
 `;
 };
-
-/** One thread with one set of handlers; started again when a job did not end or killed it. */
-class HandlerThread {
-  readonly #file: string;
-  readonly #data: WorkerData;
-  #thread: Worker | undefined;
-  #hangs = 0;
-  #onMessage: (message: "ready" | Execution) => void = () => {};
-  #onEnd: () => void = () => {};
-
-  constructor(file: string, data: WorkerData) {
-    this.#file = file;
-    this.#data = data;
-  }
-
-  async run(jobs: readonly ExecutionJob[]): Promise<Execution[]> {
-    const done: Execution[] = [];
-    while (done.length < jobs.length) {
-      if (this.#hangs < HANGS_MAX) done.push(...(await this.#runSome(jobs.slice(done.length))));
-      if (done.length === jobs.length) break;
-      done.push({ kind: "hung" });
-      this.#hangs++;
-    }
-    return done;
-  }
-
-  async close(): Promise<void> {
-    const thread = this.#thread;
-    this.#thread = undefined;
-    await thread?.terminate();
-  }
-
-  /** Results in the order of the jobs; fewer than jobs when one did not end. */
-  #runSome(jobs: readonly ExecutionJob[]): Promise<Execution[]> {
-    const isNew = this.#thread === undefined;
-    this.#thread ??= this.#start();
-    const thread = this.#thread;
-    return new Promise((resolve) => {
-      const done: Execution[] = [];
-      let limit: NodeJS.Timeout;
-      const end = (): void => {
-        clearTimeout(limit);
-        this.#onMessage = this.#onEnd = () => {};
-        if (done.length === jobs.length) resolve(done);
-        else void this.close().then(() => resolve(done));
-      };
-      limit = setTimeout(end, isNew ? START_LIMIT_MS : TIME_LIMIT_MS);
-      this.#onEnd = end;
-      this.#onMessage = (message) => {
-        clearTimeout(limit);
-        if (message === "ready") thread.postMessage(jobs);
-        else done.push(message);
-        if (done.length === jobs.length) end();
-        else limit = setTimeout(end, TIME_LIMIT_MS);
-      };
-      if (!isNew) thread.postMessage(jobs);
-    });
-  }
-
-  #start(): Worker {
-    const thread = new Worker(this.#file, {
-      workerData: this.#data,
-      env: {},
-      execArgv: [],
-      stdout: true,
-      stderr: true,
-      resourceLimits: { maxOldGenerationSizeMb: MEMORY_MEGABYTES },
-    });
-    const ended = (): void => {
-      if (this.#thread === thread) this.#onEnd();
-    };
-    thread.on("message", (message: "ready" | Execution) => {
-      if (this.#thread === thread) this.#onMessage(message);
-    });
-    thread.on("error", ended);
-    thread.on("exit", ended);
-    return thread;
-  }
-}

@@ -5,17 +5,20 @@
 import { parentPort, workerData } from "node:worker_threads";
 import type { ContractJson } from "../../contract/contract-json.ts";
 import { type Code, executeJob } from "./in-process.ts";
-import type { ExecutionJob, World } from "./jobs.ts";
+import type { Execution, ExecutionJob, World } from "./jobs.ts";
 
 export interface WorkerData {
   readonly contract: ContractJson;
   readonly world: World;
 }
 
-/** Answers each message, a list of jobs, with one message for each job. */
+export type WorkerMessage = "ready" | "received" | Execution;
+
+/** Acknowledges each message, a list of jobs, and then sends one result for each job. */
 export function serve(code: Code): void {
   const { contract, world } = workerData as WorkerData;
   parentPort?.on("message", async (jobs: readonly ExecutionJob[]) => {
+    parentPort?.postMessage("received");
     for (const job of jobs) {
       steady(job.now);
       parentPort?.postMessage(await executeJob(contract, code, world, job));
