@@ -76,7 +76,8 @@ export class StoredData {
       const changes = writes.map(({ object, value }) => ({ object, before: reader(object), after: parse(value) }));
       const derived = deriveIndexWrites(this.#contract, changes, reader);
       if (derived.kind === "failed") return failed(derived);
-      const stored = derived.writes.map(({ object, value }) => ({ object, value: canonicalJson(value) }));
+      const complete = derived.missing.length === 0 ? derived.writes : [];
+      const stored = complete.map(({ object, value }) => ({ object, value: canonicalJson(value) }));
       return { kind: "derived", reads: derived.reads, writes: stored };
     } catch (error) {
       return failed(failureOf(error));

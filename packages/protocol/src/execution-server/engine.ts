@@ -60,6 +60,9 @@ export interface Fetch {
   readonly refusals: Set<ServerName>;
   /** The objects of its latest round. */
   asked: ReadonlySet<string>;
+  askedAt: number;
+  /** How long that round is not repeated; 0 before the first. */
+  backoffMs: number;
 }
 
 /** What a run did. */

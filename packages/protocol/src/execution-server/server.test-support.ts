@@ -25,14 +25,15 @@ type Execute = Extract<ExecutionServerEffect, { kind: "execute" }>;
 export class Server {
   now = 0;
   effects: ExecutionServerEffect[] = [];
-  readonly core: ExecutionServer = createExecutionServer(
-    { hasher: nodeHasher, application: toyApplication, random: () => 0.5, sign: (digest) => `signed ${digest}` },
-    { self: EXECUTION_SERVER, trafficRegulator: REGULATOR },
-  );
+  readonly core: ExecutionServer;
   /** What members answer to fetches. */
   readonly objects = new Map<string, StoredVersion>();
 
-  constructor() {
+  constructor(application = toyApplication) {
+    this.core = createExecutionServer(
+      { hasher: nodeHasher, application, random: () => 0.5, sign: (digest) => `signed ${digest}` },
+      { self: EXECUTION_SERVER, trafficRegulator: REGULATOR },
+    );
     this.step({ kind: "start", durable: [], now: 0, wall: 0 });
   }
 

@@ -18,7 +18,8 @@ import { attemptKey } from "../attempt-key.ts";
 import { put, send } from "../core.ts";
 import { conclude, finishGenesis, referenceOf } from "./commit.ts";
 import { failExecution } from "./dispatching.ts";
-import type { Engine, Execution, Turn } from "./engine.ts";
+import type { Engine, Execution, Fetch, Turn } from "./engine.ts";
+import { isBackingOff, isStillWaiting, noteRound } from "./fetch-backoff.ts";
 import { resolveScope } from "./resolving.ts";
 import { FetchTally } from "./tally.ts";
 
@@ -107,15 +108,12 @@ function fetch(engine: Engine, turn: Turn, execution: Execution, needs: Needs): 
   if (!execution.fetch) {
     const name = `fetch-${engine.names++}`;
     const tally = new FetchTally(engine.dependencies.hasher, body.faultsTolerated + 1);
-    execution.fetch = { name, tally, againAt: 0, refusals: new Set(), asked: new Set() };
+    execution.fetch = { name, tally, againAt: 0, refusals: new Set(), asked: new Set(), askedAt: 0, backoffMs: 0 };
   }
   const { name } = execution.fetch;
-  execution.fetch.againAt = turn.now + FETCH_RETRY_MS;
-  execution.fetch.asked = new Set([...needs.objects, ...needs.at.keys()]);
+  noteRound(execution.fetch, new Set([...needs.objects, ...needs.at.keys()]), turn.now);
   execution.fetches++;
-  // To the end of the queue: the map stays in the order of the next repetition.
-  engine.fetching.delete(name);
-  engine.fetching.set(name, execution);
+  checkAgainLater(engine, turn, execution, execution.fetch);
   for (const [member, clusters] of clustersOfMembers(execution)) {
     const isTheirs = (object: string) => {
       const cluster = engine.applications.clusterOf(object);
@@ -166,7 +164,7 @@ export function receiveFetched(engine: Engine, turn: Turn, from: ServerName, mes
   if (execution.shadow) adoptForShadow(execution);
   else adoptIntoCache(engine, execution);
   const isComplete = message.objects.length > 0 || message.tips.length > 0;
-  if (isComplete) proceed(engine, turn, execution, true);
+  if (isComplete && !isStillWaiting(engine, execution)) proceed(engine, turn, execution, true);
 }
 
 function adoptIntoCache(engine: Engine, { ticket, objects, fetch: state }: Execution): void {
@@ -213,13 +211,28 @@ export function fetchRefused(engine: Engine, turn: Turn, from: ServerName, messa
 const patienceMs = ({ dependencies }: Engine, { ticket }: Execution): number =>
   2 * dependencies.application.deadlineMsOf(ticket.body.operation) + FETCH_PATIENCE_MS;
 
+/** Beyond its prompt rounds, an execution asks for new objects only at these checks. */
+const mayWait = (engine: Engine, execution: Execution, now: number): boolean =>
+  isBackingOff(execution, now) && (execution.fetches < PROMPT_FETCHES_MAX || isStillWaiting(engine, execution));
+
 export function retryFetches(engine: Engine, turn: Turn): void {
   for (const execution of engine.fetching.values()) {
     if (!execution.fetch || execution.fetch.againAt > turn.now) return;
     if (turn.now - execution.arrivedAt > patienceMs(engine, execution))
       failExecution(engine, turn, execution, "stale", "the members did not answer while anybody waited for it");
-    else proceed(engine, turn, execution);
+    else if (mayWait(engine, execution, turn.now)) {
+      checkAgainLater(engine, turn, execution, execution.fetch);
+      // Another request's fetch may have brought the objects.
+      if (!isStillWaiting(engine, execution)) proceed(engine, turn, execution, true);
+    } else proceed(engine, turn, execution);
   }
+}
+
+/** Moves it to the end of the queue, which stays in the order of the next check. */
+function checkAgainLater(engine: Engine, turn: Turn, execution: Execution, state: Fetch): void {
+  state.againAt = turn.now + FETCH_RETRY_MS;
+  engine.fetching.delete(state.name);
+  engine.fetching.set(state.name, execution);
 }
 
 /** What members said about these clusters until now counts no more: fetches that involve them begin again. */
