@@ -4,7 +4,7 @@
  */
 import { mkdirSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
+import { IMPORT_MAX, writeConduitWithImport } from "./conduit-with-import.mjs";
 import { readFlags } from "./flags.mjs";
 import { mediansOf, Session } from "./session.mjs";
 import { startRedoubt } from "./systems.mjs";
@@ -12,7 +12,6 @@ import { startRedoubt } from "./systems.mjs";
 const USAGE = `usage: npm run bench:queries -- [--small 1000] [--large 100000] [--seconds 3] [--rounds 5] [--json]
 Fills two clusters with so many articles, then compares the CPU time of a page of 20 and the bytes that publishing appends.
 `;
-const CONDUIT = fileURLToPath(new URL("../examples/conduit", import.meta.url));
 const AUTHORS = 10;
 /** Below the limit of undecided requests for one user. */
 const PUBLISHERS = 20;
@@ -20,6 +19,9 @@ const READERS = 10;
 const WARM_UP_SECONDS = 15;
 /** Articles over which the appended bytes are averaged. */
 const SAMPLE = 500;
+/** The newest articles of each cluster are published one by one; older ones are imported in bulk. */
+const PUBLISHED = 1_000;
+const IMPORTERS = 2;
 const BATCH_MAX = 5_000;
 
 const { flags, refuse } = readFlags("bench:queries", USAGE, {
@@ -38,13 +40,14 @@ const whole = (name, min) =>
     : refuse(`--${name}: a whole number from ${min} expected`);
 const sizes = { small: whole("small", 1_000), large: whole("large", 1_000) };
 const [seconds, rounds] = [whole("seconds", 1), whole("rounds", 1)];
+const conduit = join(flags.data, "conduit");
 const session = new Session(flags.data, Number(flags["port-base"]));
 
 /** @param {string} name @param {"portBase" | "peerPortBase"} ports @returns {Promise<string[]>} the tokens of its authors */
 async function start(name, ports) {
   await session.start(
     "queries",
-    { folder: CONDUIT, computes: false },
+    { folder: conduit, computes: false },
     {
       [name]: (application, place) => {
         const folder = join(place.folder, name);
@@ -64,26 +67,32 @@ async function start(name, ports) {
   return tokens;
 }
 
-/** Publishes until there are `total` articles. @param {string} name @param {string[]} tokens @param {number} from @param {number} total */
-async function publish(name, tokens, from, total) {
+/**
+ * Adds articles until there are `total`, by each author in turn. Any failed request ends the run.
+ * @param {"publish" | "import"} workload @param {string} name @param {string[]} tokens @param {number} from @param {number} total
+ */
+async function add(workload, name, tokens, from, total) {
   const batch = Math.min(BATCH_MAX, Math.ceil((total - from) / AUTHORS));
+  const callers = workload === "import" ? IMPORTERS : PUBLISHERS;
+  const beganAt = performance.now();
   for (let done = from, turn = 0; done < total; turn++) {
-    const options = { from: done, requests: Math.min(batch, total - done) };
+    const options = { from: done, articles: Math.min(batch, total - done), perRequest: IMPORT_MAX };
     const key = tokens[turn % AUTHORS];
-    const { statuses, wrong, elapsedMs } = await session.load(name, {
-      key,
-      callers: PUBLISHERS,
-      seconds: 0,
-      workload: "publish",
-      options,
-    });
-    if (!statuses["200"]) throw new Error(`${name}: publishing fails: ${wrong.join("; ")}`);
-    done += statuses["200"];
-    if (batch === BATCH_MAX)
-      session.tell(
-        `${name}: ${done} articles, ${Math.round((1_000 * statuses["200"]) / elapsedMs)}/s ${JSON.stringify(statuses)}`,
-      );
+    const { statuses, wrong } = await session.load(name, { key, callers, seconds: 0, workload, options });
+    if (wrong.length > 0) throw new Error(`${name}: ${workload} failed, ${JSON.stringify(statuses)}: ${wrong[0]}`);
+    done += options.articles;
+    const rate = Math.round((1_000 * (done - from)) / (performance.now() - beganAt));
+    if (batch === BATCH_MAX || done === total) session.tell(`${name}: ${workload}, ${done} articles, ${rate}/s`);
   }
+}
+
+/** @param {string} name @param {string[]} tokens @param {number} total */
+async function fill(name, tokens, total) {
+  await add("import", name, tokens, 0, total - PUBLISHED);
+  await add("publish", name, tokens, total - PUBLISHED, total);
+  const answer = await fetch(`${session.system(name).url}/api/articles?limit=1`);
+  const { articlesCount } = /** @type {{ articlesCount?: number }} */ (await answer.json());
+  if (articlesCount !== total) throw new Error(`${name}: ${total} articles expected, ${articlesCount} found`);
 }
 
 /** How far the journal of the first replica is written, before any compression. Segments are filled with zeros ahead. @param {string} name */
@@ -105,9 +114,10 @@ const compared = ({ small, large }) => ({
 });
 
 async function measure() {
+  writeConduitWithImport(conduit);
   const tokens = { small: await start("small", "portBase"), large: await start("large", "peerPortBase") };
   const names = /** @type {const} */ (["large", "small"]);
-  for (const name of names) await publish(name, tokens[name], 0, sizes[name]);
+  for (const name of names) await fill(name, tokens[name], sizes[name]);
   const page = (/** @type {object} */ options) => ({ callers: READERS, seconds, workload: "articles", options });
   const loads = {
     "newest page": page({ pages: 1 }),
@@ -122,7 +132,7 @@ async function measure() {
   const appended = { small: 0, large: 0 };
   for (const name of names) {
     const before = journalBytes(name);
-    await publish(name, tokens[name], sizes[name], sizes[name] + SAMPLE);
+    await add("publish", name, tokens[name], sizes[name], sizes[name] + SAMPLE);
     appended[name] = (journalBytes(name) - before) / SAMPLE;
   }
   const pages = Object.keys(loads).map((label) => [

@@ -1,4 +1,5 @@
 /** What the load generator asks, by name: `next` makes a caller's next request, `isRight` checks its answer. */
+import { randomBytes } from "node:crypto";
 
 /**
  * @typedef {{ operation: string, input: any }} Request
@@ -10,6 +11,13 @@
 
 const SENTENCE = "This is one of the sentences in a long blog post. ";
 const random = (/** @type {number} */ below) => 1 + Math.floor(Math.random() * below);
+
+const articleOf = (/** @type {number} */ number) => ({
+  title: `Article ${String(number).padStart(7, "0")}`,
+  description: SENTENCE,
+  body: SENTENCE.repeat(20),
+  tagList: [`topic-${10 + random(20)}`, `place-${10 + random(20)}`],
+});
 
 /** @type {Record<string, (options: any) => Workload>} */
 export const workloads = {
@@ -42,15 +50,20 @@ export const workloads = {
   },
 
   /** Conduit: articles of equal size with two tags each, numbered from `from`; so many in all. */
-  publish: ({ from, requests }) => ({
-    next() {
-      if (requests-- <= 0) return undefined;
-      const title = `Article ${String(from++).padStart(7, "0")}`;
-      const tagList = [`topic-${10 + random(20)}`, `place-${10 + random(20)}`];
-      const article = { title, description: SENTENCE, body: SENTENCE.repeat(20), tagList };
-      return { operation: "publish", input: { article } };
-    },
+  publish: ({ from, articles }) => ({
+    next: () => (articles-- > 0 ? { operation: "publish", input: { article: articleOf(from++) } } : undefined),
     isRight: ({ input }, body) => JSON.parse(body).article.title === input.article.title,
+  }),
+
+  /** The same articles, `perRequest` at a time (conduit-with-import.mjs). */
+  import: ({ from, articles, perRequest }) => ({
+    next() {
+      const length = Math.min(perRequest, articles);
+      articles -= length;
+      const rows = Array.from({ length }, () => ({ id: randomBytes(16).toString("hex"), ...articleOf(from++) }));
+      return length > 0 ? { operation: "import", input: { articles: rows } } : undefined;
+    },
+    isRight: (_, body) => body === "{}",
   }),
 
   /** Conduit: a page of 20 articles, among the first `pages` pages of all articles or of one tag. */
