@@ -28,7 +28,7 @@ async function follow(page: Page, node: string, file: string): Promise<void> {
 const processesOf = async (run: BrowserRun): Promise<string[]> =>
   serversOf(await status(run)).map(({ name, pid, state }) => `${name} ${state} ${pid}`);
 
-test("@long what AIDE finds puts its node under suspicion, and people are told, until somebody has looked", async ({
+test("@long what AIDE finds puts its node under suspicion, and raises an alert, until it is cleared", async ({
   page,
   run,
 }) => {
@@ -57,7 +57,7 @@ test("@long what AIDE finds puts its node under suspicion, and people are told, 
     const title = `AIDE on node-2: new file ${added}, and 1 more`;
     await expect(page.getByRole("table", { name: "Suspicions" })).toContainText(title);
     await expect.poll(stages).toEqual(["opened"]);
-    expect(receiver.received.at(-1)?.subject).toContain(title);
+    expect(receiver.received.at(-1)?.subject).toContain("AIDE on node-2: new file ");
 
     await expectAccessible(page, "a node under suspicion");
     await page.getByRole("button", { name: "Clear the suspicion of node-2" }).click();

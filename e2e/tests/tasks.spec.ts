@@ -65,7 +65,7 @@ class Operator {
   incident(client: string): Locator {
     return this.page
       .getByRole("listitem")
-      .filter({ hasText: `of ${client}` })
+      .filter({ hasText: `from ${client}` })
       .first();
   }
 }
@@ -80,7 +80,7 @@ const aboutTrouble: Readonly<Record<string, Task>> = {
     await expect(operator.row("Nodes", "node-3")).toContainText(`${server} is down: stopped by order`);
     await redoubtJson(operator.run, ["server", "start", server]);
   },
-  async "take on an incident"(operator) {
+  async "acknowledge an incident"(operator) {
     await operator.open("Incidents");
     await operator.press("Acknowledge", operator.incident("tessa"));
     await expect(operator.incident("tessa")).toContainText("Acknowledged by");
@@ -123,7 +123,7 @@ const aboutOrder: Readonly<Record<string, Task>> = {
     await operator.pressInDialog("Unblock");
     await expect(operator.row("Blocked", "tomas")).toHaveCount(0);
   },
-  async "be told of incidents by mail"(operator) {
+  async "get alerts by mail"(operator) {
     const address = "theo@example.org";
     const server = await openMailServer();
     await setMailServer(operator.run, server.port);

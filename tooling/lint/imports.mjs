@@ -2,7 +2,7 @@
  * Finds what a source imports. Looks for the words in the bare text, where no string or comment can imitate them, and
  * reads the names of modules from the same positions of the text with strings.
  */
-import { lineAt } from "./project.mjs";
+import { lineAt } from "./source.mjs";
 
 /**
  * @typedef {object} Import

@@ -6,7 +6,7 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { readManifest } from "../setup/workspaces.mjs";
 import { importsOf } from "./imports.mjs";
-import { strip } from "./source.mjs";
+import { lineAt, strip } from "./source.mjs";
 
 /** @typedef {import("./imports.mjs").Import} Import */
 /** @typedef {import("../setup/workspaces.mjs").Manifest} Manifest */
@@ -108,15 +108,6 @@ export function openProject(root) {
       .map((folder) => [folder, readManifest(join(root, folder, "package.json"))]),
   );
   return { root, files, manifests };
-}
-
-/**
- * @param {string} text
- * @param {number} position
- * @returns {number} counted from 1
- */
-export function lineAt(text, position) {
-  return text.slice(0, position).split("\n").length;
 }
 
 /**

@@ -142,3 +142,12 @@ export function strip(text) {
   }
   return { code: code.join(""), bare: bare.join("") };
 }
+
+/**
+ * @param {string} text
+ * @param {number} position
+ * @returns {number} counted from 1
+ */
+export function lineAt(text, position) {
+  return text.slice(0, position).split("\n").length;
+}

@@ -1,7 +1,8 @@
-import { loadStartUp } from "./env";
-
 /** Runs once when the server starts, before it answers. */
 export async function register(): Promise<void> {
-  const startUp = await loadStartUp?.();
-  await startUp?.ensureFirstAdministrator();
+  // Next also compiles this file for its edge runtime, and drops the import only if it sees the variable itself.
+  if (process.env.NEXT_RUNTIME === "nodejs") {
+    const { ensureFirstAdministrator } = await import("./server/first-administrator");
+    await ensureFirstAdministrator();
+  }
 }

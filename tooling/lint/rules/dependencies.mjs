@@ -6,7 +6,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { missingOptionals } from "../../setup/complete-lock.mjs";
-import { lineAt } from "../project.mjs";
+import { lineAt } from "../source.mjs";
 
 /** @typedef {import("../project.mjs").Project} Project */
 /** @typedef {import("../project.mjs").Manifest} Manifest */

@@ -4,7 +4,8 @@
  */
 import { existsSync } from "node:fs";
 import { join, posix } from "node:path";
-import { findAll, lineAt } from "../project.mjs";
+import { findAll } from "../project.mjs";
+import { lineAt } from "../source.mjs";
 
 /** @typedef {import("../project.mjs").Project} Project */
 /** @typedef {import("../project.mjs").SourceFile} SourceFile */

@@ -8,6 +8,7 @@ const allowed = [
   /^prisma\/config\.ts$/,
   /^packages\/database\/scripts\//,
   /^apps\/(cluster|cli|console)\/src\/env\.ts$/,
+  /^apps\/console\/src\/instrumentation\.ts$/,
   /^(tooling|e2e)\//,
   /(^|\/)[\w-]+\.config\.\w+$/,
 ];
