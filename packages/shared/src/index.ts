@@ -41,3 +41,6 @@ export * from "./wire/messages.ts";
 export * from "./wire/records.ts";
 export * from "./wire/shapes.ts";
 export * from "./system-principals.ts";
+export * from "./forwarded-client.ts";
+export * from "./ip-address.ts";
+export * from "./text-file.ts";

@@ -136,6 +136,7 @@ export function auth(address = environment().BETTER_AUTH_URL): Auth {
 /** Answers a call of the log-in service. */
 export async function answerLogIn(received: Request): Promise<Response> {
   const request = fromClient(received, await trustedProxies());
+  if (request instanceof Response) return request;
   const { headers } = request;
   const origins = await consoleOrigins();
   // An inner proxy may replace the host with its own, but not the origin.

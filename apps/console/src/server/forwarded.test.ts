@@ -1,12 +1,22 @@
 import { betterAuth } from "better-auth";
 import { memoryAdapter } from "better-auth/adapters/memory";
 import { expect, test } from "vitest";
-import { clientAddress, fromClient, hostOf } from "./forwarded.ts";
+import { fromClient, hostOf } from "./forwarded.ts";
 import { logInAudit } from "./log-in-audit.ts";
 
 const PROXIES = ["10.0.0.0/8", "fd00::1"];
 
+/** The address that the log-in service gets, or the status of the refusal. */
+function clientOf(headers: Record<string, string>): string | number | null {
+  const result = fromClient(new Request("http://localhost/", { headers }), PROXIES);
+  return result instanceof Response ? result.status : result.headers.get("x-forwarded-for");
+}
+
 test.each([
+  ["::ffff:203.0.113.7:51234", "203.0.113.7"],
+  ["::ffff:cb00:7107, [::ffff:10.1.2.3]:80", "203.0.113.7"],
+  ["[FE80::7%25eth0]:4711", "fe80::7"],
+  ["203.0.113.7, client.example", 400],
   ["203.0.113.7", "203.0.113.7"],
   ["203.0.113.7, 127.0.0.1", "203.0.113.7"],
   ["203.0.113.7:4711, 10.1.2.3, ::ffff:127.0.0.1", "203.0.113.7"],
@@ -17,7 +27,14 @@ test.each([
   ["203.0.113.7, unknown, 10.1.2.3", "10.1.2.3"],
   ["", "127.0.0.1"],
 ])("X-Forwarded-For: %s comes from %s", (chain, client) => {
-  expect(clientAddress(new Headers({ "x-forwarded-for": chain }), PROXIES)).toBe(client);
+  expect(clientOf({ "x-forwarded-for": chain })).toBe(client);
+});
+
+test("Forwarded names the client too, and must not contradict X-Forwarded-For", () => {
+  const forwarded = 'for="[2001:db8::7]:4711";proto=https';
+  expect(clientOf({ forwarded, "x-forwarded-for": "::ffff:127.0.0.1" })).toBe("2001:db8::7");
+  expect(clientOf({ forwarded, "x-forwarded-for": "2001:DB8::7" })).toBe("2001:db8::7");
+  expect(clientOf({ forwarded, "x-forwarded-for": "203.0.113.7" })).toBe(400);
 });
 
 test("the host is the one that the outermost proxy saw", () => {
@@ -41,7 +58,7 @@ test("behind two proxies each person has their own rate limit, and the audit log
     const headers = { origin, "content-type": "application/json", "x-forwarded-for": chain };
     const body = JSON.stringify({ email: "ada@example.org", password: "wrong" });
     const request = new Request(`${origin}/api/auth/sign-in/email`, { method: "POST", headers, body });
-    return (await auth.handler(fromClient(request, PROXIES))).status;
+    return (await auth.handler(fromClient(request, PROXIES) as Request)).status;
   }
   expect(await logIn("203.0.113.7, 10.0.0.1")).toBe(401);
   expect(await logIn("198.51.100.1, 203.0.113.7, 10.0.0.1"), "with a made-up first hop").toBe(429);

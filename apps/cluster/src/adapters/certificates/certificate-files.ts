@@ -4,6 +4,7 @@
  */
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { readFileSync, statSync } from "node:fs";
+import { decodeTextFile } from "@redoubt/shared";
 
 export interface CertificateFiles {
   readonly certificate: string;
@@ -36,7 +37,7 @@ export function readCertificate({ certificate, key }: CertificateFiles, now = Da
 
 function read(file: string): string {
   try {
-    return readFileSync(file, "utf8");
+    return decodeTextFile(readFileSync(file));
   } catch (error) {
     throw new Error(`${file}: cannot be read (${(error as NodeJS.ErrnoException).code})`);
   }

@@ -49,6 +49,10 @@ describe("a name that is to be lifted", () => {
 
   test("may be written as any address of the host", () => {
     expect(chooseSender(blocked, { host: "2001:DB8::1234" }, "blocked")).toEqual(blocked[2]);
+    expect(chooseSender(blocked, { host: "[2001:db8::1]:443" }, "blocked")).toEqual(blocked[2]);
+    const anonymous = { kind: "client", name: "anonymous:2001:db8:0:0::/64" } as const;
+    for (const host of [anonymous.name, "anonymous:2001:db8::1"])
+      expect(chooseSender([anonymous], { host }, "blocked")).toEqual(anonymous);
     expect(chooseSender(blocked, { host: "::ffff:10.0.0.1", kind: "address" }, "blocked")).toEqual(blocked[1]);
   });
 });
@@ -59,6 +63,10 @@ describe("a network", () => {
     ["198.51.100.77/32", "198.51.100.77"],
     ["2001:DB8:1:ff::5/48", "2001:db8:1:0::/48"],
     ["2001:db8::5/128", "2001:db8:0:0::/64"],
+    ["2001:db8:0:0::/64", "2001:db8:0:0::/64"],
+    ["[2001:db8::5]:443", "2001:db8:0:0::/64"],
+    ["::ffff:192.0.2.7:51234", "192.0.2.7"],
+    ["::ffff:c000:207", "192.0.2.7"],
     ["user:ada", undefined],
   ])("%s is spelled %s", (text, name) => {
     expect(parseRange(text)).toBe(name);

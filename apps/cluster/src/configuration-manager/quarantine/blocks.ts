@@ -4,13 +4,13 @@
  * regulator with its configuration.
  */
 import { randomUUID } from "node:crypto";
-import { isIP } from "node:net";
 import type { BlockedHost as BlockRow, ManagerOpening } from "@redoubt/database";
 import { covers, exemptWithin, normaliseAddress, normaliseRange } from "@redoubt/protocol";
 import {
   anonymousAddressOf,
   anonymousPrincipal,
   isUserPrincipal,
+  parseIpAddress,
   type RegulatorFact,
   type ReviewDecision,
 } from "@redoubt/shared";
@@ -231,9 +231,8 @@ export class Blocks {
         "host",
       );
     if (isUserPrincipal(host)) return { kind: "client", name: host };
-    const anonymous = anonymousAddressOf(host);
-    if (anonymous !== undefined && isIP(anonymous.replace(/\/64$/, "")) !== 0)
-      return { kind: "client", name: anonymousPrincipal(normaliseAddress(anonymous)) };
+    const anonymous = anonymousName(host);
+    if (anonymous !== undefined) return { kind: "client", name: anonymous };
     const clients = await this.#parts.database.answering((store) => store.clients.list());
     if (clients.some(({ name, revokedAt }) => name === host && revokedAt === null))
       return { kind: "client", name: host };
@@ -275,11 +274,12 @@ const networksAround = ({ kind, name }: SenderName, rows: readonly BlockRow[]): 
 
 /** An address or a network in its one spelling; undefined when the text does not begin with an address. */
 export function parseRange(text: string): string | undefined {
-  const [address = "", bits, ...rest] = text.split("/");
-  const family = isIP(address) === 0 ? undefined : isIP(address) === 4 ? 4 : 6;
-  if (family === undefined) return undefined;
+  const [written = "", bits, ...rest] = text.split("/");
+  const address = parseIpAddress(written);
+  if (address === undefined) return undefined;
+  const family = address.includes(":") ? 6 : 4;
   const [min, max] = [PREFIX_MIN[family], family === 4 ? 32 : 128];
-  const isMapped = family === 6 && !normaliseRange(address).includes(":");
+  const isMapped = family === 4 && written.includes(":");
   if (bits !== undefined && isMapped)
     throw new AdministrationError(
       "invalid",
@@ -292,7 +292,13 @@ export function parseRange(text: string): string | undefined {
       `host: a prefix length from ${min} to ${max} expected for IPv${family}.`,
       "host",
     );
-  return normaliseRange(text);
+  return normaliseRange(bits === undefined ? address : `${address}/${bits}`);
+}
+
+/** The anonymous principal that the text names, as it is listed; undefined for any other text. */
+function anonymousName(text: string): string | undefined {
+  const address = parseIpAddress(anonymousAddressOf(text)?.replace(/\/64$/, "") ?? "");
+  return address === undefined ? undefined : anonymousPrincipal(normaliseAddress(address));
 }
 
 const distinct = (senders: readonly SenderName[]): SenderName[] =>
@@ -300,9 +306,11 @@ const distinct = (senders: readonly SenderName[]): SenderName[] =>
 
 /** The one of these that is meant. A client may be named like an address: then the kind has to be said. */
 export function chooseSender(among: readonly SenderName[], { host, kind }: Named, state: string): SenderName {
+  const range = normaliseRange(parseIpAddress(host) ?? host);
   const isMeant = (sender: SenderName): boolean =>
     (kind === undefined || kind === sender.kind) &&
-    (sender.name === host || (sender.kind === "address" && normaliseRange(sender.name) === normaliseRange(host)));
+    (sender.name === host ||
+      (sender.kind === "address" ? normaliseRange(sender.name) === range : sender.name === anonymousName(host)));
   const meant = distinct(among.filter(isMeant).map(nameOnly));
   const [found, other] = meant.some(({ name }) => name === host) ? meant.filter(({ name }) => name === host) : meant;
   if (!found) throw new AdministrationError("not-found", `host: nothing of this name is ${state}.`, "host");

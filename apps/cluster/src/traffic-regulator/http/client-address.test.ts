@@ -1,17 +1,17 @@
 import { describe, expect, test } from "vitest";
-import { AMBIGUOUS, clientAddress, TrustedProxies } from "./client-address.ts";
+import { clientAddress, peerAddress, TrustedProxies } from "./client-address.ts";
 
 const PROXIES = new TrustedProxies(["10.0.0.0/24", "2001:db8:1::/48", "192.0.2.200"]);
 
-const through = (socket: string, forwardedFor?: string, forwarded?: string) =>
-  clientAddress(socket, { forwardedFor, forwarded }, PROXIES);
+function through(socket: string, forwardedFor?: string, forwarded?: string, proxies = PROXIES): string {
+  const client = clientAddress(peerAddress(socket), { forwardedFor, forwarded }, proxies);
+  return client.ok ? client.address : `refused: ${client.field}`;
+}
 
 describe("the client's address", () => {
   test("is the socket's, whatever a client says about itself", () => {
     expect(through("::ffff:127.9.0.7", "1.2.3.4", "for=1.2.3.4")).toBe("127.9.0.7");
-    expect(clientAddress("10.0.0.1", { forwardedFor: "1.2.3.4", forwarded: undefined }, new TrustedProxies([]))).toBe(
-      "10.0.0.1",
-    );
+    expect(through("10.0.0.1", "1.2.3.4", undefined, new TrustedProxies([]))).toBe("10.0.0.1");
   });
 
   test("is what a trusted proxy saw, not what was told to it", () => {
@@ -33,14 +33,33 @@ describe("the client's address", () => {
     expect(through("10.0.0.1", undefined, "for=6.6.6.6, for=_hidden")).toBe("10.0.0.1");
   });
 
+  test.each(["::ffff:192.0.2.7:51234", "[::ffff:192.0.2.7]:51234", "::ffff:c000:207", "192.0.2.7:51234"])(
+    "is the same host when a proxy writes %s",
+    (hop) => {
+      expect(through("10.0.0.1", `6.6.6.6, ${hop}, ::ffff:10.0.0.2:80`)).toBe("192.0.2.7");
+      expect(through("10.0.0.1", undefined, `for="${hop}"`)).toBe("192.0.2.7");
+      expect(through("10.0.0.1", hop, "for=192.0.2.7")).toBe("192.0.2.7");
+    },
+  );
+
+  test.each(["client.example", "192.0.2", "192.000.002.007", "[2001:db8::7"])("%s is refused", (hop) => {
+    expect(through("10.0.0.1", `6.6.6.6, ${hop}`)).toBe("refused: X-Forwarded-For");
+    expect(through("10.0.0.1", undefined, `for="${hop}"`)).toBe("refused: Forwarded");
+    expect(through("10.0.0.1", `${hop}, 192.0.2.7`), "what the client sent is not read").toBe("192.0.2.7");
+  });
+
+  test("is not the client's own claim when the proxy's element has no for", () => {
+    expect(through("10.0.0.1", undefined, "for=6.6.6.6, proto=https")).toBe("10.0.0.1");
+  });
+
   test("is nobody's when the two fields differ: a proxy that writes one passes the client's other", () => {
-    expect(through("10.0.0.1", "127.9.0.7", "for=6.6.6.6")).toBe(AMBIGUOUS);
+    expect(through("10.0.0.1", "127.9.0.7", "for=6.6.6.6")).toBe("refused: Forwarded");
     expect(through("10.0.0.1", "127.9.0.7", "for=127.9.0.7")).toBe("127.9.0.7");
   });
 
   test("is not read out of a field that a client has left open", () => {
-    expect(through("10.0.0.1", undefined, 'for="6.6.6.6, for=127.9.0.7')).toBe(AMBIGUOUS);
-    expect(through("10.0.0.1", undefined, 'by="a\\", for=127.9.0.7')).toBe(AMBIGUOUS);
+    expect(through("10.0.0.1", undefined, 'for="6.6.6.6, for=127.9.0.7')).toBe("refused: Forwarded");
+    expect(through("10.0.0.1", undefined, 'by="a\\", for=127.9.0.7')).toBe("refused: Forwarded");
   });
 });
 

@@ -1,24 +1,8 @@
-/**
- * The address a request comes from: the socket's, except behind a trusted proxy, which says it in `X-Forwarded-For` or
- * `Forwarded` (RFC 7239). Nobody else is believed about an address, and of a proxy only what it has added itself: the last hop
- * that is no trusted proxy.
- */
+/** The address of a request's client: the socket's, or the one that a trusted proxy forwards. */
 import { BlockList, isIP } from "node:net";
+import { type ForwardedClient, type ForwardingHeaders, findForwardedClient, parseIpAddress } from "@redoubt/shared";
 
-const HOPS_MAX = 16;
-
-export interface ForwardingFields {
-  readonly forwardedFor: string | undefined;
-  readonly forwarded: string | undefined;
-}
-
-/** The proxies name two clients, or one in a text that cannot be read: one of the two fields came from the client itself. */
-export const AMBIGUOUS = Symbol("ambiguous");
-
-/** `::ffff:1.2.3.4` → `1.2.3.4`. */
-const plain = (address: string): string => address.trim().replace(/^::ffff:(?=\d+\.\d+\.\d+\.\d+$)/i, "");
-
-/** Addresses and networks (`10.0.0.0/8`, `2001:db8::/32`) whose word about a client is taken. */
+/** Addresses and networks (`10.0.0.0/8`, `2001:db8::/32`) whose forwarding headers are trusted. */
 export class TrustedProxies {
   readonly #list = new BlockList();
   readonly isEmpty: boolean;
@@ -42,53 +26,15 @@ export class TrustedProxies {
   }
 }
 
-export function clientAddress(
-  socketAddress: string,
-  { forwardedFor, forwarded }: ForwardingFields,
-  proxies: TrustedProxies,
-): string | typeof AMBIGUOUS {
-  const nearest = plain(socketAddress);
-  if (!proxies.has(nearest)) return nearest;
-  const told: string[] = [];
-  if (forwardedFor !== undefined) told.push(lastOutside(forwardedFor.split(","), proxies) ?? nearest);
-  if (forwarded !== undefined) {
-    const hops = forwardedHops(forwarded);
-    if (!hops) return AMBIGUOUS;
-    told.push(lastOutside(hops, proxies) ?? nearest);
-  }
-  const [client = nearest, other = client] = told;
-  return client === other ? client : AMBIGUOUS;
+export type ClientAddress = { readonly ok: true; readonly address: string } | Extract<ForwardedClient, { ok: false }>;
+
+/** @param peer the socket's address, from {@link peerAddress} */
+export function clientAddress(peer: string, headers: ForwardingHeaders, proxies: TrustedProxies): ClientAddress {
+  if (!proxies.has(peer)) return { ok: true, address: peer };
+  const found = findForwardedClient(headers, (address) => proxies.has(address));
+  if (!found.ok) return found;
+  return { ok: true, address: found.address === undefined || proxies.has(found.address) ? peer : found.address };
 }
 
-/** Undefined when the proxies hide it or name none. */
-function lastOutside(hops: readonly string[], proxies: TrustedProxies): string | undefined {
-  const named = hops.filter((hop) => hop.trim() !== "").slice(-HOPS_MAX);
-  for (const hop of named.reverse()) {
-    const address = hopAddress(hop);
-    if (!proxies.has(address)) return isIP(address) === 0 ? undefined : address;
-  }
-  return undefined;
-}
-
-/** `[2001:db8::1]:4711` → `2001:db8::1`, `192.0.2.7:4711` → `192.0.2.7`. */
-function hopAddress(hop: string): string {
-  const text = hop.trim();
-  const withPort = /^\[([^\]]*)\](?::\w+)?$/.exec(text) ?? /^(\d+\.\d+\.\d+\.\d+):\w+$/.exec(text);
-  return plain(withPort?.[1] ?? text);
-}
-
-const PAIR = /[ \t]*(?:([\w!#$%&'*+.^`|~-]+)=(?:"((?:[^"\\]|\\.)*)"|([^\s;,"]*)))?[ \t]*([;,]|$)/y;
-
-/** The `for` of each element; undefined when the field is not in order. */
-function forwardedHops(field: string): string[] | undefined {
-  const hops = [""];
-  PAIR.lastIndex = 0;
-  while (PAIR.lastIndex < field.length) {
-    const pair = PAIR.exec(field);
-    if (!pair) return undefined;
-    const [, name, quoted, bare = "", end] = pair;
-    if (name?.toLowerCase() === "for") hops[hops.length - 1] = quoted?.replace(/\\(.)/g, "$1") ?? bare;
-    if (end === ",") hops.push("");
-  }
-  return hops;
-}
+/** Empty for a socket that is already closed. */
+export const peerAddress = (remoteAddress = ""): string => parseIpAddress(remoteAddress) ?? "";

@@ -11,7 +11,7 @@ import { type Answer, httpProblemResponse } from "../../adapters/http/http-probl
 import { METHODS } from "../../adapters/http/request-line.ts";
 import type { HttpRequest } from "../../adapters/http/request-parser.ts";
 import { type OwnRoute, RouteTable } from "../../applications/routes/route-table.ts";
-import { AMBIGUOUS, clientAddress, TrustedProxies } from "./client-address.ts";
+import { clientAddress, TrustedProxies } from "./client-address.ts";
 import type { Connection } from "./connection.ts";
 import { HttpServer, type HttpServerLimits } from "./http-server.ts";
 import {
@@ -144,13 +144,6 @@ async function listenAtAll(
 
 const BEARER = /^Bearer +([\x21-\x7e]{1,512})$/i;
 
-const TWO_CLIENTS = httpProblemResponse({
-  name: "malformed-request",
-  field: "Forwarded",
-  expected: "the client that X-Forwarded-For names",
-  got: "another one, or none that can be read",
-});
-
 type OperationCall = Extract<Route, { kind: "operation" | "own" }>;
 
 interface Waiting {
@@ -187,8 +180,7 @@ class Exchanges {
 
   /** Within the machine, and to a proxy that somebody has put in charge of it. */
   mayBePlain(address: string): boolean {
-    const plain = address.replace(/^::ffff:/i, "");
-    return plain.startsWith("127.") || plain === "::1" || this.#trustedProxies.has(plain);
+    return address.startsWith("127.") || address === "::1" || this.#trustedProxies.has(address);
   }
 
   corsLines(origin: string | undefined): string {
@@ -203,11 +195,13 @@ class Exchanges {
       );
       return;
     }
-    const sender = this.#sender(request, connection);
-    if (!sender) {
-      connection.answer(TWO_CLIENTS);
+    const client = clientAddress(connection.address, request.fields, this.#trustedProxies);
+    if (!client.ok) {
+      const { field, expected, got } = client;
+      connection.answer(httpProblemResponse({ name: "malformed-request", field, expected, got }));
       return;
     }
+    const sender = senderOf(client.address, request.fields.authorization);
     const routes = this.#configuration.ownRoutes ?? RouteTable.EMPTY;
     const preflight = method === "OPTIONS" ? routes.cors?.preflight(request.fields) : undefined;
     if (preflight) {
@@ -306,18 +300,6 @@ class Exchanges {
     if (exchange !== undefined) this.#ports.onLookUp({ exchange, ...sender, requestId });
   }
 
-  /** Undefined when nobody can tell who it is. */
-  #sender({ fields }: HttpRequest, connection: Connection): Sender | undefined {
-    const address = clientAddress(connection.address, fields, this.#trustedProxies);
-    if (address === AMBIGUOUS) return undefined;
-    const { authorization } = fields;
-    if (authorization === undefined) return { address };
-    const key = BEARER.exec(authorization)?.[1];
-    return key === undefined
-      ? { address, authorization }
-      : { address, authorization, credentialDigest: createHash("sha256").update(key).digest("hex") };
-  }
-
   #begin(connection: Connection, isOperation: boolean, route?: OwnRoute): string | undefined {
     if (this.#waiting.size >= this.#limits.exchangesMax) {
       connection.answer(errorAnswer(route?.errors, problemResponse("overloaded", { retryAfterSeconds: 1 })));
@@ -328,6 +310,14 @@ class Exchanges {
     this.#waiting.set(exchange, { connection, isOperation, route });
     return exchange;
   }
+}
+
+function senderOf(address: string, authorization: string | undefined): Sender {
+  if (authorization === undefined) return { address };
+  const key = BEARER.exec(authorization)?.[1];
+  return key === undefined
+    ? { address, authorization }
+    : { address, authorization, credentialDigest: createHash("sha256").update(key).digest("hex") };
 }
 
 function methodNotAllowed(allow: string): Answer {

@@ -128,10 +128,11 @@ test("answers that nobody reads are not piled up, and all come once they are rea
   });
 });
 
-test("a client that takes no answer, and one that says nothing, are let go", async () => {
+test("a client that reads no response, and one that never finishes its header, are disconnected", async () => {
   const limits = { answerTimeoutMs: 200, keepAliveMs: 100, headersTimeoutMs: 200 };
   const door = await openDoor({ limits, openApi: { description: "x".repeat(100_000) } });
   const [silent, deaf] = [dial(door), connect(door.api.port, "127.0.0.1")];
+  silent.send("GET /healthz HTTP/1.1\r\n");
   deaf.pause();
   deaf.write("GET /v1/openapi.json HTTP/1.1\r\nHost: bank\r\n\r\n".repeat(1_000));
   const closed = new Promise((resolve) => deaf.on("error", resolve).on("close", resolve));

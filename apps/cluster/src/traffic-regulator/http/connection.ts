@@ -10,14 +10,15 @@ import { problemResponse } from "@redoubt/protocol";
 import { type Answer, type HttpProblem, httpProblemResponse } from "../../adapters/http/http-problems.ts";
 import type { RequestLine } from "../../adapters/http/request-line.ts";
 import { type HttpRequest, type ParserLimits, RequestParser } from "../../adapters/http/request-parser.ts";
+import { peerAddress } from "./client-address.ts";
 import { CONTINUE_TEXT, responseText } from "./response-text.ts";
 
 export interface ConnectionLimits extends ParserLimits {
-  /** A header must be complete after this long, from its first byte or from the beginning of the connection. */
+  /** Time for the header, from its first byte. */
   readonly headersTimeoutMs: number;
   /** The whole request must be there after this long from its first byte (slow-loris). */
   readonly requestTimeoutMs: number;
-  /** How long clients are told that a connection waits for another request; it waits a little longer. */
+  /** The idle timeout of new and used connections, as announced to clients. The server waits a little longer. */
   readonly keepAliveMs: number;
   /** What all unfinished requests may have together. */
   readonly heldBytesMax: number;
@@ -83,7 +84,6 @@ export class Connection {
   /** The client sends no more. */
   #hasEnded = false;
   #goneChecks = 0;
-  #hasServed = false;
   /** Nothing more will be answered. */
   #isOver = false;
   /** When what it waits for began. */
@@ -93,7 +93,7 @@ export class Connection {
   #heldBytes = 0;
 
   constructor(socket: Socket, ports: ConnectionPorts) {
-    this.address = socket.remoteAddress ?? "";
+    this.address = peerAddress(socket.remoteAddress);
     this.#socket = socket;
     this.#ports = ports;
     this.#parser = new RequestParser(ports.limits);
@@ -120,7 +120,6 @@ export class Connection {
     const line = this.#line;
     if (!line) throw new Error("a connection has nothing to answer");
     this.#line = undefined;
-    this.#hasServed = true;
     this.#since = this.#ports.nowMs;
     const isKept = this.#keepsAlive && !this.#ports.isClosing && !this.#isLast();
     this.#say(answer, isKept, line.method === "HEAD");
@@ -257,7 +256,7 @@ export class Connection {
       if (elapsedMs > limits.answerTimeoutMs) this.destroy();
     } else if (this.#line) {
       if (this.#hasEnded && elapsedMs > GONE_CHECK_MS) this.#checkGone(this.#line);
-    } else if (this.#parser.isBetweenRequests && this.#hasServed) {
+    } else if (this.#parser.isBetweenRequests) {
       if (elapsedMs > limits.keepAliveMs + KEPT_LONGER_MS) this.#close();
     } else this.#lookAtPart(elapsedMs);
   }

@@ -66,7 +66,8 @@ export class HttpServer implements ConnectionPorts {
       certificate &&
       new TlsDoor({
         certificate,
-        patienceMs: limits.headersTimeoutMs,
+        idleTimeoutMs: limits.keepAliveMs,
+        handshakeTimeoutMs: limits.headersTimeoutMs,
         onSecure: (socket) => this.#take(socket),
         onPlain: (socket) => this.#takePlain(socket),
       });

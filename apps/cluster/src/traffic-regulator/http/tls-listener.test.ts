@@ -103,9 +103,9 @@ test("plain HTTP from where it must not come is told what is spoken", async () =
   expect(answer).toContain("expected https, got http from another machine");
 });
 
-test("a connection that says nothing, or no handshake to its end, is closed after the patience for a header", async () => {
+test("an idle connection and an unfinished handshake are closed after their timeouts", async () => {
   const certificate = readCertificate(await writeCertificate("service.example"));
-  const door = await openBankDoor({ certificate, limits: { headersTimeoutMs: 60 } });
+  const door = await openBankDoor({ certificate, limits: { headersTimeoutMs: 60, keepAliveMs: 60 } });
   ends.push(() => door.api.close());
   for (const beginning of ["", "\x16\x03\x01"]) {
     const socket = connect({ port: door.api.port, host: "127.0.0.1" });

@@ -10,8 +10,9 @@ const HANDSHAKE = 0x16;
 
 export interface TlsDoorPorts {
   readonly certificate: ClientCertificate;
-  /** For the first byte, and again for the handshake. */
-  readonly patienceMs: number;
+  /** Time until the first byte. */
+  readonly idleTimeoutMs: number;
+  readonly handshakeTimeoutMs: number;
   onSecure(socket: Socket): void;
   onPlain(socket: Socket): void;
 }
@@ -25,7 +26,7 @@ export class TlsDoor {
   constructor(ports: TlsDoorPorts) {
     this.#ports = ports;
     const { cert, key } = ports.certificate;
-    const options = { cert, key, minVersion: "TLSv1.2", handshakeTimeout: ports.patienceMs } as const;
+    const options = { cert, key, minVersion: "TLSv1.2", handshakeTimeout: ports.handshakeTimeoutMs } as const;
     this.#server = createServer({ ...options, ALPNProtocols: ["http/1.1"], allowHalfOpen: true }, (socket) =>
       ports.onSecure(socket),
     );
@@ -43,7 +44,7 @@ export class TlsDoor {
     socket.once("close", () => this.#undecided.delete(socket));
     socket.on("error", giveUp);
     socket.once("end", giveUp);
-    socket.setTimeout(this.#ports.patienceMs, giveUp);
+    socket.setTimeout(this.#ports.idleTimeoutMs, giveUp);
     socket.once("data", (bytes: Buffer) => {
       socket.pause();
       socket.off("end", giveUp);
