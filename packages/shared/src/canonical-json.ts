@@ -5,8 +5,10 @@
 export function canonicalJson(value: unknown): string {
   if (value === null || typeof value !== "object") return JSON.stringify(value) ?? "null";
   if (Array.isArray(value)) return `[${value.map(canonicalJson).join(",")}]`;
+  const keys = Object.keys(value);
+  if (keys.length === 0) return "{}";
   const fields: string[] = [];
-  for (const key of Object.keys(value).sort()) {
+  for (const key of keys.length === 1 ? keys : keys.sort()) {
     const item = (value as Readonly<Record<string, unknown>>)[key];
     if (item !== undefined) fields.push(`${JSON.stringify(key)}:${canonicalJson(item)}`);
   }

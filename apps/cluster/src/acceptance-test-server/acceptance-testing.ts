@@ -16,6 +16,7 @@ import {
 import type { AcceptanceTestEffect, AcceptanceTestedInput } from "@redoubt/protocol";
 import type { ChangeRecord, Decision, Verdict } from "@redoubt/shared";
 import { type LoadedApplication, sha256 } from "../applications/load-application.ts";
+import { LARGE_INPUT_LENGTH, parseInput } from "../applications/parsed-inputs.ts";
 import type { ServedApplications } from "../server-base/served-applications.ts";
 import { type AcceptanceWorker, createAcceptanceWorker } from "../workers/index.ts";
 import { ConfidentialTexts } from "./confidential-texts.ts";
@@ -70,10 +71,10 @@ export function createAcceptanceTesting(
       started += 1;
       const worker = workerOf(effect.applicationVersion);
       const contract = applications.of(effect.applicationVersion)?.contract;
-      const record = contract && recordOfStored(contract, effect);
+      const record = contract && recordOf(contract, effect);
       if (contract && !record)
         answer(effect.test, { kind: "fail", check: "malformed", detail: "reply or state is not JSON" });
-      else if (worker && record) worker.test(effect.test, record);
+      else if (worker && record) worker.test(effect.test, record, isLarge(effect) ? effect.input : undefined);
       else answer(effect.test, { kind: "unable", detail: "this version of the application is not here" });
       const leak = record && contract && watchReply(contract, replies, effect, record);
       if (leak) onPartedLeak(effect, leak);
@@ -84,6 +85,16 @@ export function createAcceptanceTesting(
     versions: () => [...workers.keys()],
     close: async () => void (await Promise.all([...workers.values()].map((worker) => worker.close()))),
   };
+}
+
+const isLarge = ({ input }: AcceptanceTestEffect): boolean => input.length >= LARGE_INPUT_LENGTH;
+
+/** A large input has usually been parsed already, when the change was examined. */
+function recordOf(contract: ContractJson, effect: AcceptanceTestEffect): AcceptanceRecord | undefined {
+  if (!isLarge(effect)) return recordOfStored(contract, effect);
+  const input = parseInput(effect.input);
+  const record = input === undefined ? undefined : recordOfStored(contract, { ...effect, input: "null" });
+  return record && { ...record, input };
 }
 
 /**

@@ -2,6 +2,7 @@
 import { type ContractJson, correlationOf, evaluateHome, objectContractOf, StoredData } from "@redoubt/application";
 import { type ApplicationPort, GENESIS_OPERATION, type Hasher, objectClusterOf } from "@redoubt/protocol";
 import { canonicalJson, composeStored, FIRST_SCHEMA_VERSION, fail, LIMITS, ok } from "@redoubt/shared";
+import { parseInput } from "./parsed-inputs.ts";
 
 export function createApplicationPort(
   { contract, hash }: { readonly contract: ContractJson; readonly hash: string },
@@ -32,7 +33,7 @@ export function createApplicationPort(
     version: hash,
     data,
     evaluateAccess(operation, inputText, ticket) {
-      const input = parse(inputText);
+      const input = parseInput(inputText);
       if (input === undefined) return fail("the input is not JSON");
       if (operation === GENESIS_OPERATION) return genesisAccess(genesis, input);
       return data.declare(operation, input, ticket);
@@ -40,7 +41,7 @@ export function createApplicationPort(
     clusterOf,
     isReadOnly: (operation) => own(contract, operation)?.readOnly ?? false,
     homeOf(operation, inputText) {
-      const input = own(contract, operation)?.home ? parse(inputText) : undefined;
+      const input = own(contract, operation)?.home ? parseInput(inputText) : undefined;
       if (input === undefined) return undefined;
       const home = evaluateHome(contract, operation, input);
       return home.ok && home.value !== undefined ? clusterOf(home.value) : undefined;
@@ -64,14 +65,6 @@ const CLUSTERS_REMEMBERED_MAX = 50_000;
 
 const own = (contract: ContractJson, operation: string) =>
   Object.hasOwn(contract.operations, operation) ? contract.operations[operation] : undefined;
-
-function parse(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
-}
 
 function genesisAccess(
   genesis: ReadonlyMap<string, string>,

@@ -3,6 +3,7 @@ import { type ContractJson, meantInput, objectContractOf, storedOutput } from "@
 import type { ExecutionServerEffect, ExecutionServerInput } from "@redoubt/protocol";
 import { FIRST_SCHEMA_VERSION, parseStored } from "@redoubt/shared";
 import type { ExecutionOutput } from "../workers/index.ts";
+import { parseInput } from "../applications/parsed-inputs.ts";
 
 type ExecuteEffect = Extract<ExecutionServerEffect, { kind: "execute" }>;
 type FinishedInput = Omit<Extract<ExecutionServerInput, { kind: "finished" }>, "now" | "wall">;
@@ -33,7 +34,7 @@ export const startOf = (contract: ContractJson, effect: ExecuteEffect) => {
   const start = {
     execution: effect.execution,
     operation: effect.operation,
-    input: meantInput(contract, effect.operation, JSON.parse(effect.input)),
+    input: meantInput(contract, effect.operation, parseInput(effect.input)),
     context: { principal: effect.principal, now: effect.now, seed: effect.seed, requestId: effect.requestId },
     provided,
     deadlineMs: effect.deadlineMs,

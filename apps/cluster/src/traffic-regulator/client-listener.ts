@@ -32,7 +32,7 @@ export interface DoorParts {
 }
 
 /** Who works on what comes in. */
-export interface Desk extends Pick<ClientApiPorts, "onLookUp" | "onAbandoned" | "isReady"> {
+export interface Desk extends Pick<ClientApiPorts, "onLookUp" | "onAbandoned" | "isReady" | "clientOf"> {
   onAdmit(request: AdmitRequest, refuse: (answer: Answer) => void): void;
 }
 
@@ -114,6 +114,8 @@ export class ClientDoor {
           this.#desk ? this.#gate.lookUp(request) : this.respond(request.exchange, problemResponse("not-ready")),
         onAbandoned: (exchange) => this.#desk?.onAbandoned(exchange),
         isReady: () => this.#desk?.isReady() ?? false,
+        clientOf: (credentialDigest) => this.#desk?.clientOf?.(credentialDigest),
+        onThrottled: (answer) => this.responses.count(answer),
         validateInput: (operation, input) => validateBySome(current(), versions(), operation, input),
       },
     );

@@ -20,7 +20,12 @@ export interface AcceptanceWorkerData {
 export interface AcceptanceReady {
   /** The thread's folder in /proc. */
   readonly thread: string | undefined;
+  /** Absent in older bundles, whose threads need the input as a value. */
+  readonly readsInputText?: true;
 }
+
+/** With `inputText`, the input is that JSON text. */
+export type PostedRecord = AcceptanceRecord & { readonly inputText?: string };
 
 const { directory, progress } = workerData as AcceptanceWorkerData;
 const contract = JSON.parse(readFileSync(`${directory}/contract.json`, "utf8")) as ContractJson;
@@ -35,15 +40,17 @@ const places = new SourcePlaces(directory);
 const helpers = { framesOf: (error: Error): string => places.framesOf(error) };
 const counter = new Int32Array(progress);
 
-parentPort?.on("message", (records: readonly AcceptanceRecord[]) => {
+parentPort?.on("message", (records: readonly PostedRecord[]) => {
   const outcomes: AcceptanceOutcome[] = [];
   for (const [index, record] of records.entries()) {
     Atomics.store(counter, 0, index);
-    outcomes.push(runAcceptance(tests, record, helpers));
+    const { inputText } = record;
+    const parsed = inputText === undefined ? record : { ...record, input: JSON.parse(inputText) as unknown };
+    outcomes.push(runAcceptance(tests, parsed, helpers));
   }
   parentPort?.postMessage(outcomes);
 });
-parentPort?.postMessage({ thread: ownThread() } satisfies AcceptanceReady);
+parentPort?.postMessage({ thread: ownThread(), readsInputText: true } satisfies AcceptanceReady);
 
 /** By which the kernel knows this thread; undefined where it does not tell. */
 function ownThread(): string | undefined {

@@ -28,11 +28,11 @@ function tester(application: LoadedApplication, options: Partial<AcceptanceWorke
   });
   workers.push(worker);
   let tests = 0;
-  return (record: AcceptanceRecord): Promise<Verdict> =>
+  return (record: AcceptanceRecord, inputText?: string): Promise<Verdict> =>
     new Promise((resolve) => {
       const id = `test-${++tests}`;
       verdicts.set(id, resolve);
-      worker.test(id, record);
+      worker.test(id, record, inputText);
     });
 }
 
@@ -149,4 +149,10 @@ test("the thread of a bundle that the first release made says only that it is re
   writeFileSync(join(directory, "acceptance-worker.mjs"), first);
   const test = tester({ ...bank, directory });
   expect((await test(transfer(30, 30))).kind).toBe("pass");
+});
+
+test("an input that is given as text is parsed in the thread", async () => {
+  const judge = tester(bank);
+  expect(await judge(transfer(30, 30), '{"amount":30,"from":1,"to":2}')).toEqual({ kind: "pass" });
+  expect(await judge(transfer(30, 30), '{"amount":31,"from":1,"to":2}')).toMatchObject({ kind: "fail" });
 });

@@ -10,7 +10,7 @@ import { checkConfidentiality, namedObjects } from "@redoubt/application";
 import type { Verdict } from "@redoubt/shared";
 import { threadWaitedMs } from "../adapters/supervisor/index.ts";
 import type { LoadedApplication } from "../applications/load-application.ts";
-import type { AcceptanceReady, AcceptanceWorkerData } from "./acceptance-worker-entry.ts";
+import type { AcceptanceReady, AcceptanceWorkerData, PostedRecord } from "./acceptance-worker-entry.ts";
 
 export interface AcceptanceWorkerOptions {
   readonly application: LoadedApplication;
@@ -23,8 +23,11 @@ export interface AcceptanceWorkerOptions {
 }
 
 export interface AcceptanceWorker {
-  /** Tests a change; the verdict comes by `onVerdict` with the same id, never within this call. */
-  test(id: string, record: AcceptanceRecord): void;
+  /**
+   * Tests a change; the verdict comes by `onVerdict` with the same id, never within this call.
+   * @param inputText the JSON of `record.input`: parsing it in the thread is several times cheaper than cloning a large value
+   */
+  test(id: string, record: AcceptanceRecord, inputText?: string): void;
   /** Ends the thread; nothing is reported any more. */
   close(): Promise<void>;
 }
@@ -43,6 +46,7 @@ const LOOKS_PER_LIMIT = 4;
 interface Test {
   readonly id: string;
   readonly record: AcceptanceRecord;
+  readonly inputText: string | undefined;
 }
 
 export function createAcceptanceWorker(options: AcceptanceWorkerOptions): AcceptanceWorker {
@@ -55,6 +59,7 @@ class AcceptanceThread implements AcceptanceWorker {
   readonly #progress = new Int32Array(new SharedArrayBuffer(4));
   #thread: Worker | undefined;
   #ready = false;
+  #readsInputText = false;
   /** Its folder in /proc. */
   #threadFolder: string | undefined;
   #waiting: Test[] = [];
@@ -70,8 +75,8 @@ class AcceptanceThread implements AcceptanceWorker {
     this.#start();
   }
 
-  test(id: string, record: AcceptanceRecord): void {
-    this.#waiting.push({ id, record });
+  test(id: string, record: AcceptanceRecord, inputText?: string): void {
+    this.#waiting.push({ id, record, inputText });
     if (this.#scheduled) return;
     this.#scheduled = true;
     setImmediate(() => {
@@ -113,6 +118,7 @@ class AcceptanceThread implements AcceptanceWorker {
       if (message === "ready" || "thread" in message) {
         this.#ready = true;
         this.#threadFolder = message === "ready" ? undefined : message.thread;
+        this.#readsInputText = message !== "ready" && message.readsInputText === true;
       } else this.#report(message);
       this.#handOver();
     });
@@ -127,7 +133,10 @@ class AcceptanceThread implements AcceptanceWorker {
     this.#testing = this.#waiting.slice(0, BATCH_MAX);
     this.#waiting = this.#waiting.slice(BATCH_MAX);
     Atomics.store(this.#progress, 0, 0);
-    this.#thread?.postMessage(this.#testing.map(({ record }) => record));
+    const records = this.#testing.map(({ record, inputText }): PostedRecord =>
+      inputText !== undefined && this.#readsInputText ? { ...record, input: null, inputText } : record,
+    );
+    this.#thread?.postMessage(records);
     this.#watchProgress(0, 0);
   }
 

@@ -58,7 +58,7 @@ const INTEGER = /^-?\d+$/;
 const FIRST_PRINTABLE = 0x20;
 const QUOTATION_MARK = 0x22;
 const BACKSLASH = 0x5c;
-const BLANK = /[ \t\n\r]*/y;
+const isBlank = (code: number): boolean => code === 0x20 || code === 0x0a || code === 0x0d || code === 0x09;
 const KEY_SHOWN_MAX = 40;
 
 /** Whether a number as it is written and as it was read are the same in decimal. */
@@ -106,9 +106,7 @@ class Parser {
   }
 
   #skipBlanks(): void {
-    BLANK.lastIndex = this.#at;
-    BLANK.test(this.#text);
-    this.#at = BLANK.lastIndex;
+    while (isBlank(this.#text.charCodeAt(this.#at))) this.#at++;
   }
 
   /** The next character that is no blank, without taking it. */
@@ -147,14 +145,13 @@ class Parser {
 
   #number(): number {
     NUMBER.lastIndex = this.#at;
-    const match = NUMBER.exec(this.#text);
-    if (!match) this.#fail("a value expected");
-    const literal = match[0];
+    if (!NUMBER.test(this.#text)) this.#fail("a value expected");
+    const literal = this.#text.slice(this.#at, NUMBER.lastIndex);
     const value = Number(literal);
     if (!Number.isFinite(value)) this.#fail("a number that a double can hold expected");
     if (INTEGER.test(literal)) {
       if (!Number.isSafeInteger(value)) this.#fail("an integer between -(2^53-1) and 2^53-1 expected");
-    } else if (!isKept(literal, value))
+    } else if (String(value) !== literal && !isKept(literal, value))
       this.#fail(`a number that a double keeps expected, but this one would become ${value}`);
     this.#at = NUMBER.lastIndex;
     return value;

@@ -2,6 +2,7 @@
  * The client API before a small ledger that does what the regulator promises: a key takes effect once, and is answered the same
  * every time. Answers come in a later turn of the event loop, as in the cluster.
  */
+import { createHash } from "node:crypto";
 import { type AdmitRequest, problemResponse } from "@redoubt/protocol";
 import { type Answer, type ClientApi, type ClientApiConfiguration, openClientApi } from "./client-api.ts";
 
@@ -12,6 +13,10 @@ export interface BankDoor {
   /** Requests that are not answered before the test says so; it gets the call that answers. */
   hold: ((answer: () => void) => void) | undefined;
 }
+
+/** The only key of a known client. */
+export const CLIENT_KEY = "known-key";
+const CLIENT_KEY_DIGEST = createHash("sha256").update(CLIENT_KEY).digest("hex");
 
 const STATUS_NAMES = { 400: "malformed-request", 413: "too-large", 415: "unsupported-media-type" } as const;
 
@@ -41,6 +46,7 @@ export async function openBankDoor(configuration: Partial<ClientApiConfiguration
       onLookUp: ({ exchange }) => setImmediate(() => api.respond(exchange, problemResponse("unknown-request"))),
       onAbandoned: () => undefined,
       isReady: () => true,
+      clientOf: (digest) => (digest === CLIENT_KEY_DIGEST ? "known" : undefined),
       validateInput: (_operation, input) => {
         const isRight = typeof (input as { readonly amount?: unknown } | null)?.amount === "number";
         return { problems: isRight ? [] : [{ field: "/amount", expected: "number" }], validatedBy: "version" };

@@ -4,7 +4,7 @@
  * but whether its text is in order, and believes nothing a client says about itself.
  */
 import { createHash } from "node:crypto";
-import { type AdmitRequest, problemResponse } from "@redoubt/protocol";
+import { type AdmitRequest, normaliseAddress, problemResponse } from "@redoubt/protocol";
 import { LIMITS } from "@redoubt/shared";
 import { type ClientCertificate, certificateUrl } from "../../adapters/certificates/certificate-files.ts";
 import { type Answer, httpProblemResponse } from "../../adapters/http/http-problems.ts";
@@ -13,6 +13,7 @@ import type { HttpRequest } from "../../adapters/http/request-parser.ts";
 import { type OwnRoute, RouteTable } from "../../applications/routes/route-table.ts";
 import { clientAddress, TrustedProxies } from "./client-address.ts";
 import type { Connection } from "./connection.ts";
+import { type Charge, COST_CAPACITY, FairShare, requestCost } from "./fair-share.ts";
 import { HttpServer, type HttpServerLimits } from "./http-server.ts";
 import {
   checkInput,
@@ -44,6 +45,10 @@ export interface ClientApiPorts {
   onAbandoned(exchange: string): void;
   isReady(): boolean;
   readonly validateInput: ValidateInput;
+  /** The client that has this key. Senders without a known key share capacity by address. */
+  clientOf?(credentialDigest: string): string | undefined;
+  /** A request was refused for lack of capacity, without reaching the core. */
+  onThrottled?(answer: Answer): void;
 }
 
 export interface ClientApiConfiguration {
@@ -144,6 +149,12 @@ async function listenAtAll(
 
 const BEARER = /^Bearer +([\x21-\x7e]{1,512})$/i;
 
+const OVER_SHARE = problemResponse("too-many-requests", {
+  detail: "This sender's large requests exceed its share of the capacity. The request was not executed; retry it.",
+  retryAfterSeconds: 1,
+});
+const TOO_MANY_WAITING = problemResponse("overloaded", { retryAfterSeconds: 1 });
+
 type OperationCall = Extract<Route, { kind: "operation" | "own" }>;
 
 interface Waiting {
@@ -152,6 +163,8 @@ interface Waiting {
   readonly isOperation: boolean;
   /** Gives the answer its form; undefined for the paths under /v1. */
   readonly route: OwnRoute | undefined;
+  /** Undefined for a small request. */
+  readonly charge: Charge | undefined;
 }
 
 interface Sender {
@@ -169,6 +182,7 @@ class Exchanges {
   readonly #trustedProxies: TrustedProxies;
   #openApi: { readonly document: unknown; readonly text: string } | undefined;
   readonly #waiting = new Map<string, Waiting>();
+  readonly #shares = new FairShare(COST_CAPACITY);
   #last = 0;
 
   constructor(configuration: ClientApiConfiguration, ports: ClientApiPorts, limits: ClientApiLimits) {
@@ -251,11 +265,16 @@ class Exchanges {
     const waiting = this.#waiting.get(exchange);
     if (!waiting) return;
     this.#waiting.delete(exchange);
+    if (waiting.charge) this.#shares.answered(waiting.charge, performance.now());
     waiting.connection.answer(waiting.route ? routeAnswer(waiting.route, answer) : answer);
   }
 
   onClosed({ exchange }: Connection): void {
-    if (exchange !== undefined && this.#waiting.delete(exchange)) this.#ports.onAbandoned(exchange);
+    const waiting = exchange === undefined ? undefined : this.#waiting.get(exchange);
+    if (exchange === undefined || !waiting) return;
+    this.#waiting.delete(exchange);
+    if (waiting.charge) this.#shares.abandoned(waiting.charge, performance.now());
+    this.#ports.onAbandoned(exchange);
   }
 
   /** What was taken in goes on without its client: only that nobody knows yet how it ends would be true. */
@@ -271,10 +290,18 @@ class Exchanges {
     call: OperationCall,
     routes: RouteTable,
   ): void {
-    const exchange = this.#begin(connection, true, call.kind === "own" ? call.route : undefined);
-    if (exchange === undefined) return;
+    const route = call.kind === "own" ? call.route : undefined;
+    if (this.#isFull(connection, route)) return;
+    const cost = request.body === "too-large" ? 0 : requestCost(request.body, call.kind === "own" ? call.query.length : 0);
+    const charge = cost === 0 ? undefined : this.#shares.charge(this.#shareOf(sender), cost, performance.now());
+    if (cost > 0 && !charge) {
+      this.#throttle(connection, route, OVER_SHARE);
+      return;
+    }
+    const exchange = this.#begin({ connection, isOperation: true, route, charge });
     const { operation } = call.kind === "own" ? call.route : call;
     const input = this.#input(request, call, operation, routes);
+    if (charge) this.#shares.parsed(charge, performance.now());
     const { idempotencyKey: key } = request.fields;
     this.#ports.onAdmit({
       exchange,
@@ -296,18 +323,33 @@ class Exchanges {
   }
 
   #lookUp(connection: Connection, sender: Sender, requestId: string): void {
-    const exchange = this.#begin(connection, false);
-    if (exchange !== undefined) this.#ports.onLookUp({ exchange, ...sender, requestId });
+    if (this.#isFull(connection, undefined)) return;
+    const exchange = this.#begin({ connection, isOperation: false, route: undefined, charge: undefined });
+    this.#ports.onLookUp({ exchange, ...sender, requestId });
   }
 
-  #begin(connection: Connection, isOperation: boolean, route?: OwnRoute): string | undefined {
-    if (this.#waiting.size >= this.#limits.exchangesMax) {
-      connection.answer(errorAnswer(route?.errors, problemResponse("overloaded", { retryAfterSeconds: 1 })));
-      return undefined;
-    }
+  /** Made-up keys and new accounts cost nothing, so only a known client key has a share of its own. */
+  #shareOf({ credentialDigest, address }: Sender): string {
+    const client = credentialDigest === undefined ? undefined : this.#ports.clientOf?.(credentialDigest);
+    return client === undefined ? `address ${normaliseAddress(address)}` : `client ${client}`;
+  }
+
+  /** True if the request was refused because too many are waiting. */
+  #isFull(connection: Connection, route: OwnRoute | undefined): boolean {
+    const isFull = this.#waiting.size >= this.#limits.exchangesMax;
+    if (isFull) this.#throttle(connection, route, TOO_MANY_WAITING);
+    return isFull;
+  }
+
+  #throttle(connection: Connection, route: OwnRoute | undefined, answer: Answer): void {
+    this.#ports.onThrottled?.(answer);
+    connection.answer(errorAnswer(route?.errors, answer));
+  }
+
+  #begin(waiting: Waiting): string {
     const exchange = `exchange-${++this.#last}`;
-    connection.exchange = exchange;
-    this.#waiting.set(exchange, { connection, isOperation, route });
+    waiting.connection.exchange = exchange;
+    this.#waiting.set(exchange, waiting);
     return exchange;
   }
 }
