@@ -1,6 +1,6 @@
 /**
- * A regulator that is not the primary: it keeps a copy of the primary's logs and waits for its turn (ADR 0026). What it may do is decided
- * by `decideSuccession`; here are the messages, the clock, and the clients' address, which tells whether the primary is out of the way.
+ * A backup regulator: it replicates the primary's logs and takes over on failover (ADR 0026). `decideSuccession` makes the decisions.
+ * This file supplies messages and timers, and binds the client address, which succeeds only once the primary has released it.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import {
@@ -16,7 +16,7 @@ import type { ClientDoor } from "./client-listener.ts";
 import { CopiedLogs, type CopiedState } from "./copied-logs.ts";
 
 const LOOK_MS = 100;
-/** Signs of life come four times a second. A primary that was only slow keeps the clients' address, so nothing is lost by looking. */
+/** Heartbeats come four times a second. A primary that is only slow still holds the client address, so trying to bind it is harmless. */
 const SILENT_MS = 1_000;
 const ASK_AGAIN_MS = 500;
 /** A primary that announced its stop is gone within this time, or is killed. */
@@ -25,14 +25,14 @@ const HANDOVER_MS = 5_000;
 export interface BackupParts {
   readonly server: ServerProcess;
   readonly door: Pick<ClientDoor, "isOpen" | "tryOpen" | "close">;
-  /** A core that has taken in nothing yet. */
+  /** Returns an empty core. */
   readonly createCore: () => TrafficRegulator;
 }
 
 export interface Turn {
-  /** The lease that ends with the own one; undefined: the own one is the newest. */
+  /** The lease that this regulator replaces; undefined if its own is the newest. */
   readonly replaces: Epoch | undefined;
-  /** Core and journal that know what another primary knew; undefined: none has told this process anything. */
+  /** The core and journal replicated from the former primary; undefined if nothing was received. */
   readonly copy: CopiedLogs | undefined;
 }
 
@@ -40,11 +40,11 @@ export class RegulatorBackup {
   readonly #parts: BackupParts;
   readonly #copy = new LogCopy();
   #logs: CopiedLogs | undefined;
-  /** A new copy is being begun: nothing else is taken in until it is on the disk. */
+  /** A snapshot is being installed; no records are applied until it is on disk. */
   #isBeginning = false;
   #lease: { readonly server: ServerName; readonly epoch: Epoch } | undefined;
   #heardAt = Number.NEGATIVE_INFINITY;
-  /** When the masters first said who holds the lease. */
+  /** When the masters first reported who holds the lease. */
   #leaseAt = Number.POSITIVE_INFINITY;
   #isGone = false;
   #askedAt = Number.NEGATIVE_INFINITY;
@@ -59,7 +59,7 @@ export class RegulatorBackup {
     parts.server.onStop(async () => this.#stop());
   }
 
-  /** Resolves when this regulator has the clients' address and is to lead. */
+  /** Resolves when this regulator has bound the client address and should become the primary. */
   awaitTurn(): Promise<Turn> {
     return new Promise((resolve, reject) => {
       this.#onTurn = resolve;
@@ -90,11 +90,11 @@ export class RegulatorBackup {
     try {
       await this.#logs?.journal.close();
       this.#logs = await CopiedLogs.begin(server, createCore(), state);
-      server.log.info({ epoch: state.epoch }, "the primary's logs are copied");
+      server.log.info({ epoch: state.epoch }, "copied the primary's logs");
     } catch (error) {
       server.log.error(
         { error: error instanceof Error ? error.message : error },
-        "the primary's logs cannot be copied",
+        "cannot copy the primary's logs",
       );
       this.#logs = undefined;
       this.#copy.clear();
@@ -104,7 +104,7 @@ export class RegulatorBackup {
     this.#ask();
   }
 
-  /** Of the lease whose logs are here. */
+  /** The epoch of the primary whose logs have been copied. */
   get #copied(): Epoch | undefined {
     return this.#isBeginning ? undefined : this.#copy.epoch;
   }
@@ -121,7 +121,7 @@ export class RegulatorBackup {
     void this.#look();
   }
 
-  /** Another version of the application: records may speak of it, so the copy begins anew. */
+  /** Records may refer to the new application version, so replication restarts from a snapshot. */
   loaded(_application: RegulatedApplication): void {
     this.#copy.clear();
     this.#ask();
@@ -184,7 +184,7 @@ export class RegulatorBackup {
     }
   }
 
-  /** While no primary answers: somebody may have the lease whom nobody here has heard of. */
+  /** While no primary answers, the lease may belong to a regulator that this one does not know. */
   #askMasters(now: number): void {
     if (now - this.#heardAt < SILENT_MS || now - this.#askedMastersAt < ASK_AGAIN_MS) return;
     this.#askedMastersAt = now;
@@ -196,7 +196,7 @@ export class RegulatorBackup {
   #lead({ logs, replaces }: Extract<Succession, { kind: "lead" }>): void {
     const onTurn = this.#onTurn;
     this.#stop();
-    this.#parts.server.log.info({ logs, replaces, lag: this.#copy.lag }, "takes the place of the primary");
+    this.#parts.server.log.info({ logs, replaces, lag: this.#copy.lag }, "taking over as primary");
     onTurn?.({ replaces, copy: this.#logs });
   }
 

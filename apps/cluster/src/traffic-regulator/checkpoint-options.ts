@@ -1,4 +1,4 @@
-/** When a regulator's state is written beside its journal, as primary and as backup. */
+/** When a primary or backup regulator writes checkpoints. */
 import type { CheckpointOptions } from "../runtime/checkpoints.ts";
 import type { JournalCutter } from "../runtime/journal-cutter.ts";
 import type { ServerProcess } from "../runtime/server-process.ts";
@@ -7,9 +7,9 @@ import type { ServerProcess } from "../runtime/server-process.ts";
 const CHECKPOINT_OWNER = "traffic-regulator 1";
 /** Records between checkpoints, at most: few enough that a restart replays them within half a second. */
 const CHECKPOINT_RECORDS = 16_000;
-/** A backup's journal is young however many replies it began with. */
+/** A backup's journal is short even if its first snapshot was large. */
 const CHECKPOINT_RECORDS_MIN = 4_000;
-/** All replies of the window are in a checkpoint, and requests wait while it is made: seldom, and more seldom the more there are. */
+/** A checkpoint holds all cached replies and pauses requests, so the interval grows with the journal. */
 const CHECKPOINT_GROWTH_SHARE = 8;
 
 export const checkpointOptions = ({ log }: Pick<ServerProcess, "log">, cutter?: JournalCutter): CheckpointOptions => ({
@@ -21,5 +21,5 @@ export const checkpointOptions = ({ log }: Pick<ServerProcess, "log">, cutter?: 
     log.info(saved, "checkpoint");
     cutter?.saved(saved.through);
   },
-  onFailure: (error) => log.warn({ error: error.message }, "no checkpoint was made"),
+  onFailure: (error) => log.warn({ error: error.message }, "checkpoint failed"),
 });

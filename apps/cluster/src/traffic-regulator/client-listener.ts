@@ -1,6 +1,6 @@
 /**
- * The address of the clients, which one regulator at a time can have: the system gives it to a backup when the primary's process has
- * ended or has closed it. Requests that come while the new primary is getting ready wait here, so that clients need not try again.
+ * Listens on the client address, which only one regulator can bind at a time. During a failover it queues requests until the new
+ * primary is ready, so that clients need not retry.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { type AdmitRequest, problemResponse } from "@redoubt/protocol";
@@ -15,23 +15,23 @@ import type { UserKeys } from "./end-users/user-keys.ts";
 import { type Answer, type ClientApi, type ClientApiPorts, openClientApi, type ValidatedInput } from "./http/index.ts";
 import { ResponseCounts } from "./response-counts.ts";
 
-/** Then they are told to try again. */
+/** How long requests are queued before they get 503. */
 const EARLY_MS = 3_000;
 const EARLY_MAX = 4_096;
-/** Time for a backup to hear that the primary stops, and to begin waiting for its address. */
+/** Time for a backup to learn that the primary is stopping, and to start binding its address. */
 const HANDOVER_NOTICE_MS = 300;
 
 export interface DoorParts {
   readonly server: Pick<ServerProcess, "log" | "onStop">;
   readonly settings: CommonSettings;
-  /** The version by which requests are admitted, as far as it is known here. */
+  /** The application version that admits requests. */
   readonly current: () => ServedContract;
   readonly versions: () => readonly ServedContract[];
   readonly readUserKeys: () => UserKeys;
   readonly userIssuers: readonly UserIssuer[];
 }
 
-/** Who works on what comes in. */
+/** The primary's interface for incoming requests. */
 export interface Desk extends Pick<ClientApiPorts, "onLookUp" | "onAbandoned" | "isReady" | "clientOf"> {
   onAdmit(request: AdmitRequest, refuse: (answer: Answer) => void): void;
 }
@@ -42,7 +42,7 @@ export class ClientDoor {
   readonly #gate: EndUserGate;
   #api: ClientApi | undefined;
   #desk: Desk | undefined;
-  /** Undefined: nobody waits here (any more). */
+  /** Requests queued during a failover; undefined when there is no queue. */
   #early: AdmitRequest[] | undefined;
   #timer: NodeJS.Timeout | undefined;
 
@@ -77,7 +77,7 @@ export class ClientDoor {
     this.letIn();
   }
 
-  /** False while another process has the address; rejects with whatever else keeps it from being opened. */
+  /** False while another process has the address; rejects on any other error. */
   async tryOpen(): Promise<boolean> {
     try {
       this.#early = [];
@@ -98,7 +98,10 @@ export class ClientDoor {
     const certificate = clientTls && readCertificate(clientTls);
     this.#api = await openClientApi(
       {
-        ...{ host, otherHosts, trustedProxies, certificate },
+        host,
+        otherHosts,
+        trustedProxies,
+        certificate,
         port: clientPort,
         publicUrl: settings.publicUrl,
         get ownRoutes() {
@@ -165,16 +168,16 @@ function renewCertificate(api: ClientApi, { clientTls }: CommonSettings, server:
   const stop = watchCertificate(clientTls, {
     onRenewed: (certificate) => {
       api.renewCertificate(certificate);
-      server.log.info({ endsAt: new Date(certificate.endsAt).toISOString() }, "clients see a new certificate");
+      server.log.info({ endsAt: new Date(certificate.endsAt).toISOString() }, "loaded a new TLS certificate for clients");
     },
-    onUnusable: (reason) => server.log.error({ reason }, "the new certificate for clients cannot be used"),
+    onUnusable: (reason) => server.log.error({ reason }, "cannot use the new TLS certificate for clients; keeping the current one"),
   });
   server.onStop(async () => stop());
 }
 
 /**
- * By the current version; what only another version allows may be a repeat of what that one admitted, so the core, which knows,
- * looks at it again.
+ * Validates against the current version. An input that only another version allows may be a retry of a request that this other
+ * version admitted, so it is passed to the core, which can tell.
  */
 function validateBySome(
   current: ServedContract,

@@ -1,6 +1,6 @@
 /**
- * The primary's logs at a backup: taken in by a core that has not started, and in its own journal, which begins with the state that was
- * copied first. So a turn needs no reading, and a backup that is killed in the middle of one starts like any other regulator.
+ * A backup's copy of the primary's logs: a core that has not started, and a journal that begins with the primary's snapshot. A
+ * failover therefore needs no replay, and a backup that is killed during one restarts like any other regulator.
  */
 import { existsSync, renameSync, rmSync } from "node:fs";
 import type { TrafficRegulator } from "@redoubt/protocol";
@@ -40,13 +40,13 @@ export class CopiedLogs {
     });
   }
 
-  /** In place of what this server knew itself. */
+  /** Replaces this server's own state and journal. */
   static async begin(server: ServerProcess, core: TrafficRegulator, state: CopiedState): Promise<CopiedLogs> {
     const { epoch, through, parts } = state;
     step(core, { kind: "restore", checkpoint: parts, through });
     step(core, { kind: "succeed", epoch, records: 0 });
     const checkpoint = core.checkpoint();
-    if (!checkpoint) throw new Error("the state that was copied cannot be kept");
+    if (!checkpoint) throw new Error("cannot checkpoint the primary's snapshot");
     const { node, server: name } = server.environment;
     const folder = server.layout.journal(node, name);
     rmSync(folder + FORMER, { recursive: true, force: true });

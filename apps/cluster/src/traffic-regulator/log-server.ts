@@ -1,4 +1,4 @@
-/** Gives backups the primary's logs: at once what they lack, then what is new every few milliseconds, and a sign of life when nothing is. */
+/** Streams the primary's logs to backups: first what they lack, then new records every few milliseconds, and heartbeats when idle. */
 import { LogFeed, type LogSource } from "@redoubt/protocol";
 import type { FollowLogsMessage, LogRecordsMessage, LogStateMessage, ServerName } from "@redoubt/shared";
 import type { ServerProcess } from "../runtime/server-process.ts";

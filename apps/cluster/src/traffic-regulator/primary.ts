@@ -1,4 +1,4 @@
-/** A regulator that leads, or is about to: its core on the journal of L1, L2 and L3, and what backups get of it. */
+/** The primary regulator: runs the core on its journal (L1, L2 and L3) and replicates that journal to the backups. */
 import {
   problemResponse,
   type RegulatedApplication,
@@ -20,7 +20,7 @@ import { step } from "./copied-logs.ts";
 import { LogServer } from "./log-server.ts";
 import { OutboxLink } from "./outbox-link.ts";
 
-/** The process has nothing more to do, and its node's agent starts another one, which stands by. */
+/** Exit code after losing the lease. The node agent restarts the process as a backup. */
 const PASSED_OVER = 0;
 
 type RegulatorDriver = Driver<TrafficRegulatorInput, TrafficRegulatorEffect>;
@@ -31,11 +31,11 @@ export interface PrimaryParts {
   readonly createCore: () => TrafficRegulator;
   /** Names of the effects that an operation may emit. */
   readonly effectsOf: (operation: string) => readonly string[];
-  /** Where a backup takes over. */
+  /** Set when a backup takes over. */
   readonly turn: Turn | undefined;
 }
 
-/** Other regulators than this one are wanted, as far as is known here. */
+/** True if the configuration lists other regulators. */
 export const hasOthers = ({ environment, peers, storedDirectory }: ServerProcess): boolean =>
   (peers.length > 0 ? peers : (storedDirectory?.peers ?? [])).some(
     ({ component, server }) => component === "traffic-regulator" && server !== environment.server,
@@ -58,7 +58,7 @@ export class PrimaryRegulator {
     this.#logs = new LogServer(server, core);
     this.#outbox = new OutboxLink(server, core, effectsOf);
     const cutter = new JournalCutter(journal, server.log);
-    // Two checkpoints bear everything that is remembered: what is below the older one nobody reads again.
+    // Checkpoints hold the whole state, so records before the older one are never read again.
     cutter.allow(Number.MAX_SAFE_INTEGER);
     const tellReadiness = readinessTeller(core, server);
     this.#driver = new Driver({
@@ -121,7 +121,7 @@ export class PrimaryRegulator {
     const [core, journal, driver] = [this.#core, this.#journal, this.#driver];
     return {
       onAdmit: (request, refuse) => {
-        // What cannot be logged is not begun (docs/PROTOCOL.md §3), and must not pile up in memory either.
+        // A request that cannot be journalled is neither started (docs/PROTOCOL.md §3) nor queued in memory.
         if (journal.shortage) refuse(problemResponse("not-ready", { retryAfterSeconds: 1 }));
         else driver.input({ kind: "admit", ...request });
       },
@@ -157,7 +157,7 @@ export class PrimaryRegulator {
     return bytes;
   }
 
-  /** The masters' lease is another one's. Where there is none to take it, as after a removal, it is this one's turn. */
+  /** Another regulator holds the lease. If no other one is configured, as after a removal, this one takes over. */
   #passedOver({ server: holder, epoch }: Extract<TrafficRegulatorEffect, { kind: "passedOver" }>): void {
     const server = this.#server;
     server.log.warn({ holder, epoch }, "another regulator holds the lease");
@@ -166,14 +166,14 @@ export class PrimaryRegulator {
   }
 }
 
-/** Only the agent whose process it is answers. */
+/** Only the agent that runs the process answers. */
 function askAgents(server: ServerProcess, process: { readonly server: string; readonly incarnation: string }): void {
   const { server: name, incarnation } = process;
   for (const peer of server.peers)
     if (peer.component === "node-agent") server.send(peer.server, { kind: "askProcessor", server: name, incarnation });
 }
 
-/** Says at once when it begins or ceases to serve; true when it has just begun. */
+/** Reports changes of readiness at once; returns true when the core has just become ready. */
 function readinessTeller(core: TrafficRegulator, server: ServerProcess): () => boolean {
   let wasReady = core.ready;
   return () => {

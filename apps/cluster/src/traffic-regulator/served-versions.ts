@@ -1,4 +1,4 @@
-/** The versions of the application as a regulator needs them: contract, routes, validators. */
+/** The loaded application versions, each with its contract, routes and validators. */
 import type { ContractJson } from "@redoubt/application";
 import type { RegulatedApplication } from "@redoubt/protocol";
 import { type ServedContract, serveContract } from "../applications/served-contract.ts";
@@ -9,7 +9,7 @@ export class ServedVersions {
   readonly #first: ServedContract;
   readonly #effects = new Map<string, readonly string[]>();
 
-  /** @param onNew a version that was not there before */
+  /** @param onNew called for each version that is loaded later */
   constructor({ applications, hasher }: ComponentBasis, onNew: (application: RegulatedApplication) => void) {
     this.#served = new Map(applications.all.map((each) => [each.hash, serveContract(each, hasher)]));
     const [first] = this.#served.values();
@@ -42,7 +42,7 @@ export class ServedVersions {
     return [...this.#served.keys()];
   }
 
-  /** The first one where no other is meant. */
+  /** Falls back to the first version. */
   of(hash: string | undefined): ServedContract {
     return (hash === undefined ? undefined : this.#served.get(hash)) ?? this.#first;
   }

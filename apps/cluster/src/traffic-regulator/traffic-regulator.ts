@@ -1,6 +1,6 @@
 /**
- * The traffic regulator's process: the only entry of requests and exit of replies. Alone it leads at once; where there are several it
- * stands by until it is its turn (ADR 0026). Around the core are the clients' door, the journal of L1, L2 and L3, and the links.
+ * The traffic regulator's process: every request enters and every reply leaves through it. A single regulator becomes the primary at
+ * once; with several, it starts as a backup (ADR 0026). This file wires the core to the client listener, the journal and the links.
  */
 
 import { createTrafficRegulator, type TrafficRegulator } from "@redoubt/protocol";

@@ -1,4 +1,4 @@
-/** Takes the regulator's part out of the core's answers, and builds the answers of account operations. */
+/** Removes credential data from the core's responses, and builds the responses of account operations. */
 import {
   ACCOUNT_PART,
   type AccountPart,

@@ -1,4 +1,4 @@
-/** Ends the handling of a request with an answer for its client. */
+/** Exceptions that abort a request and carry the response for its client. */
 import { problemResponse } from "@redoubt/protocol";
 import type { Answer } from "../http/index.ts";
 

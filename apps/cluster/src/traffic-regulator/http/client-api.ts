@@ -1,7 +1,6 @@
 /**
- * The client HTTP API: the outermost door of the cluster, a strict HTTP/1.1 server of its own with limits on everything. It turns
- * HTTP into inputs of the traffic regulator's core and the core's `respond` effects into HTTP; it decides nothing about a request
- * but whether its text is in order, and believes nothing a client says about itself.
+ * The client HTTP API. It turns requests into inputs of the regulator's core, and the core's `respond` effects into responses. It
+ * routes, throttles by cost, and parses and validates the input; authentication and admission are up to the core.
  */
 import { createHash } from "node:crypto";
 import { type AdmitRequest, normaliseAddress, problemResponse } from "@redoubt/protocol";
@@ -55,7 +54,7 @@ export interface ClientApiConfiguration {
   readonly host: string;
   /** Further addresses, on the same port. */
   readonly otherHosts?: readonly string[];
-  /** With it the port speaks TLS too. */
+  /** If set, the port also accepts TLS. */
   readonly certificate?: ClientCertificate | undefined;
   /** 0: any free one. */
   readonly port: number;
@@ -65,7 +64,7 @@ export interface ClientApiConfiguration {
   readonly publicUrl?: string | undefined;
   /** OpenAPI document, served as it is. Read for each request. */
   readonly openApi: unknown;
-  /** Addresses and networks of proxies whose word about a client's address is taken. */
+  /** Addresses and networks of proxies whose forwarding headers are trusted. */
   readonly trustedProxies?: readonly string[];
   readonly limits?: Partial<ClientApiLimits>;
 }
@@ -99,9 +98,9 @@ export interface ClientApi {
   respond(exchange: string, answer: Answer): void;
   /** For connections from now on. */
   renewCertificate(certificate: ClientCertificate): void;
-  /** Takes no more connections, ends the idle ones, and resolves when all are closed. */
   /** Frees the address, and goes on serving the open connections for up to two seconds. */
   drain(): Promise<void>;
+  /** Stops accepting connections, closes the idle ones, and resolves when all are closed. */
   close(): Promise<void>;
 }
 
@@ -192,7 +191,7 @@ class Exchanges {
     this.#trustedProxies = new TrustedProxies(configuration.trustedProxies ?? []);
   }
 
-  /** Within the machine, and to a proxy that somebody has put in charge of it. */
+  /** Plain HTTP is allowed from this machine and from trusted proxies. */
   mayBePlain(address: string): boolean {
     return address.startsWith("127.") || address === "::1" || this.#trustedProxies.has(address);
   }
@@ -277,7 +276,7 @@ class Exchanges {
     this.#ports.onAbandoned(exchange);
   }
 
-  /** What was taken in goes on without its client: only that nobody knows yet how it ends would be true. */
+  /** Admitted operations continue without their clients, so their outcome is reported as unknown. */
   closeAll(): void {
     for (const [exchange, { isOperation }] of [...this.#waiting])
       this.respond(exchange, problemResponse(isOperation ? "outcome-unknown" : "not-ready", { retryAfterSeconds: 1 }));

@@ -1,9 +1,9 @@
 /**
- * One client's connection. Requests are taken from it one after the other, each when the one before is answered: so answers are
- * in order, and what comes after a request, garbage or the end of what the client sends, cannot keep its answer from it.
+ * One client connection. It handles one request at a time, so responses are in order, and neither garbage nor a half-close after a
+ * request can cost the client its response.
  *
- * The connection ends in stages (RFC 9112 §9.6): after the last answer our side is closed, and what still comes is read and thrown
- * away for a while. If it were closed at once, the client's system would throw the answer away.
+ * The connection closes in stages (RFC 9112 §9.6): after the last response it half-closes and discards input for a while. An
+ * immediate close would send a reset, and the client's system could drop the response.
  */
 import type { Socket } from "node:net";
 import { problemResponse } from "@redoubt/protocol";
@@ -32,7 +32,7 @@ export interface ConnectionLimits extends ParserLimits {
 /** What a connection needs from the server around it. */
 export interface ConnectionPorts {
   readonly limits: ConnectionLimits;
-  /** Milliseconds, up to one look at all connections ahead, so that no time is measured too long. */
+  /** Milliseconds. It runs up to one timeout check ahead, so that no timeout expires early. */
   readonly nowMs: number;
   readonly isClosing: boolean;
   /** Bytes of unfinished requests that all connections hold; each adds and takes away its own. */
@@ -49,7 +49,7 @@ export interface ConnectionPorts {
 const READ_AHEAD_BYTES_MAX = 64 * 1024;
 /** Answers of one turn leave together, up to this. */
 const TOGETHER_LENGTH_MAX = 64 * 1024;
-/** So much longer than it is told a connection is kept: a request may be on its way. */
+/** Grace period beyond the announced idle timeout: a request may be in transit. */
 const KEPT_LONGER_MS = 5_000;
 /** Bytes that look like no request are given this long to become one. */
 const DOUBT_MS = 1_000;
@@ -59,7 +59,7 @@ const GONE_CHECK_MS = 2_000;
 const GONE_CHECKS = 2;
 
 const TOO_MUCH = problemResponse("overloaded", {
-  detail: "Too many unfinished requests are held. This one was not carried out.",
+  detail: "Too many uploads are in progress. The request was not executed.",
   retryAfterSeconds: 1,
 });
 
@@ -126,7 +126,7 @@ export class Connection {
     this.#advance();
   }
 
-  /** Says why nothing is taken from it, and closes it. */
+  /** Sends an error response and closes the connection. */
   refuse(answer: Answer): void {
     this.#say(answer, false);
     this.#advance();
@@ -246,7 +246,7 @@ export class Connection {
     } else if (text !== "" && !this.#socket.write(text, "utf8")) this.#isClogged = true;
   }
 
-  /** Ends what takes too long; called now and then. */
+  /** Enforces the timeouts; called periodically. */
   look(nowMs: number): void {
     const { limits } = this.#ports;
     const elapsedMs = nowMs - this.#since;
@@ -285,10 +285,10 @@ export class Connection {
       this.#refuseProblem({
         name: "request-timeout",
         field: "header",
-        expected: `all of it within ${headersTimeoutMs} ms`,
+        expected: `the complete header within ${headersTimeoutMs} ms`,
       });
     else if (elapsedMs > requestTimeoutMs) {
-      const expected = `all of it within ${requestTimeoutMs} ms`;
+      const expected = `the complete request within ${requestTimeoutMs} ms`;
       this.#refuseProblem({ name: "request-timeout", field: "body", expected, got: `${heldBytes} bytes` });
     } else return;
     this.#advance();

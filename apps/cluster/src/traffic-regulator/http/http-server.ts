@@ -1,4 +1,4 @@
-/** Takes connections, as many as the limit allows, and looks now and then whether one of them takes too long. */
+/** Accepts connections up to the limit, checks their timeouts periodically, and drains them at shutdown. */
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { problemResponse } from "@redoubt/protocol";
@@ -17,11 +17,11 @@ export interface HttpServerPorts extends Partial<Pick<ConnectionPorts, "corsLine
   onRequest(request: HttpRequest, connection: Connection): void;
   /** The connection is closed. */
   onClosed(connection: Connection): void;
-  /** Whether keys and answers may go to this address as they are. */
+  /** Whether this address may use plain HTTP. */
   mayBePlain(address: string): boolean;
 }
 
-/** Connections beyond the limit that are told so; further ones are dropped. */
+/** Connections beyond the limit that get a 503; further ones are dropped. */
 const REFUSED_CONNECTIONS_MAX = 256;
 const LOOK_MS = 1_000;
 /** After this long nobody is waited for when the server closes. */
@@ -31,11 +31,11 @@ const DRAIN_MS = { rebind: 100, reconnect: 600, finish: 1_200 } as const;
 const DRAIN_POLL_MS = 10;
 
 const TOO_MANY = problemResponse("overloaded", {
-  detail: "Too many connections are open. Nothing was done.",
+  detail: "Too many connections are open. The request was not executed.",
   retryAfterSeconds: 1,
 });
 const NOT_TAKEN = problemResponse("not-ready", {
-  detail: "The server closes. Nothing was done.",
+  detail: "The server is shutting down. The request was not executed.",
   retryAfterSeconds: 1,
 });
 const NOT_PLAIN = httpProblemResponse({

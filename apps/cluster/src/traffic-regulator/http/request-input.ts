@@ -1,6 +1,6 @@
 /**
- * From the bytes of a body to the input of an operation: size, media type, encoding, strict JSON, the contract's schema.
- * Every problem is a value with a sentence for the client; the text that is hashed is the canonical one.
+ * Turns a body into an operation's input, checking size, media type, encoding, strict JSON and the contract's schema. Problems are
+ * returned with a message for the client. The result is canonical JSON, which is what gets hashed.
  */
 import { isUtf8 } from "node:buffer";
 import type { FieldProblem, InputProblem } from "@redoubt/protocol";
@@ -33,7 +33,7 @@ const problem = (status: InputProblem["status"], detail: string, errors: readonl
   problem: { status, detail, errors },
 });
 
-export const tooLarge = (bytesMax: number): Refused => problem(413, `The body must have at most ${bytesMax} bytes.`);
+export const tooLarge = (bytesMax: number): Refused => problem(413, `The body must not exceed ${bytesMax} bytes.`);
 
 const JSON_TYPE = /^application\/(?:[a-z0-9.+-]+\+)?json$/;
 /** RFC 9110 §8.3.2 has the quotation marks, everyday clients the name without its hyphen; ASCII is a part of it. */
@@ -49,7 +49,7 @@ export function mediaTypeProblem({ contentType, contentEncoding }: RequestFields
   }
   return contentEncoding === undefined || /^(?:identity)?$/i.test(contentEncoding)
     ? undefined
-    : problem(415, "Content-Encoding must be absent: compressed bodies are not read.");
+    : problem(415, "Content-Encoding is not supported: send the body uncompressed.");
 }
 
 const BYTE_ORDER_MARK = "\ufeff";

@@ -1,4 +1,4 @@
-/** An answer as the text that goes to the client, in one piece. */
+/** Serialises an HTTP response into one string. */
 import { STATUS_CODES } from "node:http";
 import type { Answer } from "../../adapters/http/http-problems.ts";
 

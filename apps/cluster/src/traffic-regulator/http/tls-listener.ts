@@ -1,6 +1,4 @@
-/**
- * TLS and plain HTTP on one port: the first byte of a connection tells which it is. What comes in is handed on decrypted.
- */
+/** Serves TLS and plain HTTP on one port, telling them apart by a connection's first byte. */
 import type { Socket } from "node:net";
 import { createServer, type Server } from "node:tls";
 import type { ClientCertificate } from "../../adapters/certificates/certificate-files.ts";
@@ -20,7 +18,7 @@ export interface TlsDoorPorts {
 export class TlsDoor {
   readonly #ports: TlsDoorPorts;
   readonly #server: Server;
-  /** Those that have not said yet what they speak, or not in full. */
+  /** Sockets that have not been handed on as plain HTTP. */
   readonly #undecided = new Set<Socket>();
 
   constructor(ports: TlsDoorPorts) {

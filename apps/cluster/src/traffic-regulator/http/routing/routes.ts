@@ -1,4 +1,4 @@
-/** Which route a method and path name. Pure. */
+/** Finds the route for a method and path. */
 import type { RouteMatch, RouteTable } from "../../../applications/routes/route-table.ts";
 
 export type Route =
