@@ -50,7 +50,7 @@ test.each([
   "[2001:db8::7",
   "2001:db8::7::1",
   "1:2:3:4:5:6:7",
-  ":::1",
+  ":::",
   "client.example",
 ])("%j is not an address", (text) => {
   expect(parseIpAddress(text)).toBeUndefined();

@@ -92,10 +92,7 @@ export class RegulatorBackup {
       this.#logs = await CopiedLogs.begin(server, createCore(), state);
       server.log.info({ epoch: state.epoch }, "copied the primary's logs");
     } catch (error) {
-      server.log.error(
-        { error: error instanceof Error ? error.message : error },
-        "cannot copy the primary's logs",
-      );
+      server.log.error({ error: error instanceof Error ? error.message : error }, "cannot copy the primary's logs");
       this.#logs = undefined;
       this.#copy.clear();
     }

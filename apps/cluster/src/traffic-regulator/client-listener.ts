@@ -168,9 +168,13 @@ function renewCertificate(api: ClientApi, { clientTls }: CommonSettings, server:
   const stop = watchCertificate(clientTls, {
     onRenewed: (certificate) => {
       api.renewCertificate(certificate);
-      server.log.info({ endsAt: new Date(certificate.endsAt).toISOString() }, "loaded a new TLS certificate for clients");
+      server.log.info(
+        { endsAt: new Date(certificate.endsAt).toISOString() },
+        "loaded a new TLS certificate for clients",
+      );
     },
-    onUnusable: (reason) => server.log.error({ reason }, "cannot use the new TLS certificate for clients; keeping the current one"),
+    onUnusable: (reason) =>
+      server.log.error({ reason }, "cannot use the new TLS certificate for clients; keeping the current one"),
   });
   server.onStop(async () => stop());
 }

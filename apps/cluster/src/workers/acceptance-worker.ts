@@ -133,8 +133,9 @@ class AcceptanceThread implements AcceptanceWorker {
     this.#testing = this.#waiting.slice(0, BATCH_MAX);
     this.#waiting = this.#waiting.slice(BATCH_MAX);
     Atomics.store(this.#progress, 0, 0);
-    const records = this.#testing.map(({ record, inputText }): PostedRecord =>
-      inputText !== undefined && this.#readsInputText ? { ...record, input: null, inputText } : record,
+    const records = this.#testing.map(
+      ({ record, inputText }): PostedRecord =>
+        inputText !== undefined && this.#readsInputText ? { ...record, input: null, inputText } : record,
     );
     this.#thread?.postMessage(records);
     this.#watchProgress(0, 0);

@@ -291,7 +291,8 @@ class Exchanges {
   ): void {
     const route = call.kind === "own" ? call.route : undefined;
     if (this.#isFull(connection, route)) return;
-    const cost = request.body === "too-large" ? 0 : requestCost(request.body, call.kind === "own" ? call.query.length : 0);
+    const cost =
+      request.body === "too-large" ? 0 : requestCost(request.body, call.kind === "own" ? call.query.length : 0);
     const charge = cost === 0 ? undefined : this.#shares.charge(this.#shareOf(sender), cost, performance.now());
     if (cost > 0 && !charge) {
       this.#throttle(connection, route, OVER_SHARE);
