@@ -33,8 +33,9 @@ export function readEnvironment(): CommandEnvironment {
 }
 
 /** For the launcher: URLs hold passwords, and the arguments of a process can be read by every user. */
-export const environmentWith = (databases: Readonly<Record<string, string>>): NodeJS.ProcessEnv => ({
+export const environmentWith = (databases: Readonly<Record<string, string>>, postgres?: string): NodeJS.ProcessEnv => ({
   ...process.env,
+  ...(postgres === undefined ? {} : { REDOUBT_POSTGRES: postgres }),
   ...Object.fromEntries(
     Object.entries(databases).map(([name, url]) => [
       `REDOUBT_DATABASE_URL_${name.toUpperCase().replaceAll("-", "_")}`,

@@ -2,6 +2,7 @@
  * The environment of every process of the cluster, parsed once. The only file that reads `process.env`. A node agent
  * writes these variables for the servers it starts; `redoubt up` writes them for the agents.
  */
+import { delimiter, resolve } from "node:path";
 import { COMPONENTS } from "@redoubt/shared";
 import { z } from "zod";
 import { ALLOCATOR_ENVIRONMENT } from "./engine-flags.ts";
@@ -97,6 +98,28 @@ export const readDatabaseEnvironment = (): Record<string, string> =>
         : [],
     ),
   );
+
+const POSTGRES_KEYWORDS = ["auto", "conda-forge", "npm"];
+
+export interface PostgresEnvironment {
+  /** REDOUBT_POSTGRES, which `--postgres` sets too: a keyword or an absolute path. */
+  readonly choice: string | undefined;
+  readonly path: readonly string[];
+  readonly cacheHome: string | undefined;
+  /** Everything except our own variables, which can hold passwords. */
+  readonly forInstaller: NodeJS.ProcessEnv;
+}
+
+/** What the choice of a PostgreSQL build depends on. */
+export function readPostgresEnvironment(): PostgresEnvironment {
+  const { REDOUBT_POSTGRES: given, PATH: path = "", XDG_CACHE_HOME: cacheHome } = process.env;
+  return {
+    choice: given && !POSTGRES_KEYWORDS.includes(given) ? resolve(given) : given || undefined,
+    path: path.split(delimiter),
+    cacheHome: cacheHome?.startsWith("/") ? cacheHome : undefined,
+    forInstaller: Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith("REDOUBT_"))),
+  };
+}
 
 const PROXY_VARIABLES = ["HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY"].flatMap((name) => [name, name.toLowerCase()]);
 

@@ -17,6 +17,7 @@ import { exampleRequest } from "./launch/example-request.ts";
 import { settleDatabases } from "./launch/external-databases.ts";
 import { lockFolder } from "./launch/folder-lock.ts";
 import { checkOptions, checkPortBase } from "./launch/options.ts";
+import { settlePostgres, warnAboutNpmBuild } from "./launch/postgres-build.ts";
 import { firstAdministrator, prepareCluster } from "./launch/prepare.ts";
 import { servingContract } from "./launch/recorded.ts";
 import { replaceRunning } from "./launch/replace-running.ts";
@@ -65,6 +66,7 @@ async function up(request: Request, interrupted: AbortSignal): Promise<unknown> 
           await checkPorts(planned, isNew);
         }
         await settleDatabases(data, planned, isNew, readDatabaseEnvironment());
+        await settlePostgres(data, planned, say, interrupted);
       }),
     );
     for (const migration of migrations) say(migration);
@@ -72,6 +74,7 @@ async function up(request: Request, interrupted: AbortSignal): Promise<unknown> 
     const logLevel = request.debug ? "debug" : "info";
     if (agent) await replaceRunning({ data, cluster, logLevel, say, interrupted });
     else await startStopped(data, cluster, logLevel, interrupted);
+    warnAboutNpmBuild(data, cluster, say);
     const ports = portsOf(cluster.portBase);
     return {
       data,

@@ -33,6 +33,8 @@ export const dataLayout = (data: string) => ({
   firstStart: (server: string) => join(data, "first-start", server),
   journal: (node: string, server: string) => join(data, "nodes", node, server, "journal"),
   tls: (node: string, server: string) => join(data, "nodes", node, server, "tls"),
+  /** Holds the bundled instances and the record of their PostgreSQL build. */
+  postgresInstances: join(data, "postgres"),
   postgres: (name: string) => join(data, "postgres", name),
 });
 

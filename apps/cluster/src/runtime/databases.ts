@@ -39,7 +39,7 @@ export function embeddedDatabaseUrl(folder: string, port: number, database: stri
   const passwordFile = join(path, "password");
   if (!existsSync(passwordFile)) return undefined;
   const password = readFileSync(passwordFile, "utf8").trim();
-  return `postgresql://${DATABASE_USER}:${password}@127.0.0.1:${port}/${encodeURIComponent(database)}`;
+  return `postgresql://${DATABASE_USER}:${password}@127.0.0.1:${port}/${encodeURIComponent(database)}?sslmode=disable`;
 }
 
 /** URLs of databases that somebody else keeps, by name. */

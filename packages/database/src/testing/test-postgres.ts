@@ -28,7 +28,7 @@ export async function startTestPostgres(): Promise<TestPostgres> {
   const child = spawn(process.execPath, ["--import", "tsx", program], { stdio: ["pipe", "pipe", "inherit"] });
   const lines = createInterface({ input: child.stdout });
   const ended = once(child, "exit");
-  const [baseUrl] = await Promise.race([
+  const [maintenanceUrl] = await Promise.race([
     once(lines, "line"),
     ended.then(([code]) => Promise.reject(new Error(`no Postgres for the test: ${program} ended with ${code}`))),
   ]);
@@ -36,11 +36,11 @@ export async function startTestPostgres(): Promise<TestPostgres> {
   const emptyDatabase = async () => {
     databases += 1;
     const name = `test_${databases}`;
-    const client = new pg.Client({ connectionString: `${baseUrl}postgres` });
+    const client = new pg.Client({ connectionString: maintenanceUrl });
     await client.connect();
     await client.query(`CREATE DATABASE ${name}`);
     await client.end();
-    return `${baseUrl}${name}`;
+    return maintenanceUrl.replace("/postgres?", `/${name}?`);
   };
   return {
     emptyDatabase,

@@ -23,6 +23,7 @@ interface Restored {
 interface RestoreOptions extends CommonOptions {
   readonly portBase?: number;
   readonly database: Record<string, string>;
+  readonly postgres?: string;
 }
 
 export function registerBackup(program: Command): void {
@@ -42,9 +43,9 @@ It holds the cluster's keys and passwords; only you can read it (0600). Keep it 
       .description("make a cluster's data folder of a backup")
       .argument("<file>", "file that redoubt backup has made")
       .option("--port-base <n>", "first of its block of 100 ports (as saved when absent)", wholeNumber(0)),
-  ).action(async (file: string, { data, json, portBase, database }: RestoreOptions) => {
+  ).action(async (file: string, { data, json, portBase, database, postgres }: RestoreOptions) => {
     const request = { command: "restore", data, file: resolve(file), portBase };
-    const restored = (await launch(request, whenInterrupted(), database)) as Restored;
+    const restored = (await launch(request, whenInterrupted(), database, postgres)) as Restored;
     if (json) return printJson(restored);
     print(`${restored.data} is the cluster as it was at ${restored.moment}, with the same authority, clients, keys and users;
 databases and certificates of servers are new. Never run it beside the one that was saved for the same clients.

@@ -23,6 +23,12 @@ function printConfinement(servers: readonly Confined[]): void {
 const roleOf = ({ role, lag }: { role: string; lag?: number }): string =>
   lag === undefined ? role : `${role}, ${lag} record${lag === 1 ? "" : "s"} behind`;
 
+const POSTGRES_SOURCES = {
+  installed: "installed",
+  "conda-forge": "conda-forge build",
+  npm: "npm build (not for production)",
+} as const;
+
 const CHECK_RESULTS = {
   ok: "the cluster serves and tolerates the faults it is designed for",
   degraded: "the cluster serves, but tolerates fewer faults than it is designed for",
@@ -69,6 +75,9 @@ export function registerStatus(program: Command): void {
       ]),
     );
     printConfinement(status.nodes.flatMap(({ servers }) => servers));
+    // A manager of an earlier release reports no builds.
+    for (const { version, source, programs, databases } of status.postgres ?? [])
+      print(`\ndatabases ${databases.join(", ")}: PostgreSQL ${version}, ${POSTGRES_SOURCES[source]} in ${programs}`);
     print(`\nL1 ${status.logs.L1}   L2 ${status.logs.L2}   L3 ${status.logs.L3}`);
   });
   withCommonOptions(program.command("nodes").description("nodes with their agents, slots and last heartbeat")).action(

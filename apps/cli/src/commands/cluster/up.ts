@@ -33,6 +33,7 @@ interface UpOptions extends CommonOptions {
   readonly publicUrl?: string;
   readonly userIssuer?: readonly string[];
   readonly database: Record<string, string>;
+  readonly postgres?: string;
 }
 
 interface Launched {
@@ -177,6 +178,7 @@ export async function up(
     },
     interrupted,
     options.database,
+    options.postgres,
   )) as Launched;
   try {
     interrupted.throwIfAborted();
@@ -226,13 +228,14 @@ export function launch(
   request: object,
   interrupted?: AbortSignal,
   databases: Readonly<Record<string, string>> = {},
+  postgres?: string,
 ): Promise<unknown> {
   const entry = join(INSTALLATION_ROOT, "apps", "cluster", "dist", "launch.js");
   return new Promise((done, failed) => {
     const isAttached = interrupted !== undefined;
     const child = spawn(process.execPath, [entry, JSON.stringify({ ...request, isAttached })], {
       stdio: [isAttached ? "pipe" : "ignore", "pipe", "inherit"],
-      env: environmentWith(databases),
+      env: environmentWith(databases, postgres),
     });
     const interrupt = (): void => void child.kill("SIGTERM");
     interrupted?.addEventListener("abort", interrupt);

@@ -1,10 +1,9 @@
 /**
- * Chooses and prepares the folder in which an instance keeps its data: `cluster/` (Postgres's own data folder), `password`
- * and `postgres.log`.
+ * Chooses and prepares the folder of an instance: `cluster/` (PostgreSQL's data directory), `password` and `postgres.log`.
  *
- * That is the wanted folder, unless Postgres must run as a user who cannot get there (root's cluster data below /root or
- * another closed folder). Then it is a folder of its own elsewhere (kept-directory.ts), and the file `location` in the wanted folder says
- * which. Only that file leads there: a wanted folder that was deleted and made anew gets fresh data, never the old.
+ * If the database user cannot enter the requested folder (root's data below /root, for example), the data goes into a
+ * substitute folder (kept-directory.ts), and the file `location` in the requested folder points to it. Nothing else refers
+ * to the substitute, so a folder that is deleted and created again starts with empty databases.
  */
 import { execFile } from "node:child_process";
 import { createHash, randomBytes } from "node:crypto";
@@ -37,16 +36,16 @@ export interface DataFolder {
 
 /**
  * Chooses the folder, and runs initdb in it if it holds no data yet.
- * @param native the folder of the programs; awaited only for initdb
+ * @param programs the folder that holds initdb
  */
 export async function prepareDataFolder(
   wanted: string,
-  native: Promise<string>,
+  programs: string,
   ids: UserIds,
   onLog: (line: string) => void,
 ): Promise<DataFolder> {
   const path = await chooseFolder(resolve(wanted), ids, onLog);
-  if (!isInitialised(path)) await initialise(path, await native, ids);
+  if (!isInitialised(path)) await initialise(path, programs, ids);
   return openFolder(path);
 }
 
@@ -74,7 +73,7 @@ async function chooseFolder(wanted: string, ids: UserIds, onLog: (line: string) 
   if (existsSync(pointer)) {
     const chosen = await locate(pointer);
     if (!existsSync(chosen))
-      throw new Error(`${pointer} names ${chosen}, where this database was kept, but it is gone`);
+      throw new Error(`${pointer} names ${chosen}, where this database was stored, but that folder is missing`);
     await refuseForeignFolder(chosen, ids);
     return keepForGood(chosen, pointer, ids, onLog);
   }
@@ -116,13 +115,13 @@ async function keepForGood(
     await rename(chosen, kept);
   } catch (error) {
     onLog(
-      `${chosen} holds a database and may be tidied away by this system; it could not be moved to ${kept}: ${error}`,
+      `${chosen} holds a database that the system may delete as a temporary file; it could not be moved to ${kept}: ${error}`,
     );
     return chosen;
   }
   await createFile(`${pointer}.new`, `${kept}\n`, {});
   await rename(`${pointer}.new`, pointer);
-  onLog(`the database of ${dirname(pointer)} is kept in ${kept} now`);
+  onLog(`the database of ${dirname(pointer)} was moved to ${kept}`);
   return kept;
 }
 
@@ -144,7 +143,7 @@ async function removeLeftovers(stem: string, ids: UserIds): Promise<void> {
 }
 
 /** initdb works next door and the result is renamed: a killed initdb leaves nothing that looks complete. */
-async function initialise(path: string, native: string, ids: UserIds): Promise<void> {
+async function initialise(path: string, programs: string, ids: UserIds): Promise<void> {
   for (const name of await readdir(path)) {
     const pid = Number(/^cluster\.new-(\d+)-/.exec(name)?.[1] ?? Number.NaN);
     if (!Number.isNaN(pid) && !isAlive({ pid, startTime: undefined }))
@@ -154,7 +153,10 @@ async function initialise(path: string, native: string, ids: UserIds): Promise<v
   await createFile(passwordFile, randomBytes(18).toString("base64url"), ids);
   const cluster = join(path, `cluster.new-${process.pid}-${randomBytes(4).toString("hex")}`);
   const parameters = ["-D", cluster, "-U", databaseUser, "-A", "scram-sha-256", `--pwfile=${passwordFile}`];
-  await run(join(native, "bin/initdb"), [...parameters, "-E", "UTF8", "--locale=C", "--no-instructions"], {
+  // The C locale sorts by bytes in every build, so indexes stay valid under another libc or ICU. Checksums are off by default
+  // before version 18.
+  const format = ["-E", "UTF8", "--locale=C", "--data-checksums"];
+  await run(join(programs, "initdb"), [...parameters, ...format, "--no-instructions"], {
     ...ids,
     env: postgresEnvironment,
     cwd: "/",

@@ -1,10 +1,9 @@
 /**
- * Keeps the database of one server there: starts or adopts its embedded Postgres, notices when it is gone and starts it
- * again, with pauses that grow while that fails. With a database URL from the environment it keeps nothing and only says
- * where the database is.
+ * Supervises the database of one server: starts or adopts the bundled instance, and restarts it with exponential backoff when
+ * it exits. For an external database it only provides the URL.
  *
- * Nothing acknowledged is lost by a restart, and the URL stays the same. Work that was under way fails once; its owner
- * repeats it. Whether a query can be repeated is the repositories' business, not the keeper's.
+ * A restart loses nothing that was acknowledged and keeps the URL. Queries in flight fail, and their callers decide whether to
+ * retry them.
  */
 import { join } from "node:path";
 import { limitLog } from "../logging/log-files.ts";

@@ -1,4 +1,6 @@
-/** Embedded Postgres: started, adopted and kept running by the process that needs the database. */
+/** The bundled PostgreSQL: the process that needs a database starts, adopts and supervises its instance. */
+export { describeBuild } from "./builds/build.ts";
+export { buildsInUse, settleBuild } from "./builds/record.ts";
 export { DatabaseKeeper } from "./database-keeper.ts";
 export type { PostgresSettings } from "./settings.ts";
 export { type RunningPostgres, startPostgres } from "./start-postgres.ts";

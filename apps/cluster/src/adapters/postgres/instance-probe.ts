@@ -1,4 +1,4 @@
-/** Looking at an instance from outside: its lock file, its log, and whether it answers. */
+/** Inspects an instance from outside: its lock file, its log, and whether it accepts connections. */
 import { readFile } from "node:fs/promises";
 import { createServer } from "node:net";
 import { join } from "node:path";
@@ -53,8 +53,9 @@ export async function createDatabases(maintenanceUrl: string, databases: readonl
   }
 }
 
+/** The explicit `sslmode` keeps a PGSSLMODE in the shell from applying to a bundled instance. */
 export function connectionUrl(folder: DataFolder, port: number, database: string): string {
-  return `postgresql://${databaseUser}:${folder.password}@127.0.0.1:${port}/${encodeURIComponent(database)}`;
+  return `postgresql://${databaseUser}:${folder.password}@127.0.0.1:${port}/${encodeURIComponent(database)}?sslmode=disable`;
 }
 
 /** For error messages. */

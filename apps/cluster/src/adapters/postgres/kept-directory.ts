@@ -1,6 +1,6 @@
 /**
- * Where root keeps what another user runs and writes, when that user cannot enter the data folder: /var/lib/redoubt. Many systems
- * delete what nobody has read for a month from /var/tmp (tmpfiles.d), of a database as of anything else.
+ * Where root stores files of the database user when that user cannot enter the data folder: /var/lib/redoubt. /var/tmp is only
+ * the fallback, because many systems delete files there that nobody has read for a month (tmpfiles.d).
  */
 import { constants } from "node:fs";
 import { access, mkdir } from "node:fs/promises";

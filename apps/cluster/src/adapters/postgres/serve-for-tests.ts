@@ -1,6 +1,6 @@
 /**
  * A program for tests of packages, which may not import an application: starts a Postgres in a temporary folder, prints
- * its base URL as one line, and removes everything when its standard input closes, so also when the test process dies.
+ * the URL of its maintenance database as one line, and removes everything when its standard input closes, so also when the test process dies.
  */
 import { join } from "node:path";
 import { startPostgres } from "./start-postgres.ts";
@@ -13,4 +13,4 @@ process.stdin.resume().once("close", async () => {
   await removeTestFolder(directory);
   process.exit(0);
 });
-console.log(postgres.url(""));
+console.log(postgres.url("postgres"));

@@ -1,6 +1,6 @@
 /**
- * Settings of the embedded instances: full durability, and as little memory and as few helper processes as five of them
- * on one small machine should have. Whoever wants a big database names their own by its URL.
+ * Settings of the bundled instances: full durability, with little memory and few helper processes, so that five fit on a
+ * small machine. For a larger database, use an external server.
  */
 export type PostgresSettings = Record<string, string | number>;
 
@@ -21,14 +21,12 @@ const defaults: PostgresSettings = {
   max_wal_senders: 0,
   min_wal_size: "32MB",
   max_wal_size: "256MB",
-  // Helper processes; Postgres 18 would start three for input and output alone.
-  io_method: "sync",
+  // Helper processes.
   max_worker_processes: 2,
   max_parallel_workers: 0,
   max_logical_replication_workers: 0,
   autovacuum: "on",
   autovacuum_max_workers: 1,
-  autovacuum_worker_slots: 2,
   jit: "off",
   // A look-up by request id reads what waits to be merged into its index: keep that short.
   gin_pending_list_limit: "1MB",
@@ -41,7 +39,10 @@ const defaults: PostgresSettings = {
   log_checkpoints: "off",
 };
 
+/** Earlier versions refuse to start with these. Version 18 would otherwise run three processes for I/O alone. */
+const since18: PostgresSettings = { io_method: "sync", autovacuum_worker_slots: 2 };
+
 /** `-c name=value` for every setting. */
-export function settingParameters(overrides: PostgresSettings): string[] {
-  return Object.entries({ ...defaults, ...overrides }).flatMap(([name, value]) => ["-c", `${name}=${value}`]);
+export function settingParameters(major: number, overrides: PostgresSettings): string[] {
+  return Object.entries({ ...defaults, ...(major >= 18 ? since18 : {}), ...overrides }).flatMap(([name, value]) => ["-c", `${name}=${value}`]);
 }

@@ -1,19 +1,19 @@
 /**
- * Starts a real Postgres of our own for one data folder, or adopts the one that is already running there because its
- * owner was killed and it was not. Durability is never traded: fsync and synchronous commit are on.
+ * Starts a PostgreSQL instance for one data folder, or adopts the one that outlived its killed owner. fsync and synchronous
+ * commit are always on.
  *
- * It listens on 127.0.0.1 only, with a password, on no socket file. It does not watch the instance afterwards; that is
- * the DatabaseKeeper's work.
+ * The instance listens on 127.0.0.1 only, requires a password and has no socket file. DatabaseKeeper monitors it afterwards.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { open, rm } from "node:fs/promises";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { limitLog } from "../logging/log-files.ts";
+import type { PostgresBuild } from "./builds/build.ts";
+import { buildFor } from "./builds/record.ts";
 import { type DataFolder, postgresEnvironment, prepareDataFolder, preparedDataFolder } from "./data-folder.ts";
 import { answers, connectionUrl, createDatabases, freePort, lastLogLines, readLockFile } from "./instance-probe.ts";
-import { prepareNativeFiles } from "./native-files.ts";
 import { identify, isAlive, type ProcessIdentity, processesWorkingIn, signalProcess, waitForEnd } from "./processes.ts";
 import { type PostgresSettings, settingParameters } from "./settings.ts";
 import { postgresUserIds, type UserIds } from "./unprivileged-user.ts";
@@ -22,7 +22,7 @@ const startTimeoutMs = 60_000;
 const setpriv = "/usr/bin/setpriv";
 
 export interface StartPostgresOptions {
-  /** Folder for the data; see data-folder.ts for when another one is used instead. */
+  /** Folder for the data; see data-folder.ts for substitutes. Instances in one parent folder share a build (builds/record.ts). */
   readonly dataDirectory: string;
   /** Port on 127.0.0.1; 0 lets the system choose a free one. */
   readonly port: number;
@@ -34,11 +34,11 @@ export interface StartPostgresOptions {
   readonly settings?: PostgresSettings;
   /** Ends Postgres when this process dies (Linux with setpriv). Default false: a restarted owner adopts it. */
   readonly dieWithParent?: boolean;
-  /** Told the process id as soon as there is one, before Postgres is ready, so that it can be recorded. */
+  /** Called with the process id before Postgres is ready, so that it can be recorded. */
   readonly onPid?: (pid: number) => void;
-  /** Told when it ends, however it does; not of one that was adopted, which is nobody's child. */
+  /** Called when it exits. An adopted instance is not a child of this process, so its exit is not reported. */
   readonly onEnd?: () => void;
-  /** Told, in sentences, what an administrator should know. */
+  /** Receives messages for the administrator. */
   readonly onLog?: (line: string) => void;
 }
 
@@ -98,11 +98,9 @@ async function adoptServing(folder: DataFolder, options: StartPostgresOptions): 
 }
 
 async function adoptOrLaunch(ids: UserIds, options: StartPostgresOptions, onLog: (line: string) => void) {
-  // Both ask other processes; side by side they take half as long.
-  const native = prepareNativeFiles(ids, onLog);
-  native.catch(() => undefined);
-  const folder = await prepareDataFolder(options.dataDirectory, native, ids, onLog);
-  const instance = (await adopt(folder, ids, options)) ?? (await launch(folder, await native, ids, options));
+  const build = await buildFor(resolve(options.dataDirectory), { onLog });
+  const folder = await prepareDataFolder(options.dataDirectory, build.programs, ids, onLog);
+  const instance = (await adopt(folder, ids, options)) ?? (await launch(folder, build, ids, options));
   return { folder, instance };
 }
 
@@ -145,14 +143,14 @@ function withoutProcFileSystem(pid: number | undefined): ProcessIdentity | undef
 
 async function launch(
   folder: DataFolder,
-  native: string,
+  build: PostgresBuild,
   ids: UserIds,
   options: StartPostgresOptions,
 ): Promise<Instance> {
   const port = options.port === 0 ? await freePort() : options.port;
-  const child = await spawnPostgres(folder, native, ids, port, options);
+  const child = await spawnPostgres(folder, build, ids, port, options);
   const pid = child.pid;
-  if (pid === undefined) throw new Error(`Postgres could not be started from ${native}`);
+  if (pid === undefined) throw new Error(`Postgres could not be started from ${build.programs}`);
   options.onPid?.(pid);
   const postmaster = identify(pid);
   const end = performance.now() + startTimeoutMs;
@@ -177,14 +175,14 @@ async function launch(
 /** In a session of its own, so that Ctrl-C in a terminal reaches only its owner; with no other inherited streams. */
 async function spawnPostgres(
   folder: DataFolder,
-  native: string,
+  build: PostgresBuild,
   ids: UserIds,
   port: number,
   options: StartPostgresOptions,
 ): Promise<ChildProcess> {
   const settings: PostgresSettings = { ...options.settings, port };
   if (options.name !== undefined) settings.cluster_name = options.name;
-  const program = [join(native, "bin/postgres"), "-D", folder.cluster, ...settingParameters(settings)];
+  const program = [join(build.programs, "postgres"), "-D", folder.cluster, ...settingParameters(build.major, settings)];
   const dieWithParent = options.dieWithParent === true && existsSync(setpriv);
   const asUser = ids.uid === undefined ? [] : [`--reuid=${ids.uid}`, `--regid=${ids.gid}`, "--clear-groups"];
   const [command = "", ...parameters] = dieWithParent

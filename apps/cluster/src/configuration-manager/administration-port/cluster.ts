@@ -3,6 +3,7 @@ import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { serverNumber } from "@redoubt/protocol";
 import type { Confinement, FeedEvent } from "@redoubt/shared";
+import { buildsInUse } from "../../adapters/postgres/index.ts";
 import { portsOf } from "../../runtime/ports.ts";
 import type { ClusterSettings, ClusterStatus, NodeDetail, NodeStatus, ServerStatus } from "../administration/index.ts";
 import type { NodeView, ServerView } from "../health/registry.ts";
@@ -31,6 +32,7 @@ export class ClusterView {
       degrees: degrees.all(),
       logs: traffic.logs,
       processes: processesOf(this.#parts),
+      postgres: buildsInUse(this.#parts.server.layout.postgresInstances),
     };
   }
 

@@ -81,6 +81,17 @@ export interface ClusterStatus {
   degrees: Partial<Record<FeedComponent, DegreeStatus>>;
   logs: { L1: number; L2: number; L3: number };
   processes: { name: string; pid: number }[];
+  /** The builds that run the bundled databases. External databases are not listed. */
+  postgres: PostgresBuildStatus[];
+}
+
+export interface PostgresBuildStatus {
+  source: "installed" | "conda-forge" | "npm";
+  version: string;
+  major: number;
+  /** The folder of its programs. */
+  programs: string;
+  databases: string[];
 }
 
 /** A node with what its observers know of it. */
