@@ -89,12 +89,32 @@ export const readAdministratorEnvironment = (): { email?: string | undefined; pa
 
 const DATABASE_URL = "REDOUBT_DATABASE_URL_";
 
-/** URLs of databases elsewhere, by the databases' names: `REDOUBT_DATABASE_URL_MASTER_1` is that of `master-1`. */
+const LIBPQ_FILES = ["sslrootcert", "sslcert", "sslkey", "sslcrl"];
+
+/**
+ * Servers see neither the shell's variables nor its working directory. So libpq's variables fill in what the URL omits, and
+ * file names become absolute. A malformed URL is left for its validation to refuse.
+ */
+function selfContained(given: string): string {
+  if (!URL.canParse(given)) return given;
+  const url = new URL(given);
+  const { PGUSER = "", PGPASSWORD = "", PGPORT = "" } = process.env;
+  url.username ||= encodeURIComponent(PGUSER);
+  url.password ||= encodeURIComponent(PGPASSWORD);
+  url.port ||= PGPORT;
+  for (const name of ["sslmode", "options", ...LIBPQ_FILES]) {
+    const value = url.searchParams.get(name) ?? process.env[`PG${name.toUpperCase()}`];
+    if (value) url.searchParams.set(name, LIBPQ_FILES.includes(name) && value !== "system" ? resolve(value) : value);
+  }
+  return url.href;
+}
+
+/** URLs of external databases, by the databases' names: `REDOUBT_DATABASE_URL_MASTER_1` is that of `master-1`. */
 export const readDatabaseEnvironment = (): Record<string, string> =>
   Object.fromEntries(
     Object.entries(process.env).flatMap(([name, url]) =>
       name.startsWith(DATABASE_URL) && url
-        ? [[name.slice(DATABASE_URL.length).toLowerCase().replaceAll("_", "-"), url]]
+        ? [[name.slice(DATABASE_URL.length).toLowerCase().replaceAll("_", "-"), selfContained(url)]]
         : [],
     ),
   );
@@ -137,7 +157,7 @@ export function inheritedEnvironment(component = ""): Record<string, string> {
     "HOME",
     "LANG",
     "TZ",
-    ...(INSIDE_ALONE.includes(component) ? [] : ["NODE_EXTRA_CA_CERTS", ...PROXY_VARIABLES]),
+    ...(INSIDE_ALONE.includes(component) ? [] : ["NODE_EXTRA_CA_CERTS", "SSL_CERT_FILE", "SSL_CERT_DIR", ...PROXY_VARIABLES]),
   ]) {
     const value = process.env[name];
     if (value !== undefined) kept[name] = value;

@@ -65,7 +65,7 @@ async function up(request: Request, interrupted: AbortSignal): Promise<unknown> 
           checkRoom(data, isNew);
           await checkPorts(planned, isNew);
         }
-        await settleDatabases(data, planned, isNew, readDatabaseEnvironment());
+        await settleDatabases(data, planned, isNew, readDatabaseEnvironment(), say);
         await settlePostgres(data, planned, say, interrupted);
       }),
     );

@@ -1,43 +1,145 @@
 /**
- * Connections of every Prisma client here: a pool that survives the death of the database.
+ * Every connection to a database is made here, so that all consumers get the same TLS handling and session settings.
  *
- * adapter-pg takes its error listener off a connection before it gives up a transaction that failed; when Postgres is
- * killed the connection's last words then meet no listener, which would end this process. So every connection gets a
- * listener for life. The failure itself reaches the caller through its query.
+ * A connection pooler in transaction mode gives each transaction another session. Code in this package therefore relies on no
+ * session state except `sessionSettings`: it uses SET LOCAL, transaction-level advisory locks and unnamed prepared statements.
  */
-import { PrismaPg } from "@prisma/adapter-pg";
 import pg from "pg";
+import { type TlsAttempt, tlsAttempts, withoutTlsParameters } from "./tls.ts";
 
-const connectTimeoutMs = 10_000;
+export const connectTimeoutMs = 10_000;
 const idleTimeoutMs = 300_000;
 
-/** Patience of every transaction: Prisma's own 2 and 5 seconds are short for a busy machine with five databases. */
-export const transactionOptions = {
-  /** Waiting for a connection of the pool (ms). */
-  maxWait: 15_000,
-  /** From begin to commit (ms). */
-  timeout: 30_000,
-};
+/**
+ * Prisma writes times without an offset and drops the offset of those it reads, so it is only correct in UTC. Startup
+ * parameters override the defaults of the server, database and role, and PgBouncer restores these three in every transaction.
+ */
+const sessionSettings = { TimeZone: "UTC", DateStyle: "ISO, MDY", standard_conforming_strings: "on" };
 
-/** A single connection, to be ended by its user. Without a listener the death of Postgres between two queries would end this process. */
-export async function connectClient(url: string): Promise<pg.Client> {
-  const client = new pg.Client({ connectionString: url, connectionTimeoutMillis: connectTimeoutMs, keepAlive: true });
-  client.on("error", () => undefined);
-  await client.connect();
-  return client;
+type StartupParameters = Record<string, string>;
+
+/** node-postgres has no option for startup parameters other than `options`, which PgBouncer refuses. */
+const startupOf = (pg.Client.prototype as unknown as { getStartupConf(): StartupParameters }).getStartupConf;
+
+interface ClientConfig extends pg.ClientConfig {
+  /** Leaves the server's own session settings in place. */
+  readonly keepsServerSettings?: boolean;
 }
 
-/** Connects at the first query, and again by itself after connections were cut. */
-export function poolAdapter(url: string, connectionsMax: number, patienceMs = connectTimeoutMs): PrismaPg {
-  const pool = new pg.Pool({
-    connectionString: url,
-    max: connectionsMax,
-    connectionTimeoutMillis: patienceMs,
-    idleTimeoutMillis: idleTimeoutMs,
-    keepAlive: true,
+class Client extends pg.Client {
+  readonly #settings: StartupParameters;
+  readonly #hasOptions: boolean;
+
+  constructor(config: ClientConfig = {}) {
+    super(config);
+    this.#settings = config.keepsServerSettings ? {} : sessionSettings;
+    this.#hasOptions = /[?&]options=/.test(config.connectionString ?? "");
+    // Without a listener, a connection that breaks between two queries would crash the process. adapter-pg removes its own
+    // listener before it abandons a failed transaction. The caller gets the failure from its query.
+    this.on("error", () => undefined);
+  }
+
+  /** Only the URL counts, not a PGOPTIONS in the environment. */
+  getStartupConf(): StartupParameters {
+    const { options, ...parameters } = startupOf.call(this);
+    return { ...parameters, ...(this.#hasOptions && options ? { options } : {}), ...this.#settings };
+  }
+}
+
+const configOf = (url: string, timeoutMs: number): pg.ClientConfig & { sslnegotiation: "postgres" } => ({
+  connectionString: withoutTlsParameters(url),
+  connectionTimeoutMillis: timeoutMs,
+  keepAlive: true,
+  sslnegotiation: "postgres",
+});
+
+/** Whether the server was reached, and might accept the connection if TLS were switched on or off. */
+function mayDependOnTls(error: unknown): boolean {
+  // pg_hba.conf refusals, and the code that PgBouncer uses for all of its own.
+  if (error instanceof pg.DatabaseError) return /^(28|08P01)/.test(error.code ?? "");
+  const { syscall = "", message } = error as NodeJS.ErrnoException;
+  return !(error instanceof AggregateError || ["connect", "getaddrinfo"].includes(syscall) || /timeout/.test(message));
+}
+
+/** Tries the second way if the first is refused, as `sslmode=prefer` and `allow` require. */
+async function connectEitherWay<Connection>(
+  [first = false, second]: readonly TlsAttempt[],
+  connect: (ssl: TlsAttempt) => Promise<Connection>,
+): Promise<Connection> {
+  try {
+    return await connect(first);
+  } catch (firstError) {
+    if (second === undefined || !mayDependOnTls(firstError)) throw firstError;
+    return connect(second).catch((secondError: unknown) => {
+      throw weightOf(secondError) > weightOf(firstError) ? secondError : firstError;
+    });
+  }
+}
+
+/** Of two failures, the one to report is the one that does not merely ask for the other way. */
+function weightOf(error: unknown): number {
+  const { message, code } = error as NodeJS.ErrnoException;
+  if (/does not support SSL/.test(message)) return 0;
+  return code === "28000" || /SSL required/.test(message) ? 1 : 2;
+}
+
+/** A single connection, which the caller ends. */
+export async function connectClient(
+  url: string,
+  options: Pick<ClientConfig, "keepsServerSettings"> = {},
+): Promise<pg.Client> {
+  return connectEitherWay(tlsAttempts(url), async (ssl) => {
+    const client = new Client({ ...configOf(url, connectTimeoutMs), ...options, ssl });
+    try {
+      await client.connect();
+      return client;
+    } catch (error) {
+      void client.end().catch(() => undefined);
+      throw error;
+    }
   });
-  pool.on("connect", (client) => {
-    client.on("error", () => undefined);
-  });
-  return new PrismaPg(pool, { disposeExternalPool: true });
+}
+
+type ConnectCallback = (error: Error | undefined, client: pg.PoolClient | undefined, done: () => void) => void;
+
+/**
+ * Connects at the first query, and again after connections were lost. It keeps the way that worked, with or without TLS, while
+ * it has connections. When it has none or has failed to connect, it reads the certificate files again.
+ */
+export class Pool extends pg.Pool {
+  readonly #url: string;
+  #attempts: readonly TlsAttempt[] | undefined;
+
+  constructor(url: string, connectionsMax: number, timeoutMs: number) {
+    super({ ...configOf(url, timeoutMs), max: connectionsMax, idleTimeoutMillis: idleTimeoutMs, Client });
+    this.#url = url;
+    this.on("error", () => undefined);
+  }
+
+  override connect(): Promise<pg.PoolClient>;
+  override connect(callback: ConnectCallback): void;
+  override connect(callback?: ConnectCallback): Promise<pg.PoolClient> | undefined {
+    const connecting = this.#connect();
+    if (callback === undefined) return connecting;
+    connecting.then(
+      (client) => callback(undefined, client, client.release),
+      (error: Error) => callback(error, undefined, () => undefined),
+    );
+    return undefined;
+  }
+
+  async #connect(): Promise<pg.PoolClient> {
+    if (this.#attempts === undefined || this.totalCount === 0) this.#attempts = tlsAttempts(this.#url);
+    const attempts = this.#attempts;
+    try {
+      return await connectEitherWay(attempts, (ssl) => {
+        this.#attempts = [ssl, ...attempts.filter((other) => other !== ssl)];
+        this.options.ssl = ssl;
+        return super.connect();
+      });
+    } catch (error) {
+      this.#attempts = undefined;
+      throw error;
+    }
+  }
 }

@@ -1,17 +1,30 @@
 /**
- * All rows of a database as they were at one moment, and a new database with these rows.
+ * Reads all rows of a database from one snapshot, and loads them into a new database.
  *
- * A row travels as the text that Postgres itself writes of it, so that every type comes back exactly, in any version of Postgres
- * and without its programs. Tables come in an order in which no row refers to a later one.
+ * Rows are in PostgreSQL's own text format, so every type is restored exactly, across major versions and without pg_dump.
+ * Tables are ordered so that no row references a later one.
  */
 import type pg from "pg";
 import { connectClient } from "./connection.ts";
 import { migrateDeploy } from "./migrate.ts";
+import { longTransaction } from "./session.ts";
 
 const ROWS_AT_ONCE = 200;
 const MIGRATIONS_TABLE = "_prisma_migrations";
-/** How values are written, whatever the server or the database has been set to. */
-const FORMAT = `SET TimeZone = 'UTC'; SET DateStyle = 'ISO, MDY'; SET IntervalStyle = 'postgres'; SET bytea_output = 'hex'; SET extra_float_digits = 1`;
+const OWN_TABLES = "SELECT tablename AS name FROM pg_tables WHERE schemaname = current_schema()";
+/** Fixes the text format of values, in addition to the settings of every connection. */
+const FORMAT = `SET LOCAL IntervalStyle = 'postgres'; SET LOCAL bytea_output = 'hex'; SET LOCAL extra_float_digits = 1; SET LOCAL array_nulls = on`;
+
+async function connectInTransaction(url: string, mode: string): Promise<pg.Client> {
+  const client = await connectClient(url);
+  try {
+    await client.query(`${await longTransaction(client, mode)}; ${FORMAT}`);
+    return client;
+  } catch (error) {
+    await client.end().catch(() => undefined);
+    throw error;
+  }
+}
 
 const quoted = (name: string): string => `"${name.replaceAll('"', '""')}"`;
 
@@ -25,10 +38,7 @@ export class DatabaseMoment {
 
   /** Connects; the moment is not yet chosen. Rejects when the database is away. */
   static async open(url: string): Promise<DatabaseMoment> {
-    const client = await connectClient(url);
-    await client.query(FORMAT);
-    await client.query("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY");
-    return new DatabaseMoment(client);
+    return new DatabaseMoment(await connectInTransaction(url, "REPEATABLE READ READ ONLY"));
   }
 
   /** This is the moment: a millisecond's work. */
@@ -51,7 +61,7 @@ export class DatabaseMoment {
          SELECT p.relname::text FROM pg_constraint k JOIN pg_class p ON p.oid = k.confrelid
          WHERE k.conrelid = c.oid AND k.contype = 'f' AND p.oid <> c.oid) AS parents
        FROM pg_class c
-       WHERE c.relnamespace = current_schema()::text::regnamespace AND c.relkind = 'r' AND c.relname <> $1 ORDER BY 1`,
+       WHERE c.relnamespace = quote_ident(current_schema())::regnamespace AND c.relkind = 'r' AND c.relname <> $1 ORDER BY 1`,
       [MIGRATIONS_TABLE],
     );
     return inOrder(rows);
@@ -99,20 +109,16 @@ export class DatabaseLoader {
    */
   static async open(url: string, directory: string, migrations: readonly string[]): Promise<DatabaseLoader> {
     await migrateDeploy(url, directory, migrations);
-    const client = await connectClient(url);
-    await client.query(FORMAT);
-    await client.query("BEGIN");
-    return new DatabaseLoader(client);
+    return new DatabaseLoader(await connectInTransaction(url, "READ COMMITTED"));
   }
 
   /** Removes all tables again, of a database that was empty before. */
   static async empty(url: string): Promise<void> {
-    const client = await connectClient(url);
+    const client = await connectInTransaction(url, "READ COMMITTED");
     try {
-      const { rows } = await client.query<{ name: string }>(
-        "SELECT tablename AS name FROM pg_tables WHERE schemaname = current_schema()",
-      );
+      const { rows } = await client.query<{ name: string }>(OWN_TABLES);
       if (rows.length > 0) await client.query(`DROP TABLE ${rows.map(({ name }) => quoted(name)).join(", ")} CASCADE`);
+      await client.query("COMMIT");
     } finally {
       await client.end().catch(() => undefined);
     }
@@ -131,8 +137,9 @@ export class DatabaseLoader {
 
   /** All rows are there, or none. */
   async commit(): Promise<void> {
+    const { rows } = await this.#client.query<{ name: string }>(OWN_TABLES);
+    for (const { name } of rows) await this.#client.query(`ANALYZE ${quoted(name)}`);
     await this.#client.query("COMMIT");
-    await this.#client.query("ANALYZE");
   }
 
   async close(): Promise<void> {

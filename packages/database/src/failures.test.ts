@@ -1,10 +1,10 @@
 import pg from "pg";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { poolAdapter } from "./connection.ts";
 import { isTransient } from "./failures.ts";
 import { PrismaClient } from "./generated/manager/client.ts";
 import { type ManagerStore, openManagerStore } from "./manager/store.ts";
 import { migrateDeploy, migrationsDirectory } from "./migrate.ts";
+import { poolAdapter } from "./prisma-adapter.ts";
 import { startTestPostgres, startTimeoutMs, type TestPostgres } from "./testing/test-postgres.ts";
 
 let postgres: TestPostgres;

@@ -85,7 +85,7 @@ describe("deploying", () => {
   test("applies each migration once, also from several processes at the same time", async () => {
     const url = await postgres.emptyDatabase();
     const applied = await Promise.all([1, 2, 3].map(() => migrateDeploy(url, directory)));
-    expect(applied.flat()).toEqual(await shipped());
+    expect(applied.flat().sort()).toEqual(await shipped());
     expect(await migrateDeploy(url, directory)).toEqual([]);
     await addMigration("30000102000000_second", "CREATE TABLE second (id int)");
     expect(await migrateDeploy(url, directory)).toEqual(["30000102000000_second"]);

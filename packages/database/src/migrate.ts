@@ -12,6 +12,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type pg from "pg";
 import { connectClient } from "./connection.ts";
+import { longTransaction } from "./session.ts";
 
 /** The three schemas under `prisma/`. */
 export type SchemaName = "master" | "manager" | "auth";
@@ -19,6 +20,9 @@ export type SchemaName = "master" | "manager" | "auth";
 /** The lock that Prisma itself takes while it migrates. */
 const prismaAdvisoryLock = 72_707_369;
 const lockTimeoutMs = 60_000;
+const lockNotAvailable = "55P03";
+/** Prisma begins a first migration with this. It needs a privilege on the database that the owner of a schema may lack. */
+const createPublicSchema = 'CREATE SCHEMA IF NOT EXISTS "public";';
 
 const createMigrationsTable = `
   CREATE TABLE IF NOT EXISTS _prisma_migrations (
@@ -54,28 +58,42 @@ export async function migrateDeploy(url: string, directory: string, only?: reado
   const migrations = await readMigrations(directory);
   const unknown = only?.find((name) => !migrations.some((migration) => migration.name === name));
   if (unknown !== undefined) throw new MigrationError(`migration ${unknown} is unknown to this version`);
+  const wanted = migrations.filter(({ name }) => only?.includes(name) ?? true);
   const client = await connectClient(url);
   try {
-    await client.query(`SET lock_timeout = ${lockTimeoutMs}`);
-    await client.query("SELECT pg_advisory_lock($1)", [prismaAdvisoryLock]);
-    await client.query("SET client_min_messages = warning");
-    await client.query(createMigrationsTable);
-    const known = await appliedChecksums(client);
+    const begin = await longTransaction(client, "READ COMMITTED");
     const applied: string[] = [];
-    for (const migration of migrations) {
-      if (only !== undefined && !only.includes(migration.name)) continue;
-      const checksum = known.get(migration.name);
-      if (checksum === undefined) {
-        await apply(client, migration);
-        applied.push(migration.name);
-      } else if (checksum !== migration.checksum) {
-        throw new MigrationError(`migration ${migration.name} was edited after it was applied`);
+    for (;;) {
+      await client.query(begin);
+      // Most starts find nothing to do, and need no lock for that.
+      let next = await firstPending(client, wanted);
+      if (next !== undefined) {
+        await lock(client);
+        next = await firstPending(client, wanted);
       }
+      if (next === undefined) {
+        await client.query("COMMIT");
+        return applied;
+      }
+      await apply(client, next);
+      applied.push(next.name);
     }
-    return applied;
+  } catch (error) {
+    await client.query("ROLLBACK").catch(() => undefined); // report the first error
+    throw error;
   } finally {
-    await client.end().catch(() => undefined); // what went wrong before is the one worth telling
+    await client.end().catch(() => undefined);
   }
+}
+
+/** Held until the transaction ends: behind a pooler, a session's lock would outlive this client. */
+async function lock(client: pg.Client): Promise<void> {
+  await client.query(`SET LOCAL lock_timeout = ${lockTimeoutMs}`);
+  await client.query("SELECT pg_advisory_xact_lock($1)", [prismaAdvisoryLock]).catch((cause) => {
+    if (cause.code !== lockNotAvailable) throw cause;
+    const remedy = "If nothing else is migrating, an earlier release left it on a pooled connection: restart the pooler";
+    throw new Error(`another session holds the migration lock (advisory lock ${prismaAdvisoryLock}). ${remedy}`, { cause });
+  });
 }
 
 interface Migration {
@@ -95,7 +113,18 @@ async function readMigrations(directory: string): Promise<Migration[]> {
   );
 }
 
+async function firstPending(client: pg.Client, migrations: readonly Migration[]): Promise<Migration | undefined> {
+  const known = await appliedChecksums(client);
+  const edited = migrations.find(({ name, checksum }) => (known.get(name) ?? checksum) !== checksum);
+  if (edited !== undefined) throw new MigrationError(`migration ${edited.name} was edited after it was applied`);
+  return migrations.find(({ name }) => !known.has(name));
+}
+
 async function appliedChecksums(client: pg.Client): Promise<Map<string, string>> {
+  const table = await client.query(
+    "SELECT 1 FROM pg_tables WHERE schemaname = current_schema() AND tablename = '_prisma_migrations'",
+  );
+  if (table.rows.length === 0) return new Map();
   const { rows } = await client.query<{ migration_name: string; checksum: string; finished_at: Date | null }>(
     "SELECT migration_name, checksum, finished_at FROM _prisma_migrations WHERE rolled_back_at IS NULL",
   );
@@ -106,10 +135,11 @@ async function appliedChecksums(client: pg.Client): Promise<Map<string, string>>
   return new Map(rows.map((row) => [row.migration_name, row.checksum]));
 }
 
+/** Commits the open transaction. */
 async function apply(client: pg.Client, { name, sql, checksum }: Migration): Promise<void> {
-  await client.query("BEGIN");
   try {
-    await client.query(sql);
+    await client.query(createMigrationsTable);
+    await client.query(sql.replace(createPublicSchema, ""));
     await client.query(
       `INSERT INTO _prisma_migrations (id, checksum, migration_name, finished_at, applied_steps_count)
        VALUES ($1, $2, $3, now(), 1)`,
@@ -117,7 +147,6 @@ async function apply(client: pg.Client, { name, sql, checksum }: Migration): Pro
     );
     await client.query("COMMIT");
   } catch (error) {
-    await client.query("ROLLBACK").catch(() => undefined); // the first error is the one worth telling
     throw new MigrationError(`migration ${name} failed: ${error instanceof Error ? error.message : String(error)}`, {
       cause: error,
     });

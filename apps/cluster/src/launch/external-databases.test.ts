@@ -38,9 +38,9 @@ test("an empty database will do; what will not says why, without its password", 
   const cases: [string, string][] = [
     [fresh.replace("tester:a", "tester:b"), "the password is wrong"],
     [postgres.url("nothing"), "there is no database of that name: create it first"],
-    [postgres.url("fresh", "guest"), "this user may not make tables there"],
+    [postgres.url("fresh", "guest"), "this user cannot create tables in the schema public"],
     [foreign, "it has tables already: name an empty database"],
-    [latin, "the encoding UTF8 expected, this database has LATIN1"],
+    [latin, "the encoding must be UTF8, not LATIN1"],
   ];
   for (const [url, fault] of cases) {
     const answer = checkAnswers({ auth: url }, "new").then(String, String);

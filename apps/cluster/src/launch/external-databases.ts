@@ -1,9 +1,9 @@
 /**
- * Databases that somebody else keeps, by URL: said at a cluster's first start, or when it is restored. Later another URL may lead to
- * the same database; rows never move by themselves.
+ * External databases, named by URL at a cluster's first start or at a restore. A later start can name another URL of the same
+ * database; rows are never moved automatically.
  */
 import { mkdirSync } from "node:fs";
-import { examineDatabase, placeOf } from "@redoubt/database/examine";
+import { examineDatabase, placeOf, repairAuditTimes } from "@redoubt/database/examine";
 import { z } from "zod";
 import { RefusedError, UsageError } from "../runtime/command-errors.ts";
 import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";
@@ -36,14 +36,14 @@ export function checkNames(given: ExternalDatabases, names: readonly string[]): 
   if (wrong.length > 0) throw new UsageError(wrong.join("; "));
 }
 
-/** Asks each of them whether it will do. Throws RefusedError naming every one that will not, and why. */
+/** Connects to each. Throws RefusedError naming every one that cannot be used, and why. */
 export async function checkAnswers(given: ExternalDatabases, content: "new" | "ours"): Promise<void> {
   const faults = await Promise.all(
     Object.entries(given).map(async ([name, url]) => {
       const examined = await examineDatabase(url);
       const isOther = examined.content !== content && !(content === "ours" && examined.content === "new");
       const fault = examined.fault ?? (isOther ? "it has tables already: name an empty database" : undefined);
-      return fault === undefined ? [] : [`the database ${name} (${placeOf(url)}) will not do: ${fault}`];
+      return fault === undefined ? [] : [`the database ${name} (${placeOf(url)}) cannot be used: ${fault}`];
     }),
   );
   if (faults.flat().length > 0) throw new RefusedError(faults.flat().join("; "));
@@ -61,6 +61,7 @@ export async function settleDatabases(
   cluster: ClusterFile,
   isNew: boolean,
   given: ExternalDatabases,
+  report: (line: string) => void,
 ): Promise<void> {
   const recorded = externalDatabases(data);
   checkNames(
@@ -72,10 +73,12 @@ export async function settleDatabases(
     throw new UsageError(
       expected(
         moved,
-        "this cluster keeps it itself; save the cluster (redoubt backup) and name the URL to redoubt restore",
+        "this cluster uses a bundled database for it; to move it, run redoubt backup and pass the URL to redoubt restore",
       ),
     );
   const databases = { ...recorded, ...given };
   await checkAnswers(databases, isNew ? "new" : "ours");
   recordDatabases(data, databases);
+  const repaired = databases.manager === undefined || isNew ? 0 : await repairAuditTimes(databases.manager);
+  if (repaired > 0) report(`corrected ${repaired} audit entries that were stored shifted by the database's time zone`);
 }

@@ -1,5 +1,5 @@
 /** Prisma client of the log-in database, made for the console's better-auth Prisma adapter. */
-import { poolAdapter, transactionOptions } from "../connection.ts";
+import { poolAdapter, transactionOptions } from "../prisma-adapter.ts";
 import { PrismaClient } from "../generated/auth/client.ts";
 
 export type AuthClient = PrismaClient;

@@ -5,6 +5,7 @@
 import { randomUUID } from "node:crypto";
 import { connectClient } from "../connection.ts";
 import { storableText } from "../manager/storable.ts";
+import { isPooled } from "../session.ts";
 import type { AuthClient } from "./client.ts";
 
 export interface LogInEvent {
@@ -37,6 +38,7 @@ const OTHERS = "others";
 const LENGTH_MAX = 300;
 const LOCK = 7_411;
 const CHANNEL = "log_in_events";
+const POLL_MS = 2_000;
 
 export interface LogInListener {
   readonly onEvent: () => void;
@@ -44,11 +46,22 @@ export interface LogInListener {
   readonly onEnd: () => void;
 }
 
-/** Tells of every event that is written from now on, until the function is called that it resolves with. */
+/**
+ * Calls `onEvent` for every event written from now on, until the returned function is called. Behind a connection pooler, where
+ * LISTEN would stay on a session that other clients get, it calls `onEvent` periodically instead.
+ */
 export async function listenForLogIns(url: string, { onEvent, onEnd }: LogInListener): Promise<() => Promise<void>> {
   const client = await connectClient(url);
-  client.on("notification", onEvent).once("end", onEnd);
   try {
+    if (await isPooled(client)) {
+      await client.end();
+      const timer = setInterval(onEvent, POLL_MS).unref();
+      return async () => {
+        clearInterval(timer);
+        onEnd();
+      };
+    }
+    client.on("notification", onEvent).once("end", onEnd);
     await client.query(`LISTEN ${CHANNEL}`);
   } catch (error) {
     await client.end();

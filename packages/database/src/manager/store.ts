@@ -1,5 +1,5 @@
 /** The configuration manager's database: one repository per subject over one connection pool. */
-import { poolAdapter, transactionOptions } from "../connection.ts";
+import { poolAdapter, transactionOptions } from "../prisma-adapter.ts";
 import { PrismaClient } from "../generated/manager/client.ts";
 import { ApiTokenRepository } from "./api-tokens.ts";
 import { AttributionRepository } from "./attributions.ts";

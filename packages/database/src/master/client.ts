@@ -1,5 +1,5 @@
 /** Connection of a state master to its own database. */
-import { poolAdapter, transactionOptions } from "../connection.ts";
+import { poolAdapter, transactionOptions } from "../prisma-adapter.ts";
 import { PrismaClient } from "../generated/master/client.ts";
 import { MasterStore } from "./master-store.ts";
 

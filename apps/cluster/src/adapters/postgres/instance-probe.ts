@@ -5,7 +5,8 @@ import { join } from "node:path";
 import pg from "pg";
 import { type DataFolder, databaseUser } from "./data-folder.ts";
 
-const connectTimeoutMs = 5_000;
+/** With explicit values, node-postgres ignores PGOPTIONS and PGSSLNEGOTIATION in the shell. */
+const clientOptions = { connectionTimeoutMillis: 5_000, options: "-c TimeZone=UTC", sslnegotiation: "postgres" } as const;
 
 export interface LockFile {
   readonly pid: number;
@@ -23,10 +24,7 @@ export async function readLockFile(folder: DataFolder): Promise<LockFile | undef
 
 /** Does the instance of this very folder answer there? Another Postgres on the port does not count. */
 export async function answers(folder: DataFolder, port: number, database = "postgres"): Promise<boolean> {
-  const client = new pg.Client({
-    connectionString: connectionUrl(folder, port, database),
-    connectionTimeoutMillis: connectTimeoutMs,
-  });
+  const client = new pg.Client({ ...clientOptions, connectionString: connectionUrl(folder, port, database) });
   client.on("error", () => undefined); // a connection cut later is no answer, and must not end this process
   try {
     await client.connect();
@@ -40,7 +38,7 @@ export async function answers(folder: DataFolder, port: number, database = "post
 }
 
 export async function createDatabases(maintenanceUrl: string, databases: readonly string[]): Promise<void> {
-  const client = new pg.Client({ connectionString: maintenanceUrl, connectionTimeoutMillis: connectTimeoutMs });
+  const client = new pg.Client({ ...clientOptions, connectionString: maintenanceUrl });
   client.on("error", () => undefined); // reaches us through the query
   await client.connect();
   try {

@@ -1,0 +1,122 @@
+/**
+ * The TLS parameters of a connection URL, with the meaning they have in libpq. node-postgres gives them another one: it treats
+ * `prefer` and `require` as `verify-full`, and `system` as a file name. docs/POSTGRES.md lists the remaining differences.
+ */
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { isIP } from "node:net";
+import { homedir } from "node:os";
+import { type ConnectionOptions, checkServerIdentity, type PeerCertificate, rootCertificates } from "node:tls";
+import { readTrustEnvironment } from "./env.ts";
+
+/** `false` is a connection without TLS. */
+export type TlsAttempt = ConnectionOptions | false;
+
+const MODES = ["disable", "allow", "prefer", "require", "verify-ca", "verify-full"];
+const TLS_PARAMETER = /^(ssl(mode|rootcert|cert|key|password|crl)?|uselibpqcompat)(=|$)/;
+/** Debian and Alpine, Red Hat, SUSE, macOS. */
+const SYSTEM_BUNDLES = [
+  "/etc/ssl/certs/ca-certificates.crt",
+  "/etc/pki/tls/certs/ca-bundle.crt",
+  "/etc/ssl/ca-bundle.pem",
+  "/etc/ssl/cert.pem",
+];
+/** How OpenSSL names the certificates in a folder. */
+const HASHED_NAME = /^[0-9a-f]{8}\.\d+$/;
+
+/** A URL whose TLS parameters are wrong. The message never contains the URL. */
+export class TlsSettingError extends Error {}
+
+// The comments keep the console's bundler from copying every file that a path could name.
+const exists = (path: string): boolean => existsSync(/* turbopackIgnore: true */ path);
+const read = (path: string): string => readFileSync(/* turbopackIgnore: true */ path, "utf8");
+const list = (path: string): string[] => readdirSync(/* turbopackIgnore: true */ path);
+
+/** What node-postgres gets to see of the URL. */
+export function withoutTlsParameters(url: string): string {
+  const at = url.indexOf("?");
+  if (at === -1) return url;
+  const parameters = url.slice(at + 1).split("&");
+  return `${url.slice(0, at)}?${parameters.filter((parameter) => !TLS_PARAMETER.test(parameter)).join("&")}`;
+}
+
+/**
+ * The ways to connect, in the order in which they are tried. Reads the certificate files.
+ * @throws TlsSettingError
+ */
+export function tlsAttempts(url: string): TlsAttempt[] {
+  const { hostname, searchParams: parameters } = new URL(url);
+  const mode = modeOf(parameters);
+  const isSocket = /^(\/|%2f)/i.test(parameters.get("host") ?? hostname);
+  if (mode === "disable" || isSocket) return [false];
+  const secure = { ...verification(mode, parameters), ...clientCertificate(parameters) };
+  if (mode === "allow") return [false, secure];
+  return mode === "prefer" && parameters.get("sslnegotiation") !== "direct" ? [secure, false] : [secure];
+}
+
+/** `ssl=…` and `no-verify` are node-postgres's own spellings, which recorded URLs can contain. */
+function modeOf(parameters: URLSearchParams): string {
+  const isSystem = parameters.get("sslrootcert") === "system";
+  const ssl = parameters.get("ssl") ?? "";
+  const bySsl = { true: "verify-full", 1: "verify-full", 0: "disable", false: "disable", "no-verify": "require" }[ssl];
+  const given = parameters.get("sslmode") ?? bySsl ?? (isSystem ? "verify-full" : "prefer");
+  const mode = given === "no-verify" ? "require" : given;
+  if (!MODES.includes(mode)) throw new TlsSettingError(`sslmode must be one of ${MODES.join(", ")}`);
+  // Anybody can get a publicly trusted certificate for some name, so without the name check it proves nothing.
+  if (isSystem && mode !== "verify-full")
+    throw new TlsSettingError(`sslrootcert=system requires sslmode=verify-full, not ${mode}`);
+  return mode;
+}
+
+/** The contents of the file that a parameter names, or else of its default in ~/.postgresql if that exists. */
+function fileOf(parameters: URLSearchParams, name: string, defaultName: string): string | undefined {
+  const named = parameters.get(name);
+  const path = named || [homedir(), ".postgresql", defaultName].join("/");
+  if (!named && !exists(path)) return undefined;
+  try {
+    return read(path);
+  } catch (error) {
+    throw new TlsSettingError(`the ${name} file ${path} cannot be read (${(error as NodeJS.ErrnoException).code})`);
+  }
+}
+
+function verification(mode: string, parameters: URLSearchParams): ConnectionOptions {
+  const ca = parameters.get("sslrootcert") === "system" ? undefined : fileOf(parameters, "sslrootcert", "root.crt");
+  if (ca === undefined && !mode.startsWith("verify-")) return { rejectUnauthorized: false };
+  if (ca === undefined) return { rejectUnauthorized: true, ca: systemAuthorities(), checkServerIdentity: checkName };
+  if (!ca.includes("CERTIFICATE-----")) throw new TlsSettingError("the sslrootcert file contains no PEM certificate");
+  const crl = fileOf(parameters, "sslcrl", "root.crl")?.split(/(?<=-----END X509 CRL-----)\s*(?=-----)/);
+  return {
+    rejectUnauthorized: true,
+    ca,
+    crl,
+    checkServerIdentity: mode === "verify-full" ? checkName : () => undefined,
+  };
+}
+
+/** Unlike Node.js, libpq also finds an IP address in a DNS name or in the common name. */
+function checkName(host: string, certificate: PeerCertificate): Error | undefined {
+  const names = certificate.subjectaltname?.split(", ") ?? [];
+  const isCommonName = certificate.subject?.CN === host && !names.some((name) => name.startsWith("IP Address:"));
+  if (isIP(host) !== 0 && (isCommonName || names.includes(`DNS:${host}`))) return undefined;
+  return checkServerIdentity(host, certificate);
+}
+
+function clientCertificate(parameters: URLSearchParams): ConnectionOptions {
+  const cert = fileOf(parameters, "sslcert", "postgresql.crt");
+  if (cert === undefined) return {};
+  const key = fileOf(parameters, "sslkey", "postgresql.key");
+  if (key === undefined) throw new TlsSettingError("a client certificate needs its private key: set sslkey");
+  return { cert, key, passphrase: parameters.get("sslpassword") ?? undefined };
+}
+
+/** Node.js's own list only where the system has none. */
+function systemAuthorities(): string[] {
+  const { file = SYSTEM_BUNDLES.find(exists), folders, extraFile } = readTrustEnvironment();
+  const hashed = folders.filter(exists).flatMap((folder) =>
+    list(folder)
+      .filter((name) => HASHED_NAME.test(name))
+      .map((name) => [folder, name].join("/")),
+  );
+  const files = [file, extraFile, ...hashed].filter((path): path is string => path !== undefined && exists(path));
+  return [...(file === undefined ? rootCertificates : []), ...files.map(read)];
+}
