@@ -1,10 +1,7 @@
 /**
- * Refuses an old Node with one readable line. Every entry file imports this module first and loads the rest with a
+ * Refuses an unsupported Node with one readable line. Every entry file imports this module first and loads the rest with a
  * dynamic import afterwards, so that an old Node never gets to see syntax it cannot parse; keep this file old-fashioned.
  */
-
-const requiredMajor = 20;
-const requiredMinor = 19;
 
 /**
  * Says what is wrong with a Node version, or nothing.
@@ -15,12 +12,12 @@ export function explainOldNode(version) {
   const parts = version.split(".").map(Number);
   const major = parts[0] || 0;
   const minor = parts[1] || 0;
-  const isOld = major < requiredMajor || (major === requiredMajor && minor < requiredMinor);
-  if (!isOld) return undefined;
-  return `redoubt needs Node ${requiredMajor}.${requiredMinor} or later and this is Node ${version}: install a newer one (https://nodejs.org, or \`nvm install 20\`) and repeat the command`;
+  // The versions that Prisma supports, as in `engines` of package.json.
+  if ((major === 20 && minor >= 19) || (major === 22 && minor >= 12) || major >= 24) return undefined;
+  return `redoubt needs Node 20.19+, 22.12+ or 24+ and this is Node ${version}: install a supported version (https://nodejs.org, or \`nvm install 24\`) and repeat the command`;
 }
 
-/** Ends the process with the explanation when this Node is too old. */
+/** Ends the process with the explanation when this Node is not supported. */
 export function requireNode() {
   const problem = explainOldNode(process.versions.node);
   if (problem === undefined) return;

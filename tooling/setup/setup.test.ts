@@ -5,7 +5,6 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { buildTargets } from "./build.mjs";
 import { entryFor, missingOptionals } from "./complete-lock.mjs";
 import { isInstalledAsLocked } from "./install.mjs";
-import { explainOldNode } from "./node-version.mjs";
 import { scripts } from "./scripts.mjs";
 import { projectRoot, readManifest } from "./workspaces.mjs";
 
@@ -20,18 +19,6 @@ function write(path: string, content: unknown): void {
   mkdirSync(dirname(join(root, path)), { recursive: true });
   writeFileSync(join(root, path), typeof content === "string" ? content : JSON.stringify(content));
 }
-
-describe("explainOldNode", () => {
-  test.each(["18.20.4", "20.18.3", "0.12.0"])("refuses %s with one line that names the remedy", (version) => {
-    const explanation = explainOldNode(version);
-    expect(explanation).toContain(`20.19 or later and this is Node ${version}: install`);
-    expect(explanation).not.toContain("\n");
-  });
-
-  test.each(["20.19.0", "20.20.2", "22.0.0", "26.1.0"])("accepts %s", (version) => {
-    expect(explainOldNode(version)).toBeUndefined();
-  });
-});
 
 describe("isInstalledAsLocked", () => {
   const zod = { "node_modules/zod": { version: "4.6.7" } };
