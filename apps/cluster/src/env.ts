@@ -157,7 +157,9 @@ export function inheritedEnvironment(component = ""): Record<string, string> {
     "HOME",
     "LANG",
     "TZ",
-    ...(INSIDE_ALONE.includes(component) ? [] : ["NODE_EXTRA_CA_CERTS", "SSL_CERT_FILE", "SSL_CERT_DIR", ...PROXY_VARIABLES]),
+    ...(INSIDE_ALONE.includes(component)
+      ? []
+      : ["NODE_EXTRA_CA_CERTS", "SSL_CERT_FILE", "SSL_CERT_DIR", ...PROXY_VARIABLES]),
   ]) {
     const value = process.env[name];
     if (value !== undefined) kept[name] = value;

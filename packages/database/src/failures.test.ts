@@ -80,6 +80,21 @@ test("a database that is not there is a failure that may pass", async () => {
   await nowhere.close();
 });
 
+test("a store whose first connection failed connects once the database accepts it", async () => {
+  const late = await postgres.database("manager");
+  const administrator = new pg.Client({ connectionString: url });
+  await administrator.connect();
+  const allow = (isAllowed: boolean) =>
+    administrator.query(`ALTER DATABASE ${new URL(late).pathname.slice(1)} ALLOW_CONNECTIONS ${isAllowed}`);
+  await allow(false);
+  const waiting = openManagerStore(late);
+  await expect(waiting.settings.get("x")).rejects.toThrow("not currently accepting connections");
+  await allow(true);
+  await waiting.settings.set("x", 1, "local", new Date());
+  expect(await waiting.settings.get("x")).toBe(1);
+  await Promise.all([waiting.close(), administrator.end()]);
+});
+
 test("a pool that waits too long for a connection is, and so is a database out of connections", async () => {
   const client = new PrismaClient({ adapter: poolAdapter(url, 1, 2_000) });
   const outcome = await client.$transaction(async (holder) => {

@@ -91,8 +91,11 @@ async function lock(client: pg.Client): Promise<void> {
   await client.query(`SET LOCAL lock_timeout = ${lockTimeoutMs}`);
   await client.query("SELECT pg_advisory_xact_lock($1)", [prismaAdvisoryLock]).catch((cause) => {
     if (cause.code !== lockNotAvailable) throw cause;
-    const remedy = "If nothing else is migrating, an earlier release left it on a pooled connection: restart the pooler";
-    throw new Error(`another session holds the migration lock (advisory lock ${prismaAdvisoryLock}). ${remedy}`, { cause });
+    const remedy =
+      "If nothing else is migrating, an earlier release left it on a pooled connection: restart the pooler";
+    throw new Error(`another session holds the migration lock (advisory lock ${prismaAdvisoryLock}). ${remedy}`, {
+      cause,
+    });
   });
 }
 

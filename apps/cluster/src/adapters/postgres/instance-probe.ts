@@ -6,7 +6,11 @@ import pg from "pg";
 import { type DataFolder, databaseUser } from "./data-folder.ts";
 
 /** With explicit values, node-postgres ignores PGOPTIONS and PGSSLNEGOTIATION in the shell. */
-const clientOptions = { connectionTimeoutMillis: 5_000, options: "-c TimeZone=UTC", sslnegotiation: "postgres" } as const;
+const clientOptions = {
+  connectionTimeoutMillis: 5_000,
+  options: "-c TimeZone=UTC",
+  sslnegotiation: "postgres",
+} as const;
 
 export interface LockFile {
   readonly pid: number;

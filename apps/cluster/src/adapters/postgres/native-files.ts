@@ -119,7 +119,7 @@ export async function makeReadable(directory: string): Promise<void> {
   for (const entry of await readdir(directory, { withFileTypes: true })) {
     const path = join(directory, entry.name);
     if (entry.isDirectory()) await makeReadable(path);
-    else if (entry.isFile()) await chmod(path, ((await stat(path)).mode & 0o111) | 0o644);
+    else if (entry.isFile()) await chmod(path, (await stat(path)).mode & 0o111 ? 0o755 : 0o644);
   }
 }
 

@@ -44,5 +44,8 @@ const since18: PostgresSettings = { io_method: "sync", autovacuum_worker_slots: 
 
 /** `-c name=value` for every setting. */
 export function settingParameters(major: number, overrides: PostgresSettings): string[] {
-  return Object.entries({ ...defaults, ...(major >= 18 ? since18 : {}), ...overrides }).flatMap(([name, value]) => ["-c", `${name}=${value}`]);
+  return Object.entries({ ...defaults, ...(major >= 18 ? since18 : {}), ...overrides }).flatMap(([name, value]) => [
+    "-c",
+    `${name}=${value}`,
+  ]);
 }
