@@ -9,24 +9,11 @@ const program = fileURLToPath(new URL("../../apps/cli/bin/redoubt.mjs", import.m
 /** @typedef {{ data: string, portBase: number }} Place */
 /** @typedef {{ code: number, stdout: string, seconds: number }} Ended */
 
-export function readFlags() {
-  const { values } = parseArgs({
-    options: {
-      data: { type: "string" },
-      "port-base": { type: "string" },
-      json: { type: "boolean" },
-      attempts: { type: "string" },
-      requests: { type: "string" },
-      cases: { type: "string" },
-      spec: { type: "string" },
-    },
-  });
-  return values;
-}
-
 /** @returns {Place} from the flags, else from the environment */
 export function readPlace() {
-  const values = readFlags();
+  const { values } = parseArgs({
+    options: { data: { type: "string" }, "port-base": { type: "string" }, json: { type: "boolean" } },
+  });
   const data = values.data ?? process.env.REDOUBT_DATA;
   const portBase = Number(values["port-base"] ?? process.env.REDOUBT_PORT_BASE);
   if (data === undefined || !Number.isInteger(portBase)) {
@@ -46,6 +33,11 @@ const children = new Set();
 /** Ends the commands that are under way, so that none of them starts anything more. */
 export function endCommands() {
   for (const child of children) child.kill("SIGKILL");
+}
+
+/** Stops a cluster from a process that outlives this one. @param {Place} place */
+export function stopInBackground({ data }) {
+  spawn(process.execPath, [program, "down", "--data", data], { detached: true, stdio: "ignore" }).unref();
 }
 
 /**

@@ -1,5 +1,6 @@
 /** Registration, login, settings and profiles. */
 import { strict as assert } from "node:assert";
+import { check, step } from "../cluster/harness.mjs";
 import { passwordFor } from "./passwords.mjs";
 
 /** @typedef {import("./api.mjs").Api} Api */
@@ -9,18 +10,22 @@ import { passwordFor } from "./passwords.mjs";
 const loginOf = ({ email, password }) => ({ body: { user: { email, password } } });
 
 /**
- * @param {import("../cluster/checks.mjs").Checks} checks
  * @param {Api} api
  */
-export async function checkAccounts(checks, api) {
-  const user = await api.register("settler");
-  const other = await api.register("neighbour");
-  await checks.check("login, and the current user", () => logIn(api, user));
-  await checks.check("registration refuses taken and invalid values with 422", () => refusedUsers(api, user, other));
-  await checks.check("profiles, follow and unfollow", () => follow(api, user, other));
-  await checks.check("without a valid token, every protected operation is 401", () => unauthenticated(api, user));
-  await checks.check("settings, a new name and a new password", () => changeSettings(api, user));
-  await checks.check("of two users who race for one username, one gets it", () => race(api));
+export function checkAccounts(api) {
+  const users = step(
+    async () => /** @type {const} */ ([await api.register("settler"), await api.register("neighbour")]),
+  );
+  /** @param {(api: Api, user: User, other: User) => Promise<void>} body */
+  const withUsers = (body) => async () => body(api, ...(await users()));
+  return [
+    check("a user logs in and reads their account", withUsers(logIn)),
+    check("registration refuses taken and invalid values with 422", withUsers(refusedUsers)),
+    check("a user reads, follows and unfollows a profile", withUsers(follow)),
+    check("every protected operation returns 401 without a valid token", withUsers(unauthenticated)),
+    check("a user changes their settings, name and password", withUsers(changeSettings)),
+    check("exactly one of two concurrent registrations gets a username", () => race(api)),
+  ];
 }
 
 /**

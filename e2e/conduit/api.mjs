@@ -18,15 +18,20 @@ export class Api {
   /** @type {Set<string>} */
   succeeded = new Set();
   validated = 0;
+  #cluster;
   #descriptions;
 
   /**
-   * @param {string} url of the cluster
+   * @param {{ url: string }} cluster
    * @param {import("./description.mjs").ApiDescription[]} descriptions
    */
-  constructor(url, descriptions) {
-    this.url = `${url}/api`;
+  constructor(cluster, descriptions) {
+    this.#cluster = cluster;
     this.#descriptions = descriptions;
+  }
+
+  get url() {
+    return `${this.#cluster.url}/api`;
   }
 
   /**

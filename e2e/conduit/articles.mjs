@@ -1,5 +1,6 @@
 /** One article from publication to deletion, with favorites and comments. It starts and ends with an empty service. */
 import { strict as assert } from "node:assert";
+import { after, check, step } from "../cluster/harness.mjs";
 import { TIMESTAMP } from "./api.mjs";
 import { PLANTED } from "./passwords.mjs";
 
@@ -10,20 +11,24 @@ import { PLANTED } from "./passwords.mjs";
 const EMPTY = { articles: [], articlesCount: 0 };
 
 /**
- * @param {import("../cluster/checks.mjs").Checks} checks
  * @param {Api} api
  */
-export async function checkArticles(checks, api) {
-  const [author, reader] = await Promise.all([api.register("author"), api.register("reader")]);
-  /** @type {Scene} */
-  const scene = { api, author, reader, path: { slug: "" } };
-  await checks.check("a new service is empty", () => assertEmpty(scene));
-  await checks.check("publish, read and edit an article", () => publish(scene));
-  await checks.check("favorite and unfavorite", () => favorite(scene));
-  await checks.check("add, list and delete comments", () => comment(scene));
-  await checks.check("403 for another user's article, 404 for none, 422 for bad input", () => refusals(scene));
-  await checks.check("a deleted article is gone everywhere", () => remove(scene));
-  await checks.check("Unicode in names, titles, tags and passwords", () => unicode(api));
+export function checkArticles(api) {
+  const scene = step(async () => {
+    const [author, reader] = await Promise.all([api.register("author"), api.register("reader")]);
+    return { api, author, reader, path: { slug: "" } };
+  });
+  check("a new service is empty", () => scene().then(assertEmpty));
+  const published = check("an article is published, read and edited", () => scene().then(publish));
+  const favorited = check("an article is favorited and unfavorited", [published], () => scene().then(favorite));
+  const commented = check("comments are added, listed and deleted", [published], () => scene().then(comment));
+  check("another user's article gets 403, a missing one 404, bad input 422", [published], () => scene().then(refusals));
+  return [
+    check("a deleted article is gone everywhere", [published, after([favorited, commented])], () =>
+      scene().then(remove),
+    ),
+    check("names, titles, tags and passwords may contain Unicode", () => unicode(api)),
+  ];
 }
 
 /** @param {Scene} scene */

@@ -4,15 +4,15 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { chromium } from "@playwright/test";
+import { check } from "../cluster/harness.mjs";
 import { browserOptions } from "../support/browser.mjs";
 import { passwordFor } from "./passwords.mjs";
 
 /**
- * @param {import("../cluster/checks.mjs").Checks} checks
  * @param {import("./api.mjs").Api} api
  */
-export async function checkBrowser(checks, api) {
-  await checks.check("a page on another origin registers, logs in, publishes and lists articles", async () => {
+export function checkBrowser(api) {
+  return check("a page on another origin registers, logs in, publishes and lists articles", async () => {
     const html = readFileSync(new URL("page.html", import.meta.url));
     const browser = await chromium.launch(await browserOptions());
     const server = createServer((_, response) => response.writeHead(200, { "content-type": "text/html" }).end(html));

@@ -1,5 +1,6 @@
 /** Filters, paging and the feed, compared with a plain list of what was published. */
 import { strict as assert } from "node:assert";
+import { check, step } from "../cluster/harness.mjs";
 import { until } from "../cluster/place.mjs";
 
 /** @typedef {import("./api.mjs").Api} Api */
@@ -12,18 +13,20 @@ const ARTICLES = 23;
 const PAGE = 20;
 
 /**
- * @param {import("../cluster/checks.mjs").Checks} checks
  * @param {Api} api
  */
-export async function checkLists(checks, api) {
-  const users = await Promise.all(["north", "south", "west"].map((name) => api.register(name)));
-  const viewer = /** @type {User} */ (users[2]);
-  /** @type {Scene} */
-  const scene = { api, newestFirst: await publishAll(api, users), viewer, followed: new Set() };
-  await checks.check("paging, newest first, with the total count", () => paging(scene));
-  await checks.check("the feed follows who is followed", () => feed(scene));
-  await checks.check("every combination of tag, author and favorited", () => filters(scene));
-  await checks.check("concurrent favorites are all counted, and all go with their article", () => popular(scene));
+export function checkLists(api) {
+  const scene = step(async () => {
+    const users = await Promise.all(["north", "south", "west"].map((name) => api.register(name)));
+    const viewer = /** @type {User} */ (users[2]);
+    return { api, newestFirst: await publishAll(api, users), viewer, followed: new Set() };
+  });
+  return [
+    check("lists are paged, newest first, with the total count", () => scene().then(paging)),
+    check("the feed has the articles of followed authors", () => scene().then(feed)),
+    check("the tag, author and favorited filters combine", () => scene().then(filters)),
+    check("concurrent favorites are all counted, and are deleted with their article", () => scene().then(popular)),
+  ];
 }
 
 /**

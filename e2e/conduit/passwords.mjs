@@ -7,10 +7,10 @@ import { randomBytes } from "node:crypto";
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { check } from "../cluster/harness.mjs";
 import { redoubtJson } from "../cluster/place.mjs";
 import { searchFolder } from "./search.mjs";
 
-/** @typedef {import("../cluster/checks.mjs").Checks} Checks */
 /** @typedef {import("../cluster/place.mjs").Place} Place */
 
 const PASSWORD_START = `Zq${randomBytes(9).toString("hex")}`;
@@ -32,12 +32,12 @@ function assertNoPassword(folder) {
 }
 
 /**
- * @param {Checks} checks
  * @param {Place} place
  * @param {import("./api.mjs").Api} api
+ * @param {import("../cluster/harness.mjs").Need} used registers users and publishes articles
  */
-export async function checkBackup(checks, place, api) {
-  await checks.check("no password is in a backup", async () => {
+export function checkBackup(place, api, used) {
+  check("no password is in a backup", [used], async () => {
     // Requests that never reach the application may be logged too.
     const body = `{"user":{"password":${JSON.stringify(passwordFor("malformed"))},`;
     const headers = { "content-type": "application/json" };
@@ -54,10 +54,9 @@ export async function checkBackup(checks, place, api) {
 }
 
 /**
- * For a stopped cluster, which has written everything.
- * @param {Checks} checks
  * @param {Place} place
+ * @param {import("../cluster/harness.mjs").Need[]} needs must stop the cluster, so that it has written everything
  */
-export async function checkDataFolder(checks, { data }) {
-  await checks.check("no password is in the data folder", async () => assertNoPassword(data));
+export function checkDataFolder(place, needs) {
+  check("no password is in the data folder", needs, async () => assertNoPassword(place.data));
 }

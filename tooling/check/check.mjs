@@ -5,7 +5,7 @@
 
 import { sum } from "../test/count.mjs";
 import { runStep, steps } from "./steps.mjs";
-import { runUnitTests } from "./unit.mjs";
+import { runVitest } from "./unit.mjs";
 
 /** @typedef {import("../test/count.mjs").Count} Count */
 
@@ -43,7 +43,7 @@ export async function check(args) {
   /** @type {Count[]} */
   const counts = [];
   if (group !== "unit") counts.push(await runSteps(group));
-  if (group === undefined || group === "unit") counts.push(await runUnitTests({ args: rest, limitMs: unitLimitMs }));
+  if (group === undefined || group === "unit") counts.push(await runVitest({ args: rest, limitMs: unitLimitMs }));
   for (const { reason } of counts) if (reason !== undefined) process.stderr.write(`FAILED ${reason}\n`);
   const total = sum(counts);
   process.stdout.write(isJson ? `${JSON.stringify(total)}\n` : `${total.passed} passed, ${total.failed} failed\n`);

@@ -1,5 +1,5 @@
 /**
- * Runs the unit tests and counts them. A test may leave itself out while it runs, where a program that it needs is not installed (a lint
+ * Runs vitest and counts its tests. A test may leave itself out while it runs, where a program that it needs is not installed (a lint
  * rule allows no other way): it counts as neither passed nor failed.
  */
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
@@ -32,20 +32,18 @@ export function countVitest(report) {
 }
 
 /**
- * @param {{ args: string[], limitMs: number }} options arguments for vitest, and when to give up
+ * @param {{ args: string[], limitMs: number, environment?: NodeJS.ProcessEnv, reporter?: string }} options
  * @returns {Promise<Count>}
  */
-export async function runUnitTests(options) {
+export async function runVitest({ args, limitMs, environment, reporter = "default" }) {
   const folder = mkdtempSync(join(tmpdir(), "redoubt-unit-"));
   const reportPath = join(folder, "report.json");
   try {
-    const args = ["node_modules/vitest/vitest.mjs", "run", "--reporter=default", "--reporter=json"];
+    const command = ["node_modules/vitest/vitest.mjs", "run", `--reporter=${reporter}`, "--reporter=json"];
     const { code, reason } = await runGroup(
       process.execPath,
-      [...args, `--outputFile.json=${reportPath}`, ...options.args],
-      {
-        limitMs: options.limitMs,
-      },
+      [...command, `--outputFile.json=${reportPath}`, ...args],
+      { limitMs, environment },
     );
     const count = readCount(reportPath);
     if (count === undefined) return { passed: 0, failed: 1, reason: reason ?? "vitest left no report" };

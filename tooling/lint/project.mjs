@@ -43,7 +43,7 @@ const skippedFolders = new Set([
 const skippedPaths = new Set(["tooling/lint/fixtures", "package-lock.json", "LICENSE"]);
 const textFiles = /\.(tsx?|mts|mjs|cjs|jsx?|json|md|css|ya?ml|sh|sql|prisma|html|tpl)$|^\.ci\/|(^|\/)Dockerfile$/;
 const codeFiles = /\.(tsx?|mts|mjs|cjs|jsx?)$/;
-const testFiles = /\.(test|spec|test-support)\.(tsx?|mjs)$/;
+const testFiles = /\.(test|spec|e2e|test-support)\.(tsx?|mjs)$/;
 
 /**
  * @param {string} root

@@ -46,11 +46,11 @@ export function scratchEnvironment(scratch) {
  * @param {{ keepFolder?: boolean }} [options] `keepFolder`: leave the logs for somebody to read
  */
 export async function closeScratch(scratch, options = {}) {
-  if (existsSync(join(scratch.data, "run")) && existsSync(redoubtProgram)) {
-    await runToEnd(process.execPath, [redoubtProgram, "down", "--data", scratch.data], {
-      cwd: projectRoot,
-      show: false,
-    });
+  // A test that needs several clusters keeps them in subfolders.
+  const subfolders = existsSync(scratch.data) ? readdirSync(scratch.data).map((name) => join(scratch.data, name)) : [];
+  for (const data of [scratch.data, ...subfolders]) {
+    if (existsSync(join(data, "run")) && existsSync(redoubtProgram))
+      await runToEnd(process.execPath, [redoubtProgram, "down", "--data", data], { cwd: projectRoot, show: false });
   }
   if (options.keepFolder) return;
   removeData(scratch.data);

@@ -85,7 +85,11 @@ export const scripts = {
   },
   e2e: {
     prepares: "itself",
-    program: ["tooling/test/run.mjs", "--parts", "set-up,cluster,basic,degrees,wipe,confinement,torture,browser"],
+    program: [
+      "tooling/test/run.mjs",
+      "--parts",
+      "set-up,cluster,recovery,basic,degrees,wipe,confinement,torture,browser",
+    ],
     about: { does: "The tests that run real clusters and a browser." },
   },
   "bench:state": { prepares: "no-console", program: ["bench/state.mjs"] },

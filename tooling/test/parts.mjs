@@ -6,7 +6,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { runSteps } from "../check/check.mjs";
-import { runUnitTests } from "../check/unit.mjs";
+import { runVitest } from "../check/unit.mjs";
 import { requireBrowser } from "../setup/browser.mjs";
 import { prepare } from "../setup/prepare.mjs";
 import { closeScratch, openScratch, redoubtProgram, scratchEnvironment, scratchFlags } from "../setup/scratch.mjs";
@@ -56,10 +56,28 @@ function simulation(seeds, from) {
 function clusterProgram(path, name, further = [], count = countFromLastLine) {
   return async (limitMs) => {
     if (!existsSync(join(projectRoot, path))) return { passed: 0, failed: 1, reason: `${path} does not exist` };
-    return inScratch(name, async (flags, environment) => {
-      const args = [join(projectRoot, path), ...flags, ...further, "--json"];
+    return inScratch(name, async (scratch) => {
+      const environment = { ...process.env, ...scratchEnvironment(scratch) };
+      const args = [join(projectRoot, path), ...scratchFlags(scratch), ...further, "--json"];
       const { code, output, reason } = await runGroup(process.execPath, args, { limitMs, environment });
       return count(output, code, reason);
+    });
+  };
+}
+
+/**
+ * A vitest file that starts clusters in a scratch folder (e2e/cluster/harness.mjs).
+ * @param {string} path relative to the root
+ * @param {string} name
+ * @param {Record<string, string>} [options] environment variables
+ * @returns {Part["run"]}
+ */
+function clusterTests(path, name, options = {}) {
+  return async (limitMs) => {
+    if (!existsSync(join(projectRoot, path))) return { passed: 0, failed: 1, reason: `${path} does not exist` };
+    return inScratch(name, ({ data, portBase }) => {
+      const environment = { ...process.env, ...options, E2E_DATA: data, E2E_PORT_BASE: String(portBase) };
+      return runVitest({ args: ["--config", "e2e/vitest.config.ts", path], limitMs, environment, reporter: "verbose" });
     });
   };
 }
@@ -73,14 +91,14 @@ const tortureCycles = (cycles) =>
 
 /**
  * @param {string} name
- * @param {(flags: string[], environment: NodeJS.ProcessEnv) => Promise<Count>} work
+ * @param {(scratch: import("../setup/scratch.mjs").Scratch) => Promise<Count>} work
  * @returns {Promise<Count>}
  */
 async function inScratch(name, work) {
   const scratch = await openScratch(name);
   let isGood = false;
   try {
-    const count = await work(scratchFlags(scratch), { ...process.env, ...scratchEnvironment(scratch) });
+    const count = await work(scratch);
     isGood = count.failed === 0;
     return count;
   } finally {
@@ -103,9 +121,10 @@ async function runBrowserTests(limitMs, variables = {}) {
   const folder = mkdtempSync(join(tmpdir(), "redoubt-browser-"));
   const report = join(folder, "report.json");
   try {
-    return await inScratch("browser", async (_flags, scratchVariables) => {
+    return await inScratch("browser", async (scratch) => {
       const environment = {
-        ...scratchVariables,
+        ...process.env,
+        ...scratchEnvironment(scratch),
         ...variables,
         REDOUBT_CHROMIUM: browser,
         PLAYWRIGHT_JSON_OUTPUT_NAME: report,
@@ -119,8 +138,8 @@ async function runBrowserTests(limitMs, variables = {}) {
   }
 }
 
-/** @param {string[]} flags */
-const packageOnce = (...flags) => clusterProgram("e2e/package/run.mjs", "package", flags);
+/** @param {Record<string, string>} [options] */
+const packageOnce = (options) => clusterTests("e2e/package/package.e2e.mjs", "package", options);
 
 /** Only the browser tests that take minutes. @param {number} limitMs @returns {Promise<Count>} */
 const runLongBrowserTests = (limitMs) => runBrowserTests(limitMs, { REDOUBT_LONG_TESTS: "yes" });
@@ -128,82 +147,91 @@ const runLongBrowserTests = (limitMs) => runBrowserTests(limitMs, { REDOUBT_LONG
 /** @param {string[]} files @param {number} limitMs @returns {Promise<Count>} */
 function runLongUnitTests(files, limitMs) {
   process.env.REDOUBT_LONG_TESTS = "yes";
-  return runUnitTests({ args: files, limitMs });
+  return runVitest({ args: files, limitMs });
 }
 
 /** @type {Part[]} what `npm test` runs */
 export const usualParts = [
   { name: "set-up", limitMs: 8 * minuteMs, run: runSetUp },
   { name: "check", limitMs: 3 * minuteMs, run: () => runSteps(undefined) },
-  { name: "unit", limitMs: 12 * minuteMs, run: (limitMs) => runUnitTests({ args: [], limitMs }) },
+  { name: "unit", limitMs: 12 * minuteMs, run: (limitMs) => runVitest({ args: [], limitMs }) },
   { name: "simulate", limitMs: 5 * minuteMs, run: simulation(200, 1) },
-  { name: "cluster", limitMs: 7 * minuteMs, run: clusterProgram("e2e/cluster/run.mjs", "cluster") },
-  { name: "conduit", limitMs: 4 * minuteMs, run: clusterProgram("e2e/conduit/run.mjs", "conduit") },
+  { name: "cluster", limitMs: 7 * minuteMs, run: clusterTests("e2e/cluster/suites/cluster.e2e.mjs", "cluster") },
+  { name: "recovery", limitMs: 4 * minuteMs, run: clusterTests("e2e/cluster/suites/recovery.e2e.mjs", "recovery") },
+  { name: "conduit", limitMs: 4 * minuteMs, run: clusterTests("e2e/conduit/conduit.e2e.mjs", "conduit") },
   { name: "browser", limitMs: 10 * minuteMs, run: (limitMs) => runBrowserTests(limitMs) },
 ];
 
 /** @type {Part[]} what `npm run test:full` adds */
 export const furtherParts = [
   { name: "unit-more", limitMs: 8 * minuteMs, run: (limitMs) => runLongUnitTests(SLOW_UNIT_TESTS, limitMs) },
-  { name: "basic", limitMs: 4 * minuteMs, run: clusterProgram("e2e/cluster/basic.mjs", "basic") },
-  { name: "containment", limitMs: 5 * minuteMs, run: clusterProgram("e2e/cluster/containment.mjs", "containment") },
-  { name: "confinement", limitMs: 4 * minuteMs, run: clusterProgram("e2e/cluster/confinement.mjs", "confinement") },
+  { name: "basic", limitMs: 4 * minuteMs, run: clusterTests("e2e/cluster/suites/basic.e2e.mjs", "basic") },
+  {
+    name: "containment",
+    limitMs: 5 * minuteMs,
+    run: clusterTests("e2e/cluster/suites/containment.e2e.mjs", "containment"),
+  },
+  {
+    name: "confinement",
+    limitMs: 4 * minuteMs,
+    run: clusterTests("e2e/cluster/suites/confinement.e2e.mjs", "confinement"),
+  },
   { name: "package", limitMs: 5 * minuteMs, run: packageOnce() },
-  { name: "wipe", limitMs: 3 * minuteMs, run: clusterProgram("e2e/cluster/wipe.mjs", "wipe") },
-  { name: "users", limitMs: 5 * minuteMs, run: clusterProgram("e2e/cluster/users.mjs", "users") },
-  { name: "backup", limitMs: 8 * minuteMs, run: clusterProgram("e2e/cluster/backup.mjs", "backup") },
-  { name: "upgrade", limitMs: 20 * minuteMs, run: clusterProgram("e2e/cluster/upgrade.mjs", "upgrade") },
+  { name: "wipe", limitMs: 3 * minuteMs, run: clusterTests("e2e/cluster/suites/wipe.e2e.mjs", "wipe") },
+  { name: "users", limitMs: 5 * minuteMs, run: clusterTests("e2e/cluster/suites/users.e2e.mjs", "users") },
+  { name: "backup", limitMs: 8 * minuteMs, run: clusterTests("e2e/cluster/suites/backup.e2e.mjs", "backup") },
+  { name: "upgrade", limitMs: 20 * minuteMs, run: clusterTests("e2e/cluster/suites/upgrade.e2e.mjs", "upgrade") },
   {
     name: "upgrade-742ba4d",
     limitMs: 20 * minuteMs,
-    run: clusterProgram("e2e/cluster/upgrade.mjs", "upgrade", ["--release", "742ba4d"]),
+    run: clusterTests("e2e/cluster/suites/upgrade.e2e.mjs", "upgrade", { E2E_RELEASE: "742ba4d" }),
   },
-  { name: "versions", limitMs: 4 * minuteMs, run: clusterProgram("e2e/cluster/versions.mjs", "versions") },
-  { name: "author", limitMs: 5 * minuteMs, run: clusterProgram("e2e/cluster/author.mjs", "author") },
+  { name: "versions", limitMs: 4 * minuteMs, run: clusterTests("e2e/cluster/suites/versions.e2e.mjs", "versions") },
+  { name: "author", limitMs: 5 * minuteMs, run: clusterTests("e2e/cluster/suites/author.e2e.mjs", "author") },
   { name: "attack", limitMs: 12 * minuteMs, run: (limitMs) => runLongUnitTests(ATTACK_TESTS, limitMs) },
   { name: "drills", limitMs: 20 * minuteMs, run: clusterProgram("tooling/test/drills.mjs", "drills") },
-  { name: "package-git", limitMs: 12 * minuteMs, run: packageOnce("--git") },
-  { name: "package-node-22", limitMs: 6 * minuteMs, run: packageOnce("--node", "22") },
-  { name: "package-node-24", limitMs: 6 * minuteMs, run: packageOnce("--node", "24") },
+  { name: "package-git", limitMs: 12 * minuteMs, run: packageOnce({ E2E_FROM_GIT: "yes" }) },
+  { name: "package-node-22", limitMs: 6 * minuteMs, run: packageOnce({ E2E_NODE: "22" }) },
+  { name: "package-node-24", limitMs: 6 * minuteMs, run: packageOnce({ E2E_NODE: "24" }) },
   { name: "browser-more", limitMs: 30 * minuteMs, run: runLongBrowserTests },
   {
     name: "degrees-changed",
     limitMs: 8 * minuteMs,
-    run: clusterProgram("e2e/cluster/change-degrees.mjs", "change-degrees"),
+    run: clusterTests("e2e/cluster/suites/change-degrees.e2e.mjs", "change-degrees"),
   },
   {
     name: "degrees-staged",
     limitMs: 10 * minuteMs,
-    run: clusterProgram("e2e/cluster/staged-degrees.mjs", "staged-degrees"),
+    run: clusterTests("e2e/cluster/suites/staged-degrees.e2e.mjs", "staged-degrees"),
   },
-  { name: "takeovers", limitMs: 15 * minuteMs, run: clusterProgram("e2e/cluster/takeovers.mjs", "takeovers") },
+  { name: "takeovers", limitMs: 15 * minuteMs, run: clusterTests("e2e/cluster/suites/takeovers.e2e.mjs", "takeovers") },
   {
     name: "manager-takeovers",
     limitMs: 15 * minuteMs,
-    run: clusterProgram("e2e/cluster/manager-takeovers.mjs", "manager-takeovers"),
+    run: clusterTests("e2e/cluster/suites/manager-takeovers.e2e.mjs", "manager-takeovers"),
   },
   {
     name: "rejuvenation",
     limitMs: 12 * minuteMs,
-    run: clusterProgram("e2e/cluster/rejuvenation.mjs", "rejuvenation"),
+    run: clusterTests("e2e/cluster/suites/rejuvenation.e2e.mjs", "rejuvenation"),
   },
-  { name: "effects", limitMs: 8 * minuteMs, run: clusterProgram("e2e/cluster/effects.mjs", "effects") },
-  { name: "isolation", limitMs: 5 * minuteMs, run: clusterProgram("e2e/cluster/isolation.mjs", "isolation") },
+  { name: "effects", limitMs: 8 * minuteMs, run: clusterTests("e2e/cluster/suites/effects.e2e.mjs", "effects") },
+  { name: "isolation", limitMs: 5 * minuteMs, run: clusterTests("e2e/cluster/suites/isolation.e2e.mjs", "isolation") },
   {
     name: "degrees",
     limitMs: 4 * minuteMs,
-    run: clusterProgram("e2e/cluster/degrees.mjs", "degrees", ["--faults", "1"]),
+    run: clusterTests("e2e/cluster/suites/degrees.e2e.mjs", "degrees", { E2E_FAULTS: "1" }),
   },
   { name: "torture", limitMs: 3 * minuteMs, run: tortureCycles(6) },
-  { name: "degrees-more", limitMs: 8 * minuteMs, run: clusterProgram("e2e/cluster/degrees.mjs", "degrees") },
-  { name: "outages", limitMs: 20 * minuteMs, run: clusterProgram("e2e/cluster/outages.mjs", "outages") },
-  { name: "incidents", limitMs: 6 * minuteMs, run: clusterProgram("e2e/cluster/incidents.mjs", "incidents") },
+  { name: "degrees-more", limitMs: 8 * minuteMs, run: clusterTests("e2e/cluster/suites/degrees.e2e.mjs", "degrees") },
+  { name: "outages", limitMs: 20 * minuteMs, run: clusterTests("e2e/cluster/suites/outages.e2e.mjs", "outages") },
+  { name: "incidents", limitMs: 6 * minuteMs, run: clusterTests("e2e/cluster/suites/incidents.e2e.mjs", "incidents") },
   {
     name: "containment-more",
     limitMs: 60 * minuteMs,
-    run: clusterProgram("e2e/cluster/containment.mjs", "containment", ["--attempts", "1000"]),
+    run: clusterTests("e2e/cluster/suites/containment.e2e.mjs", "containment", { E2E_ATTEMPTS: "1000" }),
   },
-  { name: "busy", limitMs: 12 * minuteMs, run: clusterProgram("e2e/cluster/busy.mjs", "busy") },
+  { name: "busy", limitMs: 12 * minuteMs, run: clusterTests("e2e/cluster/suites/busy.e2e.mjs", "busy") },
   { name: "torture-more", limitMs: 25 * minuteMs, run: tortureCycles(100) },
   { name: "simulate-more", limitMs: 60 * minuteMs, run: simulation(3000, 1001) },
 ];

@@ -138,7 +138,7 @@ function judge(project, file, imported) {
     return `only packages/database may import ${from}`;
   }
   if (from.startsWith("@/") || from.startsWith("#")) return undefined;
-  if (file.isTest && testTools.has(name)) return undefined;
+  if ((file.isTest || file.path.startsWith("e2e/")) && testTools.has(name)) return undefined;
   if (!isListed(project, file, name)) return `${from} is not listed in the package.json of its package`;
   if (boundary === undefined) return undefined;
   if (name.startsWith("@redoubt/")) return judgeOurs(boundary, file, imported);

@@ -1,0 +1,36 @@
+/** All certificates expire while the cluster runs, as after a clock change or a suspend, and the cluster recovers. */
+import { strict as assert } from "node:assert";
+import { execFileSync } from "node:child_process";
+import { recordedProcesses, serversOf, status } from "../cluster.mjs";
+import { check } from "../harness.mjs";
+import { callUntilAnswered } from "../http.mjs";
+import { pause, projectRoot, until } from "../place.mjs";
+
+const PROGRAM = `${projectRoot}apps/cluster/src/adapters/testing/end-certificates.ts`;
+/** Of the certificates that are put in the place of the good ones. */
+const LIFETIME_MS = 1_000;
+const RECOVERY_LIMIT_MS = 90_000;
+/** Whoever starts again has no connection that rests on an older certificate. */
+const ENDED = ["configuration-manager-1", "state-replica-1", "node-2", "node-3"];
+
+/**
+ * @param {import("../place.mjs").Place} place
+ * @param {import("../http.mjs").Caller} caller
+ */
+export function checkEndedCertificates(place, caller) {
+  check("the cluster recovers when all certificates expire at once", async () => {
+    const names = serversOf(await status(place)).map(({ name }) => name);
+    const command = ["--conditions=source", "--import", "tsx", PROGRAM, place.data, String(LIFETIME_MS)];
+    const count = execFileSync(process.execPath, command, { cwd: projectRoot, encoding: "utf8" }).trim();
+    await pause(LIFETIME_MS);
+    for (const { name, pid } of recordedProcesses(place)) if (ENDED.includes(name)) process.kill(pid, "SIGKILL");
+    const startedAt = performance.now();
+    await until("all servers up", RECOVERY_LIMIT_MS, async () => {
+      const states = serversOf(await status(place)).map(({ name, state }) => `${name} ${state}`);
+      assert.deepEqual(states.sort(), names.map((name) => `${name} up`).sort());
+      return true;
+    });
+    assert.equal((await callUntilAnswered(caller, "balance", { customer: 7 })).status, 200);
+    return `${count} certificates, ${((performance.now() - startedAt) / 1_000).toFixed(1)} s`;
+  });
+}

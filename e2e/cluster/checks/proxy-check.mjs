@@ -1,0 +1,75 @@
+/** Behind a trusted proxy, a block applies to the address that the proxy saw, whatever headers the client sends. */
+import { strict as assert } from "node:assert";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { beforeAll, describe } from "vitest";
+import { startProxy } from "../../support/client-proxy.mjs";
+import { check } from "../harness.mjs";
+import { call, send } from "../http.mjs";
+import { projectRoot, redoubtJson, until } from "../place.mjs";
+
+const [ATTACKER, OTHER, LIAR] = ["127.9.1.7", "127.9.1.8", "127.9.1.9"];
+const PROXY = "127.0.0.1";
+/** The cluster leaves the last of its 100 ports free. */
+const PROXY_PORT_OFFSET = 99;
+const ANSWER_LIMIT_MS = 20_000;
+
+/** What a cluster is started with for this check. */
+export const PROXY_FLAGS = ["--trust-proxy", PROXY];
+
+/**
+ * @param {import("../place.mjs").Place} place
+ * @param {import("../http.mjs").Caller} caller
+ */
+export function checkProxy(place, caller) {
+  describe("trusted proxy", () => {
+    /** @type {Awaited<ReturnType<typeof startProxy>>} */
+    let proxy;
+    /** @type {import("../http.mjs").Caller} */
+    let through;
+    beforeAll(async () => {
+      const port = place.portBase + PROXY_PORT_OFFSET;
+      proxy = await startProxy({ folder: join(place.data, "proxy"), port, service: caller.url });
+      through = { ...caller, url: proxy.url, secure: proxy.secure };
+      return () => proxy.stop();
+    });
+    const served = check("a client behind the proxy is served", async () => {
+      const reply = await until("an answer", ANSWER_LIMIT_MS, () => balanceOf({ ...through, localAddress: OTHER }));
+      assert.equal(reply.status, 200, reply.text);
+      return proxy.what;
+    });
+    const attacked = check("an attack blocks the sender's address, not a forged one", [served], async () => {
+      const { value } = await redoubtJson(place, ["client", "add", "trudy"]);
+      // Another amount than in the example: what was learned from that does not know it.
+      const example = readFileSync(`${projectRoot}examples/bank/attacks/import-statement.json`, "utf8");
+      const attack = example.replace("2500", "2600");
+      const attacker = { ...through, key: value.key, localAddress: ATTACKER };
+      const reply = await until("an answer other than 401", ANSWER_LIMIT_MS, async () => {
+        const answer = await send(attacker, "/v1/operations/import-statement", {
+          body: attack,
+          headers: { "x-forwarded-for": OTHER },
+          limitMs: ANSWER_LIMIT_MS,
+        });
+        return answer.status === 401 ? undefined : answer;
+      });
+      assert.equal(reply.status, 403, reply.text);
+      const { value: hosts } = await redoubtJson(place, ["hosts"]);
+      const blocked = JSON.stringify(hosts);
+      assert.ok(blocked.includes(ATTACKER), blocked);
+      assert.ok(!blocked.includes(OTHER) && !blocked.includes(`"${PROXY}"`), blocked);
+    });
+    check("other clients are served, and the blocked address is not", [attacked], async () => {
+      assert.equal((await balanceOf({ ...through, localAddress: OTHER })).status, 200);
+      assert.equal((await balanceOf({ ...through, localAddress: ATTACKER })).status, 403);
+    });
+    check("forwarding headers from an untrusted address are ignored", [attacked], async () => {
+      const headers = { "x-forwarded-for": ATTACKER, forwarded: `for=${ATTACKER}` };
+      const body = '{"customer":7}';
+      const reply = await send({ ...caller, localAddress: LIAR }, "/v1/operations/balance", { body, headers });
+      assert.equal(reply.status, 200, reply.text);
+    });
+  });
+}
+
+/** @param {import("../http.mjs").Caller} caller */
+const balanceOf = (caller) => call(caller, "balance", { customer: 7 });

@@ -1,0 +1,109 @@
+/**
+ * Every server and node agent gets a new process and certificate under load. No request fails permanently, every group can tolerate a
+ * fault throughout, and an implant disappears with its process.
+ */
+import { strict as assert } from "node:assert";
+import { X509Certificate } from "node:crypto";
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { ask, look } from "../../torture/administration.mjs";
+import { check, useCluster } from "../harness.mjs";
+import { useRecordedLoad } from "../history.mjs";
+import { redoubtJson } from "../place.mjs";
+
+const CUSTOMERS = { first: 401, last: 440 };
+const ALL_LIMIT_MS = 10 * 60_000;
+
+const LOOK_MS = 250;
+const DRILL_LIMIT_MS = 5 * 60_000;
+
+/** Serial numbers of the certificates that servers and agents have, by file. @param {string} data */
+function serialsOf(data) {
+  const nodes = join(data, "nodes");
+  const files = readdirSync(nodes, { recursive: true, encoding: "utf8" }).filter((file) =>
+    file.endsWith("tls/certificate.pem"),
+  );
+  return new Map(files.map((file) => [file, new X509Certificate(readFileSync(join(nodes, file))).serialNumber]));
+}
+
+/**
+ * Looks again and again how many more servers each component could miss, where that were any at first. One that is suspected only is
+ * late on a busy machine, not missing. Nobody can say while the manager is away.
+ * @param {import("../place.mjs").Place} place
+ */
+async function watchTolerance(place) {
+  const { degrees } = await ask(place, "cluster.status");
+  const watched = Object.keys(degrees).filter((component) => degrees[component].faultsToleratedNow > 0);
+  /** @type {Map<string, number>} */
+  const least = new Map();
+  let looks = 0;
+  const timer = setInterval(async () => {
+    const status = await ask(place, "cluster.status").catch(() => undefined);
+    if (!status) return;
+    looks += 1;
+    const servers = status.nodes.flatMap((/** @type {any} */ node) => node.servers);
+    for (const component of watched) {
+      const there = servers.filter(
+        (/** @type {any} */ server) =>
+          [server.component, ...(server.hosts ?? [])].includes(component) && ["up", "suspect"].includes(server.state),
+      );
+      least.set(component, Math.min(least.get(component) ?? 99, there.length - status.degrees[component].quorum));
+    }
+  }, LOOK_MS);
+  return () => {
+    clearInterval(timer);
+    return { looks, least: Object.fromEntries(least) };
+  };
+}
+
+/**
+ * The cluster's own record says the same, without a gap.
+ * @param {any} round as `redoubt rejuvenate --json` prints it
+ * @param {string[]} components that tolerate a fault by design
+ */
+function checkTimeline(round, components) {
+  assert.ok(round.endedAt !== null, "the round has ended");
+  /** @type {any[]} */
+  const recorded = round.components;
+  const missing = components.filter((name) => !recorded.some(({ component }) => component === name));
+  // Acceptance tests beside the replicas are counted with them.
+  assert.deepEqual(
+    missing.filter((name) => name !== "acceptance-test-server"),
+    [],
+  );
+  for (const { component, least, timeline } of recorded) {
+    assert.ok(least > 0, `${component}: ${JSON.stringify(timeline)}`);
+    assert.equal(least, Math.min(...timeline.map((/** @type {any} */ point) => point.faults)));
+    assert.ok(timeline.length > 1, `${component} was never without a server`);
+  }
+}
+
+const cluster = useCluster();
+const { place } = cluster;
+const { load, checkHistory } = useRecordedLoad(cluster, { ...CUSTOMERS, callers: 4, ratePerSecond: 20 });
+
+const renewed = check("every server has a new process and a new certificate", async () => {
+  const { servers: before, nodes } = await look(place);
+  const serials = serialsOf(place.data);
+  assert.ok(serials.size >= before.length + nodes.length, `certificates found: ${[...serials.keys()].join(", ")}`);
+  load.startGap();
+  const endWatch = await watchTolerance(place);
+  const { value, seconds } = await redoubtJson(place, ["rejuvenate"], { limitMs: ALL_LIMIT_MS });
+  const { looks, least } = endWatch();
+  assert.deepEqual([...value.renewed].sort(), [...before, ...nodes].map(({ name }) => name).sort());
+  const after = await look(place);
+  assert.deepEqual(after.short, []);
+  for (const { name, pid } of [...before, ...nodes])
+    assert.notEqual([...after.servers, ...after.nodes].find((each) => each.name === name)?.pid, pid, name);
+  assert.ok(looks > before.length, `looked ${looks} times`);
+  for (const [component, faults] of Object.entries(least)) assert.ok(faults > 0, `${component} could miss no more`);
+  checkTimeline(value.round, Object.keys(least));
+  const newSerials = serialsOf(place.data);
+  for (const [file, serial] of serials) assert.notEqual(newSerials.get(file), serial, file);
+  return `${before.length} servers and ${nodes.length} agents in ${seconds.toFixed(0)} s; no write answered for at most ${Math.round(load.longestGapMs)} ms`;
+});
+const cleaned = check("rejuvenation removes a dormant implant", async () => {
+  const { value } = await redoubtJson(place, ["drill", "A33"], { limitMs: DRILL_LIMIT_MS, mayFail: true });
+  assert.equal(value.verdict, "detected", JSON.stringify(value));
+});
+checkHistory([renewed, cleaned]);
