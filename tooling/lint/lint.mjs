@@ -15,8 +15,8 @@ import { rule as drills } from "./rules/drills.mjs";
 import { rule as environment } from "./rules/environment.mjs";
 import { rule as layers } from "./rules/layers.mjs";
 import { rule as length, linesMax, longFiles, ratchetPath } from "./rules/length.mjs";
+import { rule as modules } from "./rules/modules.mjs";
 import { rule as purity } from "./rules/purity.mjs";
-import { rule as rooms } from "./rules/rooms.mjs";
 import { rule as tests } from "./rules/tests.mjs";
 import { rule as words } from "./rules/words.mjs";
 
@@ -31,8 +31,8 @@ export const rules = [
   environment,
   layers,
   length,
+  modules,
   purity,
-  rooms,
   tests,
   words,
 ];

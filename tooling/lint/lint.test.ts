@@ -88,9 +88,9 @@ const expectedMessages: Record<string, Record<string, string>> = {
     timer: "setTimeout has no place",
     "way-round": "globalThis has no place",
   },
-  rooms: {
-    "in-a-circle": "a circle of rooms: way → door → way",
-    "past-the-door": "../way/dispatch.ts is inside of another room: enter by way/index.ts",
+  modules: {
+    cycle: "import cycle between modules: lifecycle → admission → lifecycle",
+    "deep-import": "../lifecycle/dispatch.ts is internal to another module: import lifecycle/index.ts",
   },
   tests: {
     only: "every test runs",

@@ -4,7 +4,7 @@
  *
  *     The reply leaves when t+1 members hold the change, not all
  *     world ambush 1-4
- *     file packages/protocol/src/traffic-regulator/way/release.ts
+ *     file packages/protocol/src/traffic-regulator/lifecycle/release/release.ts
  *     -  if (missing.length > 0) return …
  *     +  if (missing.length > question.faultsTolerated) return …
  *

@@ -2,7 +2,7 @@
  * Names that travel between components. Digests and ids are lower-case hexadecimal text of 64 digits: text makes cheap
  * map keys in the cores; the wire codec packs it to 32 bytes.
  */
-import { isDigestText } from "./hexadecimal.ts";
+import { isDigestText } from "./encoding/hexadecimal.ts";
 
 declare const brand: unique symbol;
 export type Brand<Base, Name extends string> = Base & {

@@ -2,8 +2,8 @@
  * What an operation may give at most: an execution server looks at it before it sends a change, and the test kit before it accepts
  * one. Members refuse more, whoever sends it, as what no honest server sends.
  */
-import { utf8 } from "./bytes.ts";
-import { isNestedWithin } from "./json-nesting.ts";
+import { utf8 } from "./encoding/bytes.ts";
+import { isNestedWithin } from "./encoding/json-nesting.ts";
 import { LIMITS } from "./limits.ts";
 
 /** Texts as they are sent: canonical JSON, or stored bytes. */

@@ -3,8 +3,8 @@
  * itself broken.
  */
 import type { AnswerMessage, Component } from "@redoubt/shared";
-import type { WrapCore } from "./cluster.ts";
-import type { HostCore, HostEffect, HostInput } from "./host.ts";
+import type { WrapCore } from "./cluster/cluster.ts";
+import type { HostCore, HostEffect, HostInput } from "./runtime/host.ts";
 
 type Step = (core: HostCore, input: HostInput) => HostEffect[];
 

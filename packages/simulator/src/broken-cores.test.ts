@@ -10,8 +10,8 @@ import {
 } from "./broken-cores.test-support.ts";
 import { nodeHasher } from "./hasher.test-support.ts";
 import { runSeed, type SeedOptions } from "./scenario.ts";
-import { ambushed } from "./worlds/ambush.ts";
-import { powerCuts } from "./worlds/power-cuts.ts";
+import { ambushed } from "./worlds/attacks/ambush.ts";
+import { powerCuts } from "./worlds/outages/power-cuts.ts";
 
 const TIMEOUT_MS = 120_000;
 

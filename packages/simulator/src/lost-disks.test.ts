@@ -2,8 +2,8 @@ import { describe, expect, test } from "vitest";
 import { nodeHasher } from "./hasher.test-support.ts";
 import { planWorld, runSeed } from "./scenario.ts";
 import { World } from "./world.ts";
-import { growsAndShrinks } from "./worlds/member-orders.ts";
-import { bitFlips, lostDisks } from "./worlds/power-cuts.ts";
+import { growsAndShrinks } from "./worlds/membership/member-orders.ts";
+import { bitFlips, lostDisks } from "./worlds/outages/power-cuts.ts";
 
 const TIMEOUT_MS = 120_000;
 

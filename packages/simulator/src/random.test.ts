@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { EventQueue } from "./event-queue.ts";
+import { EventQueue } from "./runtime/event-queue.ts";
 import { seededRandom } from "./random.ts";
 
 test("the same seed gives the same numbers, neighbouring seeds give unrelated ones", () => {

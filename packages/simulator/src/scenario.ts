@@ -5,25 +5,25 @@
 import { digestText, type Hasher } from "@redoubt/protocol";
 import type { Digest } from "@redoubt/shared";
 import { servingBoard } from "./board/plan.ts";
-import { castMixed, castUsual } from "./casting.ts";
+import { castMixed, castUsual } from "./faults/casting.ts";
 import { checkAccusations } from "./checkers/accusations.ts";
-import { checkAgreement } from "./checkers/agreement.ts";
-import { checkAppendOnly } from "./checkers/append-only.ts";
+import { checkAgreement } from "./checkers/masters/agreement.ts";
+import { checkAppendOnly } from "./checkers/replicas/append-only.ts";
 import { checkBankSum } from "./checkers/bank-sum.ts";
 import { checkBoard } from "./checkers/board.ts";
-import { checkC2 } from "./checkers/c2.ts";
-import { checkClosings } from "./checkers/closings.ts";
-import { checkEpochExclusion } from "./checkers/epoch-exclusion.ts";
-import { checkLeases } from "./checkers/leases.ts";
-import { checkLinearizability } from "./checkers/linearizability.ts";
-import { checkLiveness } from "./checkers/liveness.ts";
-import { checkOneEffect } from "./checkers/one-effect.ts";
-import { checkReleased } from "./checkers/released.ts";
-import { checkReplay } from "./checkers/replay.ts";
-import { checkRequests } from "./checkers/requests.ts";
-import { checkSerializability } from "./checkers/serializability.ts";
-import { checkConvergence, checkVersions } from "./checkers/versions.ts";
-import type { ClusterShape, WrapCore } from "./cluster.ts";
+import { checkC2 } from "./checkers/replicas/c2.ts";
+import { checkClosings } from "./checkers/masters/closings.ts";
+import { checkEpochExclusion } from "./checkers/masters/epoch-exclusion.ts";
+import { checkLeases } from "./checkers/masters/leases.ts";
+import { checkLinearizability } from "./checkers/clients/linearizability.ts";
+import { checkLiveness } from "./checkers/clients/liveness.ts";
+import { checkOneEffect } from "./checkers/clients/one-effect.ts";
+import { checkReleased } from "./checkers/clients/released.ts";
+import { checkReplay } from "./checkers/replicas/replay.ts";
+import { checkRequests } from "./checkers/clients/requests.ts";
+import { checkSerializability } from "./checkers/clients/serializability.ts";
+import { checkConvergence, checkVersions } from "./checkers/replicas/versions.ts";
+import type { ClusterShape, WrapCore } from "./cluster/cluster.ts";
 import {
   planBadDisk,
   planFaults,
@@ -31,9 +31,9 @@ import {
   planMasterOrders,
   planTakeovers,
   SAFETY_PHASE_MS,
-} from "./faults.ts";
-import type { FaultCounts } from "./network.ts";
-import type { Checker, Observation, Violation } from "./observation.ts";
+} from "./faults/faults.ts";
+import type { FaultCounts } from "./runtime/network.ts";
+import type { Checker, Observation, Violation } from "./observation/observation.ts";
 import { type SeededRandom, seededRandom } from "./random.ts";
 import { Schedule } from "./schedule.ts";
 import { World } from "./world.ts";

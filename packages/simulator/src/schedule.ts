@@ -4,8 +4,8 @@
  */
 import { digestText, type Hasher } from "@redoubt/protocol";
 import type { Digest } from "@redoubt/shared";
-import type { WrapCore } from "./cluster.ts";
-import type { HostInput } from "./host.ts";
+import type { WrapCore } from "./cluster/cluster.ts";
+import type { HostInput } from "./runtime/host.ts";
 
 /** Characters that are digested together. */
 const CHUNK = 1 << 20;

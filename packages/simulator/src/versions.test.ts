@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { FIRST_VERSION, SECOND_VERSION } from "./bank.ts";
 import { nodeHasher } from "./hasher.test-support.ts";
-import { verifiedChanges } from "./observation.ts";
+import { verifiedChanges } from "./observation/observation.ts";
 import { planWorld, runSeed } from "./scenario.ts";
 import { World } from "./world.ts";
 import { changingVersions } from "./worlds/versions.ts";

@@ -2,9 +2,9 @@
 import type { SeededAdversaryFactory } from "@redoubt/adversary";
 import type { Hasher } from "@redoubt/protocol";
 import type { ServerName } from "@redoubt/shared";
-import type { ClientPlan } from "./clients.ts";
-import type { ClusterShape, WrapCore } from "./cluster.ts";
-import type { FaultPlan } from "./faults.ts";
+import type { ClientPlan } from "./cluster/clients.ts";
+import type { ClusterShape, WrapCore } from "./cluster/cluster.ts";
+import type { FaultPlan } from "./faults/faults.ts";
 
 export interface WorldPlan {
   readonly seed: number;

@@ -6,7 +6,7 @@ import type { ChangeRecord, Digest, Epoch, ServerName } from "@redoubt/shared";
 import { attemptKey } from "../attempt-key.ts";
 import { put, send } from "../core.ts";
 import { digestEvidence } from "../digests.ts";
-import { Pace, paceWeight } from "../pace.ts";
+import { Pace, paceWeight } from "../adaptive-timeout.ts";
 import type { Engine, Turn } from "./engine.ts";
 
 const RETRY_MS = 200;

@@ -5,7 +5,7 @@
 import type { MessagesTo, ServerName, Slot } from "@redoubt/shared";
 import { type Instant, type SendEffect, send } from "../core.ts";
 import type { MasterCommand } from "./commands.ts";
-import type { MetadataState } from "./metadata-state.ts";
+import type { MetadataState } from "./metadata/metadata-state.ts";
 
 export class MasterContext {
   /** Replaced as a whole by a checkpoint or a snapshot, never while this master is the primary. */

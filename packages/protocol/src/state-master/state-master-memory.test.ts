@@ -2,12 +2,12 @@ import type { Digest, RequestId } from "@redoubt/shared";
 import { describe, expect, test } from "vitest";
 import { nodeHasher } from "../testing/hasher.test-support.ts";
 import { makeChain, type TestChange } from "./changes.test-support.ts";
-import { ChecksumAudit } from "./checksum-audit.ts";
+import { ChecksumAudit } from "./primary/checksum-audit.ts";
 import { MasterContext } from "./context.ts";
-import { HeadTable } from "./head-table.ts";
+import { HeadTable } from "./metadata/head-table.ts";
 import { MASTERS, MasterCluster } from "./master-cluster.test-support.ts";
-import { createMetadataState } from "./metadata-state.ts";
-import { OutcomeTable } from "./outcome-table.ts";
+import { createMetadataState } from "./metadata/metadata-state.ts";
+import { OutcomeTable } from "./metadata/outcome-table.ts";
 
 const digest = (number: number): Digest & RequestId =>
   number.toString(16).padStart(8, "0").repeat(8) as string as Digest & RequestId;

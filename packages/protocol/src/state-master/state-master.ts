@@ -19,18 +19,18 @@ import {
 } from "@redoubt/shared";
 import { nextBeat } from "../beat.ts";
 import { type Checkpoint, type Instant, type Sender, send } from "../core.ts";
-import { PART_BYTES_MAX, packBlocks, packPlainJson, unpackBlocks, unpackJson } from "./checkpoint-blocks.ts";
-import { ChecksumAudit } from "./checksum-audit.ts";
+import { PART_BYTES_MAX, packBlocks, packPlainJson, unpackBlocks, unpackJson } from "./metadata/checkpoint-blocks.ts";
+import { ChecksumAudit } from "./primary/checksum-audit.ts";
 import { commandBytes, type MasterCommand } from "./commands.ts";
 import { MASTER_TIMES, MasterContext } from "./context.ts";
 import { DecisionStream, Followers, PACKED_BYTES_MAX, type PackedStream } from "./decision-stream.ts";
-import { EpochRequests } from "./epoch-requests.ts";
-import { MembershipKeeper } from "./membership-keeper.ts";
-import { applyCommand, describePlacement, digestMetadata } from "./metadata.ts";
-import { packMetadata, unpackMetadata } from "./metadata-checkpoint.ts";
-import { type Applied, createMetadataState, type PrimaryComponent } from "./metadata-state.ts";
+import { EpochRequests } from "./primary/epoch-requests.ts";
+import { MembershipKeeper } from "./primary/membership-keeper.ts";
+import { applyCommand, describePlacement, digestMetadata } from "./metadata/metadata.ts";
+import { packMetadata, unpackMetadata } from "./metadata/metadata-checkpoint.ts";
+import { type Applied, createMetadataState, type PrimaryComponent } from "./metadata/metadata-state.ts";
 import { createPaxos, type Paxos, type PaxosCheckpoint, type PaxosEffect, type PaxosRecord } from "./paxos/index.ts";
-import { Primary } from "./primary.ts";
+import { Primary } from "./primary/primary.ts";
 import { type PackedRows, RowBacklog } from "./row-backlog.ts";
 import type {
   ApplyEffect,

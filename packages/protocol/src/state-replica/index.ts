@@ -9,8 +9,8 @@
  * In: changes of execution servers, questions of the regulator, decisions of the masters, fetches of other members. Out:
  * answers with checksums and verdicts, objects with what proves them, and a journal that brings all of it back.
  */
-export { isSameState } from "./checkpoint.ts";
+export { isSameState } from "./recovery/checkpoint.ts";
 export * from "./state-replica.ts";
-export * from "./sweep-host.ts";
-export * from "./sweep-reader.ts";
+export * from "./scrub/sweep-host.ts";
+export * from "./scrub/sweep-reader.ts";
 export * from "./types.ts";

@@ -9,44 +9,44 @@ import type { ApplicationPort } from "../application-port.ts";
 import { Applications } from "../applications.ts";
 import type { CheckpointedCore } from "../core.ts";
 import { RecentKeys } from "../recent.ts";
-import { changeTested } from "./acceptance-tests.ts";
-import { AccessLogs } from "./accesses.ts";
-import { answerAgain, redesignate } from "./answers.ts";
-import { Budgets, isOverBudget } from "./budgets.ts";
-import { restoreCheckpoint, takeCheckpoint } from "./checkpoint.ts";
-import { ClusterTable, tipOf } from "./clusters.ts";
-import { ReadConfirmations } from "./confirmations.ts";
+import { changeTested } from "./answers/acceptance-tests.ts";
+import { AccessLogs } from "./reads/accesses.ts";
+import { answerAgain, redesignate } from "./answers/answers.ts";
+import { Budgets, isOverBudget } from "./admission/budgets.ts";
+import { restoreCheckpoint, takeCheckpoint } from "./recovery/checkpoint.ts";
+import { ClusterTable, tipOf } from "./storage/clusters.ts";
+import { ReadConfirmations } from "./storage/confirmations.ts";
 import type { Replica, Turn } from "./context.ts";
-import { DamageReports } from "./damage-reports.ts";
-import { describeObject, sendRecord } from "./describe.ts";
-import { describeChanges } from "./describe-changes.ts";
-import type { EndedChange } from "./ended-changes.ts";
-import { Evidence, RivalChanges } from "./evidence.ts";
-import { receiveFence } from "./fences.ts";
-import { sendChanges } from "./fetched-changes.ts";
-import { receiveFetch, retryFetches, WaitingFetches } from "./fetches.ts";
-import { Gaps } from "./gaps.ts";
-import { HeldChanges, holdKeyOf } from "./held-changes.ts";
-import { receiveChange, wake } from "./intake.ts";
-import { nameJournal, Transfer, type TransferView } from "./joining.ts";
-import type { ObjectVersion } from "./object-store.ts";
-import { receivePromise } from "./promises.ts";
-import { RecordReads } from "./record-reads.ts";
-import { countUnknownKeys, RefusalReports } from "./refusals.ts";
-import { Replaying } from "./replay.ts";
-import { Reports } from "./reports.ts";
-import { Scrub, type ScrubView } from "./scrub.ts";
-import { ShadowTests } from "./shadow.ts";
-import { ReplicaStore } from "./store.ts";
-import { follow, receiveChanges, receiveStream, retryFetch, StreamState } from "./stream.ts";
-import { TicketKeys } from "./ticket-keys.ts";
+import { DamageReports } from "./scrub/damage-reports.ts";
+import { describeObject, sendRecord } from "./reads/describe.ts";
+import { describeChanges } from "./reads/describe-changes.ts";
+import type { EndedChange } from "./storage/aborted-changes.ts";
+import { Evidence, RivalChanges } from "./answers/evidence.ts";
+import { receiveFence } from "./decisions/fences.ts";
+import { sendChanges } from "./decisions/fetched-changes.ts";
+import { receiveFetch, retryFetches, WaitingFetches } from "./reads/fetches.ts";
+import { Gaps } from "./admission/gaps.ts";
+import { HeldChanges, holdKeyOf } from "./admission/held-changes.ts";
+import { receiveChange, wake } from "./admission/intake.ts";
+import { nameJournal, Transfer, type TransferView } from "./recovery/state-transfer.ts";
+import type { ObjectVersion } from "./storage/object-store.ts";
+import { receivePromise } from "./decisions/promises.ts";
+import { RecordReads } from "./storage/record-reads.ts";
+import { countUnknownKeys, RefusalReports } from "./admission/refusals.ts";
+import { Replaying } from "./recovery/replay.ts";
+import { Reports } from "./answers/reports.ts";
+import { Scrub, type ScrubView } from "./scrub/scrub.ts";
+import { ShadowTests } from "./answers/shadow.ts";
+import { ReplicaStore } from "./storage/store.ts";
+import { follow, receiveChanges, receiveStream, retryFetch, StreamState } from "./decisions/stream.ts";
+import { TicketKeys } from "./admission/ticket-keys.ts";
 import type {
   StateReplicaConfiguration,
   StateReplicaDependencies,
   StateReplicaEffect,
   StateReplicaInput,
 } from "./types.ts";
-import { versionsInMemory } from "./versions.ts";
+import { versionsInMemory } from "./storage/versions.ts";
 
 const REFUSED_CHANGES_MAX = 8_192;
 

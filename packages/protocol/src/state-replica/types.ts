@@ -26,8 +26,8 @@ import type {
   MastersInput,
   RecordNumber,
 } from "../core.ts";
-import type { AccessLog } from "./accesses.ts";
-import type { SweepNews, SweepOrder } from "./sweep-reader.ts";
+import type { AccessLog } from "./reads/accesses.ts";
+import type { SweepNews, SweepOrder } from "./scrub/sweep-reader.ts";
 
 export interface StateReplicaDependencies {
   readonly hasher: Hasher;

@@ -11,7 +11,7 @@ import { assert, ByteReader, ByteWriter } from "@redoubt/shared";
 import type { Checkpoint, RecordNumber } from "../core.ts";
 import { exportAssignments, restoreAssignments } from "./leases/index.ts";
 import type { HeldEntry } from "./logs/index.ts";
-import { restoreConfiguration } from "./orders.ts";
+import { restoreConfiguration } from "./commands.ts";
 import { recoverRequest, takeRecord } from "./recovery.ts";
 import type { Regulator } from "./state.ts";
 import type { AdmittedRecord, RegulatorRecord } from "./types.ts";

@@ -26,7 +26,7 @@
  */
 export { covers, exemptWithin, normaliseAddress, normaliseRange } from "./addresses.ts";
 export { decideSuccession, LogCopy, LogFeed, type LogSource, type Succession } from "./backup/index.ts";
-export { BREAKER_OPEN_MS, BREAKER_PRINCIPALS } from "./blame/index.ts";
+export { BREAKER_OPEN_MS, BREAKER_PRINCIPALS } from "./attribution/index.ts";
 export { isSameState as isSameRegulatorState } from "./checkpoint.ts";
 export { describeProblems, PROBLEM_TYPE_BASE, problemResponse } from "./problems.ts";
 export { createTrafficRegulator } from "./regulator.ts";

@@ -1,20 +1,20 @@
 import type { Digest, RegulatorFact, RequestId } from "@redoubt/shared";
 import { describe, expect, test } from "vitest";
 import { isExempt, normaliseAddress } from "./addresses.ts";
-import { Quarantine } from "./blame/quarantine.ts";
-import { Suspects } from "./blame/suspects.ts";
-import { UnqualifiedLimiter } from "./door/unqualified.ts";
+import { Quarantine } from "./attribution/sanctions/quarantine.ts";
+import { Suspects } from "./attribution/sanctions/suspects.ts";
+import { UnqualifiedLimiter } from "./admission/invalid-requests.ts";
 import { MastersLink } from "./leases/masters-link.ts";
 import { PlacementTable } from "./leases/placement.ts";
 import { ExecutionServers } from "./leases/servers.ts";
 import { chooseTesters } from "./leases/tickets.ts";
-import { FactLedger } from "./logs/facts.ts";
+import { FactLedger } from "./logs/event-outbox.ts";
 import { SeenFilter } from "./logs/seen-filter.ts";
 import { problemResponse } from "./problems.ts";
 import { TrafficCounters } from "./traffic.ts";
-import { Ancestors } from "./way/ancestors.ts";
-import { Deadlines } from "./way/deadlines.ts";
-import { splitReply } from "./way/reply-content.ts";
+import { Ancestors } from "./lifecycle/release/ancestors.ts";
+import { Deadlines } from "./lifecycle/timeouts/deadlines.ts";
+import { splitReply } from "./lifecycle/release/reply-content.ts";
 
 const id = (number: number): RequestId => number.toString(16).padStart(8, "0").repeat(8) as RequestId;
 const digest = (letter: string): Digest => letter.repeat(64) as Digest;

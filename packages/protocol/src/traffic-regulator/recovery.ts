@@ -6,14 +6,14 @@
 import { isEndUser } from "@redoubt/shared";
 import { GENESIS_OPERATION } from "../application-port.ts";
 import type { DamagedRecord } from "../core.ts";
-import { applicationOf, noteRecovered, restoreVersions } from "./blame/index.ts";
+import { applicationOf, noteRecovered, restoreVersions } from "./attribution/index.ts";
 import { assign, findAccess, forgetAmbiguous } from "./leases/index.ts";
 import { note, type PendingRequest } from "./logs/index.ts";
-import { rememberOrder, restoreConfiguration } from "./orders.ts";
+import { rememberOrder, restoreConfiguration } from "./commands.ts";
 import { RERUN_KEY_PREFIX } from "./review-plan.ts";
 import type { Regulator } from "./state.ts";
 import type { AdmittedRecord, QuarantinedRecord, RegulatorRecord } from "./types.ts";
-import { enter, makePending } from "./way/index.ts";
+import { enter, makePending } from "./lifecycle/index.ts";
 
 /** Among so many replies there is one that was written, which every member must hold. */
 const RECENT = 64;

@@ -19,12 +19,12 @@ import {
   onShadowVerdict,
   RefusalTally,
   takeLoaded,
-} from "./blame/index.ts";
+} from "./attribution/index.ts";
 import { restoreCheckpoint, takeCheckpoint } from "./checkpoint.ts";
 import { append, sendTo } from "./context.ts";
-import { admit, lookUp } from "./door/index.ts";
+import { admit, lookUp } from "./admission/index.ts";
 import { noteHeard, onKeyAsked, sendWishes } from "./leases/index.ts";
-import { onConfiguration, onQuarantineOrder, onReadLog, restoreConfiguration } from "./orders.ts";
+import { onConfiguration, onQuarantineOrder, onReadLog, restoreConfiguration } from "./commands.ts";
 import { begin, replay } from "./recovery.ts";
 import { openRegulator, type Regulator } from "./state.ts";
 import type {
@@ -49,7 +49,7 @@ import {
   sendOutcomeQuestions,
   stir,
   takeDue,
-} from "./way/index.ts";
+} from "./lifecycle/index.ts";
 
 const ASKS_PER_MESSAGE = 512;
 

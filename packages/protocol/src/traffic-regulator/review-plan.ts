@@ -26,7 +26,7 @@ import {
   type Quarantine,
   signatureFor,
   type Unblock,
-} from "./blame/index.ts";
+} from "./attribution/index.ts";
 import { findAccess } from "./leases/index.ts";
 import type { HeldEntry, MalformedEntry } from "./logs/index.ts";
 import type { Regulator } from "./state.ts";

@@ -1,14 +1,14 @@
 /** The whole regulator: what every room works with, each room's own part, and what only this folder's own files know. */
 import { LIMITS } from "@redoubt/shared";
 import { Applications } from "../applications.ts";
-import { openBlame } from "./blame/index.ts";
+import { openBlame } from "./attribution/index.ts";
 import type { Settings } from "./context.ts";
-import { openDoor, type Regulator as WithDoor } from "./door/index.ts";
+import { openDoor, type Regulator as WithDoor } from "./admission/index.ts";
 import { openLeases } from "./leases/index.ts";
 import { RequestLogs } from "./logs/index.ts";
 import { TrafficCounters } from "./traffic.ts";
 import type { TrafficRegulatorConfiguration, TrafficRegulatorDependencies } from "./types.ts";
-import { advance, dispatchWaiting, enterWaiting, KeyQuota, openWay } from "./way/index.ts";
+import { advance, dispatchWaiting, enterWaiting, KeyQuota, openWay } from "./lifecycle/index.ts";
 
 export interface Regulator extends WithDoor {
   /** Orders of the manager carried out already, newest last. */

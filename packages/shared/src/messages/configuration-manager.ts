@@ -1,8 +1,8 @@
 /** What the configuration manager receives, control messages aside. */
-import type { Attribution } from "../attribution.ts";
+import type { Attribution } from "../events/attribution.ts";
 import type { VersionReference } from "../change.ts";
 import type { Digest, Epoch, RequestId, ServerName, Slot } from "../ids.ts";
-import type { MisbehaviourAct } from "../misbehaviour.ts";
+import type { MisbehaviourAct } from "../events/misbehaviour.ts";
 import type { ReviewEffects } from "./review.ts";
 import type { DamageEvent } from "./state-master.ts";
 import type { StreamMessage } from "./state-replica.ts";

@@ -2,7 +2,7 @@
 import type { ChangeSummary, Verdict } from "../change.ts";
 import type { ChangeName, ClusterRange } from "../decisions.ts";
 import type { Digest, Epoch, ObjectClusterNumber, RequestId, ServerName, Slot } from "../ids.ts";
-import type { PaxosMessage } from "../paxos-messages.ts";
+import type { PaxosMessage } from "./paxos.ts";
 
 /** Member or acceptance test server → masters (docs/PROTOCOL.md §3). */
 export type ReportMessage = {

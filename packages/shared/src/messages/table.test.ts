@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { isControlKind, MAY_SEND_CONTROL } from "../control.ts";
+import { isControlKind, MAY_SEND_CONTROL } from "./control.ts";
 import { hasLayout } from "../wire/messages.ts";
 import { MAY_SEND } from "./table.ts";
 

@@ -2,7 +2,7 @@
 import type { ChangeSummary, Profile, Verdict, VersionReference } from "../change.ts";
 import type { RequestOutcome } from "../decisions.ts";
 import type { Digest, Epoch, RequestId, ServerName } from "../ids.ts";
-import type { MisbehaviourAct } from "../misbehaviour.ts";
+import type { MisbehaviourAct } from "../events/misbehaviour.ts";
 import type { ReviewDecision } from "./review.ts";
 import type { StreamMessage } from "./state-replica.ts";
 

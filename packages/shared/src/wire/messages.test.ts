@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { ByteWriter } from "../bytes.ts";
+import { ByteWriter } from "../encoding/bytes.ts";
 import type { ChangeRecord, ChangeSummary, Ticket } from "../change.ts";
 import type { Digest, RequestId } from "../ids.ts";
 import { LIMITS } from "../limits.ts";

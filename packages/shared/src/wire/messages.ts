@@ -3,7 +3,7 @@
  * execution server may send has a layout here, so nothing of a general codec ever reads its bytes. Messages of trusted
  * senders without a layout travel in the general codec of the process around (tag 0).
  */
-import { ByteReader, ByteWriter } from "../bytes.ts";
+import { ByteReader, ByteWriter } from "../encoding/bytes.ts";
 import type { Verdict } from "../change.ts";
 import { LIMITS } from "../limits.ts";
 import type { DispatchMessage } from "../messages/execution-server.ts";

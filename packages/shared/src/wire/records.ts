@@ -3,7 +3,7 @@
  * checks shape and limits, so that whatever an execution server sends is either a well-formed value or a RangeError at
  * the edge. The same layout is what replicas journal.
  */
-import type { ByteReader, ByteWriter } from "../bytes.ts";
+import type { ByteReader, ByteWriter } from "../encoding/bytes.ts";
 import type {
   ChainLink,
   ChangeRecord,

@@ -7,7 +7,7 @@
 import { isDigest, OBJECT_CLUSTERS } from "../ids.ts";
 import { LIMITS } from "../limits.ts";
 import { changeEndCauses } from "../messages/configuration-manager.ts";
-import { misbehaviourActs } from "../misbehaviour.ts";
+import { misbehaviourActs } from "../events/misbehaviour.ts";
 
 type Shape = (value: unknown) => boolean;
 

@@ -22,7 +22,7 @@ import {
   objectClusterOf,
 } from "@redoubt/protocol";
 import { canonicalJson, fail, ok, type Verdict } from "@redoubt/shared";
-import type { ExecuteEffect } from "../workers.ts";
+import type { ExecuteEffect } from "../cluster/workers.ts";
 import { board, type Post } from "./contract.ts";
 
 export interface BoardInput {

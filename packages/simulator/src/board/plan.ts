@@ -1,6 +1,6 @@
 /** Turns a seed's world into one that serves the board: the same shape, faults and intruders, with other clients and more attacks. */
 import { SERVICE_ADVERSARIES, type SeededAdversaryFactory } from "@redoubt/adversary";
-import type { ClientPlan } from "../clients.ts";
+import type { ClientPlan } from "../cluster/clients.ts";
 import { type SeededRandom, seededRandom } from "../random.ts";
 import type { WorldPlan } from "../world-plan.ts";
 import type { BoardInput } from "./application.ts";

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { Accusation, Observation } from "../observation.ts";
+import type { Accusation, Observation } from "../observation/observation.ts";
 import { checkAccusations } from "./accusations.ts";
 
 const accused = (accusation: Partial<Accusation>): Observation =>

@@ -3,7 +3,7 @@
  * network or a frozen process makes of an honest one (too few members reached, a write after its time) is no lie and not
  * judged here; nor is what fewer members say, because they may be the faulty ones.
  */
-import type { Checker } from "../observation.ts";
+import type { Checker } from "../observation/observation.ts";
 
 /** Acts that need no liar. */
 const ACCIDENTS: ReadonlySet<string> = new Set(["partial-multicast", "foreign-lease", "replayed-request"]);

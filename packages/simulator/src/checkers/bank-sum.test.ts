@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { verifiedChanges } from "../observation.ts";
+import { verifiedChanges } from "../observation/observation.ts";
 import { checkBankSum } from "./bank-sum.ts";
 import { healthyHistory, invariantsOf, lastOf, recordsOf, tampered } from "./history.test-support.ts";
 

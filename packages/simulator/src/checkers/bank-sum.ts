@@ -1,6 +1,6 @@
 /** The money is all there: final balances on every correct replica = opening balances + verified deposits. */
 import { ACCOUNTS, type Account, type BankInput, isDeposit, OPENING_BALANCE } from "../bank.ts";
-import { type Checker, verifiedChanges } from "../observation.ts";
+import { type Checker, verifiedChanges } from "../observation/observation.ts";
 
 export const checkBankSum: Checker = (observation) => {
   const balances = new Map<string, number>();

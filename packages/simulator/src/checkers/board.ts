@@ -6,7 +6,7 @@
 import { canonicalJson, type ChangeRecord } from "@redoubt/shared";
 import type { BoardInput } from "../board/application.ts";
 import { FIRST_POSTS, PAGE, type Post, PRUNED_MAX } from "../board/contract.ts";
-import { type Checker, type ClientOperation, type Violation, verifiedChanges } from "../observation.ts";
+import { type Checker, type ClientOperation, type Violation, verifiedChanges } from "../observation/observation.ts";
 
 const sorted = (posts: readonly Post[], author: string | undefined): Post[] =>
   posts

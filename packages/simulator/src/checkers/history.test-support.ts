@@ -2,7 +2,7 @@
 
 import type { Decision, Digest } from "@redoubt/shared";
 import { nodeHasher } from "../hasher.test-support.ts";
-import type { ClientOperation, Observation, StoredChange } from "../observation.ts";
+import type { ClientOperation, Observation, StoredChange } from "../observation/observation.ts";
 import { planWorld } from "../scenario.ts";
 import { World } from "../world.ts";
 

@@ -3,33 +3,33 @@
  * would do so once in a thousand. The checkers are the ordinary ones. Used by tests and by `npm run mutants`.
  */
 import type { WorldPlan } from "../world-plan.ts";
-import { acquitted } from "./acquittals.ts";
-import { admissions } from "./admissions.ts";
-import { ambushed } from "./ambush.ts";
-import { BOARD_WORLDS } from "./board-attacks.ts";
-import { closings } from "./closings.ts";
-import { collidingKeys } from "./colliding-keys.ts";
-import { denied } from "./denials.ts";
-import { doubled } from "./double-effects.ts";
-import { elections } from "./elections.ts";
-import { forged } from "./forgers.ts";
-import { held } from "./held.ts";
-import { overtaken } from "./overtaking.ts";
-import { plotted } from "./plot.ts";
-import { powerCuts } from "./power-cuts.ts";
+import { acquitted } from "./attacks/acquittals.ts";
+import { admissions } from "./membership/admissions.ts";
+import { ambushed } from "./attacks/ambush.ts";
+import { BOARD_WORLDS } from "./attacks/board-attacks.ts";
+import { closings } from "./attacks/closings.ts";
+import { collidingKeys } from "./attacks/colliding-keys.ts";
+import { denied } from "./attacks/denials.ts";
+import { doubled } from "./attacks/double-effects.ts";
+import { elections } from "./outages/elections.ts";
+import { forged } from "./attacks/forgers.ts";
+import { held } from "./attacks/held.ts";
+import { overtaken } from "./outages/overtaking.ts";
+import { plotted } from "./attacks/plot.ts";
+import { powerCuts } from "./outages/power-cuts.ts";
 import { refused } from "./refusals.ts";
-import { regroupings } from "./regroupings.ts";
-import { replacements } from "./replacements.ts";
-import { replicaOutages } from "./replica-outages.ts";
-import { returns } from "./returns.ts";
-import { slowHosts } from "./slow-hosts.ts";
-import { staleReaders } from "./stale-reads.ts";
-import { starved } from "./starved.ts";
-import { takeovers } from "./takeovers.ts";
-import { usurped } from "./usurper.ts";
+import { regroupings } from "./membership/regroupings.ts";
+import { replacements } from "./membership/replacements.ts";
+import { replicaOutages } from "./outages/replica-outages.ts";
+import { returns } from "./membership/returns.ts";
+import { slowHosts } from "./outages/slow-hosts.ts";
+import { staleReaders } from "./attacks/stale-reads.ts";
+import { starved } from "./outages/starved.ts";
+import { takeovers } from "./outages/takeovers.ts";
+import { usurped } from "./outages/usurper.ts";
 import { changingVersions } from "./versions.ts";
-import { whispered } from "./whispers.ts";
-import { wipedMasters } from "./wiped-masters.ts";
+import { whispered } from "./attacks/whispers.ts";
+import { wipedMasters } from "./outages/wiped-masters.ts";
 
 export type Alter = (plan: WorldPlan) => WorldPlan;
 

@@ -1,8 +1,8 @@
 /** For scripts that strike at the right moment: who is a member, as the leading master knows it. Checkers look at no core. */
 import type { PlacementEntry, StateMaster } from "@redoubt/protocol";
 import type { ServerName } from "@redoubt/shared";
-import type { Stage } from "../faults.ts";
-import type { Host } from "../host.ts";
+import type { Stage } from "../faults/faults.ts";
+import type { Host } from "../runtime/host.ts";
 
 const POLL_MS = 2;
 /** Beyond that nothing more is to come. */

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { ACCOUNTS, accountName, OPENABLE } from "../bank.ts";
 import { nodeHasher } from "../hasher.test-support.ts";
-import { type ClientOperation, verifiedChanges } from "../observation.ts";
+import { type ClientOperation, verifiedChanges } from "../observation/observation.ts";
 import { planWorld, runSeed } from "../scenario.ts";
 import { World } from "../world.ts";
 import { rivalCreations } from "./rival-creations.ts";

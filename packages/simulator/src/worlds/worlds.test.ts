@@ -1,16 +1,16 @@
 import { expect, test } from "vitest";
 import { nodeHasher } from "../hasher.test-support.ts";
 import { runSeed } from "../scenario.ts";
-import { admissions } from "./admissions.ts";
-import { held } from "./held.ts";
-import { overtaken } from "./overtaking.ts";
-import { regroupings } from "./regroupings.ts";
-import { replacements } from "./replacements.ts";
-import { returns } from "./returns.ts";
-import { slowHosts } from "./slow-hosts.ts";
-import { starved } from "./starved.ts";
-import { takeovers } from "./takeovers.ts";
-import { wipedMasters } from "./wiped-masters.ts";
+import { admissions } from "./membership/admissions.ts";
+import { held } from "./attacks/held.ts";
+import { overtaken } from "./outages/overtaking.ts";
+import { regroupings } from "./membership/regroupings.ts";
+import { replacements } from "./membership/replacements.ts";
+import { returns } from "./membership/returns.ts";
+import { slowHosts } from "./outages/slow-hosts.ts";
+import { starved } from "./outages/starved.ts";
+import { takeovers } from "./outages/takeovers.ts";
+import { wipedMasters } from "./outages/wiped-masters.ts";
 
 const TIMEOUT_MS = 120_000;
 

@@ -19,7 +19,7 @@ import type { Instant } from "../../core.ts";
 import { AcceptorLog } from "./acceptor-log.ts";
 import { compareBallots } from "./ballot.ts";
 import { CutMarks } from "./cut-marks.ts";
-import { Hesitation } from "./hesitation.ts";
+import { Hesitation } from "./election-backoff.ts";
 import { firstMembership, isSeated, quorumOf, seatOf } from "./membership.ts";
 import type { PaxosCheckpoint, PaxosConfiguration, PaxosEffect, PaxosRecord } from "./paxos-types.ts";
 import type { Candidacy, Proposer } from "./proposer.ts";

@@ -6,7 +6,7 @@
  */
 import type { RequestId } from "@redoubt/shared";
 import type { Assignment, PendingRequest } from "../logs/index.ts";
-import type { Regulator } from "./room.ts";
+import type { Regulator } from "./state.ts";
 
 /** A record of the journal says that this attempt was made, now. */
 export function assign({ leases: { placement, servers } }: Regulator, request: PendingRequest, attempt: number): void {

@@ -1,7 +1,7 @@
 /** Is the rest of the cluster well enough that a silence can be held against an execution server? */
 import type { ServerName } from "@redoubt/shared";
 import type { Attempt } from "../logs/index.ts";
-import { askMember, type Regulator } from "./room.ts";
+import { askMember, type Regulator } from "./state.ts";
 
 export const HEARD_WITHIN_MS = 1_500;
 const PING_AFTER_MS = 500;

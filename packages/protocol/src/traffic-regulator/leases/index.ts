@@ -9,7 +9,7 @@
  */
 export { type Access, findAccess, isSameWay } from "./access.ts";
 export { assign, exportAssignments, forgetAmbiguous, restoreAssignments } from "./assignments.ts";
-export { reviewPlacement, sendWishes, wishEpoch } from "./epoch-wishes.ts";
+export { reviewPlacement, sendWishes, wishEpoch } from "./epoch-changes.ts";
 export {
   HEARD_WITHIN_MS,
   isHeard,
@@ -22,7 +22,7 @@ export {
 } from "./health.ts";
 export { moveLeases } from "./lease-moves.ts";
 export type { Domain } from "./placement.ts";
-export { type Ask, askMember, domainOf, isUsable, openLeases, type Regulator, sendToMasters } from "./room.ts";
+export { type Ask, askMember, domainOf, isUsable, openLeases, type Regulator, sendToMasters } from "./state.ts";
 export { type ExecutionServer, growRoom, ROOM_MAX } from "./servers.ts";
 export { onKeyAsked, sendTicketKey, sendTicketKeys } from "./ticket-keys.ts";
 export { chooseTesters, makeTicket, nextAttempt, rotationOf, type TesterQuestion, verdictsNeeded } from "./tickets.ts";

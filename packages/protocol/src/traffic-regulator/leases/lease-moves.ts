@@ -14,9 +14,9 @@ import type { ClusterRange, Epoch, ObjectClusterNumber, ServerName } from "@redo
 import { toRanges } from "../../ranges.ts";
 import { isPrimary } from "../context.ts";
 import type { OverloadRules } from "../types.ts";
-import { wishEpoch } from "./epoch-wishes.ts";
+import { wishEpoch } from "./epoch-changes.ts";
 import type { Domain, PlacementTable } from "./placement.ts";
-import { type Regulator, sendToMasters } from "./room.ts";
+import { type Regulator, sendToMasters } from "./state.ts";
 import { planSplit, RecentTouches } from "./split-plan.ts";
 
 export const OVERLOAD: OverloadRules = { running: 128, sustainedMs: 3_000, requestsMin: 1_024 };

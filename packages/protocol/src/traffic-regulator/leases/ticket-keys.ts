@@ -1,7 +1,7 @@
 /** Making known to the members the keys with which they check this regulator's tickets (docs/PROTOCOL.md §3). */
 import type { AskTicketKeyMessage, ServerName } from "@redoubt/shared";
 import { isPrimary, sendTo } from "../context.ts";
-import type { Regulator } from "./room.ts";
+import type { Regulator } from "./state.ts";
 
 /** A member that asks more often than it needs to is not answered more often. */
 const KEY_SPACING_MS = 50;

@@ -10,7 +10,7 @@ import { append } from "../context.ts";
 import type { PendingRequest } from "../logs/index.ts";
 import type { AdmittedRecord } from "../types.ts";
 import type { Domain } from "./placement.ts";
-import type { Regulator } from "./room.ts";
+import type { Regulator } from "./state.ts";
 
 export class TicketKeys {
   readonly #makeKey: () => string;

@@ -6,7 +6,7 @@
 import { assert, type ByteReader, type ByteWriter, isEndUser, type RequestId } from "@redoubt/shared";
 import type { Hasher } from "../../core.ts";
 import type { Hold, LogName, QuarantinedRecord, UnqualifiedRecord, VerifiedRecord } from "../types.ts";
-import { FactLedger } from "./facts.ts";
+import { FactLedger } from "./event-outbox.ts";
 import type { PendingRequest } from "./request.ts";
 import { SeenFilter } from "./seen-filter.ts";
 import { Traces } from "./traces.ts";

@@ -1,0 +1,116 @@
+import type { ChangeRecord } from "@redoubt/shared";
+import { expect, it } from "vitest";
+import {
+  digestOf,
+  EXECUTION_SERVER,
+  genesisOrder,
+  MASTERS,
+  MEMBERS,
+  order,
+  slot,
+  ToyHolder,
+  verified,
+} from "../../testing/toy.test-support.ts";
+import { readyMember } from "../member.test-support.ts";
+
+const deposit = order({ to: 1, amount: 1 }, { operation: "deposit", key: "a" });
+const genesis = (holder: ToyHolder): ChangeRecord => holder.change(genesisOrder(["account/1"]), { "account/1": 100 });
+
+it("a change without a decision is reported again after 500 ms, to all masters, and no more once verified", () => {
+  const member = readyMember();
+  const record = genesis(new ToyHolder());
+  member.change(record, EXECUTION_SERVER);
+  member.wait(81);
+  expect(member.sent("state-master", "report")).toHaveLength(1);
+  member.wait(500);
+  expect(member.sent("state-master", "report")).toHaveLength(4);
+  member.decide(slot(4, verified(record)));
+  member.clear();
+  member.wait(2_000);
+  expect(member.sent("state-master", "report")).toEqual([]);
+});
+
+it("changes are reported when the time of day is a multiple of 80 ms, or after 2 ms while the regulator says that a client waits for the masters", () => {
+  const member = readyMember();
+  const holder = new ToyHolder();
+  const reported = () => member.sent("state-master", "report").flatMap(({ changes }) => changes).length;
+  const first = genesis(holder);
+  member.wait(80 - (member.now % 80) + 60);
+  member.change(first, EXECUTION_SERVER);
+  member.wait(19);
+  expect(reported()).toBe(0);
+  member.wait(1);
+  expect(reported()).toBe(1);
+  const asked = { requestId: first.ticket.body.requestId, attempt: 1, test: false, reply: false, escalate: true };
+  member.receive("traffic-regulator-1", { kind: "answerAgain", requests: [asked] });
+  member.clear();
+  member.change(holder.change(genesisOrder(["account/2"]), { "account/2": 1 }), EXECUTION_SERVER);
+  member.wait(2);
+  expect(reported()).toBe(1);
+  member.wait(1_000);
+  member.clear();
+  member.change(holder.change(genesisOrder(["account/3"]), { "account/3": 1 }), EXECUTION_SERVER);
+  member.wait(2);
+  expect(reported()).toBe(0);
+});
+
+it("a primary that has a report hears it again ever more seldom, one that has said nothing every 500 ms", () => {
+  const reportsAgain = (heardFrom: string | undefined): number => {
+    const member = readyMember();
+    const record = genesis(new ToyHolder());
+    member.change(record, EXECUTION_SERVER);
+    member.decide(slot(4));
+    if (heardFrom) member.receive(heardFrom, { kind: "reported", digests: [digestOf(record)] });
+    member.wait(81);
+    member.clear();
+    member.wait(4_000);
+    // Repetitions go to all masters; one report more, to the primary, brings the verdict.
+    return Math.floor(member.sent("state-master", "report").length / MASTERS.length);
+  };
+  const [primary, backup] = MASTERS;
+  expect([reportsAgain(primary), reportsAgain(backup), reportsAgain(undefined)]).toEqual([4, 8, 8]);
+});
+
+it("much is reported again in parts, each when the masters have answered the one before", () => {
+  const member = readyMember();
+  const holder = new ToyHolder();
+  const records = Array.from({ length: 3 }, (_, part) => {
+    const accounts = Array.from({ length: 300 }, (_, index) => `account/${part * 300 + index}`);
+    return holder.change(genesisOrder(accounts), Object.fromEntries(accounts.map((name) => [name, 1])));
+  });
+  for (const record of records) member.change(record, EXECUTION_SERVER);
+  member.wait(81);
+  const repeated = (): (string | undefined)[] => [
+    ...new Set(member.sent("state-master", "report").flatMap(({ changes }) => changes.map(({ digest }) => digest))),
+  ];
+  member.clear();
+  member.wait(500);
+  const [first, second, third] = records.map(digestOf);
+  expect(repeated()).toEqual([first, second]);
+  member.clear();
+  member.receive(MASTERS[0] ?? "", { kind: "reported", digests: [first ?? "", second ?? ""] as never });
+  member.wait(1);
+  expect(repeated()).toEqual([third]);
+});
+
+it("a verdict lost with a tester's process is brought again by a new test, by the other home members if need be", () => {
+  const record = (() => {
+    const holder = new ToyHolder();
+    genesis(holder);
+    return [genesis(new ToyHolder()), holder.change(deposit, { "account/1": 101 })] as const;
+  })();
+  for (const [name, milliseconds] of [
+    [MEMBERS[0], 502],
+    [MEMBERS[2], 1_002],
+  ] as const) {
+    const member = readyMember(name);
+    for (const change of record) member.change(change);
+    member.restart();
+    member.wait(milliseconds);
+    expect(member.tests()).toMatchObject([{ test: digestOf(record[1]) }]);
+    member.tested(digestOf(record[1]));
+    member.wait(81);
+    const reports = member.sent("state-master", "report").flatMap((message) => message.changes);
+    expect(reports.at(-1)).toMatchObject({ digest: digestOf(record[1]), verdict: { kind: "pass" } });
+  }
+});

@@ -1,0 +1,226 @@
+/**
+ * What leaves in batches: reports to the masters and acknowledgements to execution servers, at most 80 ms after the first
+ * item, or 2 ms while clients wait for the masters' word. A journalled change is acknowledged when the
+ * masters have answered its report, a read-only one at once; while all members are there, no reply to a client waits for either.
+ *
+ * A journalled change without the masters' decision is reported again every 500 ms, to all masters, since the primary may have
+ * changed; ever more seldom once the primary has said that it has the report. Much goes in parts, each when the one before is
+ * answered or had time for it: with large changes the repetitions alone could keep masters from ever answering.
+ */
+import { type Digest, LIMITS, type ReportMessage, type ServerName, trimOldest } from "@redoubt/shared";
+import { put, send } from "../../core.ts";
+import { Queue } from "../../queue.ts";
+import { isHomeMember, startTest } from "./acceptance-tests.ts";
+import { sendMemberAnswers } from "./answers.ts";
+import type { ChangeEntry } from "../storage/change-entry.ts";
+import type { Replica, Turn } from "../context.ts";
+
+/**
+ * Every batch wakes all masters and all members: with few requests at a time that costs more than the requests. Batches end when the
+ * time of day is a multiple of this, so that the reports of all members make one slot. An acknowledgement takes two batches, and
+ * has to come before its execution server repeats the change.
+ */
+const BATCH_MS = 80;
+const HURRIED_BATCH_MS = 2;
+/** So long after the regulator's last word of it, or a settlement with survivors. */
+const HURRY_MS = 1_000;
+const CHANGES_PER_REPORT_MAX = 256;
+const ITEMS_PER_REPORT_MAX = 4_096;
+/**
+ * A primary that has the report and is late is busy: the same said again at once would not help it. It hears it again the first two times,
+ * then every fourth.
+ */
+const isWorthSaying = (times: number): boolean => times < 2 || (times + 1) % 4 === 0;
+/** Reads and writes that are reported again at a time; the next go when the masters have answered these, or had time for it. */
+const REPEATED_ITEMS_MAX = 1_024;
+const OWED_MAX = 2 * LIMITS.unlabelledChangesMax;
+
+type Item = ReportMessage["changes"][number];
+
+const weightOf = (summary: { readonly reads: readonly unknown[]; readonly writes: readonly unknown[] }): number =>
+  4 + summary.reads.length + summary.writes.length;
+
+/** Splits so that each message stays well within a frame. */
+function inMessages(items: readonly Item[]): Item[][] {
+  const messages: Item[][] = [];
+  let weight = Number.POSITIVE_INFINITY;
+  for (const item of items) {
+    const current = messages.at(-1);
+    if (current && current.length < CHANGES_PER_REPORT_MAX && weight + weightOf(item.summary) <= ITEMS_PER_REPORT_MAX) {
+      current.push(item);
+      weight += weightOf(item.summary);
+    } else {
+      messages.push([item]);
+      weight = weightOf(item.summary);
+    }
+  }
+  return messages;
+}
+
+export class Reports {
+  #fresh = new Set<ChangeEntry>();
+  #acknowledged = new Map<ServerName, Digest[]>();
+  /** Changes whose senders wait for an acknowledgement until the masters have answered the report. */
+  readonly #owed = new Map<Digest, ServerName>();
+  /** What the masters know of, and which of them said so last. */
+  readonly #known = new Map<Digest, ServerName>();
+  #flushAt: number | undefined;
+  /** The time of day less the monotonic one, as of the last step. */
+  #wallAhead = 0;
+  #hurriedUntil = Number.NEGATIVE_INFINITY;
+  /** Undecided changes by the time they are looked at again. */
+  readonly #again = new Queue<{ readonly digest: Digest; readonly at: number; readonly times: number }>();
+  /** What was reported again last and is not answered yet. */
+  readonly #repeated = new Set<Digest>();
+  #repeatedAt = Number.NEGATIVE_INFINITY;
+
+  report(entry: ChangeEntry, now: number): void {
+    this.#fresh.add(entry);
+    this.#flushWithin(now);
+  }
+
+  /** Somebody waits for what the masters decide. */
+  hurry(now: number): void {
+    this.#hurriedUntil = now + HURRY_MS;
+    if (this.#flushAt !== undefined) this.#flushAt = Math.min(this.#flushAt, now + HURRIED_BATCH_MS);
+  }
+
+  #flushWithin(now: number): void {
+    if (now < this.#hurriedUntil) this.#flushAt ??= now + HURRIED_BATCH_MS;
+    else this.#flushAt ??= now + BATCH_MS - (Math.abs(now + this.#wallAhead) % BATCH_MS);
+  }
+
+  /** The execution server is told as soon as the masters know of the change. */
+  owe(server: ServerName, digest: Digest, now: number): void {
+    if (this.#known.has(digest)) {
+      this.acknowledge(server, digest, now);
+      return;
+    }
+    this.#owed.set(digest, server);
+    trimOldest(this.#owed, OWED_MAX);
+  }
+
+  /** A master has answered a report: these are in its hands, or decided. */
+  known(digests: readonly Digest[], now: number, master: ServerName): void {
+    for (const digest of digests) {
+      this.#known.set(digest, master);
+      this.#answered(digest, now);
+    }
+    trimOldest(this.#known, OWED_MAX);
+  }
+
+  #answered(digest: Digest, now: number): void {
+    this.#repeated.delete(digest);
+    const server = this.#owed.get(digest);
+    if (server === undefined) return;
+    this.#owed.delete(digest);
+    this.acknowledge(server, digest, now);
+  }
+
+  /** What the masters decided they know. Leaves with the next batch, at the latest with this step. */
+  decided(digest: Digest): void {
+    this.#known.delete(digest);
+    this.#answered(digest, -BATCH_MS);
+  }
+
+  acknowledge(server: ServerName, digest: Digest, now: number): void {
+    const digests = this.#acknowledged.get(server);
+    if (digests) digests.push(digest);
+    else this.#acknowledged.set(server, [digest]);
+    this.#flushWithin(now);
+  }
+
+  /** Reports the change until the masters decide it or it is dropped. */
+  watch(entry: ChangeEntry, now: number, times = 0): void {
+    this.#again.push({ digest: entry.digest, at: now + LIMITS.unlabelledMs, times });
+  }
+
+  flush(replica: Replica, turn: Turn): void {
+    this.#wallAhead = turn.wall - turn.now;
+    if (this.#flushAt !== undefined && turn.now >= this.#flushAt) {
+      this.#flushAt = undefined;
+      const { masters } = replica;
+      const { primary } = replica.stream;
+      sendReports(replica, turn, this.#fresh, masters.includes(primary) ? [primary] : masters);
+      this.#fresh = new Set();
+      for (const [server, digests] of this.#acknowledged)
+        put(turn, send("execution-server", server, { kind: "acknowledged", digests }));
+      this.#acknowledged = new Map();
+    }
+    this.#reportAgain(replica, turn);
+  }
+
+  #reportAgain(replica: Replica, turn: Turn): void {
+    // Nobody is to be woken for what has been decided meanwhile.
+    for (let next = this.#again.peek(); next && !replica.store.undecidedOf(next.digest); next = this.#again.peek())
+      this.#again.shift();
+    if (turn.now < this.#nextRoundAt) return;
+    const due: ChangeEntry[] = [];
+    let weight = 0;
+    for (let next = this.#again.peek(); next && weight < REPEATED_ITEMS_MAX; next = this.#again.peek()) {
+      if (turn.now < next.at) break;
+      this.#again.shift();
+      const entry = replica.store.undecidedOf(next.digest);
+      if (!entry) continue;
+      this.watch(entry, turn.now, next.times + 1);
+      const isInHand = this.#known.get(next.digest) === replica.stream.primary;
+      if (isInHand && !isWorthSaying(next.times)) continue;
+      due.push(entry);
+      weight += weightOf(entry.record);
+      sendMemberAnswers(replica, turn, entry);
+      testAgain(replica, turn, entry, next.times);
+    }
+    if (due.length === 0) return;
+    sendReports(replica, turn, due, replica.masters);
+    this.#repeatedAt = turn.now;
+    this.#repeated.clear();
+    for (const { digest } of due) this.#repeated.add(digest);
+  }
+
+  get #nextRoundAt(): number {
+    return this.#repeated.size === 0 ? Number.NEGATIVE_INFINITY : this.#repeatedAt + LIMITS.unlabelledMs;
+  }
+
+  get wakeAt(): number | undefined {
+    const next = this.#again.peek();
+    const again = next && Math.max(next.at, this.#nextRoundAt);
+    if (this.#flushAt === undefined) return again;
+    return again === undefined ? this.#flushAt : Math.min(again, this.#flushAt);
+  }
+}
+
+/**
+ * A verdict may be lost with the process that gave it, even after the reply has left: then nobody but the members can
+ * bring it. The testers test again at once, the other home members when that did not help; in the basic profile the
+ * regulator names another acceptance test server then.
+ */
+function testAgain(replica: Replica, turn: Turn, entry: ChangeEntry, times: number): void {
+  const { body } = entry.record.ticket;
+  if (body.profile === "basic" && times > 0) {
+    const { requestId, attempt } = body;
+    put(turn, send("traffic-regulator", replica.regulator.server, { kind: "askTester", requestId, attempt }));
+  }
+  const isTester = body.testers.includes(replica.configuration.self);
+  if (body.profile === "optimized" && (isTester || (times > 0 && isHomeMember(replica, entry))))
+    startTest(replica, turn, entry);
+}
+
+export function sendReports(
+  replica: Replica,
+  turn: Turn,
+  entries: Iterable<ChangeEntry>,
+  masters: readonly ServerName[],
+): void {
+  const items: Item[] = [];
+  for (const entry of entries) {
+    // Dropped in the meantime: it must not be reported as held.
+    if (entry.status !== "undecided") continue;
+    const { digest, verdict } = entry;
+    const durable = !entry.record.ticket.body.readOnly;
+    const summary = replica.store.summaryOf(entry);
+    items.push(verdict ? { digest, summary, durable, verdict } : { digest, summary, durable });
+  }
+  for (const changes of inMessages(items)) {
+    for (const master of masters) put(turn, send("state-master", master, { kind: "report", changes }));
+  }
+}

@@ -1,0 +1,173 @@
+/** What this member stores, for others: object histories for the state explorer, records for acceptance test servers. */
+import {
+  type DescribeObjectMessage,
+  type Digest,
+  type FetchRecordMessage,
+  hasSecretValue,
+  LIMITS,
+  type RequestId,
+  type ServerName,
+  type StoredVersion,
+  type ToConfigurationManager,
+  ZERO_DIGEST,
+} from "@redoubt/shared";
+import { type Hasher, put, type RecordNumber, send } from "../../core.ts";
+import { computeC1 } from "../../digests.ts";
+import type { Replica, Turn } from "../context.ts";
+import type { EndedChange } from "../storage/aborted-changes.ts";
+import type { ObjectVersion } from "../storage/object-store.ts";
+import { withRecords } from "../storage/record-reads.ts";
+import { findVersion } from "../storage/versions.ts";
+
+const VERSIONS_MAX = 1_000;
+/** Records read for one description; what lies further back is not described. */
+const WALK_MAX = 20_000;
+/** Versions of ended changes read for one description, the newest. */
+const ENDED_MAX = 64;
+/** Descriptions in hand; asked for more, this member does not answer. */
+const DESCRIPTIONS_MAX = 32;
+
+type Description = Extract<ToConfigurationManager, { kind: "objectDescription" }>["versions"][number];
+
+const describe = (
+  hasher: Hasher,
+  { stored, status, executionServer }: ObjectVersion,
+  bytesOf?: Digest,
+): Description => {
+  const { number, epoch, requestId, bytes } = stored;
+  const c1 = computeC1(hasher, stored, requestId);
+  return { number, epoch, c1, status, requestId, executionServer, ...(c1 === bytesOf ? { bytes } : {}) };
+};
+
+/**
+ * C1 is computed again from the bytes on the disk: the point is to show what is really there. The chain is read from its
+ * newest version back; it ends early where a record is damaged.
+ */
+export function describeObject(replica: Replica, turn: Turn, to: ServerName, message: DescribeObjectMessage): void {
+  const { query, object, numbers } = message;
+  const bytesOf = hasSecretValue(object) ? undefined : message.bytesOf;
+  const isAsked = ({ number }: { readonly number: number }): boolean =>
+    numbers === undefined || (number >= numbers.from && number <= numbers.to);
+  if (replica.descriptions.open >= DESCRIPTIONS_MAX) return;
+  replica.descriptions.open++;
+  const verified: Description[] = [];
+  const undecided = replica.store.objects.undecidedOf(object).filter(({ stored }) => isAsked(stored));
+  const ended = replica.store.ended
+    .of(object)
+    .filter(({ writes }) => writes.some((write) => write.object === object && isAsked(write)));
+  walkChain(
+    replica,
+    turn,
+    { object, bytesOf },
+    {
+      visit(version) {
+        if (isAsked(version)) verified.push(version);
+        return verified.length < VERSIONS_MAX && version.number > (numbers?.from ?? 1);
+      },
+      ended(now) {
+        readEnded(replica, now, { object, bytesOf }, ended.slice(-ENDED_MAX), (later, invalid) => {
+          replica.descriptions.open--;
+          const above = undecided.map((version) => describe(replica.hasher, version, bytesOf));
+          const versions = [...verified.reverse(), ...above, ...invalid].slice(-VERSIONS_MAX);
+          put(later, send("configuration-manager", to, { kind: "objectDescription", query, object, versions }));
+        });
+      },
+    },
+  );
+}
+
+interface Wanted {
+  readonly object: string;
+  readonly bytesOf: Digest | undefined;
+}
+
+/** One record after the other; one that cannot be read is left out. */
+function readEnded(
+  replica: Replica,
+  turn: Turn,
+  wanted: Wanted,
+  [change, ...others]: readonly EndedChange[],
+  ended: (turn: Turn, versions: readonly Description[]) => void,
+  found: readonly Description[] = [],
+): void {
+  if (!change) {
+    ended(turn, found);
+    return;
+  }
+  replica.reads.readFresh(turn, change.record, (later, durable) => {
+    const record = durable && "parents" in durable ? durable.record : undefined;
+    const written = record?.writes.find((write) => write.object === wanted.object);
+    const { requestId, executionServer, end } = change;
+    const version = written && {
+      ...describe(
+        replica.hasher,
+        {
+          stored: { ...written, requestId, c1: ZERO_DIGEST },
+          change: change.digest,
+          executionServer,
+          status: "invalid",
+        },
+        wanted.bytesOf,
+      ),
+      end,
+    };
+    readEnded(replica, later, wanted, others, ended, version ? [...found, version] : found);
+  });
+}
+
+interface ChainVisitor {
+  /** Newest first. False: enough. */
+  readonly visit: (version: Description) => boolean;
+  readonly ended: (turn: Turn) => void;
+}
+
+/** Reads one record of the chain after the other, each from the disk; nothing but the visitor's notes stays in memory. */
+function walkChain(replica: Replica, turn: Turn, { object, bytesOf }: Wanted, { visit, ended }: ChainVisitor): void {
+  let read = 0;
+  /** `candidates`: records one of which wrote the version sought, in the request `sought` where that is known. */
+  const step = (now: Turn, candidates: readonly RecordNumber[], sought: RequestId | undefined): void => {
+    const [number, ...others] = candidates;
+    if (number === undefined || ++read > WALK_MAX) {
+      ended(now);
+      return;
+    }
+    replica.reads.readFresh(now, number, (later, durable) => {
+      const change = durable && "parents" in durable ? durable : undefined;
+      const body = change?.record.ticket.body;
+      const index = change?.record.writes.findIndex((write) => write.object === object) ?? -1;
+      const write = change?.record.writes[index];
+      if (!body || !write || (sought !== undefined && body.requestId !== sought)) {
+        step(later, others, sought);
+        return;
+      }
+      const { requestId, executionServer } = body;
+      const stored = { ...write, requestId, c1: ZERO_DIGEST };
+      const version: ObjectVersion = { stored, change: ZERO_DIGEST, executionServer, status: "verified" };
+      const parent = change?.parents[index];
+      if (visit({ ...describe(replica.hasher, version, bytesOf), record: number }) && parent)
+        step(later, replica.store.recordsOf(parent), parent);
+      else ended(later);
+    });
+  };
+  const newest = replica.store.objects.verifiedC2(object);
+  step(turn, newest ? [newest.record] : [], undefined);
+}
+
+/** Basic profile: the record of a change and the versions it starts from. */
+export function sendRecord(replica: Replica, turn: Turn, to: ServerName, message: FetchRecordMessage): void {
+  const { digest, versions } = message;
+  const { store, confirmations } = replica;
+  withRecords(replica, turn, (later, needs) => {
+    const record = (store.get(digest) ?? confirmations.get(digest))?.record ?? null;
+    const wanted = record
+      ? [...record.reads, ...record.writes.map(({ object, parent }) => ({ object, ...parent }))]
+      : (versions ?? []).slice(0, LIMITS.versionsPerChangeMax);
+    const before = new Map<string, StoredVersion>();
+    for (const reference of wanted) {
+      const stored = findVersion(store, reference, needs)?.version;
+      if (stored) before.set(stored.object, stored);
+    }
+    if (needs.size > 0) return;
+    put(later, send("acceptance-test-server", to, { kind: "record", digest, record, before: [...before.values()] }));
+  });
+}

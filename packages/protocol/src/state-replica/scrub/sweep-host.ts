@@ -1,0 +1,44 @@
+/**
+ * Serves the orders of one core's scrub from records that are at hand: in the simulator and in tests. A server has a thread
+ * for it, around the same reader.
+ */
+import type { Hasher, RecordNumber } from "../../core.ts";
+import { type Stretch, type SweepNews, SweepReader, type SweepStep } from "./sweep-reader.ts";
+import type { StateReplicaDurable, SweepEffect } from "../types.ts";
+
+/** Short, so that a journal of a few hundred records has many. */
+const STRETCH_RECORDS = 32;
+
+export class SweepHost {
+  readonly #hasher: Hasher;
+  /** Undefined: damaged. */
+  readonly #read: (number: RecordNumber) => StateReplicaDurable | undefined;
+  #reader: SweepReader | undefined;
+  #sweep = 0;
+
+  constructor(hasher: Hasher, read: (number: RecordNumber) => StateReplicaDurable | undefined) {
+    this.#hasher = hasher;
+    this.#read = read;
+  }
+
+  /** Undefined where there is nothing to say. */
+  order({ sweep, order }: SweepEffect): SweepNews | undefined {
+    if (order.kind === "begin") {
+      this.#sweep = sweep;
+      this.#reader = new SweepReader(this.#hasher, order.plan);
+    }
+    if (this.#sweep !== sweep) return undefined;
+    if (order.kind === "end") this.#reader = undefined;
+    if (!this.#reader || order.kind === "end") return undefined;
+    let step: SweepStep = this.#reader.order(order);
+    while (step.kind === "wants") step = this.#reader.take(this.#stretch(step.from, step.through));
+    return step.news;
+  }
+
+  #stretch(first: RecordNumber, through: RecordNumber): Stretch {
+    const next = Math.min(through, first + STRETCH_RECORDS);
+    const records = Array.from({ length: next - first }, (_, index) => this.#read(first + index));
+    const damaged = records.flatMap((record, index) => (record ? [] : [first + index]));
+    return { first, next, bytes: 0, damaged, recordAt: (number) => records[number - first] };
+  }
+}

@@ -1,0 +1,194 @@
+/**
+ * The far end of a scrub (docs/PROTOCOL.md §10): reads the journal in long stretches, away from the core, and tells the core
+ * one thing for thousands of records. Whoever hosts a core gives it the orders of `scrub.ts`, the stretches that it
+ * wants, and the core its news; in a server that is a thread of its own, in the simulator a function call.
+ *
+ * Orders and news alternate: after each piece of news it does nothing until the next order. It has no I/O, and repairs nothing.
+ */
+import type { ChangeName, ChangeRecord, Digest, ObjectClusterNumber, RequestId } from "@redoubt/shared";
+import type { Hasher, RecordNumber } from "../../core.ts";
+import { type ObjectChain, Sweep } from "./sweep.ts";
+import type { AbandonedRecords, StateReplicaDurable } from "../types.ts";
+
+const OBJECTS_PER_SWEEP = 250_000;
+const OBJECTS_PER_REPORT = 256;
+
+/** What a sweep is to read, and how fast. */
+export interface SweepPlan {
+  /** Records below this number. */
+  readonly through: RecordNumber;
+  /** Objects are dealt out among so many sweeps; this one recomputes C2 of those of one share. */
+  readonly share: number;
+  readonly shares: number;
+  /** Object clusters whose changes have to be there; all where absent. */
+  readonly keeps?: readonly ObjectClusterNumber[];
+  /** Not read: nothing rests on them. */
+  readonly abandoned: readonly AbandonedRecords[];
+  /** There is so much time, and the machine has other things to do; absent: somebody waits for the end. */
+  readonly withinMs?: number;
+  readonly bytesPerSecondMax: number;
+}
+
+export type SweepOrder =
+  | { readonly kind: "begin"; readonly plan: SweepPlan }
+  /** Take the records of the stretch; `again`: some were written anew since they were read. */
+  | { readonly kind: "take"; readonly again: boolean }
+  /** The change that was lacking, as another member has it. */
+  | { readonly kind: "supply"; readonly record: ChangeRecord }
+  /** The journal has grown. */
+  | { readonly kind: "read"; readonly through: RecordNumber }
+  /** Tell C2 of some more objects. */
+  | { readonly kind: "report" }
+  | { readonly kind: "end" };
+
+export interface ObjectChecksum {
+  readonly object: string;
+  readonly number: number;
+  readonly c2: Digest;
+}
+
+export type SweepNews =
+  /** Read and checked; none of its records was taken yet. */
+  | {
+      readonly kind: "stretch";
+      readonly first: RecordNumber;
+      readonly next: RecordNumber;
+      readonly bytes: number;
+      readonly damaged: readonly RecordNumber[];
+    }
+  /** A decision names a change that was not read. */
+  | { readonly kind: "lacks"; readonly change: ChangeName }
+  /** By which requests the versions were written that the supplied change continues: as journalled with it. */
+  | { readonly kind: "supplied"; readonly parents: readonly (RequestId | null)[] }
+  | { readonly kind: "reached"; readonly next: RecordNumber }
+  | {
+      readonly kind: "objects";
+      readonly entries: readonly ObjectChecksum[];
+      readonly isLast: boolean;
+      /** See {@link Sweep.isBroken}. */
+      readonly isBroken: boolean;
+    }
+  /** There is no memory for so many objects. */
+  | { readonly kind: "overfull" }
+  /** It is still there, and leaves the machine to others. */
+  | { readonly kind: "resting" }
+  /** The journal cannot be read, or its reader has ended. */
+  | { readonly kind: "failed"; readonly reason: string };
+
+/** Records that lie one behind the other, read and checked together. */
+export interface Stretch {
+  readonly first: RecordNumber;
+  /** The number behind its last record. */
+  readonly next: RecordNumber;
+  readonly bytes: number;
+  readonly damaged: readonly RecordNumber[];
+  /** Undefined for a damaged one. */
+  readonly recordAt: (number: RecordNumber) => StateReplicaDurable | undefined;
+}
+
+export type SweepStep =
+  | { readonly kind: "told"; readonly news: SweepNews }
+  /** Wants the stretch that begins with this record and ends below `through`. */
+  | { readonly kind: "wants"; readonly from: RecordNumber; readonly through: RecordNumber };
+
+const told = (news: SweepNews): SweepStep => ({ kind: "told", news });
+
+export class SweepReader {
+  readonly #sweep: Sweep;
+  readonly #plan: SweepPlan;
+  #through: RecordNumber;
+  #next: RecordNumber = 0;
+  #stretch: Stretch | undefined;
+  #objects: Iterator<[string, ObjectChain]> | undefined;
+  #supplied: ChangeRecord | undefined;
+
+  constructor(hasher: Hasher, plan: SweepPlan) {
+    const { share, shares, keeps } = plan;
+    const kept = keeps && new Set(keeps);
+    this.#plan = plan;
+    this.#through = plan.through;
+    this.#sweep = new Sweep({
+      hasher,
+      isInShare: (object) => shares === 1 || shareOf(object, shares) === share,
+      mustHold: (clusters) => kept === undefined || clusters.some((cluster) => kept.has(cluster)),
+    });
+  }
+
+  order(order: Exclude<SweepOrder, { kind: "end" }>): SweepStep {
+    switch (order.kind) {
+      case "begin":
+        return this.#goOn();
+      case "read":
+        this.#through = order.through;
+        return this.#goOn();
+      case "take":
+        if (order.again) return this.#want(this.#stretch?.first ?? this.#next);
+        return this.#take();
+      case "supply": {
+        const parents = this.#sweep.parentsOf(order.record);
+        this.#supplied = order.record;
+        return told({ kind: "supplied", parents });
+      }
+      case "report":
+        return this.#report();
+    }
+  }
+
+  /** What it wanted. */
+  take(stretch: Stretch): SweepStep {
+    this.#stretch = stretch;
+    const { first, next, bytes } = stretch;
+    const damaged = stretch.damaged.filter((number) => this.#pastAbandoned(number) === number);
+    return told({ kind: "stretch", first, next, bytes, damaged });
+  }
+
+  #want(from: RecordNumber): SweepStep {
+    return { kind: "wants", from, through: this.#through };
+  }
+
+  #goOn(): SweepStep {
+    this.#next = this.#pastAbandoned(this.#next);
+    return this.#next >= this.#through ? told({ kind: "reached", next: this.#next }) : this.#want(this.#next);
+  }
+
+  #take(): SweepStep {
+    const stretch = this.#stretch;
+    if (this.#supplied) this.#sweep.supply(this.#supplied);
+    this.#supplied = undefined;
+    while (stretch && this.#next < stretch.next) {
+      const record = stretch.recordAt(this.#next);
+      const step = record && this.#sweep.take(record);
+      if (step?.kind === "lacks") return told({ kind: "lacks", change: step.change });
+      this.#next = this.#pastAbandoned(this.#next + 1);
+      if (this.#sweep.chains.size > OBJECTS_PER_SWEEP) return told({ kind: "overfull" });
+    }
+    this.#stretch = undefined;
+    return this.#goOn();
+  }
+
+  #report(): SweepStep {
+    this.#objects ??= this.#sweep.chains.entries();
+    const entries: ObjectChecksum[] = [];
+    let isLast = false;
+    while (entries.length < OBJECTS_PER_REPORT && !isLast) {
+      const next = this.#objects.next();
+      if (next.done) isLast = true;
+      else {
+        const [object, { number, c2 }] = next.value;
+        entries.push({ object, number, c2 });
+      }
+    }
+    return told({ kind: "objects", entries, isLast, isBroken: this.#sweep.isBroken });
+  }
+
+  #pastAbandoned(number: RecordNumber): RecordNumber {
+    return this.#plan.abandoned.find(({ from, through }) => number >= from && number < through)?.through ?? number;
+  }
+}
+
+/** The same object is always in the same share (FNV-1a over its name). */
+function shareOf(object: string, shares: number): number {
+  let hash = 0x811c9dc5;
+  for (let at = 0; at < object.length; at++) hash = Math.imul(hash ^ object.charCodeAt(at), 0x01000193);
+  return (hash >>> 0) % shares;
+}

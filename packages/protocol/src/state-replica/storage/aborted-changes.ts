@@ -1,0 +1,179 @@
+/**
+ * Changes that were stored here and will never be verified, kept for people: after an attack the write that matters is one
+ * of these. Their bytes stay in the journal; here is who made them, what they touched, and which decision ended them. They
+ * are part of the checkpoint, so that a restart forgets none. Changes that acceptance tests found wrong have a list of
+ * their own: one such change can end hundreds of good ones behind it, which must not push it out. No rule reads any of this.
+ */
+import {
+  type ByteReader,
+  type ByteWriter,
+  type ChangeEnd,
+  type ChangeEndCause,
+  type ChangeName,
+  changeEndCauses,
+  type Digest,
+  type RequestId,
+  type ServerName,
+  type SlotDecisions,
+  type VersionReference,
+} from "@redoubt/shared";
+import type { RecordNumber } from "../../core.ts";
+import { RecentKeys } from "../../recent.ts";
+import { type ChangeEntry, requestIdOf } from "./change-entry.ts";
+
+export interface EndedChange {
+  readonly digest: Digest;
+  readonly requestId: RequestId;
+  readonly attempt: number;
+  readonly operation: string;
+  readonly executionServer: ServerName;
+  /** Milliseconds since 1970. */
+  readonly admittedAt: number;
+  /** Where its bytes are. */
+  readonly record: RecordNumber;
+  readonly end: ChangeEnd;
+  readonly writes: readonly VersionReference[];
+  readonly reads: readonly VersionReference[];
+}
+
+const CHANGES_MAX = 1_024;
+const BYTES_MAX = 2 * 1024 * 1024;
+const CHANGE_BYTES = 400;
+const REFERENCE_BYTES = 120;
+const FAILED_MAX = 1_024;
+const LIST_MAX = 1_000_000;
+
+function bytesOf({ writes, reads }: EndedChange): number {
+  let bytes = CHANGE_BYTES;
+  for (const { object } of [...writes, ...reads]) bytes += REFERENCE_BYTES + object.length;
+  return bytes;
+}
+
+/** The newest ones within the bounds. */
+class BoundedList {
+  readonly items: EndedChange[] = [];
+  #bytes = 0;
+
+  add(change: EndedChange): void {
+    this.items.push(change);
+    this.#bytes += bytesOf(change);
+    while (this.items.length > CHANGES_MAX || this.#bytes > BYTES_MAX)
+      this.#bytes -= bytesOf(this.items.shift() as EndedChange);
+  }
+}
+
+export class EndedChanges {
+  readonly #failed = new BoundedList();
+  readonly #others = new BoundedList();
+  /** Changes that an epoch was opened to end, because acceptance tests found them wrong. */
+  readonly #condemned = new RecentKeys<Digest>(FAILED_MAX);
+
+  condemn(changes: readonly ChangeName[]): void {
+    for (const { digest } of changes) this.#condemned.add(digest);
+  }
+
+  /** `dropped`: what one decision took away, last accepted first; `cause` is that of those that continue no other of them. */
+  add(dropped: readonly ChangeEntry[], cause: "unsettled" | "overtaken", { slot, at }: SlotDecisions): void {
+    const gone = new Set<Digest>();
+    for (const entry of [...dropped].reverse()) {
+      const isFollower = entry.record.links.some(({ follows }) => gone.has(follows));
+      gone.add(entry.digest);
+      const why = this.#condemned.has(entry.digest) ? "failed" : isFollower ? "follows" : cause;
+      this.#keep(describe(entry, { cause: why, slot, at }));
+    }
+  }
+
+  #keep(change: EndedChange): void {
+    (change.end.cause === "failed" ? this.#failed : this.#others).add(change);
+  }
+
+  /** Newest first. */
+  newestFirst(): EndedChange[] {
+    const all = [...this.#failed.items, ...this.#others.items].reverse();
+    return all.sort((one, other) => other.end.slot - one.end.slot);
+  }
+
+  /** Those that wrote this object, oldest first. */
+  of(object: string): EndedChange[] {
+    return this.newestFirst()
+      .reverse()
+      .filter(({ writes }) => writes.some((write) => write.object === object));
+  }
+
+  save(writer: ByteWriter): void {
+    writer.list([...this.#condemned.keys()], (digest) => writer.digest(digest));
+    for (const { items } of [this.#failed, this.#others]) writer.list(items, (change) => write(writer, change));
+  }
+
+  restore(reader: ByteReader): void {
+    for (const digest of reader.list(() => reader.digest() as Digest, LIST_MAX)) this.#condemned.add(digest);
+    for (const list of [this.#failed, this.#others])
+      for (const change of reader.list(() => read(reader), LIST_MAX)) list.add(change);
+  }
+}
+
+function describe(entry: ChangeEntry, end: ChangeEnd): EndedChange {
+  const { record, c1s, place } = entry;
+  const { attempt, operation, executionServer, now } = record.ticket.body;
+  return {
+    digest: entry.digest,
+    requestId: requestIdOf(entry),
+    attempt,
+    operation,
+    executionServer,
+    admittedAt: now,
+    record: place?.number ?? 0,
+    end,
+    writes: writesOf(record, c1s),
+    reads: record.reads,
+  };
+}
+
+export const writesOf = ({ writes }: ChangeEntry["record"], c1s: readonly Digest[]): VersionReference[] =>
+  writes.map(({ object, number, epoch }, index) => ({ object, number, epoch, c1: c1s[index] as Digest }));
+
+function write(writer: ByteWriter, change: EndedChange): void {
+  const { end, writes, reads } = change;
+  writer.digest(change.digest).digest(change.requestId).integer(change.attempt).integer(change.record);
+  writer.text(change.operation).text(change.executionServer).integer(Math.floor(change.admittedAt));
+  writer.u8(changeEndCauses.indexOf(end.cause)).integer(end.slot).integer(Math.floor(end.at));
+  for (const references of [writes, reads])
+    writer.list(references, ({ object, number, epoch, c1 }) =>
+      writer.text(object).integer(number).integer(epoch).digest(c1),
+    );
+}
+
+function read(reader: ByteReader): EndedChange {
+  const [digest, requestId] = [reader.digest() as Digest, reader.digest() as string as RequestId];
+  const [attempt, record, operation, executionServer] = [
+    reader.integer(),
+    reader.integer(),
+    reader.text(),
+    reader.text(),
+  ];
+  const admittedAt = reader.integer();
+  const cause = changeEndCauses[reader.u8()] as ChangeEndCause;
+  const end = { cause, slot: reader.integer(), at: reader.integer() };
+  const references = () =>
+    reader.list(
+      () => ({
+        object: reader.text(),
+        number: reader.integer(),
+        epoch: reader.integer(),
+        c1: reader.digest() as Digest,
+      }),
+      LIST_MAX,
+    );
+  return {
+    digest,
+    requestId,
+    attempt,
+    operation,
+    executionServer,
+    admittedAt,
+    record,
+    end,
+    writes: references(),
+    reads: references(),
+  };
+}

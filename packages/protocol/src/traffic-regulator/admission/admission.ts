@@ -1,0 +1,295 @@
+/**
+ * The door: a client's request is screened, recognised as a repeat, or taken into L3. L3 is journalled before
+ * anything is dispatched.
+ */
+import { isEndUser, type RequestId } from "@redoubt/shared";
+import { computeRequestId, digestInput } from "../../digests.ts";
+import { normaliseAddress } from "../addresses.ts";
+import { answerWithheld, type MalformedSignature, noteAdmitted } from "../attribution/index.ts";
+import { append, respond } from "../context.ts";
+import { findAccess } from "../leases/index.ts";
+import { note, noteById, type PendingRequest } from "../logs/index.ts";
+import { problemResponse, type Refusal } from "../problems.ts";
+import type { AdmitRequest, AdmittedRecord, Hold, QuarantinedRecord } from "../types.ts";
+import {
+  answerBelowQuorum,
+  heldResponse,
+  holdTerms,
+  isAdmitting,
+  isPastWindow,
+  makePending,
+  quarantineRequest,
+  quarantineResponse,
+  refuseBelowQuorum,
+  replyResponse,
+  schedule,
+  takeIn,
+} from "../lifecycle/index.ts";
+import { screenEndUserLoad } from "./end-users.ts";
+import type { Regulator } from "./state.ts";
+import { type Client, isKeyReused, screenContent, screenLoad, screenSender } from "./screening.ts";
+
+/** Exchanges that may wait for one request. */
+const EXCHANGES_MAX = 16;
+const TEXT_KEPT_MAX = 200;
+
+export function admit(regulator: Regulator, request: AdmitRequest): void {
+  regulator.traffic.countEdge("client", "traffic-regulator");
+  if (!isAdmitting(regulator)) {
+    regulator.traffic.count("rejected.not-ready");
+    respond(regulator, request.exchange, problemResponse("not-ready", { retryAfterSeconds: 1 }));
+    return;
+  }
+  const screened = screenSender(regulator, request);
+  if (screened.kind === "refused") {
+    const isBlocked = screened.refusal.counted === "blocked";
+    const isAnswered = isBlocked
+      ? answerHeld(regulator, request)
+      : isAnsweredBefore(regulator, request, screened.refusal);
+    if (!isAnswered) refuse(regulator, request, screened.refusal);
+  } else admitScreened(regulator, request, screened.client, screened.address);
+}
+
+/** Refusals that another version of the application might not give. */
+const BY_CONTRACT: ReadonlySet<string> = new Set(["input", "operation", "role"]);
+
+/**
+ * A repeated request that an earlier version admitted and the current one would refuse gets its answer all the same: that it
+ * was taken in may not be forgotten because versions changed.
+ */
+function isAnsweredBefore(regulator: Regulator, request: AdmitRequest, { counted, clientId }: Refusal): boolean {
+  const { exchange, key, operation, inputText, inputProblem } = request;
+  if (clientId === undefined || key === undefined || inputProblem || !BY_CONTRACT.has(counted)) return false;
+  const { hasher } = regulator.dependencies;
+  const requestId = computeRequestId(hasher, clientId, key, operation, digestInput(hasher, inputText));
+  return answerKnown(regulator, exchange, requestId);
+}
+
+function admitScreened(regulator: Regulator, request: AdmitRequest, client: Client, address: string): void {
+  const { dependencies, logs } = regulator;
+  const { exchange, operation, inputText } = request;
+  const key = request.key ?? `made-${dependencies.makeKey()}`;
+  const inputDigest = digestInput(dependencies.hasher, inputText);
+  const requestId = computeRequestId(dependencies.hasher, client.id, key, operation, inputDigest);
+  if (answerKnown(regulator, exchange, requestId)) return;
+  if (isKeyReused(logs.idOfKey(client.id, key), requestId)) {
+    refuse(regulator, request, { problem: "key-reused", counted: "key-reused", clientId: client.id });
+    return;
+  }
+  const record: AdmittedRecord = {
+    kind: "admitted",
+    requestId,
+    clientId: client.id,
+    key,
+    address,
+    operation,
+    applicationVersion: regulator.application.version,
+    inputText,
+    inputDigest,
+    admittedAt: Math.trunc(regulator.turn.wall),
+    seed: dependencies.makeKey() as AdmittedRecord["seed"],
+  };
+  // The same input means something else for each end user: one of them must not get it refused for all.
+  const signature = isEndUser(client.id) ? undefined : screenContent(regulator.blame.quarantine, record);
+  const condemnedAs = signature && isOfEarlierVersion(regulator, signature) ? signature.requestId : undefined;
+  if (signature && condemnedAs === undefined) {
+    quarantineBySignature(regulator, exchange, record, signature);
+    return;
+  }
+  if (regulator.way.quorum.isMissing) {
+    refuseBelowQuorum(regulator, exchange);
+    return;
+  }
+  const refusal = screenRoom(regulator, client.id, address);
+  const used = regulator.way.quota.isUsedUp(client.id, regulator.turn.wall);
+  const access =
+    refusal ?? (used ? overQuota(regulator) : findAccess(regulator.application, operation, inputText, client.id));
+  if ("problem" in access) {
+    refuse(regulator, request, { ...access, clientId: client.id });
+    return;
+  }
+  const pending = makePending(regulator, record, access, undefined, noteAdmitted(regulator, record));
+  pending.condemnedAs = condemnedAs;
+  // A key of the client's choice may have been used before the logs reach back.
+  pending.state = request.key !== undefined && logs.seen.mayHave(requestId) ? "checking" : "waiting";
+  attach(regulator, pending, exchange, false);
+  takeIn(regulator, pending);
+}
+
+function screenRoom({ logs, settings, blame }: Regulator, principal: string, address: string): Refusal | undefined {
+  const pendingMax = Math.min(settings.pendingRequestsMax, blame.lateness.strain.room);
+  const ofEndUser = isEndUser(principal) ? screenEndUserLoad(logs, principal, address, pendingMax) : undefined;
+  return (
+    ofEndUser ??
+    screenLoad({
+      pending: logs.counts.L3,
+      pendingMax,
+      pendingOfClient: logs.pendingOf(principal),
+      pendingOfClientMax: settings.pendingRequestsPerClientMax,
+    })
+  );
+}
+
+const overQuota = ({ way: { quota }, turn: { wall } }: Regulator): Refusal => ({
+  problem: "quota-used-up",
+  counted: "quota",
+  retryAfterSeconds: quota.retryAfterSeconds(wall),
+});
+
+/** A request id that stands in a log already. True when it was answered or attached. */
+function answerKnown(regulator: Regulator, exchange: string, requestId: RequestId): boolean {
+  const { logs, traffic } = regulator;
+  const verified = logs.verified(requestId);
+  if (verified && isPastWindow(regulator, verified.admittedAt)) {
+    traffic.count("rejected.key-expired");
+    respond(regulator, exchange, problemResponse("key-expired", { requestId }));
+    return true;
+  }
+  if (verified) {
+    traffic.count("replayed");
+    respond(regulator, exchange, replyResponse(verified, true));
+    noteReplay(regulator, requestId, verified.status);
+    return true;
+  }
+  const pending = logs.pending(requestId);
+  if (pending) {
+    if (pending.exchanges.length >= EXCHANGES_MAX) {
+      traffic.count("rejected.client-limit");
+      respond(regulator, exchange, problemResponse("too-many-requests", { requestId, retryAfterSeconds: 1 }));
+    } else {
+      attach(regulator, pending, exchange, true);
+      note(regulator, pending, { kind: "repeated" });
+      if (regulator.way.quorum.isMissing) answerBelowQuorum(regulator, pending);
+      else if (pending.withheldFor !== undefined) answerWithheld(regulator, pending);
+      else schedule(regulator, pending);
+    }
+    return true;
+  }
+  const malformed = logs.malformed(requestId);
+  if (!malformed) return false;
+  traffic.count(malformed.hold ? "held" : "rejected.known-malformed");
+  const answer = quarantineResponse(regulator, malformed);
+  respond(regulator, exchange, answer);
+  noteReplay(regulator, requestId, answer.status);
+  return true;
+}
+
+/** Whoever repeats a request that has ended gets the logged answer. */
+function noteReplay(regulator: Regulator, requestId: RequestId, status: number): void {
+  noteById(regulator, requestId, { kind: "repeated" });
+  noteById(regulator, requestId, { kind: "answered", status, exchanges: 1, repeated: 1, because: "logged" });
+}
+
+function attach(regulator: Regulator, pending: PendingRequest, exchange: string, repeated: boolean): void {
+  const expiresAt = regulator.turn.now + regulator.settings.clientDeadlineMs;
+  pending.exchanges.push({ exchange, repeated, expiresAt });
+  regulator.logs.exchanges.set(exchange, pending);
+}
+
+/**
+ * Known to be malformed: straight into L1, rejected or held; whoever sends it again is treated like the
+ * first.
+ */
+function quarantineBySignature(
+  regulator: Regulator,
+  exchange: string,
+  record: AdmittedRecord,
+  signature: MalformedSignature,
+): void {
+  const { requestId, clientId, key, address, operation, applicationVersion, inputText, inputDigest } = record;
+  regulator.traffic.count("screen.signature");
+  const hold = holdAtDoor(regulator, record);
+  const entry: QuarantinedRecord = {
+    kind: "quarantined",
+    requestId,
+    attempt: 0,
+    clientId,
+    key,
+    address,
+    operation,
+    applicationVersion,
+    inputText,
+    inputDigest,
+    reason: "signature",
+    check: signature.signature,
+    detail: `learned from ${signature.requestId}`,
+    executionServer: "",
+    signature: signature.signature,
+    blamed: true,
+    at: Math.trunc(regulator.turn.wall),
+    ...(hold ? { hold } : {}),
+  };
+  quarantineRequest(regulator, entry);
+  respond(regulator, exchange, quarantineResponse(regulator, entry));
+}
+
+/** Whether it was the input or that version is not known: it is tried alone before it is served (docs/PROTOCOL.md §6). */
+function isOfEarlierVersion({ logs, application }: Regulator, { requestId }: MalformedSignature): boolean {
+  const learnedUnder = logs.malformed(requestId)?.applicationVersion;
+  return learnedUnder !== undefined && learnedUnder !== application.version;
+}
+
+/** Says no; what was wrong with the request itself is written to L1 as unqualified. */
+function refuse(regulator: Regulator, request: AdmitRequest, refusal: Refusal): void {
+  const { problem, counted, detail, errors, clientId, retryAfterSeconds } = refusal;
+  regulator.traffic.count(`rejected.${counted}`);
+  const response = problemResponse(problem, {
+    ...(detail === undefined ? {} : { detail }),
+    ...(errors === undefined ? {} : { errors }),
+    ...(retryAfterSeconds === undefined ? {} : { retryAfterSeconds }),
+  });
+  // What is wrong with an input can quote it, as the name of an unknown field does.
+  const logged = regulator.application.operationOf(request.operation)?.hasSecrets ? "" : detail;
+  if (UNQUALIFIED.has(counted)) logUnqualified(regulator, request, clientId ?? "", response.status, counted, logged);
+  respond(regulator, request.exchange, response);
+}
+
+const UNQUALIFIED: ReadonlySet<string> = new Set(["credential", "role", "operation", "input", "access"]);
+
+function logUnqualified(
+  regulator: Regulator,
+  request: AdmitRequest,
+  clientId: string,
+  status: number,
+  problem: string,
+  detail = "",
+): void {
+  const omitted = regulator.door.unqualified.take(regulator.turn.now);
+  if (omitted === undefined) return;
+  const record = {
+    kind: "unqualified",
+    clientId,
+    address: normaliseAddress(request.address),
+    operation: request.operation.slice(0, TEXT_KEPT_MAX),
+    status,
+    problem,
+    detail: detail.slice(0, TEXT_KEPT_MAX),
+    omitted,
+    at: Math.trunc(regulator.turn.wall),
+  } as const;
+  append(regulator, record);
+  regulator.logs.addUnqualified(record);
+}
+
+/**
+ * A blocked client that repeats what is held gets the answer it had before, and nothing else. True when it was answered:
+ * holding blocks its sender, who could otherwise never learn that it is held.
+ */
+export function answerHeld(regulator: Regulator, request: AdmitRequest): boolean {
+  const { logs, dependencies } = regulator;
+  const { exchange, key, operation, inputText, inputProblem } = request;
+  const client = regulator.door.clients.find(request);
+  if (!client || key === undefined || inputProblem || !logs.held.isOwner(client.id)) return false;
+  const { hasher } = dependencies;
+  const entry = logs.held.get(computeRequestId(hasher, client.id, key, operation, digestInput(hasher, inputText)));
+  if (!entry) return false;
+  regulator.traffic.count("held");
+  respond(regulator, exchange, heldResponse(entry));
+  return true;
+}
+
+/** Of one that a signature stops at the door. */
+export function holdAtDoor(regulator: Regulator, record: AdmittedRecord): Hold | undefined {
+  const access = findAccess(regulator.application, record.operation, record.inputText, record.clientId);
+  return "problem" in access ? undefined : holdTerms(regulator, record, { home: access.home, attempts: 0 });
+}

@@ -1,0 +1,151 @@
+/**
+ * Preliminary screening: is this request fit to be looked at, in the order in which a refusal gives least away. Each rule
+ * is a pure function with a stable outcome; the first that refuses wins. Nothing here remembers anything.
+ */
+import {
+  anonymousAddressOf,
+  type Digest,
+  isEndUser,
+  isOutboxOperation,
+  isSystemPrincipal,
+  LIMITS,
+  type RequestId,
+  SESSION_OPERATION,
+} from "@redoubt/shared";
+import { GENESIS_OPERATION } from "../../application-port.ts";
+import { normaliseAddress } from "../addresses.ts";
+import type { MalformedSignature, Quarantine } from "../attribution/index.ts";
+import { describeProblems, type Refusal } from "../problems.ts";
+import type { AdmitRequest, RegulatedApplication } from "../types.ts";
+import { endUserClient, hasRole } from "./end-users.ts";
+import type { Regulator } from "./state.ts";
+import { systemClient } from "./system-senders.ts";
+
+export interface Client {
+  readonly id: string;
+  readonly name: string;
+  readonly keyHash: Digest;
+  readonly roles: readonly string[];
+}
+
+/** Clients by id and by the hash of their key. */
+export class ClientDirectory {
+  #byId = new Map<string, Client>();
+  #byKeyHash = new Map<string, Client>();
+
+  configure(clients: readonly Client[]): void {
+    this.#byId = new Map(clients.map((client) => [client.id, client]));
+    this.#byKeyHash = new Map(clients.map((client) => [client.keyHash, client]));
+  }
+
+  find(who: Pick<AdmitRequest, "clientId" | "credentialDigest" | "endUser" | "address">): Client | undefined {
+    if (who.endUser) return endUserClient(who.endUser, who.address);
+    if (who.clientId !== undefined) return this.#byId.get(who.clientId);
+    return who.credentialDigest === undefined ? undefined : this.#byKeyHash.get(who.credentialDigest);
+  }
+}
+
+export type Screened =
+  | { readonly kind: "refused"; readonly refusal: Refusal }
+  | { readonly kind: "passed"; readonly client: Client; readonly address: string };
+
+const refused = (refusal: Refusal): Screened => ({ kind: "refused", refusal });
+
+/** Who is it, is it blocked, may it call this, is the text of the request in order? */
+export function screenSender({ turn, application, blame, door }: Regulator, request: AdmitRequest): Screened {
+  if (!isSealedFor(application, request))
+    return refused({ problem: "not-ready", counted: "not-ready", retryAfterSeconds: 1 });
+  if (isSystemPrincipal(request.clientId)) return screenSystem(application, request);
+  const address = normaliseAddress(request.address);
+  // The driver checks a blocked user's token too, since that user may still ask about a held request.
+  const mayBeBlocked = request.operation !== SESSION_OPERATION || !request.endUser;
+  if (mayBeBlocked && blame.quarantine.isAddressBlocked(address, turn.wall))
+    return refused({ problem: "rejected", counted: "blocked" });
+  const client = door.clients.find(request);
+  if (!client) return refused({ problem: "unauthenticated", counted: "credential" });
+  if (mayBeBlocked && blame.quarantine.isPrincipalBlocked(client.id, turn.wall))
+    return refused({ problem: "rejected", counted: "blocked", clientId: client.id });
+  const text = screenOperation(application, request, client) ?? screenText(application, request);
+  return text ? refused({ ...text, clientId: client.id }) : { kind: "passed", client, address };
+}
+
+function screenSystem(application: RegulatedApplication, request: AdmitRequest): Screened {
+  const { clientId = "", operation, address } = request;
+  const client = systemClient(application, clientId, operation);
+  if (!client) return refused({ problem: "unknown-operation", counted: "operation", clientId });
+  const text = screenText(application, request);
+  return text ? refused({ ...text, clientId }) : { kind: "passed", client, address };
+}
+
+/** False when the version changed while the driver was working: its secrets may be other fields. */
+const isSealedFor = (application: RegulatedApplication, { operation, sealedFor }: AdmitRequest): boolean =>
+  sealedFor === undefined ? !application.operationOf(operation)?.hasSecrets : sealedFor === application.version;
+
+const SIGN_IN: Refusal = {
+  problem: "unauthenticated",
+  counted: "credential",
+  detail: "This operation needs an Authorization header.",
+};
+
+export function screenOperation(
+  application: RegulatedApplication,
+  request: Pick<AdmitRequest, "operation">,
+  client: Client,
+): Refusal | undefined {
+  const operation = request.operation === GENESIS_OPERATION ? undefined : application.operationOf(request.operation);
+  if (!operation || isOutboxOperation(request.operation)) return { problem: "unknown-operation", counted: "operation" };
+  const { allow } = operation;
+  const hasUsers = application.hasUsers === true;
+  if (allow.length === 0 ? !isEndUser(client.id) : allow.some((role) => hasRole(client, role, hasUsers)))
+    return undefined;
+  return anonymousAddressOf(client.id) === undefined ? { problem: "forbidden", counted: "role" } : SIGN_IN;
+}
+
+/** Visible ASCII: a key travels in a header and is shown to people. */
+const KEY = /^[\x21-\x7e]+$/;
+
+export function screenText(application: RegulatedApplication, request: AdmitRequest): Refusal | undefined {
+  const { inputProblem, key, inputText } = request;
+  if (inputProblem) {
+    const { status, detail, errors } = inputProblem;
+    const problem = status === 413 ? "too-large" : status === 415 ? "unsupported-media-type" : "malformed-request";
+    return { problem, counted: "input", detail, errors };
+  }
+  if (key !== undefined && (key.length > LIMITS.idempotencyKeyBytesMax || !KEY.test(key))) {
+    const expected = `1 to ${LIMITS.idempotencyKeyBytesMax} visible ASCII characters`;
+    const errors = [{ field: "Idempotency-Key", expected }];
+    return { problem: "malformed-request", counted: "input", detail: describeProblems(errors), errors };
+  }
+  if (inputText.length > LIMITS.inputBytesMax) return { problem: "too-large", counted: "input" };
+  if (request.validatedBy === application.version) return undefined;
+  const errors = application.validate(request.operation, inputText);
+  if (errors.length === 0) return undefined;
+  return { problem: "malformed-request", counted: "input", detail: describeProblems(errors), errors };
+}
+
+/** Is it known to be malformed (signatures), or against a rule? */
+export function screenContent(
+  quarantine: Quarantine,
+  request: { readonly operation: string; readonly inputDigest: Digest },
+): MalformedSignature | undefined {
+  return quarantine.match(request);
+}
+
+export interface Load {
+  readonly pending: number;
+  readonly pendingMax: number;
+  readonly pendingOfClient: number;
+  readonly pendingOfClientMax: number;
+}
+
+/** Is there room for it? */
+export function screenLoad(load: Load): Refusal | undefined {
+  if (load.pendingOfClient >= load.pendingOfClientMax)
+    return { problem: "too-many-requests", counted: "client-limit", retryAfterSeconds: 1 };
+  if (load.pending >= load.pendingMax) return { problem: "overloaded", counted: "overload", retryAfterSeconds: 1 };
+  return undefined;
+}
+
+/** The same key of the same client named another request before. */
+export const isKeyReused = (known: RequestId | undefined, requestId: RequestId): boolean =>
+  known !== undefined && known !== requestId;

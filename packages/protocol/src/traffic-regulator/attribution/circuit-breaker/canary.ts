@@ -1,0 +1,85 @@
+/**
+ * A version on trial. Most failures of an operation that nobody has used yet are its author's: a thrown error, a check that refuses what
+ * the honest handler does. So until a version has carried an operation out so many times, what fails there is the application's
+ * fault: nobody is blocked, nothing is learned, and the request waits for a version that is right.
+ *
+ * What somebody gains who attacks meanwhile: he may try again. His changes fail as ever and none takes effect, the process that ran
+ * them is discarded, and what comes after the first one runs alone in a worker of its own, few at a time.
+ */
+import type { RequestId } from "@redoubt/shared";
+import type { ApplicationFault, PendingRequest } from "../../logs/index.ts";
+import { type ProblemOptions, problemResponse } from "../../problems.ts";
+import type { AdmittedRecord, RespondEffect } from "../../types.ts";
+import type { Regulator } from "../state.ts";
+
+/** Distinct processes at which a request must have failed before the application is said to be at fault: one may be captured. */
+export const PROCESSES_OF_A_FAULT = 2;
+const DETAIL_MAX = 2_000;
+
+const nameOf = ({ applicationVersion, operation }: Pick<AdmittedRecord, "applicationVersion" | "operation">): string =>
+  `${applicationVersion} ${operation}`;
+
+/** Requests carried out, by version and operation; refusals say little about what an operation does. */
+export class TrialCounts {
+  readonly #done = new Map<string, number>();
+
+  add(record: AdmittedRecord, status: number): void {
+    if (status >= 400) return;
+    const name = nameOf(record);
+    this.#done.set(name, (this.#done.get(name) ?? 0) + 1);
+  }
+
+  of(record: Pick<AdmittedRecord, "applicationVersion" | "operation">): number {
+    return this.#done.get(nameOf(record)) ?? 0;
+  }
+
+  /** Another version admits requests; only these two can still be asked about. */
+  keep(...versions: readonly string[]): void {
+    for (const name of this.#done.keys())
+      if (!versions.some((version) => name.startsWith(`${version} `))) this.#done.delete(name);
+  }
+
+  export(): readonly (readonly [string, number])[] {
+    return [...this.#done];
+  }
+
+  restore(counts: ReturnType<TrialCounts["export"]>): void {
+    for (const [name, count] of counts) this.#done.set(name, count);
+  }
+}
+
+/** Whether a failure of this operation is still the application's; `isNew`: the version is one that may be on trial. */
+export function isOnTrial(
+  { wanted, blame: { versions } }: Regulator,
+  record: Pick<AdmittedRecord, "applicationVersion" | "operation">,
+  isNew: boolean,
+): boolean {
+  const trial = wanted?.trial;
+  if (!trial || wanted.strictPaper || !(isNew || trial.isDevelopment)) return false;
+  return versions.done.of(record) < trial.answers;
+}
+
+export const isUnproven = (regulator: Regulator, { record, onTrial, internal }: PendingRequest): boolean =>
+  !internal && isOnTrial(regulator, record, onTrial);
+
+/** In development the client is told everything; elsewhere that would teach an attacker what the checks are. */
+export function faultResponse(
+  regulator: Regulator,
+  fault: ApplicationFault,
+  then: string,
+  options: ProblemOptions,
+): Pick<RespondEffect, "status" | "headers" | "bodyText"> {
+  if (!regulator.wanted?.trial?.isDevelopment) return problemResponse("withheld", { ...options, detail: then });
+  return errorResponse(regulator, fault, then, options.requestId);
+}
+
+/** 500; what failed is in it only in development. */
+export function errorResponse(
+  { wanted }: Regulator,
+  { operation, check, detail }: ApplicationFault,
+  then: string,
+  requestId: RequestId | undefined,
+): Pick<RespondEffect, "status" | "headers" | "bodyText"> {
+  const fault = wanted?.trial?.isDevelopment ? `${operation} failed (${check}): ${detail.slice(0, DETAIL_MAX)}\n` : "";
+  return problemResponse("application-fault", { detail: `${fault}${then}`, ...(requestId ? { requestId } : {}) });
+}

@@ -1,0 +1,80 @@
+/**
+ * Failures that an honest client can cause: the request runs into a limit, or its handler throws (docs/PROTOCOL.md §6). Only
+ * execution servers report them, so they count only when shadow runs on distinct processes end the same way. A limit then
+ * blames nobody. A thrown error blames a principal only when it keeps causing them.
+ */
+import { limitSentenceOf, trimOldest } from "@redoubt/shared";
+import type { PendingRequest } from "../../logs/index.ts";
+import { problemResponse } from "../../problems.ts";
+import type { AdmittedRecord, QuarantinedRecord, RespondEffect } from "../../types.ts";
+import type { Regulator } from "../state.ts";
+import { STRIKES_MAX } from "../strikes.ts";
+import { errorResponse, isUnproven, PROCESSES_OF_A_FAULT } from "./canary.ts";
+
+/** The request that throws for this time within the window blocks its principal. */
+export const THROWN_MAX = 5;
+export const THROWN_WINDOW_MS = 10 * 60_000;
+const REHEARSE_MS = 60_000;
+const REMEMBERED_MAX = 10_000;
+
+type Caller = Pick<AdmittedRecord, "clientId" | "operation" | "applicationVersion">;
+const keyOf = ({ clientId, operation, applicationVersion }: Caller): string =>
+  `${applicationVersion} ${operation} ${clientId}`;
+
+/**
+ * Principals whose call of an operation has just failed. Their next calls start with a shadow run, which costs no epoch and
+ * no server: nobody is blocked for a limit, so hitting one must not slow other clients down.
+ */
+export class RecentFailures {
+  readonly #until = new Map<string, number>();
+
+  add(caller: Caller, now: number): void {
+    const key = keyOf(caller);
+    this.#until.delete(key);
+    this.#until.set(key, now + REHEARSE_MS);
+    trimOldest(this.#until, REMEMBERED_MAX);
+  }
+
+  /** A call has passed its shadow run. */
+  remove(caller: Caller): void {
+    this.#until.delete(keyOf(caller));
+  }
+
+  has(caller: Caller, now: number): boolean {
+    if (this.#until.size === 0) return false;
+    const key = keyOf(caller);
+    if (now < (this.#until.get(key) ?? 0)) return true;
+    this.#until.delete(key);
+    return false;
+  }
+}
+
+/** The failure that enough distinct processes agree on, where it is a limit or a thrown error. */
+export function confirmedFailureOf(regulator: Regulator, request: PendingRequest): QuarantinedRecord["failure"] {
+  if (regulator.wanted?.strictPaper) return undefined;
+  const needed = isUnproven(regulator, request) ? PROCESSES_OF_A_FAULT : STRIKES_MAX;
+  const kinds = [...request.strikes.values()];
+  return (["oversize", "thrown"] as const).find((kind) => kinds.filter((each) => each === kind).length >= needed);
+}
+
+/** Counted in L1, so that a restart forgets nothing and a request that an administrator released does not count. */
+export function keepsThrowing({ logs, turn: { wall } }: Regulator, { record }: PendingRequest): boolean {
+  let count = 1;
+  for (const { clientId, failure, at, review } of logs.allMalformed())
+    if (clientId === record.clientId && failure === "thrown" && review !== "released" && wall - at < THROWN_WINDOW_MS)
+      count++;
+  return count >= THROWN_MAX;
+}
+
+/** No acceptance test has seen the server's own text, so clients get it only in development. */
+export function failureResponse(
+  regulator: Regulator,
+  entry: Pick<QuarantinedRecord, "requestId" | "operation" | "check" | "detail" | "failure">,
+): Pick<RespondEffect, "status" | "headers" | "bodyText"> {
+  const { requestId } = entry;
+  if (entry.failure === "thrown")
+    return errorResponse(regulator, entry, "Nothing was changed. The request is kept for review.", requestId);
+  const cause = regulator.wanted?.trial?.isDevelopment ? ` (${entry.detail})` : "";
+  const detail = `${limitSentenceOf(entry.detail)}${cause}. Nothing was changed.`;
+  return problemResponse("limit-exceeded", { detail, requestId });
+}

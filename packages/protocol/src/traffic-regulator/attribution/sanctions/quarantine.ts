@@ -1,0 +1,233 @@
+/**
+ * What the regulator has learned to keep out: blocked principals and addresses, and signatures of malformed requests
+ *. Exact signatures only: the same operation with the same canonical input, from
+ * any client. Other kinds are further members of {@link MalformedSignature} with a matcher of their own.
+ */
+import { type Digest, type RequestId, unreachable } from "@redoubt/shared";
+import { covers, networkOf, prefixLengthOf } from "../../addresses.ts";
+
+export interface MalformedSignature {
+  readonly kind: "exact-digest";
+  readonly signature: string;
+  readonly operation: string;
+  readonly inputDigest: Digest;
+  /** The L1 entry it was learned from. */
+  readonly requestId: RequestId;
+}
+
+export interface ScreenedRequest {
+  readonly operation: string;
+  readonly inputDigest: Digest;
+}
+
+/** Why somebody is blocked: a request, or a person's order. */
+export interface Cause {
+  /** Absent where a person ordered it. */
+  readonly requestId?: RequestId;
+  readonly reason: string;
+  /** Milliseconds since 1970; absent: until it is lifted. */
+  readonly until?: number;
+}
+
+export interface Block extends Cause {
+  readonly principal?: string;
+  readonly address?: string;
+}
+
+/** What is lifted: of the names given every block, or only that which one request caused. */
+export interface Unblock {
+  readonly principal?: string;
+  readonly address?: string;
+  readonly requestId?: RequestId;
+}
+
+const SIGNATURES_MAX = 10_000;
+const BLOCKS_MAX = 100_000;
+/** Causes remembered of one name; all but the newest could be lifted without an effect. */
+const CAUSES_MAX = 64;
+
+export class Quarantine {
+  #allowed: { readonly principals: readonly string[]; readonly addresses: readonly string[] } = {
+    principals: [],
+    addresses: [],
+  };
+  readonly #principals = new Blocks();
+  readonly #addresses = new Blocks();
+  /** Prefix lengths of the networks that were ever blocked: screening costs one look-up for each. */
+  readonly #prefixLengths = new Set<number>();
+  readonly #signatures = new Map<string, MalformedSignature>();
+  /** Exact ones by what they match, so that screening costs one look-up. */
+  readonly #exact = new Map<string, MalformedSignature>();
+
+  /** The allow list: it wins over every block, and over nothing else. */
+  allow(allowed: { readonly principals: readonly string[]; readonly addresses: readonly string[] }): void {
+    this.#allowed = allowed;
+  }
+
+  isPrincipalBlocked(principal: string, wall: number): boolean {
+    return this.#principals.stands(principal, wall) && !this.#allowed.principals.includes(principal);
+  }
+
+  isAddressBlocked(address: string, wall: number): boolean {
+    const stands = this.#addresses.stands(address, wall) || this.#isInBlockedNetwork(address, wall);
+    return stands && !this.#allowed.addresses.some((range) => covers(range, address));
+  }
+
+  #isInBlockedNetwork(address: string, wall: number): boolean {
+    return this.#prefixLengths.size > 0 && this.#networksOf(address).some((name) => this.#addresses.stands(name, wall));
+  }
+
+  /** The networks around an address or a network that may be blocked. */
+  #networksOf(name: string): string[] {
+    const own = prefixLengthOf(name) ?? 128;
+    const address = name.split("/")[0] ?? "";
+    return [...this.#prefixLengths].flatMap((bits) => (bits < own ? (networkOf(address, bits) ?? []) : []));
+  }
+
+  #blockAddress(address: string, cause: Cause): void {
+    this.#addresses.add(address, cause);
+    const bits = prefixLengthOf(address);
+    if (bits !== undefined) this.#prefixLengths.add(bits);
+  }
+
+  /** A copy of all that decides about these senders and payloads, on which a change can be tried. */
+  excerpt(principals: Iterable<string>, addresses: Iterable<string>, payloads: Iterable<ScreenedRequest>): Quarantine {
+    const copy = new Quarantine();
+    copy.allow(this.#allowed);
+    for (const name of principals) for (const cause of this.#principals.of(name)) copy.#principals.add(name, cause);
+    for (const address of addresses)
+      for (const name of [address, ...this.#networksOf(address)])
+        for (const cause of this.#addresses.of(name)) copy.#blockAddress(name, cause);
+    for (const payload of payloads) {
+      const signature = this.match(payload);
+      if (signature) copy.learn(signature);
+    }
+    return copy;
+  }
+
+  /** The blocks that each of these requests has caused and nobody has lifted, expired ones included. */
+  blocksOfAll(requestIds: ReadonlySet<RequestId>): Map<RequestId, Unblock> {
+    const found = new Map<RequestId, Unblock>();
+    for (const [principal, requestId] of this.#principals.causedByAny(requestIds))
+      found.set(requestId, { principal, requestId });
+    for (const [address, requestId] of this.#addresses.causedByAny(requestIds))
+      found.set(requestId, { ...found.get(requestId), address, requestId });
+    return found;
+  }
+
+  /** True while a block of this name that this request caused is in force. */
+  hasCause(kind: "principal" | "address", name: string, requestId: RequestId, wall: number): boolean {
+    const causes = (kind === "principal" ? this.#principals : this.#addresses).of(name);
+    return causes.some((cause) => cause.requestId === requestId && (cause.until === undefined || cause.until > wall));
+  }
+
+  block({ principal, address, ...cause }: Block): void {
+    if (principal !== undefined) this.#principals.add(principal, cause);
+    if (address !== undefined) this.#blockAddress(address, cause);
+  }
+
+  unblock({ principal, address, requestId }: Unblock): void {
+    if (principal !== undefined) this.#principals.lift(principal, requestId);
+    if (address !== undefined) this.#addresses.lift(address, requestId);
+  }
+
+  /** What this L1 entry has blocked, and nobody has lifted since; undefined: nothing. */
+  blocksOf(requestId: RequestId): Unblock | undefined {
+    return this.blocksOfAll(new Set([requestId])).get(requestId);
+  }
+
+  learn(signature: MalformedSignature): void {
+    if (this.#signatures.size >= SIGNATURES_MAX) {
+      const [oldest] = this.#signatures.keys();
+      if (oldest !== undefined) this.revoke(oldest);
+    }
+    this.#signatures.set(signature.signature, signature);
+    switch (signature.kind) {
+      case "exact-digest":
+        this.#exact.set(`${signature.operation} ${signature.inputDigest}`, signature);
+        break;
+      default:
+        unreachable(signature.kind);
+    }
+  }
+
+  revoke(name: string): void {
+    const signature = this.#signatures.get(name);
+    if (!signature) return;
+    this.#signatures.delete(name);
+    this.#exact.delete(`${signature.operation} ${signature.inputDigest}`);
+  }
+
+  signaturesOf(requestId: RequestId): MalformedSignature[] {
+    return [...this.#signatures.values()].filter((signature) => signature.requestId === requestId);
+  }
+
+  /** Oldest first, as they came. */
+  export(): {
+    readonly principals: readonly Block[];
+    readonly addresses: readonly Block[];
+    readonly signatures: readonly MalformedSignature[];
+  } {
+    const principals = this.#principals.all().map(([principal, cause]) => ({ ...cause, principal }));
+    const addresses = this.#addresses.all().map(([address, cause]) => ({ ...cause, address }));
+    return { principals, addresses, signatures: [...this.#signatures.values()] };
+  }
+
+  restore({ principals, addresses, signatures }: ReturnType<Quarantine["export"]>): void {
+    for (const block of principals) if (block.principal !== undefined) this.#principals.add(block.principal, block);
+    for (const block of addresses) if (block.address !== undefined) this.#blockAddress(block.address, block);
+    for (const signature of signatures) this.learn(signature);
+  }
+
+  match(request: ScreenedRequest): MalformedSignature | undefined {
+    return this.#exact.get(`${request.operation} ${request.inputDigest}`);
+  }
+}
+
+/**
+ * Blocks of one kind of name. A name may be blocked for several reasons at a time: it is free when none of them stands any
+ * more, so that lifting what one request caused does not lift what another did.
+ */
+class Blocks {
+  readonly #byName = new Map<string, readonly Cause[]>();
+
+  stands(name: string, wall: number): boolean {
+    return this.#byName.get(name)?.some(({ until }) => until === undefined || until > wall) === true;
+  }
+
+  /** The newest word on one cause counts. */
+  add(name: string, { requestId, reason, until }: Cause): void {
+    const cause = {
+      ...(requestId === undefined ? {} : { requestId }),
+      reason,
+      ...(until === undefined ? {} : { until }),
+    };
+    const others = (this.#byName.get(name) ?? []).filter((other) => other.requestId !== requestId);
+    if (!this.#byName.has(name) && this.#byName.size >= BLOCKS_MAX) {
+      const [oldest] = this.#byName.keys();
+      if (oldest !== undefined) this.#byName.delete(oldest);
+    }
+    this.#byName.set(name, [...others, cause].slice(-CAUSES_MAX));
+  }
+
+  lift(name: string, requestId: RequestId | undefined): void {
+    const left =
+      requestId === undefined ? [] : (this.#byName.get(name) ?? []).filter((one) => one.requestId !== requestId);
+    if (left.length === 0) this.#byName.delete(name);
+    else this.#byName.set(name, left);
+  }
+
+  of(name: string): readonly Cause[] {
+    return this.#byName.get(name) ?? [];
+  }
+
+  *causedByAny(requestIds: ReadonlySet<RequestId>): Iterable<readonly [string, RequestId]> {
+    for (const [name, causes] of this.#byName)
+      for (const { requestId } of causes)
+        if (requestId !== undefined && requestIds.has(requestId)) yield [name, requestId];
+  }
+
+  all(): (readonly [string, Cause])[] {
+    return [...this.#byName].flatMap(([name, causes]) => causes.map((cause) => [name, cause] as const));
+  }
+}

@@ -1,0 +1,64 @@
+/** What this room knows, and the regulator as far as it sees it. */
+import type { Regulator as WithLeases } from "../leases/index.ts";
+import type { PendingRequest, RequestEvent } from "../logs/index.ts";
+import { Audits } from "./misbehaviour/audits.ts";
+import { Breaker } from "./circuit-breaker/breaker.ts";
+import { Equivocations } from "./misbehaviour/divergence.ts";
+import { RecentFailures } from "./circuit-breaker/handler-failures.ts";
+import { LatenessWatch } from "./lateness/index.ts";
+import { MisbehaviourLedger } from "./misbehaviour/misbehaviour.ts";
+import { Quarantine } from "./sanctions/quarantine.ts";
+import { ShadowRuns } from "./shadow-runs/registry.ts";
+import { Suspects } from "./sanctions/suspects.ts";
+import { VersionProgress } from "./circuit-breaker/versions.ts";
+
+/** What becomes of requests once it is known who was at fault: the business of whoever opens this room. */
+export interface Onward {
+  /** Tells a request what has happened to it. True when that changed its state. */
+  advance(request: PendingRequest, event: RequestEvent): boolean;
+  /** It may be dispatched again. */
+  wait(request: PendingRequest): void;
+  /** There may be room for those that wait. */
+  dispatchWaiting(): void;
+}
+
+export interface Findings {
+  readonly onward: Onward;
+  readonly versions: VersionProgress;
+  readonly quarantine: Quarantine;
+  readonly lateness: LatenessWatch;
+  readonly breaker: Breaker;
+  readonly misbehaviour: MisbehaviourLedger;
+  readonly audits: Audits;
+  readonly equivocations: Equivocations;
+  readonly suspects: Suspects;
+  readonly shadows: ShadowRuns;
+  readonly recentFailures: RecentFailures;
+  /** Clients with a verified request. End users are never among them: anybody could open a circuit with three accounts. */
+  readonly inGoodStanding: Set<string>;
+  /** Principals that have sent what a signature names. */
+  readonly recognised: Set<string>;
+  /** Requests that wait without an attempt because the acceptance test is the suspect. */
+  readonly withheld: Set<PendingRequest>;
+}
+
+export interface Regulator extends WithLeases {
+  readonly blame: Findings;
+}
+
+export const openBlame = (onward: Onward): Findings => ({
+  onward,
+  versions: new VersionProgress(),
+  quarantine: new Quarantine(),
+  lateness: new LatenessWatch(),
+  breaker: new Breaker(),
+  misbehaviour: new MisbehaviourLedger(),
+  audits: new Audits(),
+  equivocations: new Equivocations(),
+  suspects: new Suspects(),
+  shadows: new ShadowRuns(),
+  recentFailures: new RecentFailures(),
+  inGoodStanding: new Set(),
+  recognised: new Set(),
+  withheld: new Set(),
+});

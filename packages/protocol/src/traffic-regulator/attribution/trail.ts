@@ -1,0 +1,125 @@
+/**
+ * What is kept of each attempt and shadow run of a request that somebody failed with, until attribution ends: who ran it, what
+ * members and testers said, what was signed. It becomes the evidence of the verdict (docs/PROTOCOL.md §6) and is bounded,
+ * whatever servers send. Nothing is decided from it.
+ */
+import type { AttributionEvidence, AttributionRun } from "@redoubt/shared";
+import { type Attempt, note, type PendingRequest } from "../logs/index.ts";
+import type { ShadowJudgement } from "./attribution.ts";
+import type { Regulator } from "./state.ts";
+import type { ShadowRun } from "./shadow-runs/registry.ts";
+
+const RUNS_MAX = 24;
+const DETAIL_MAX = 500;
+const VOICES_MAX = 16;
+
+type ConcludedShadow = Exclude<ShadowJudgement, { readonly kind: "pending" }>;
+type Finding = Pick<AttributionRun, "outcome" | "check" | "detail">;
+
+type Clock = Pick<Regulator, "turn">;
+
+export function noteRun(request: PendingRequest, run: AttributionRun): void {
+  request.trail.push({ ...run, detail: run.detail.slice(0, DETAIL_MAX) });
+  if (request.trail.length > RUNS_MAX) request.trail.splice(1, 1);
+}
+
+/** An attempt that failed, or that was inside something that ended. */
+export function noteAttempt(regulator: Clock, request: PendingRequest, attempt: Attempt, finding: Finding): void {
+  const { server, incarnation, number, epoch, votes, acceptance, divergence, startedAt } = attempt;
+  const kept = request.trail.findIndex(({ kind, attempt: known }) => kind === "attempt" && known === number);
+  if (kept >= 0) request.trail.splice(kept, 1);
+  noteRun(request, {
+    kind: "attempt",
+    attempt: number,
+    server,
+    incarnation,
+    epoch,
+    at: Math.trunc(regulator.turn.wall),
+    lastedMs: Math.round(regulator.turn.now - startedAt),
+    ...finding,
+    members: [...votes].slice(0, VOICES_MAX).map(([member, { changeDigest, verdict }]) => ({
+      server: member,
+      digest: changeDigest,
+      verdict: verdict?.kind ?? null,
+    })),
+    acceptance: [...(acceptance ?? [])].slice(0, VOICES_MAX).map(([tester, { changeDigest, verdict }]) => ({
+      server: tester,
+      digest: changeDigest,
+      verdict: verdict.kind,
+    })),
+    signed: [...(divergence?.signed ?? [])].slice(0, VOICES_MAX),
+  });
+}
+
+/** A shadow run that has ended. */
+export function noteShadowRun(regulator: Clock, run: ShadowRun, judgement: ConcludedShadow): void {
+  const { server, incarnation, votes, order, request } = run;
+  const { attempt, clusters } = order.ticket.body;
+  noteRun(request, {
+    kind: "shadow-run",
+    attempt,
+    server,
+    incarnation,
+    epoch: clusters[0]?.epoch ?? 0,
+    at: Math.trunc(regulator.turn.wall),
+    lastedMs: Math.round(regulator.turn.now - run.startedAt),
+    ...findingOf(judgement),
+    members: [...votes].slice(0, VOICES_MAX).map(([tester, { verdict, resultDigest }]) => ({
+      server: tester,
+      digest: resultDigest,
+      verdict: verdict.kind,
+    })),
+    acceptance: [],
+    signed: [],
+  });
+}
+
+/** For administrators, at once. */
+export function noteJudgement(
+  regulator: Regulator,
+  { request, server, order }: ShadowRun,
+  judgement: ShadowJudgement,
+): void {
+  if (judgement.kind === "pending") return;
+  const { attempt } = order.ticket.body;
+  note(regulator, request, {
+    kind: "shadowEnded",
+    attempt,
+    server,
+    judgement: judgement.kind,
+    detail: detailOf(judgement),
+  });
+}
+
+function detailOf(judgement: ShadowJudgement): string {
+  switch (judgement.kind) {
+    case "malformed":
+      return `${judgement.check}: ${judgement.detail}`;
+    case "untestable":
+      return judgement.detail;
+    case "inconclusive":
+      return judgement.why;
+    default:
+      return "";
+  }
+}
+
+function findingOf(judgement: ConcludedShadow): Finding {
+  switch (judgement.kind) {
+    case "innocent":
+      return { outcome: "passed", check: "", detail: "" };
+    case "malformed":
+      return { outcome: "failed", check: judgement.check, detail: judgement.detail };
+    case "untestable":
+      return { outcome: "inconclusive", check: "acceptance-test-ended", detail: judgement.detail };
+    case "inconclusive":
+      return { outcome: "inconclusive", check: judgement.why, detail: "" };
+  }
+}
+
+export const NO_EVIDENCE: AttributionEvidence = { runs: [], strikes: [] };
+
+export const evidenceOf = ({ trail, strikes }: PendingRequest): AttributionEvidence => ({
+  runs: trail.map((run) => ({ ...run })),
+  strikes: [...strikes].slice(0, RUNS_MAX).map(([process, kind]) => ({ process, kind })),
+});

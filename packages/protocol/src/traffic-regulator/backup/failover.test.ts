@@ -1,0 +1,57 @@
+import { describe, expect, test } from "vitest";
+import { decideSuccession, PATIENCE_MS, type Standing } from "./failover.ts";
+
+const BACKUP: Standing = {
+  self: "traffic-regulator-2",
+  regulators: ["traffic-regulator-1", "traffic-regulator-2"],
+  lease: { server: "traffic-regulator-1", epoch: 7 },
+  copied: 7,
+  isPrimaryHeard: false,
+  silentMs: 50,
+  hasDoor: false,
+};
+const decide = (changes: Partial<Standing>) => decideSuccession({ ...BACKUP, ...changes });
+
+describe("a backup", () => {
+  test("does nothing while a primary answers, whatever else it knows", () => {
+    expect(decide({ isPrimaryHeard: true })).toEqual({ kind: "wait" });
+    expect(decide({ isPrimaryHeard: true, lease: { server: BACKUP.self, epoch: 9 } })).toEqual({ kind: "wait" });
+  });
+
+  test("takes over only when the clients' address is its own, and names the lease that ends", () => {
+    expect(decide({})).toEqual({ kind: "takeDoor" });
+    expect(decide({ hasDoor: true })).toEqual({ kind: "lead", logs: "copied", replaces: 7 });
+  });
+
+  test("with a copy of older logs waits for the former primary, but not for ever", () => {
+    expect(decide({ copied: 6 })).toEqual({ kind: "wait" });
+    expect(decide({ copied: undefined, silentMs: PATIENCE_MS - 1 })).toEqual({ kind: "wait" });
+    const late = { copied: undefined, silentMs: PATIENCE_MS, hasDoor: true };
+    expect(decide(late)).toEqual({ kind: "lead", logs: "own", replaces: 7 });
+  });
+
+  test("decides nothing before the masters have said who holds the lease", () => {
+    expect(decide({ lease: undefined, silentMs: PATIENCE_MS })).toEqual({ kind: "wait" });
+  });
+});
+
+describe("at a start of everything", () => {
+  test("whoever held the lease last goes on with its own logs", () => {
+    const lease = { server: BACKUP.self, epoch: 7 };
+    expect(decide({ lease, copied: undefined, hasDoor: true })).toEqual({
+      kind: "lead",
+      logs: "own",
+      replaces: undefined,
+    });
+  });
+
+  test("of a new cluster the first one leads", () => {
+    const fresh = { lease: { server: "", epoch: 0 }, copied: undefined, hasDoor: true };
+    expect(decide(fresh)).toEqual({ kind: "wait" });
+    expect(decide({ ...fresh, self: "traffic-regulator-1" })).toEqual({
+      kind: "lead",
+      logs: "own",
+      replaces: undefined,
+    });
+  });
+});

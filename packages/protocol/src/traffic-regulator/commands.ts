@@ -1,0 +1,228 @@
+/** What the configuration manager asks of the regulator: its configuration, reviews of quarantined requests, log pages. */
+import {
+  type QuarantineOrderMessage,
+  type ReadLogMessage,
+  type RegulatorConfigurationMessage,
+  type RequestId,
+  type RequestTraceSeen,
+  type ReviewDecision,
+  type ServerName,
+  trimOldest,
+} from "@redoubt/shared";
+import {
+  block,
+  learn,
+  loseAttempts,
+  onProcessGone,
+  restoreChoice,
+  review,
+  startRuns,
+  takeChoice,
+  unblock,
+} from "./attribution/index.ts";
+import { append, publish, sendTo } from "./context.ts";
+import { findAccess, reviewPlacement, sendTicketKeys } from "./leases/index.ts";
+import { addFact, type MalformedEntry } from "./logs/index.ts";
+import { effectsOf, planReview, RERUN_KEY_PREFIX, type ReviewPlan } from "./review-plan.ts";
+import type { Regulator } from "./state.ts";
+import { dispatchWaiting, endHold, makePending, readmit, takeIn } from "./lifecycle/index.ts";
+
+const ORDERS_KEPT_MAX = 1_000;
+const PAGE_ENTRIES_MAX = 500;
+const PAGE_CHARACTERS_MAX = 1_000_000;
+const PAYLOAD_SHOWN_MAX = 16_384;
+
+export function onConfiguration(regulator: Regulator, configuration: RegulatorConfigurationMessage): void {
+  if (regulator.wanted && configuration.version < regulator.wanted.version) return;
+  // The manager repeats itself: only what says something new is journalled.
+  const isNews = !regulator.wanted || contentOf(regulator.wanted) !== contentOf(configuration);
+  takeConfiguration(regulator, configuration);
+  if (isNews) append(regulator, { kind: "configuration", configuration });
+}
+
+const contentOf = (configuration: RegulatorConfigurationMessage): string =>
+  JSON.stringify({ ...configuration, version: 0 });
+
+/** Of the journal: what it says, without what follows from it. */
+export function restoreConfiguration(regulator: Regulator, configuration: RegulatorConfigurationMessage): void {
+  regulator.wanted = configuration;
+  regulator.leases.link.masters = configuration.masters;
+  regulator.door.clients.configure(configuration.clients);
+  takeAllowed(regulator, configuration);
+  restoreChoice(regulator, configuration.application);
+  regulator.leases.servers.configure(configuration.executionServers, regulator.turn.wall);
+}
+
+export function takeConfiguration(regulator: Regulator, configuration: RegulatorConfigurationMessage): void {
+  const membersBefore = regulator.wanted?.members.join();
+  regulator.wanted = configuration;
+  regulator.leases.link.masters = configuration.masters;
+  regulator.door.clients.configure(configuration.clients);
+  takeAllowed(regulator, configuration);
+  takeChoice(regulator, configuration.application);
+  const gone = regulator.leases.servers.configure(configuration.executionServers, regulator.turn.wall);
+  for (const process of gone) {
+    // Another process of its name: it has ended, and nobody has said how. Without one the manager has taken it out itself.
+    const isReplaced = configuration.executionServers.some(({ server }) => server === process.server);
+    if (isReplaced) onProcessGone(regulator, process, "replaced by the configuration manager");
+    else loseAttempts(regulator, process);
+  }
+  if (membersBefore !== configuration.members.join()) sendTicketKeys(regulator);
+  reviewPlacement(regulator);
+  dispatchWaiting(regulator);
+  startRuns(regulator);
+}
+
+/** Of messages and journals of before there was an allow list. */
+const NOBODY = { principals: [], addresses: [] } as const;
+
+const takeAllowed = ({ blame: { quarantine } }: Regulator, { allowed = NOBODY }: RegulatorConfigurationMessage): void =>
+  quarantine.allow(allowed);
+
+export function onQuarantineOrder(
+  regulator: Regulator,
+  manager: ServerName,
+  { order, action }: QuarantineOrderMessage,
+): void {
+  if (regulator.orders.has(order)) return;
+  rememberOrder(regulator, order);
+  if (action.kind === "block") {
+    const { kind: _kind, ...what } = action;
+    block(regulator, what, order);
+    return;
+  }
+  if (action.kind === "decide") {
+    const plan = planReview(regulator, action.decision);
+    const effects = effectsOf(regulator, plan);
+    if ((action.previewId ?? effects.previewId) === effects.previewId)
+      carryOut(regulator, action.decision, plan, order);
+    const { counts } = regulator.logs;
+    sendTo(regulator, "configuration-manager", manager, {
+      kind: "logPage",
+      query: order,
+      entries: [],
+      counts,
+      effects,
+    });
+    return;
+  }
+  const decision = action.kind === "unblock" ? action : { ...action, requestIds: [action.requestId] };
+  const plan = planReview(regulator, decision);
+  if (plan.evicted.length + plan.skipped.length === 0) carryOut(regulator, decision, plan, order);
+  else publish(regulator, { kind: "alarm", what: `order ${order} names a request that is not in L1`, from: "" });
+}
+
+const STATE_AFTER = { release: "released", confirm: "confirmed", reopen: "new" } as const;
+
+/** The review states are reported after blocks and signatures: a manager that has the last of them has everything. */
+function carryOut(regulator: Regulator, { kind }: ReviewDecision, plan: ReviewPlan, order: string): void {
+  for (const { signature } of plan.revoked) {
+    append(regulator, { kind: "signatureRevoked", signature });
+    regulator.blame.quarantine.revoke(signature);
+  }
+  for (const what of plan.unblocks) unblock(regulator, what, order);
+  for (const what of plan.blocks) block(regulator, what, order);
+  for (const signature of plan.learned) learn(regulator, signature);
+  if (kind === "unblock") return;
+  const requests = [...plan.entries, ...plan.evicted.map((requestId) => ({ requestId, clientId: "" }))];
+  for (const [index, { requestId, clientId }] of requests.entries()) {
+    const signatures = index === 0 ? plan.revoked.map(({ signature }) => signature) : [];
+    if (kind === "release") addFact(regulator, { kind: "requestExonerated", requestId, clientId, signatures });
+    review(regulator, requestId, STATE_AFTER[kind], order);
+  }
+  // A released request runs under its own ID, hence at most once however often that is ordered.
+  for (const held of plan.readmitted) readmit(regulator, held);
+  for (const held of plan.rejected) endHold(regulator, held);
+  for (const { entry, runsAs } of plan.reruns) rerun(regulator, entry, runsAs);
+}
+
+export function rememberOrder(regulator: Regulator, order: string): void {
+  regulator.orders.add(order);
+  trimOldest(regulator.orders, ORDERS_KEPT_MAX);
+}
+
+/** A new request with an id derived from the old: it too takes effect at most once; the old key keeps its rejection. */
+function rerun(regulator: Regulator, entry: MalformedEntry, requestId: RequestId): void {
+  const { dependencies, logs } = regulator;
+  const { clientId, operation, inputText, inputDigest, address } = entry;
+  const key = RERUN_KEY_PREFIX + entry.requestId;
+  const access = findAccess(regulator.application, operation, inputText, clientId);
+  if ("problem" in access) return;
+  const record = {
+    kind: "admitted",
+    requestId,
+    clientId,
+    key,
+    address,
+    operation,
+    applicationVersion: regulator.application.version,
+    inputText,
+    inputDigest,
+    admittedAt: Math.trunc(regulator.turn.wall),
+    seed: dependencies.makeKey() as typeof inputDigest,
+  } as const;
+  const pending = makePending(regulator, record, access, "rerun");
+  pending.state = logs.seen.mayHave(requestId) ? "checking" : "waiting";
+  takeIn(regulator, pending);
+}
+
+export function onReadLog(regulator: Regulator, manager: ServerName, message: ReadLogMessage): void {
+  const limit = Math.max(0, Math.min(PAGE_ENTRIES_MAX, Math.trunc(message.limit)));
+  const entries: Readonly<Record<string, unknown>>[] = [];
+  let characters = 0;
+  for (const entry of entriesOf(regulator, message, limit)) {
+    characters += JSON.stringify(entry).length;
+    if (characters > PAGE_CHARACTERS_MAX) break;
+    entries.push(entry);
+  }
+  const counts = regulator.logs.counts;
+  const { query, preview } = message;
+  const previewed = preview && { effects: effectsOf(regulator, planReview(regulator, preview)) };
+  sendTo(regulator, "configuration-manager", manager, { kind: "logPage", query, entries, counts, ...previewed });
+}
+
+/** Newest first (L3: oldest first). */
+function entriesOf(
+  regulator: Regulator,
+  { log, requestId, clientId }: ReadLogMessage,
+  limit: number,
+): Readonly<Record<string, unknown>>[] {
+  const { logs } = regulator;
+  // About one request everything is told that is remembered of it.
+  const trace = requestId === undefined ? undefined : traceOf(regulator, requestId);
+  if (log === "L2") {
+    const entries = requestId === undefined ? logs.newestVerified(limit, clientId) : [logs.verified(requestId)];
+    return entries.filter((entry) => entry !== undefined).map((entry) => ({ ...entry, ...trace }));
+  }
+  if (log === "L1") {
+    const entries = requestId === undefined ? logs.newestMalformed(limit, clientId) : [logs.malformed(requestId)];
+    const quarantined = entries
+      .filter((entry) => entry !== undefined)
+      .map((entry) => ({ ...entry, inputText: entry.inputText.slice(0, PAYLOAD_SHOWN_MAX), ...trace }));
+    const unqualified = requestId === undefined ? logs.newestUnqualified(limit, clientId) : [];
+    return [...quarantined, ...unqualified.map((entry) => ({ ...entry }))].slice(0, limit);
+  }
+  const isWanted = ({ record }: { record: { clientId: string } }) =>
+    clientId === undefined || record.clientId === clientId;
+  const pending =
+    requestId === undefined ? [...logs.allPending()].filter(isWanted).slice(0, limit) : [logs.pending(requestId)];
+  return pending
+    .filter((request) => request !== undefined)
+    .map(({ record, state, attempt, current, suspect }) => ({
+      ...record,
+      inputText: record.inputText.slice(0, PAYLOAD_SHOWN_MAX),
+      state,
+      attempt,
+      executionServer: current?.server ?? "",
+      suspect,
+      ...trace,
+    }));
+}
+
+function traceOf(
+  { logs, logs: { traces } }: Regulator,
+  requestId: RequestId,
+): { readonly trace: RequestTraceSeen } | undefined {
+  const trace = logs.pending(requestId)?.trace ?? traces.of(requestId);
+  return trace && { trace: trace.seen };
+}

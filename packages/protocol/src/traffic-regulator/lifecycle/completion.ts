@@ -1,0 +1,236 @@
+/**
+ * Out of L3: with a reply into L2, or, closed by the masters, into L1 with everything that follows from blame:
+ * blocks, the learned signature, facts for the manager. The record is journalled before the answer leaves.
+ */
+import { isEndUser, isSystemPrincipal, type RequestTraceSeen } from "@redoubt/shared";
+import {
+  block,
+  blockFor,
+  clearSuspicion,
+  considerAudit,
+  earnsSignature,
+  failureResponse,
+  faultResponse,
+  isByTimeAlone,
+  judgeDivergenceNow,
+  learn,
+  noteAttribution,
+  noteInTime,
+  signatureFor,
+} from "../attribution/index.ts";
+import { append, isPrimary, publish, respond } from "../context.ts";
+import { addFact, type Ending, note, type PendingRequest, type VerifiedEntry } from "../logs/index.ts";
+import { problemResponse } from "../problems.ts";
+import type { Hold, QuarantinedRecord, RespondEffect, VerifiedRecord } from "../types.ts";
+import { settleChange } from "./release/answers.ts";
+import { dispatchOldest } from "./dispatch.ts";
+import { advanceGenesis } from "./genesis.ts";
+import { heldResponse } from "./holding.ts";
+import { noteRelease } from "./timeouts/quorum.ts";
+import { contentTypeOf, splitReply } from "./release/reply-content.ts";
+import type { Regulator } from "./state.ts";
+
+const UNREADABLE = { status: 500, bodyText: "" };
+
+export function enterEnded(regulator: Regulator, request: PendingRequest): void {
+  const { ending, current } = request;
+  for (const digest of request.awaited) regulator.way.ancestors.forget(digest, request);
+  request.awaited = [];
+  regulator.blame.shadows.drop(request);
+  regulator.logs.traces.keep(request.requestId, request.trace);
+  clearSuspicion(regulator, request);
+  if (ending?.kind === "reply") endVerified(regulator, request, ending);
+  else if (ending?.kind === "expired") endExpired(regulator, request);
+  else endQuarantined(regulator, request, ending?.kind === "held" ? ending.hold : undefined);
+  for (const { exchange } of request.exchanges) regulator.logs.exchanges.delete(exchange);
+  request.exchanges.length = 0;
+  if (current) judgeDivergenceNow(regulator, request, current);
+  dispatchOldest(regulator);
+  if (request.internal === "genesis") advanceGenesis(regulator, request.requestId);
+}
+
+function endVerified(regulator: Regulator, request: PendingRequest, ending: Extract<Ending, { kind: "reply" }>): void {
+  const { requestId, record } = request;
+  const { status, bodyText } = splitReply(ending.reply) ?? UNREADABLE;
+  const verified: VerifiedRecord = {
+    kind: "verified",
+    requestId,
+    status,
+    bodyText,
+    at: Math.trunc(regulator.turn.wall),
+  };
+  append(regulator, verified);
+  regulator.logs.verify(verified);
+  if (!request.internal && !isEndUser(record.clientId)) regulator.blame.inGoodStanding.add(record.clientId);
+  regulator.blame.versions.done.add(record, status);
+  regulator.traffic.count("released");
+  considerAudit(regulator, request, ending.changeDigest);
+  noteRelease(regulator);
+  if (!request.internal) regulator.traffic.answered(regulator.turn.now - request.arrivedAt);
+  if (request.current) regulator.way.pace.took(regulator.turn.now - request.current.startedAt);
+  noteInTime(regulator, request);
+  publish(regulator, {
+    kind: "released",
+    requestId,
+    operation: record.operation,
+    attempt: request.verified?.change.attempt ?? request.current?.number ?? request.attempt,
+    changeDigest: ending.changeDigest,
+    by: ending.by,
+  });
+  if (!request.readOnly) {
+    regulator.leases.lastReleased = { requestId, attempt: request.current?.number ?? request.attempt };
+    settleChange(regulator, request, ending.changeDigest, request.clusters);
+  }
+  noteAnswered(regulator, request, replyResponse({ requestId, status, bodyText }, false).status, ending.by);
+  for (const { exchange, repeated } of request.exchanges)
+    respond(regulator, exchange, replyResponse({ requestId, status, bodyText }, repeated));
+}
+
+function noteAnswered(
+  regulator: Regulator,
+  request: PendingRequest,
+  status: number,
+  because: "all-members" | "masters" | "closed" | "expired" | "held",
+): void {
+  const exchanges = request.exchanges.length;
+  const repeated = request.exchanges.filter((each) => each.repeated).length;
+  note(regulator, request, { kind: "answered", status, exchanges, repeated, because });
+}
+
+function endExpired(regulator: Regulator, request: PendingRequest): void {
+  const { requestId, exchanges } = request;
+  append(regulator, { kind: "withdrawn", requestId });
+  regulator.logs.withdraw(requestId);
+  regulator.traffic.count("rejected.key-expired");
+  const expired = problemResponse("key-expired", { requestId });
+  noteAnswered(regulator, request, expired.status, "expired");
+  for (const { exchange } of exchanges) respond(regulator, exchange, expired);
+}
+
+/** The logged reply as HTTP: the same bytes for every repeat. */
+export function replyResponse(
+  { requestId, status, bodyText }: Pick<VerifiedEntry, "requestId" | "status" | "bodyText">,
+  repeated: boolean,
+): Omit<RespondEffect, "kind" | "exchange"> {
+  if (status === UNREADABLE.status) return problemResponse("unreadable-reply", { requestId });
+  const headers = { "content-type": contentTypeOf(status), "redoubt-request-id": requestId };
+  return { status, headers: repeated ? { ...headers, "idempotent-replayed": "true" } : headers, bodyText };
+}
+
+/** Closed by the masters, or held for a person. */
+function endQuarantined(regulator: Regulator, request: PendingRequest, hold: Hold | undefined): void {
+  const { record, blame, requestId, attempt } = request;
+  const blamed = request.blamed && blame !== undefined && request.internal === undefined;
+  const { clientId, key, address, operation, applicationVersion, inputText, inputDigest } = record;
+  const spared = blamed && isSpared(regulator, request);
+  const entry: QuarantinedRecord = {
+    kind: "quarantined",
+    requestId,
+    attempt: blame?.attempt ?? attempt,
+    clientId,
+    key,
+    address,
+    operation,
+    applicationVersion,
+    inputText,
+    inputDigest,
+    reason: blame?.reason ?? "acceptance-test",
+    check: blame?.check ?? "closed-before",
+    detail: blame?.detail ?? "the masters had closed this request id before",
+    executionServer: blame?.server ?? "",
+    blamed,
+    ...(spared ? { spared } : {}),
+    ...(blame?.failure ? { failure: blame.failure } : {}),
+    at: Math.trunc(regulator.turn.wall),
+    ...(hold ? { hold } : {}),
+  };
+  if (blame) {
+    const { check, detail } = entry;
+    noteAttribution(regulator, request, { guilty: blamed ? "request" : "acceptance-test", servers: [], check, detail });
+  }
+  const answer = quarantineResponse(regulator, entry);
+  noteAnswered(regulator, request, answer.status, hold ? "held" : "closed");
+  quarantineRequest(regulator, entry, request.trace.seen);
+  // The same input may throw for everybody, and a signature would block them all.
+  if (blamed && !spared && !entry.failure) learnExactSignature(regulator, entry);
+  for (const { exchange } of request.exchanges) respond(regulator, exchange, answer);
+}
+
+/**
+ * 202 while it is held. Else definite, as the masters closed the id. What was withheld without blame is a 503, never a
+ * word about the rule.
+ */
+export function quarantineResponse(
+  regulator: Regulator,
+  entry: Pick<QuarantinedRecord, "requestId" | "operation" | "blamed" | "check" | "detail" | "hold" | "failure">,
+): Omit<RespondEffect, "kind" | "exchange"> {
+  const { requestId, operation, blamed, check, hold } = entry;
+  if (hold) return heldResponse({ requestId, operation, hold });
+  if (blamed || check === "closed-before") return problemResponse("rejected", { requestId });
+  if (entry.failure) return failureResponse(regulator, entry);
+  return faultResponse(regulator, entry, NEVER_UNDER_THIS_KEY, { requestId, retryAfterSeconds: 60 });
+}
+
+const NEVER_UNDER_THIS_KEY =
+  "It was not carried out, and will not be under this Idempotency-Key; another one may be used.";
+
+/** Into L1 with its fact; with blame also the blocks of principal and address. */
+export function quarantineRequest(regulator: Regulator, entry: QuarantinedRecord, trace?: RequestTraceSeen): void {
+  append(regulator, entry);
+  if (entry.signature !== undefined) regulator.blame.recognised.add(entry.clientId);
+  regulator.logs.quarantine(entry);
+  regulator.traffic.count(`quarantined.${entry.reason}`);
+  const { requestId, attempt, operation, clientId, address, reason, check, detail, executionServer, blamed } = entry;
+  addFact(regulator, {
+    kind: "quarantined",
+    requestId,
+    attempt,
+    operation,
+    clientId,
+    host: address,
+    reason,
+    check,
+    detail,
+    executionServer,
+    payload: entry.inputText,
+    state: entry.hold ? "held" : "rejected",
+    ...(entry.hold ? { heldUntil: entry.hold.until } : {}),
+    evidence: {
+      blamed,
+      ...(entry.spared ? { spared: true } : {}),
+      ...(entry.failure ? { failure: entry.failure } : {}),
+      ...(entry.signature === undefined ? {} : { signature: entry.signature }),
+      // What led here outlives this process with the fact.
+      ...(trace ? { trace } : {}),
+    },
+  });
+  if (blamed && !entry.spared) blockSender(regulator, entry);
+}
+
+/**
+ * No failure by time alone blocks anybody or becomes a signature (docs/PROTOCOL.md §6). Whoever sends such requests again and
+ * again gets workers of their own for them.
+ */
+function isSpared(regulator: Regulator, { blame, strikes, computedAlone, record, requestId }: PendingRequest): boolean {
+  if (blame?.detector !== "deadline" || !isByTimeAlone({ strikes, computedAlone })) return false;
+  regulator.blame.suspects.convicted(record.clientId, `nobody's ${requestId}`, regulator.turn.now);
+  return true;
+}
+
+function blockSender(regulator: Regulator, entry: QuarantinedRecord): void {
+  const { clientId: principal, address, requestId, reason } = entry;
+  if (isSystemPrincipal(principal)) return;
+  const what = blockFor(regulator, entry);
+  if (what.principal !== undefined || what.address !== undefined) block(regulator, what);
+  if (what.address === undefined && !isEndUser(principal))
+    addFact(regulator, { kind: "blockWithheld", address, requestId, reason });
+  if (what.principal === undefined)
+    addFact(regulator, { kind: "blockWithheld", address, principal, requestId, reason });
+}
+
+function learnExactSignature(regulator: Regulator, entry: QuarantinedRecord): void {
+  if (earnsSignature(entry) && !regulator.blame.quarantine.match(entry))
+    learn(regulator, signatureFor(regulator, entry));
+}
+
+export const isAdmitting = (regulator: Regulator): boolean => isPrimary(regulator) && regulator.way.genesis.done;

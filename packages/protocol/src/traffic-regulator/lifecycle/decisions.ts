@@ -1,0 +1,193 @@
+/** Taking in the masters' decisions, strictly in slot order (docs/PROTOCOL.md §2, §4). */
+import {
+  type ChangeName,
+  type ClusterRange,
+  type Decision,
+  type Digest,
+  type PrimaryIsMessage,
+  type RequestId,
+  type StreamMessage,
+  unreachable,
+} from "@redoubt/shared";
+import { put } from "../../core.ts";
+import { inRanges } from "../../ranges.ts";
+import { judgeDivergenceNow, loseAttempt, startRuns } from "../attribution/index.ts";
+import { append, isPrimary, sendTo } from "../context.ts";
+import { domainOf, moveLeases, reviewPlacement, sendTicketKey, sendTicketKeys } from "../leases/index.ts";
+import { addFact, noteById, type PendingRequest } from "../logs/index.ts";
+import { settleChange, takeVerified } from "./release/answers.ts";
+import { dispatchWaiting } from "./dispatch.ts";
+import { startGenesis } from "./genesis.ts";
+import { advance } from "./advance.ts";
+import { askOutcome, closedByMasters, settleDead } from "./outcomes.ts";
+import type { Regulator } from "./state.ts";
+import { readmit } from "./intake.ts";
+
+/** The position in the stream is journalled at least this often. */
+const SLOTS_PER_CHECKPOINT = 2_000;
+
+export function onStream(regulator: Regulator, message: StreamMessage): void {
+  const { link } = regulator.leases;
+  const { now } = regulator.turn;
+  const { slots, hole } = link.receive(message, now);
+  if (hole && link.mayFollowForHole(now)) follow(regulator);
+  let moved = false;
+  for (const { decisions } of slots)
+    for (const decision of decisions) moved = takeDecision(regulator, decision) || moved;
+  if (moved || link.through - regulator.leases.placementSavedThrough >= SLOTS_PER_CHECKPOINT) savePlacement(regulator);
+}
+
+/** Told to all of them: whoever is primary next must know its followers. */
+export function follow(regulator: Regulator): void {
+  for (const master of regulator.leases.link.masters)
+    sendTo(regulator, "state-master", master, {
+      kind: "follow",
+      after: regulator.leases.link.through,
+      restarted: false,
+    });
+}
+
+function savePlacement(regulator: Regulator): void {
+  const through = regulator.leases.link.through;
+  regulator.leases.placementSavedThrough = through;
+  const domains = regulator.leases.placement.export();
+  regulator.leases.savedPlacement = { kind: "placement", through, domains, heads: regulator.way.ancestors.export() };
+  append(regulator, regulator.leases.savedPlacement);
+}
+
+/** True when the placement changed. */
+function takeDecision(regulator: Regulator, decision: Decision): boolean {
+  switch (decision.kind) {
+    case "epochOpened":
+      onEpochOpened(regulator, decision);
+      return true;
+    case "settled":
+      onSettled(regulator, decision);
+      return true;
+    case "verified":
+      onVerified(regulator, decision);
+      return false;
+    case "closed":
+      noteById(regulator, decision.requestId, { kind: "decided", decision: "closed", attempt: null });
+      closedByMasters(regulator, decision.requestId);
+      return false;
+    case "primary":
+      onPrimary(regulator, decision);
+      return false;
+    default:
+      return unreachable(decision);
+  }
+}
+
+function onPrimary(regulator: Regulator, decision: Extract<Decision, { kind: "primary" }>): void {
+  const { settings } = regulator;
+  const { link } = regulator.leases;
+  if (decision.component !== "traffic-regulator" || decision.epoch <= regulator.epoch) return;
+  if (decision.server === settings.self && decision.nonce === link.nonce) {
+    if (regulator.epoch > 0) return;
+    link.granted(regulator.turn.now);
+    regulator.epoch = decision.epoch;
+    sendTicketKeys(regulator);
+    reviewPlacement(regulator);
+    return;
+  }
+  if (!isPrimary(regulator)) return;
+  if (decision.server !== settings.self) {
+    regulator.demoted = true;
+    put(regulator.turn, { kind: "passedOver", server: decision.server, epoch: decision.epoch });
+    return;
+  }
+  // A claim of this server's earlier process was decided late. Everything starts again under a new epoch.
+  regulator.epoch = 0;
+  link.claimAgain(regulator.dependencies.makeKey());
+}
+
+/** A claim that was refused is answered so. */
+export function onPrimaryIs(regulator: Regulator, { server, epoch }: PrimaryIsMessage): void {
+  const { link } = regulator.leases;
+  if (link.claimed || server === "" || server === regulator.settings.self || epoch === link.replaces) return;
+  put(regulator.turn, { kind: "passedOver", server, epoch });
+}
+
+function onEpochOpened(regulator: Regulator, decision: Extract<Decision, { kind: "epochOpened" }>): void {
+  const replaced = regulator.leases.placement.open(decision, regulator.turn.now);
+  // A domain that lost only a part of its clusters is still there, with what is wished for it.
+  const gone = replaced.filter((domain) => !regulator.leases.placement.domains.includes(domain));
+  const reason =
+    regulator.leases.wishes.fulfilled(gone) ?? (gone.length > 0 ? "state masters" : "lease of a part moved");
+  for (const request of [...regulator.logs.allPending()]) {
+    const { current } = request;
+    if (request.state !== "running" || !current || current.epoch >= decision.epoch) continue;
+    if (!inRanges(decision.clusters, request.home)) continue;
+    judgeDivergenceNow(regulator, request, current);
+    loseAttempt(regulator, request);
+  }
+  for (const member of decision.members) if (isPrimary(regulator)) sendTicketKey(regulator, member);
+  // Told once by the primary of the time, not again by one that replays the stream.
+  if (isPrimary(regulator))
+    addFact(regulator, {
+      kind: "epochOpened",
+      epoch: decision.epoch,
+      objectClusters: decision.clusters.reduce((sum, { from, to }) => sum + to - from + 1, 0),
+      holder: decision.holder,
+      reason,
+    });
+  if (moveLeases(regulator)) dispatchWaiting(regulator);
+  reviewPlacement(regulator);
+}
+
+function onSettled(regulator: Regulator, decision: Extract<Decision, { kind: "settled" }>): void {
+  const { clusters, epoch, survivors } = decision;
+  regulator.leases.placement.settle(epoch, clusters);
+  const kept = new Map(survivors.map((change) => [change.requestId, change]));
+  for (const request of [...regulator.logs.allPending()])
+    if (inRanges(clusters, request.home)) settleRequest(regulator, request, epoch, kept);
+  if (moveLeases(regulator)) dispatchWaiting(regulator);
+  dispatchWaiting(regulator);
+  startRuns(regulator);
+  checkAgain(regulator, clusters);
+  if (isPrimary(regulator)) startGenesis(regulator);
+}
+
+function settleRequest(
+  regulator: Regulator,
+  request: PendingRequest,
+  epoch: number,
+  kept: ReadonlyMap<RequestId, ChangeName>,
+): void {
+  const survivor = kept.get(request.requestId);
+  if (survivor) {
+    request.survivor = survivor;
+    forgetRivals(request, survivor.digest);
+    if (!advance(regulator, request, "survived")) regulator.way.toJudge.add(request);
+    return;
+  }
+  const isOver =
+    (request.state === "running" && (request.current?.epoch ?? epoch) < epoch) ||
+    (request.state === "doomed" && request.doomedAfter < epoch) ||
+    request.state === "surviving";
+  if (isOver) settleDead(regulator, request);
+}
+
+/** All members hold the survivor now: what they said of another content is out of date, and they have to be asked again. */
+function forgetRivals({ current }: PendingRequest, survivor: Digest): void {
+  for (const words of [current?.votes, current?.acceptance])
+    for (const [server, { changeDigest }] of words ?? []) if (changeDigest !== survivor) words?.delete(server);
+}
+
+/** Questions that had to wait for the settlement. */
+function checkAgain(regulator: Regulator, clusters: readonly ClusterRange[]): void {
+  for (const request of [...regulator.logs.allPending()])
+    if (request.state === "checking" && inRanges(clusters, request.home) && domainOf(regulator, request))
+      askOutcome(regulator, request);
+}
+
+function onVerified(regulator: Regulator, decision: Extract<Decision, { kind: "verified" }>): void {
+  const { change, replyDigest, clusters } = decision;
+  const held = regulator.logs.held.get(change.requestId);
+  const request = held ? readmit(regulator, held) : regulator.logs.pending(change.requestId);
+  noteById(regulator, change.requestId, { kind: "decided", decision: "verified", attempt: change.attempt });
+  if (!decision.readOnly) settleChange(regulator, request, change.digest, clusters);
+  if (request) takeVerified(regulator, request, { kind: "verified", change, replyDigest });
+  else if (regulator.logs.which(change.requestId) === undefined) regulator.logs.seen.add(change.requestId);
+}

@@ -1,0 +1,110 @@
+/**
+ * Holding quarantined requests for a person (ADR 0021). Where the contract says so, a condemned request is not closed:
+ * it goes to L1 with everything that follows from blame (blocks, signature, facts), its client is told 202, and the
+ * masters hear nothing of it until a person or its time decides. Released, it is admitted once more under the same id;
+ * else the masters close the id, and from then on it is rejected like any other.
+ *
+ * Who may release it, and the record of that, is the manager's business.
+ */
+import type { RequestId } from "@redoubt/shared";
+import { applicationOf } from "../attribution/index.ts";
+import { append, isPrimary } from "../context.ts";
+import { sendToMasters } from "../leases/index.ts";
+import { addFact, type HeldEntry, type PendingRequest } from "../logs/index.ts";
+import type { AdmittedRecord, Hold, QuarantinedRecord, RespondEffect } from "../types.ts";
+import type { Regulator } from "./state.ts";
+
+const CLOSE_REPEAT_MS = 300;
+/** Nobody gave this order. */
+const EXPIRY_ORDER = "expiry/nobody";
+
+/**
+ * Terms under which a condemned request is held; undefined: it is rejected. Whoever is released in time must still find its
+ * reply, which is remembered for a window from its admission: hence no longer than half of it.
+ */
+export function holdTerms(
+  regulator: Regulator,
+  record: AdmittedRecord,
+  { home, attempts }: Pick<Hold, "home" | "attempts">,
+): Hold | undefined {
+  const { wall } = regulator.turn;
+  const { settings, logs } = regulator;
+  const { admittedAt, seed } = record;
+  const holdMs = applicationOf(regulator, record).operationOf(record.operation)?.holdMs;
+  if (holdMs === undefined || record.released) return undefined;
+  const until = Math.trunc(Math.min(wall + holdMs, admittedAt + settings.windowMs / 2));
+  if (until <= wall || !logs.held.hasRoomFor(record)) return undefined;
+  return { until, home, admittedAt, seed, attempts };
+}
+
+/** Of a request about to be closed: only what would be rejected with blame is held (otherwise its client is told 503). */
+export function holdOf(regulator: Regulator, request: PendingRequest): Hold | undefined {
+  const { record, blame, blamed, internal, home, attempt } = request;
+  if (!blame || !blamed || internal !== undefined) return undefined;
+  return holdTerms(regulator, record, { home, attempts: attempt });
+}
+
+/** Decided: it will be rejected. Journalled before the masters are asked, so that nobody releases what they may be closing. */
+export function endHold(regulator: Regulator, entry: HeldEntry): void {
+  if (entry.isEnding) return;
+  const { requestId } = entry;
+  append(regulator, { kind: "holdEnding", requestId });
+  regulator.logs.held.end(requestId);
+  regulator.logs.held.askedAt = Number.NEGATIVE_INFINITY;
+  keepHeld(regulator);
+}
+
+/** Housekeeping: what is held for too long is rejected, and the masters are asked until they have closed it. */
+export function keepHeld(regulator: Regulator): void {
+  const { now, wall } = regulator.turn;
+  const { held } = regulator.logs;
+  if (held.size === 0 || !isPrimary(regulator)) return;
+  for (const { requestId, isEnding, hold } of held.all()) {
+    if (isEnding || wall < hold.until) continue;
+    append(regulator, { kind: "holdEnding", requestId });
+    held.end(requestId);
+    noteExpired(regulator, requestId);
+  }
+  if (now < held.askedAt + CLOSE_REPEAT_MS) return;
+  held.askedAt = now;
+  for (const { requestId, isEnding, hold } of held.all())
+    if (isEnding) sendToMasters(regulator, { kind: "close", requestId, home: hold.home });
+}
+
+const noteExpired = (regulator: Regulator, requestId: RequestId): void =>
+  addFact(regulator, { kind: "quarantineChanged", requestId, state: "expired", order: EXPIRY_ORDER });
+
+/** The masters have closed it: the rejection is definite. */
+export function endedByMasters(regulator: Regulator, entry: HeldEntry): void {
+  const { requestId, isEnding } = entry;
+  append(regulator, { kind: "holdEnded", requestId });
+  // Asked for by a process of this regulator whose journal a power cut has shortened.
+  if (!isEnding) noteExpired(regulator, requestId);
+  regulator.logs.endHold(requestId);
+  regulator.traffic.count("hold-ended");
+}
+
+const ASK_AGAIN_SECONDS = 30;
+
+/** State of a held request as its owner sees it. `heldUntil`: milliseconds since 1970; then it is rejected unless it was released. */
+export const heldView = ({ requestId, operation, hold }: Pick<HeldEntry, "requestId" | "operation" | "hold">) => ({
+  requestId,
+  operation,
+  state: "held",
+  heldUntil: hold.until,
+});
+
+export function heldResponse(
+  entry: Pick<QuarantinedRecord, "requestId" | "operation"> & Pick<HeldEntry, "hold">,
+): Omit<RespondEffect, "kind" | "exchange"> {
+  return {
+    status: 202,
+    headers: {
+      "content-type": "application/json",
+      location: `/v1/requests/${entry.requestId}`,
+      "redoubt-request-id": entry.requestId,
+      "retry-after": String(ASK_AGAIN_SECONDS),
+    },
+    bodyText: JSON.stringify(heldView(entry)),
+  };
+}

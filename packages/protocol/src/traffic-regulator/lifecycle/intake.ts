@@ -1,0 +1,119 @@
+/**
+ * Into L3: a request that the door has let in, one that the regulator makes itself, or a held one that is admitted once more
+ * under its id. What the journal brings back is made here too, and taken in by recovery.ts.
+ */
+import { applicationOf } from "../attribution/index.ts";
+import { append } from "../context.ts";
+import { type Access, findAccess } from "../leases/index.ts";
+import { type HeldEntry, note, type PendingRequest, RequestTrace } from "../logs/index.ts";
+import type { AdmittedRecord } from "../types.ts";
+import { enter } from "./advance.ts";
+import { type Regulator, schedule } from "./state.ts";
+
+/** Older than the window: whoever repeats it now has waited too long for its reply (docs/PROTOCOL.md §7). */
+export const isPastWindow = ({ settings, turn: { wall } }: Regulator, admittedAt: number): boolean =>
+  wall - admittedAt > settings.windowMs;
+
+/** → L3, journalled, and on its way. */
+export function takeIn(regulator: Regulator, pending: PendingRequest): void {
+  append(regulator, pending.record);
+  regulator.logs.admit(pending);
+  // A released one was counted when it came.
+  if (!pending.internal && !pending.record.released)
+    regulator.way.quota.add(pending.record.clientId, pending.record.admittedAt);
+  regulator.traffic.count("admitted");
+  note(regulator, pending, { kind: "entered", state: pending.state, because: "admitted" });
+  enter(regulator, pending);
+  schedule(regulator, pending);
+}
+
+export function makePending(
+  regulator: Regulator,
+  record: AdmittedRecord,
+  access: Access,
+  internal: PendingRequest["internal"],
+  onTrial = false,
+): PendingRequest {
+  const application = applicationOf(regulator, record);
+  return {
+    record,
+    requestId: record.requestId,
+    internal,
+    readOnly: application.isReadOnly(record.operation),
+    clusters: access.clusters,
+    home: access.home,
+    deadlineMs: application.deadlineMsOf(record.operation),
+    arrivedAt: regulator.turn.now,
+    trace: new RequestTrace(record.address, regulator.turn.wall, regulator.turn.now),
+    exchanges: [],
+    replies: new Map(),
+    strikes: new Map(),
+    trail: [],
+    state: "checking",
+    attempt: 0,
+    current: undefined,
+    disposition: "retry",
+    blame: undefined,
+    blamed: true,
+    doomedAfter: 0,
+    suspect: false,
+    isSifted: false,
+    hasFailedAlone: false,
+    computedAlone: 0,
+    failures: 0,
+    softFailures: 0,
+    untestable: 0,
+    invalidated: undefined,
+    onTrial,
+    cameSuspect: false,
+    isRehearsed: false,
+    withheldFor: undefined,
+    fault: undefined,
+    condemnedAs: undefined,
+    verified: undefined,
+    survivor: undefined,
+    assigned: undefined,
+    ending: undefined,
+    awaited: [],
+    hintAt: Number.NEGATIVE_INFINITY,
+    retryAt: undefined,
+    retryDelayMs: 0,
+    scheduledAt: undefined,
+  };
+}
+
+/**
+ * L1 → L3: an administrator released a held request, or the masters already have an outcome of it. It is dispatched only when
+ * the masters know none, alone in a worker, with an attempt number of its own; if it fails again it is rejected.
+ */
+export function readmit(regulator: Regulator, entry: HeldEntry): PendingRequest {
+  const { requestId, clientId, key, address, operation, applicationVersion, inputText, inputDigest, hold } = entry;
+  const { admittedAt, seed, attempts } = hold;
+  const record: AdmittedRecord = {
+    kind: "admitted",
+    requestId,
+    clientId,
+    key,
+    address,
+    operation,
+    applicationVersion,
+    inputText,
+    inputDigest,
+    admittedAt,
+    seed,
+    released: true,
+  };
+  const found = findAccess(applicationOf(regulator, record), operation, inputText, record.clientId);
+  // A contract that no longer has the operation: members refuse it, and it ends by the ordinary rules.
+  const access = "problem" in found ? { clusters: [hold.home], home: hold.home } : found;
+  const pending: PendingRequest = {
+    ...makePending(regulator, record, access, undefined),
+    state: "checking",
+    attempt: attempts,
+  };
+  regulator.logs.release(requestId);
+  takeIn(regulator, pending);
+  if (attempts > 0) append(regulator, { kind: "attempt", requestId, attempt: attempts });
+  regulator.traffic.count("released-from-quarantine");
+  return pending;
+}

@@ -1,0 +1,292 @@
+/**
+ * Whoever needs an answer asks again: the timers of single requests, and the housekeeping that is due whatever the
+ * requests do. All steps are idempotent at the receivers.
+ */
+
+import type { ServerName } from "@redoubt/shared";
+import { nextBeat } from "../../../beat.ts";
+import { put } from "../../../core.ts";
+import {
+  expireRuns,
+  judgeDivergenceNow,
+  keepLateness,
+  lookAt,
+  noteWithheldVerdicts,
+  reportVersions,
+  reviewBreaker,
+  startRuns,
+} from "../../attribution/index.ts";
+import { isPrimary, respond } from "../../context.ts";
+import {
+  type Ask,
+  askMember,
+  moveLeases,
+  ping,
+  reviewPlacement,
+  sendTicketKey,
+  sendToMasters,
+} from "../../leases/index.ts";
+import { type Attempt, note, type PendingRequest } from "../../logs/index.ts";
+import { problemResponse } from "../../problems.ts";
+import { askForReply, DIVERGENCE_MS, judge } from "../release/answers.ts";
+import { follow } from "../decisions.ts";
+import { designate } from "../release/designations.ts";
+import { dispatchAgain, dispatchWaiting } from "../dispatch.ts";
+import { startGenesis } from "../genesis.ts";
+import { keepHeld } from "../holding.ts";
+import { advance } from "../advance.ts";
+import { onDeadline } from "./missed-deadlines.ts";
+import { askOutcome, askToClose } from "../outcomes.ts";
+import { watchQuorum } from "./quorum.ts";
+import type { ReleaseJudgement } from "../release/release.ts";
+import { type Regulator, retryAfter, retryAtPace, schedule } from "../state.ts";
+
+const RETRY_MAX_MS = 500;
+/** Part of its limit after which a request gives reason to look at its server. */
+const SUSPICIOUS_SHARE = 0.25;
+const STUCK_READ_MS = 600;
+/** The same where verdicts are missing: tests take longer than messages. */
+const UNJUDGED_READ_MS = 2_000;
+const REPLY_REPEAT_MS = 300;
+/** Members do not store what a read-only request replied: after this long nobody has it any more. */
+const LOST_REPLY_MS = 1_200;
+const KEY_REPEAT_MS = 500;
+const TRAFFIC_MS = 1_000;
+/** Replies that leave memory with the window, per round of housekeeping. */
+const FORGOTTEN_PER_ROUND_MAX = 4_096;
+/** Windows for which an id is known to have had an outcome, at least (docs/PROTOCOL.md §7). */
+const SEEN_WINDOWS = 7;
+export const HOUSEKEEPING_MS = 100;
+export const IDLE_MS = 300;
+const REST_AFTER_MS = 10_000;
+const RESTING_MS = 1_000;
+
+export function takeDue(regulator: Regulator): void {
+  for (const request of regulator.way.deadlines.take(regulator.turn.now)) {
+    const { scheduledAt } = request;
+    if (request.state === "ended" || scheduledAt === undefined || scheduledAt > regulator.turn.now) continue;
+    request.scheduledAt = undefined;
+    onDue(regulator, request);
+    if ((request.state as string) !== "ended") schedule(regulator, request);
+  }
+}
+
+function onDue(regulator: Regulator, request: PendingRequest): void {
+  giveUpWaiting(regulator, request);
+  const { current, retryAt } = request;
+  if (current?.divergence && regulator.turn.now >= current.divergence.since + DIVERGENCE_MS)
+    judgeDivergenceNow(regulator, request, current);
+  if (retryAt !== undefined && regulator.turn.now >= retryAt) {
+    request.retryAt = undefined;
+    retry(regulator, request);
+  }
+  if (request.state === "running" && request.current && regulator.turn.now >= request.current.deadlineAt)
+    onDeadline(regulator, request, request.current);
+}
+
+/** The client has waited long enough; its request goes on. */
+function giveUpWaiting(regulator: Regulator, request: PendingRequest): void {
+  const { exchanges, requestId } = request;
+  for (let index = exchanges.length - 1; index >= 0; index--) {
+    const waiting = exchanges[index];
+    if (!waiting || waiting.expiresAt > regulator.turn.now) continue;
+    exchanges.splice(index, 1);
+    regulator.logs.exchanges.delete(waiting.exchange);
+    regulator.traffic.count("outcome-unknown");
+    const detail = "Repeat the request with the same Idempotency-Key.";
+    const answer = problemResponse("outcome-unknown", { requestId, detail, retryAfterSeconds: 1 });
+    respond(regulator, waiting.exchange, answer);
+    const { status } = answer;
+    const repeated = waiting.repeated ? 1 : 0;
+    note(regulator, request, { kind: "answered", status, exchanges: 1, repeated, because: "patience" });
+  }
+}
+
+function retry(regulator: Regulator, request: PendingRequest): void {
+  switch (request.state) {
+    case "checking":
+      askOutcome(regulator, request);
+      return;
+    case "running":
+    case "surviving":
+      askAgain(regulator, request);
+      return;
+    case "fetching":
+      fetchAgain(regulator, request);
+      return;
+    case "closing":
+      askToClose(regulator, request);
+      return;
+    default:
+  }
+}
+
+function fetchAgain(regulator: Regulator, request: PendingRequest): void {
+  request.retryDelayMs += REPLY_REPEAT_MS;
+  if (request.readOnly && request.retryDelayMs >= LOST_REPLY_MS) {
+    request.verified = undefined;
+    advance(regulator, request, "superseded");
+    return;
+  }
+  askForReply(regulator, request);
+  retryAfter(regulator, request, REPLY_REPEAT_MS);
+}
+
+/** Asks for what is missing to the release, a little more insistently each time. */
+function askAgain(regulator: Regulator, request: PendingRequest): void {
+  const { current } = request;
+  const judgement = judge(regulator, request);
+  if (!current || !judgement) return;
+  if (isStuckRead(regulator, request, current, judgement)) {
+    advance(regulator, request, "superseded");
+    return;
+  }
+  if (request.state === "running") {
+    dispatchAgain(regulator, current);
+    if (regulator.turn.now - current.startedAt >= SUSPICIOUS_SHARE * current.limitMs) lookAt(regulator, current);
+  }
+  const insist = request.retryDelayMs > 100 || request.state === "surviving";
+  for (const member of current.members) {
+    const vote = current.votes.get(member);
+    if (!vote) {
+      if (regulator.turn.now - (regulator.leases.keySentAt.get(member) ?? Number.NEGATIVE_INFINITY) >= KEY_REPEAT_MS)
+        sendTicketKey(regulator, member);
+      ping(regulator, member);
+    }
+    const ask = questionTo(request, current, member, judgement, insist);
+    if (ask) askMember(regulator, member, ask);
+  }
+  if (insist && judgement.kind === "needVerdicts") {
+    noteWithheldVerdicts(regulator, request, current);
+    designateNext(regulator, request, current);
+  }
+  request.retryDelayMs = Math.min(RETRY_MAX_MS, request.retryDelayMs * 2);
+  retryAtPace(regulator, request, request.retryDelayMs);
+}
+
+/**
+ * Confirmed by members, escalated, and still undecided: something newer was verified meanwhile, so the masters cannot
+ * verify it any more, or a member that would have tested it refused it. A read has no effects; it is simply made again.
+ */
+function isStuckRead(
+  { turn: { now } }: Regulator,
+  { readOnly, state }: PendingRequest,
+  { startedAt, votes }: Attempt,
+  { kind }: ReleaseJudgement,
+): boolean {
+  if (!readOnly || state !== "running" || votes.size === 0) return false;
+  if (kind === "needVerdicts") return now - startedAt >= UNJUDGED_READ_MS;
+  return (kind === "needMembers" || kind === "needAncestors") && now - startedAt >= STUCK_READ_MS;
+}
+
+function questionTo(
+  request: PendingRequest,
+  attempt: Attempt,
+  member: ServerName,
+  judgement: ReleaseJudgement,
+  insist: boolean,
+): Ask | undefined {
+  const vote = attempt.votes.get(member);
+  const ask: Ask = {
+    requestId: request.requestId,
+    attempt: attempt.number,
+    test: false,
+    reply: false,
+    escalate: false,
+  };
+  switch (judgement.kind) {
+    case "needVerdicts": {
+      const isTester = attempt.testers.includes(member);
+      if (vote?.verdict && vote.verdict.kind !== "unable") return undefined;
+      return { ...ask, test: insist || isTester, reply: request.replies.size === 0 && (insist || isTester) };
+    }
+    case "needMembers":
+      // A read-only request with a member missing: the others report it, and the masters decide (docs/PROTOCOL.md §3.4).
+      if (vote) return request.readOnly ? { ...ask, escalate: true } : undefined;
+      return ask;
+    case "needAncestors":
+      return request.readOnly ? { ...ask, escalate: true } : undefined;
+    case "release":
+      return { ...ask, reply: true };
+    default:
+      return undefined;
+  }
+}
+
+/** Basic profile: the acceptance test server is silent, so the next one is designated too (docs/PROTOCOL.md §3). */
+function designateNext(regulator: Regulator, request: PendingRequest, attempt: Attempt): void {
+  const { wanted } = regulator;
+  if (wanted?.profile !== "basic" || attempt.votes.size === 0) return;
+  const candidates = [...attempt.testers, ...wanted.acceptanceTestServers];
+  const next = candidates.find((server) => !attempt.designated.includes(server));
+  // With all designated, everybody is told again: messages get lost.
+  designate(regulator, request, attempt, next === undefined ? attempt.designated : [next]);
+}
+
+/** Everything that does not belong to one request. */
+export function keepHouse(regulator: Regulator): void {
+  const { now } = regulator.turn;
+  const { link } = regulator.leases;
+  const { settings } = regulator;
+  if (now < regulator.way.housekeepingAt) return;
+  keepLateness(regulator, regulator.way.housekeepingAt);
+  if (link.claimDue(now)) {
+    const { nonce, replaces } = link;
+    const { mastersKey } = regulator.leases.keys;
+    const claim = { kind: "claimPrimary", component: "traffic-regulator", nonce, mastersKey } as const;
+    sendToMasters(regulator, replaces === undefined ? claim : { ...claim, replaces });
+  }
+  if (link.followDue(now)) follow(regulator);
+  reviewPlacement(regulator);
+  if (isPrimary(regulator) && regulator.leases.placement.domains.every((domain) => domain.settled && domain.epoch > 0))
+    startGenesis(regulator);
+  watchQuorum(regulator);
+  expireRuns(regulator);
+  if (moveLeases(regulator)) dispatchWaiting(regulator);
+  startRuns(regulator);
+  regulator.logs.seen.age(regulator.turn.wall, SEEN_WINDOWS * settings.windowMs);
+  reviewBreaker(regulator);
+  keepHeld(regulator);
+  reportVersions(regulator);
+  regulator.logs.forgetBefore(regulator.turn.wall - settings.windowMs, FORGOTTEN_PER_ROUND_MAX);
+  dispatchWaiting(regulator);
+  if (now >= regulator.way.trafficAt && regulator.traffic.changed) {
+    regulator.way.trafficAt = now + TRAFFIC_MS;
+    const counters = regulator.traffic.report(gauges(regulator));
+    for (const manager of settings.managers)
+      put(regulator.turn, {
+        kind: "send",
+        component: "configuration-manager",
+        to: manager,
+        message: { kind: "traffic", counters },
+      });
+  }
+  regulator.way.housekeepingAt = nextHousekeeping(regulator);
+}
+
+function nextHousekeeping(regulator: Regulator): number {
+  const { turn, way, logs } = regulator;
+  if (!isIdle(regulator)) return turn.now + HOUSEKEEPING_MS;
+  const isResting = turn.now >= way.stirredAt + REST_AFTER_MS && logs.held.size === 0 && !way.quorum.isMissing;
+  return isResting ? nextBeat(turn, RESTING_MS) : turn.now + IDLE_MS;
+}
+
+/** Something has come in: a rest is over. */
+export function stir({ way, turn: { now } }: Regulator): void {
+  way.stirredAt = now;
+  way.housekeepingAt = Math.min(way.housekeepingAt, now + IDLE_MS);
+}
+
+const isIdle = (regulator: Regulator): boolean =>
+  regulator.logs.counts.L3 === 0 && isPrimary(regulator) && regulator.leases.wishes.pending.size === 0;
+
+function gauges(regulator: Regulator): Record<string, number> {
+  const { L1, L2, L3 } = regulator.logs.counts;
+  const oldest = regulator.logs.oldestPending;
+  return {
+    "log.L1": L1,
+    "log.L2": L2,
+    "log.L3": L3,
+    ...(oldest ? { oldestPendingMs: Math.max(0, Math.round(regulator.turn.now - oldest.arrivedAt)) } : {}),
+  };
+}

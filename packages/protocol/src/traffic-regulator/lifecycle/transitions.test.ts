@@ -1,0 +1,44 @@
+import { describe, expect, test } from "vitest";
+import { REQUEST_EVENTS, REQUEST_STATES, type RequestState } from "../logs/request.ts";
+import { nextState, TRANSITIONS } from "./transitions.ts";
+
+describe("the state machine of a request", () => {
+  test("says of every state only what changes it", () => {
+    expect(Object.keys(TRANSITIONS).sort()).toEqual([...REQUEST_STATES].sort());
+    for (const state of REQUEST_STATES) expect(Object.values(TRANSITIONS[state])).not.toContain(state);
+  });
+
+  test("never leaves the end", () => {
+    for (const event of REQUEST_EVENTS) expect(nextState("ended", event)).toBe("ended");
+  });
+
+  test("can reach the end from everywhere", () => {
+    for (const state of REQUEST_STATES) {
+      const reached = new Set<RequestState>([state]);
+      for (const each of reached) for (const event of REQUEST_EVENTS) reached.add(nextState(each, event));
+      expect(reached).toContain("ended");
+    }
+  });
+
+  test("dispatches only what waits, so a second attempt never starts beside a living one", () => {
+    for (const state of REQUEST_STATES)
+      expect(nextState(state, "dispatched")).toBe(state === "waiting" ? "running" : state);
+  });
+
+  test("lets the masters' decisions win in every state", () => {
+    for (const state of REQUEST_STATES) {
+      const isOver = state === "ended" || state === "fetching";
+      expect(nextState(state, "verified")).toBe(isOver ? state : "fetching");
+      expect(nextState(state, "closed")).toBe(state === "fetching" ? state : "ended");
+    }
+  });
+
+  test("rejects only by closing: what is condemned waits for the masters, or is held before they are asked", () => {
+    expect(nextState("doomed", "deadCondemned")).toBe("closing");
+    expect(nextState("shadowing", "malformed")).toBe("closing");
+    for (const event of REQUEST_EVENTS)
+      if (event !== "closed" && event !== "verified" && event !== "held")
+        expect(nextState("closing", event)).toBe("closing");
+    for (const state of REQUEST_STATES) if (state !== "closing") expect(nextState(state, "held")).toBe(state);
+  });
+});

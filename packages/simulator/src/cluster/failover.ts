@@ -1,0 +1,88 @@
+/**
+ * Which regulator has the clients' address, and how another one takes its place (ADR 0026): with a copy of the logs that lacks the
+ * newest records, while the former one is dead or, worse than the real thing, goes on for a while.
+ */
+import type { Decision, ServerName } from "@redoubt/shared";
+import type { Host } from "../runtime/host.ts";
+import type { SeededRandom } from "../random.ts";
+
+const LACKING_MAX = 40;
+
+/** What has become of the former one: dead, alive without knowing anything, or gone for good with its disk. */
+export type Former = "killed" | "unaware" | "gone";
+
+export interface SuccessionSurroundings {
+  readonly hosts: ReadonlyMap<ServerName, Host>;
+  readonly start: (host: Host) => void;
+  readonly later: (delayMs: number, run: () => void) => void;
+  readonly count: (kind: string) => void;
+}
+
+export class Succession {
+  /** Clients and manager turn to it. */
+  primary: ServerName = "traffic-regulator-1";
+  readonly #world: SuccessionSurroundings;
+  readonly #random: SeededRandom;
+  /** Epoch of the newest lease. */
+  #lease = 0;
+  readonly #gone = new Set<ServerName>();
+  /** Waits for the one that took over last to have the lease. */
+  #onLease: (() => void) | undefined;
+  /** Lease that the next process of a server replaces. */
+  readonly #replaces = new Map<ServerName, number>();
+
+  constructor(world: SuccessionSurroundings, random: SeededRandom) {
+    this.#world = world;
+    this.#random = random;
+  }
+
+  /** Whoever has not got the address stands by. */
+  standsBy({ component, server }: Host): boolean {
+    return component === "traffic-regulator" && (server !== this.primary || this.#gone.has(server));
+  }
+
+  /** Before anything of its journal. */
+  firstInputs({ server }: Host): { readonly kind: string }[] {
+    const epoch = this.#replaces.get(server);
+    this.#replaces.delete(server);
+    return epoch === undefined ? [] : [{ kind: "succeed", epoch, records: 0 } as { readonly kind: string }];
+  }
+
+  noteDecision(decision: Decision): void {
+    if (decision.kind !== "primary" || decision.epoch <= this.#lease) return;
+    this.#lease = decision.epoch;
+    if (decision.server !== this.primary) return;
+    this.#onLease?.();
+    this.#onLease = undefined;
+  }
+
+  takeOver(former: Former, onLease?: () => void): void {
+    const { hosts, count, later, start } = this.#world;
+    const before = hosts.get(this.primary);
+    const next = [...hosts.values()].find((host) => host.component === "traffic-regulator" && host !== before);
+    if (!before || !next || this.#gone.has(next.server)) return;
+    if (next.running) next.crash("killed");
+    const { records } = before.disk;
+    next.disk.copy(records.slice(0, Math.max(0, records.length - this.#random.below(LACKING_MAX))));
+    count(`takeovers:${former}`);
+    if (former !== "unaware" && before.running) before.crash("killed");
+    if (former === "gone") this.#gone.add(before.server);
+    this.#onLease = onLease;
+    this.primary = next.server;
+    this.#replaces.set(next.server, this.#lease);
+    const { life } = next;
+    later(this.#random.between(1, 30), () => {
+      if (!next.running && next.life === life && next.server === this.primary) start(next);
+    });
+  }
+
+  /** Its process ends, as the real one does. One that was refused the lease gives the address back to whoever holds it. */
+  passedOver(host: Host, { server }: { readonly server: ServerName }): void {
+    this.#world.count("passedOver");
+    host.crash("killed");
+    if (host.server !== this.primary) return;
+    this.primary = server;
+    const holder = this.#world.hosts.get(server);
+    if (holder && !holder.running) this.#world.start(holder);
+  }
+}

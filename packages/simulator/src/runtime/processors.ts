@@ -1,0 +1,32 @@
+/** Processors that execution servers wait for while there are faults, and what node agents read of that. */
+import type { TrafficRegulatorEffect, TrafficRegulatorInput } from "@redoubt/protocol";
+import type { Host } from "./host.ts";
+import type { SeededRandom } from "../random.ts";
+import type { WorldPlan } from "../world-plan.ts";
+
+export type LookAtEffect = Extract<TrafficRegulatorEffect, { kind: "lookAt" }>;
+type Looked = Omit<Extract<TrafficRegulatorInput, { kind: "looked" }>, "now" | "wall">;
+type Plan = Pick<WorldPlan, "starvedMs" | "safetyPhaseMs">;
+
+/** What a node agent takes to look at a process. */
+export const LOOK_MS = 1;
+const WAITED_SHARE = 0.9;
+
+/** What an execution that begins now waits for a processor; nobody waits any longer than there are faults. */
+export function waitOfExecution({ starvedMs, safetyPhaseMs }: Plan, now: number, random: SeededRandom): number {
+  return starvedMs && now < safetyPhaseMs ? Math.min(random.between(...starvedMs), safetyPhaseMs - now) : 0;
+}
+
+/** The answer of the node agent; undefined when the process is gone. */
+export function lookAt(
+  { starvedMs, safetyPhaseMs }: Plan,
+  now: number,
+  host: Host,
+  { server, incarnation }: LookAtEffect,
+): Looked | undefined {
+  if (!host.running || incarnation !== `${server}/${host.life}`) return undefined;
+  const waitedMs = starvedMs ? WAITED_SHARE * Math.min(now, safetyPhaseMs) : 0;
+  const { awakeMs } = host;
+  const reading = { atMs: now, usedMs: awakeMs / 100, waitedMs, pulse: awakeMs, crowdedMs: waitedMs };
+  return { kind: "looked", server, incarnation, reading };
+}

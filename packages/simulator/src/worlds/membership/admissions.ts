@@ -1,0 +1,61 @@
+/**
+ * One replica after the other loses its disk, the next as soon as the masters count on the one before again. Meanwhile the
+ * masters hear no reports, so that what was released stays undecided, and the replica that was just admitted hears nothing
+ * from the others for a moment: it may hold everything verified, but not yet what the settlement that admits it has kept.
+ */
+import type { ServerName } from "@redoubt/shared";
+import type { Stage } from "../../faults/faults.ts";
+import { type SeededRandom, seededRandom } from "../../random.ts";
+import type { WorldPlan } from "../../world-plan.ts";
+import { isSeated, isSettled, placementOf, when } from "../placement-watch.ts";
+
+const FIRST_WIPE_MS = 700;
+/** Until then the masters have heard that the disk is another one, and do not count on the replica. */
+const NOTICED_MS = 400;
+const UNHEARD_MS = 260;
+const LAST_MS = 3_600;
+
+function wipeInTurn(stage: Stage, [replica, ...rest]: readonly ServerName[], random: SeededRandom): void {
+  if (replica === undefined) return;
+  const isCounted = () => isSeated(placementOf(stage), replica);
+  const others = [...stage.hosts.values()].filter(
+    ({ component, server }) => component === "state-replica" && server !== replica,
+  );
+  stage.wipe(replica, random.between(1, 10));
+  const next = () => stage.later(random.between(0, 6), () => wipeInTurn(stage, rest, random));
+  const admitted = () => {
+    stage.later(UNHEARD_MS, stage.cut(others.map(({ server }) => [server, replica])));
+    when(stage, () => isCounted() && isSettled(placementOf(stage)), next);
+  };
+  let isNoticed = false;
+  stage.later(NOTICED_MS, () => {
+    isNoticed = true;
+  });
+  // Where nobody minds the loss at all, the next one may follow: the masters count on this replica.
+  const noticed = () => (isCounted() ? next() : when(stage, isCounted, admitted));
+  when(stage, () => isNoticed || !isCounted(), noticed);
+}
+
+export function admissions(plan: WorldPlan): WorldPlan {
+  const random = seededRandom(plan.seed).fork("admissions");
+  const first = 1 + random.below(3);
+  const replicas = [first, (first % 3) + 1].map((number) => `state-replica-${number}`);
+  const run = (stage: Stage): void => {
+    const reportsAgain = stage.lose("report");
+    stage.later(150, () => wipeInTurn(stage, replicas, random));
+    stage.later(LAST_MS - FIRST_WIPE_MS, reportsAgain);
+    stage.later(LAST_MS - FIRST_WIPE_MS - 50, () => stage.moveLeases(30));
+  };
+  return {
+    ...plan,
+    shape: { ...plan.shape, profile: "optimized", faultsTolerated: 1, replicas: 3, masters: 3, executionServers: 2 },
+    clients: Array.from({ length: 6 }, (_, index) => ({ name: `honest-${index + 1}`, operations: 40, attacks: [] })),
+    faults: {
+      network: { loss: 0, duplication: 0, reordering: 0.02, delayMs: 0.4 },
+      events: [{ kind: "script", atMs: FIRST_WIPE_MS - 150, lastsMs: 0, run }],
+    },
+    behavioursOf: () => [],
+    faultyReplicas: new Set(),
+    accomplices: new Set(),
+  };
+}

@@ -1,0 +1,59 @@
+/**
+ * Five masters become three and five again, over and over. While two of them leave, those that stay hear nothing from the leader, which
+ * dies soon after: whatever it still decided with those that left is decided for the others, too.
+ */
+import type { ServerName } from "@redoubt/shared";
+import type { Stage } from "../../faults/faults.ts";
+import { type SeededRandom, seededRandom } from "../../random.ts";
+import type { WorldPlan } from "../../world-plan.ts";
+import { isPrimary } from "../placement-watch.ts";
+
+const MASTERS = 5;
+const STAYING = 3;
+const ROUNDS = 4;
+const ROUND_MS = 880;
+/** The manager repeats itself until those vote that shall. */
+const REPEAT_MS = 15;
+const ORDERS = 4;
+const BACK_MS = 420;
+
+function order(stage: Stage, masters: readonly ServerName[], times: number): void {
+  if (times === 0) return;
+  stage.wantMasters(masters);
+  stage.later(REPEAT_MS, () => order(stage, masters, times - 1));
+}
+
+function regroup(stage: Stage, random: SeededRandom): void {
+  const masters = [...stage.hosts.values()].filter(({ component }) => component === "state-master");
+  const leader = masters.find(isPrimary);
+  if (!leader) return;
+  const others = masters.filter((host) => host !== leader).map(({ server }) => server);
+  const from = random.below(others.length);
+  const staying = [...others, ...others].slice(from, from + STAYING - 1);
+  const mend = stage.cut(staying.map((server) => [leader.server, server]));
+  order(stage, [leader.server, ...staying], ORDERS);
+  stage.later(random.between(10, 60), () => {
+    stage.crash(leader.server, random.between(100, 300), "killed");
+    mend();
+  });
+  stage.later(BACK_MS, () => order(stage, [leader.server, ...others], (ROUND_MS - BACK_MS) / REPEAT_MS));
+}
+
+export function regroupings(plan: WorldPlan): WorldPlan {
+  const random = seededRandom(plan.seed).fork("regroupings");
+  const events = Array.from({ length: ROUNDS }, (_, index) => ({
+    kind: "script" as const,
+    atMs: 400 + index * ROUND_MS + random.between(0, 30),
+    lastsMs: 0,
+    run: (stage: Stage) => regroup(stage, random),
+  }));
+  return {
+    ...plan,
+    shape: { ...plan.shape, profile: "optimized", masters: MASTERS },
+    clients: Array.from({ length: 6 }, (_, index) => ({ name: `honest-${index + 1}`, operations: 60, attacks: [] })),
+    faults: { network: { loss: 0, duplication: 0, reordering: 0.1, delayMs: 1 }, events },
+    behavioursOf: () => [],
+    faultyReplicas: new Set(),
+    accomplices: new Set(),
+  };
+}

@@ -1,0 +1,80 @@
+/**
+ * Two members of three leave, hear nothing while others serve in their places, and are wanted again. As soon as they are members once
+ * more, everybody who was there meanwhile loses its disk: one fault, and two that are members no longer. Whoever returns must have
+ * what was decided without it before it counts.
+ */
+import type { ServerName } from "@redoubt/shared";
+import type { Stage } from "../../faults/faults.ts";
+import { CALM } from "../../runtime/network.ts";
+import { type SeededRandom, seededRandom } from "../../random.ts";
+import type { WorldPlan } from "../../world-plan.ts";
+import { isSeated, isSettled, placementOf, when } from "../placement-watch.ts";
+
+const MEMBERS = 3;
+const RETURNING: readonly ServerName[] = ["state-replica-1", "state-replica-2"];
+const PRESENT: readonly ServerName[] = ["state-replica-3", "state-replica-4", "state-replica-5"];
+const FIRST_MS = 400;
+/** They miss what is decided in it. */
+const AWAY_MS = 150;
+/** So much longer they hear nobody, although they are wanted again. */
+const UNHEARD_MS = 250;
+/** For what survived the change of members, and is on its way to the new ones. */
+const INSTALLING_MS = 80;
+
+const areMembers = (stage: Stage, replicas: readonly ServerName[]): boolean => {
+  const placement = placementOf(stage);
+  return isSettled(placement) && replicas.every((replica) => isSeated(placement, replica));
+};
+
+function leaveAndReturn(stage: Stage, random: SeededRandom): void {
+  stage.wantMembers(MEMBERS, RETURNING.length);
+  const losePresent = (): void => {
+    for (const replica of PRESENT) stage.wipe(replica, random.between(1, 10));
+  };
+  const bringBack = (): void => {
+    stage.wantMembers(MEMBERS);
+    when(
+      stage,
+      () => areMembers(stage, RETURNING),
+      () => stage.later(INSTALLING_MS, losePresent),
+    );
+  };
+  when(
+    stage,
+    () => areMembers(stage, PRESENT),
+    () => {
+      const links = RETURNING.flatMap((one) =>
+        PRESENT.flatMap((other) => [[one, other] as const, [other, one] as const]),
+      );
+      stage.later(AWAY_MS + UNHEARD_MS, stage.cut(links));
+      stage.later(AWAY_MS, bringBack);
+    },
+  );
+}
+
+export function returns(plan: WorldPlan): WorldPlan {
+  const random = seededRandom(plan.seed).fork("returns");
+  return {
+    ...plan,
+    shape: {
+      ...plan.shape,
+      ...{ profile: "optimized", faultsTolerated: 1, masters: 3, executionServers: 2 },
+      ...{ replicas: PRESENT.length + RETURNING.length, wantedMembers: MEMBERS },
+    },
+    clients: Array.from({ length: 6 }, (_, index) => ({ name: `honest-${index + 1}`, operations: 60, attacks: [] })),
+    faults: {
+      network: CALM,
+      events: [
+        {
+          kind: "script",
+          atMs: FIRST_MS + random.between(0, 100),
+          lastsMs: 0,
+          run: (stage) => leaveAndReturn(stage, random),
+        },
+      ],
+    },
+    behavioursOf: () => [],
+    faultyReplicas: new Set(),
+    accomplices: new Set(),
+  };
+}

@@ -1,0 +1,28 @@
+/**
+ * A machine with other work: every execution waits for a processor for many times its deadline, wherever it runs, alone too.
+ * Nobody is captured, nothing is lost, and nothing but time speaks against anybody.
+ */
+import { CALM } from "../../runtime/network.ts";
+import type { WorldPlan } from "../../world-plan.ts";
+
+/** Longer than the deadline of an attempt and than the patience with a shadow run. */
+const EXECUTION_MS = [3_000, 4_500] as const;
+const STARVED_FOR_MS = 20_000;
+const CLIENTS = 4;
+const OPERATIONS = 8;
+
+export const starved = (plan: WorldPlan): WorldPlan => ({
+  ...plan,
+  shape: { ...plan.shape, profile: "optimized", faultsTolerated: 1, replicas: 3, masters: 3, executionServers: 3 },
+  clients: Array.from({ length: CLIENTS }, (_, index) => ({
+    name: `honest-${index + 1}`,
+    operations: OPERATIONS,
+    attacks: [],
+  })),
+  faults: { network: CALM, events: [] },
+  starvedMs: EXECUTION_MS,
+  safetyPhaseMs: STARVED_FOR_MS,
+  behavioursOf: () => [],
+  faultyReplicas: new Set(),
+  accomplices: new Set(),
+});

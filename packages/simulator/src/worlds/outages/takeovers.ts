@@ -1,0 +1,63 @@
+/**
+ * One regulator after the other takes over, with a copy of the logs that lacks the newest: the one before is dead, or goes on
+ * and does not know. The last one to go never comes back, but a claim that it sent before arrives when another one has the lease.
+ * Clients notice nothing but the time it takes.
+ */
+import type { SendEffect } from "@redoubt/protocol";
+import type { ServerName } from "@redoubt/shared";
+import type { Stage } from "../../faults/faults.ts";
+import { seededRandom } from "../../random.ts";
+import type { WorldPlan } from "../../world-plan.ts";
+
+const TAKEOVERS = 6;
+const APART_MS = 480;
+
+/** Of a process that was killed before it had the lease. */
+const claimTo = (master: ServerName): SendEffect => ({
+  kind: "send",
+  component: "state-master",
+  to: master,
+  message: { kind: "claimPrimary", component: "traffic-regulator", nonce: "on its way for long", mastersKey: "" },
+});
+
+function overtakeClaim({ hosts, takeOver, arrive }: Stage): void {
+  const former = [...hosts.values()].find(({ component, running }) => component === "traffic-regulator" && running);
+  if (!former) return;
+  takeOver("gone", () => {
+    for (const { component, server } of hosts.values())
+      if (component === "state-master") arrive(former.server, claimTo(server));
+  });
+}
+
+export function takeovers(plan: WorldPlan): WorldPlan {
+  const random = seededRandom(plan.seed).fork("takeovers");
+  const events = Array.from({ length: TAKEOVERS }, (_, index) => {
+    const former = random.chance(0.4) ? "killed" : "unaware";
+    return {
+      kind: "script" as const,
+      atMs: 400 + index * APART_MS + random.between(0, 200),
+      lastsMs: 0,
+      run: (stage: Stage) => stage.takeOver(former),
+    };
+  });
+  const last = { kind: "script" as const, atMs: 400 + TAKEOVERS * APART_MS + 200, lastsMs: 0, run: overtakeClaim };
+  return {
+    ...plan,
+    shape: { ...plan.shape, profile: "optimized", executionServers: 4, regulators: 2 },
+    clients: [
+      ...Array.from({ length: 6 }, (_, index) => ({ name: `honest-${index + 1}`, operations: 50, attacks: [] })),
+      ...["plunder" as const, "crash" as const].map((attack, index) => ({
+        name: `attacker-${index + 1}`,
+        operations: 12,
+        attacks: [attack],
+      })),
+    ],
+    faults: {
+      network: { loss: 0.01, duplication: 0.01, reordering: 0.05, delayMs: random.between(0.3, 3) },
+      events: [...events, last],
+    },
+    behavioursOf: () => [],
+    faultyReplicas: new Set(),
+    accomplices: new Set(),
+  };
+}
