@@ -1,11 +1,11 @@
 import { describe, expect, it } from "vitest";
-import { Pace, paceWeight } from "./adaptive-timeout.ts";
+import { AdaptiveTimeout, changeWeight } from "./adaptive-timeout.ts";
 
 describe("Pace", () => {
   const after = (...durations: number[]): number => {
-    const pace = new Pace(100);
-    for (const ms of durations) pace.took(ms);
-    return pace.stretch(100);
+    const adaptiveTimeout = new AdaptiveTimeout(100);
+    for (const ms of durations) adaptiveTimeout.took(ms);
+    return adaptiveTimeout.stretch(100);
   };
   const always = (ms: number): number[] => Array.from({ length: 100 }, () => ms);
 
@@ -20,9 +20,9 @@ describe("Pace", () => {
   });
 
   it("does not take loss for a queue: with few answers awaited it stays impatient", () => {
-    const pace = new Pace(100);
-    for (const ms of always(800)) pace.took(ms);
-    expect([3, 10, 40].map((underWay) => pace.stretch(underWay))).toEqual([1, 1, 4]);
+    const adaptiveTimeout = new AdaptiveTimeout(100);
+    for (const ms of always(800)) adaptiveTimeout.took(ms);
+    expect([3, 10, 40].map((underWay) => adaptiveTimeout.stretch(underWay))).toEqual([1, 1, 4]);
   });
 
   it("is as impatient as before once answers come soon again", () => {
@@ -30,7 +30,7 @@ describe("Pace", () => {
   });
 
   it("counts a change with hundreds of objects as many, and none as less than one", () => {
-    const changeWith = (count: number) => paceWeight({ reads: Array(count), writes: Array(count) } as never);
+    const changeWith = (count: number) => changeWeight({ reads: Array(count), writes: Array(count) } as never);
     expect([0, 2, 200].map(changeWith)).toEqual([1, 1, 100]);
   });
 });

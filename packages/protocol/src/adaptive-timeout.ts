@@ -18,10 +18,10 @@ const QUEUE_MIN = 10;
 const USUAL_ACCESSES = 4;
 
 /** As how many usual changes this one counts. */
-export const paceWeight = ({ reads, writes }: Pick<ChangeRecord, "reads" | "writes">): number =>
+export const changeWeight = ({ reads, writes }: Pick<ChangeRecord, "reads" | "writes">): number =>
   Math.max(1, (reads.length + writes.length) / USUAL_ACCESSES);
 
-export class Pace {
+export class AdaptiveTimeout {
   readonly #idleMs: number;
   #meanMs = 0;
   #deviationMs = 0;
@@ -40,7 +40,7 @@ export class Pace {
 
   /** How many times as long as in an idle cluster one should wait while so many answers are awaited: 1 … 10. */
   stretch(underWay: number): number {
-    const patienceMs = this.#meanMs + DEVIATIONS * this.#deviationMs;
-    return Math.max(1, Math.min(STRETCH_MAX, underWay / QUEUE_MIN, patienceMs / this.#idleMs));
+    const timeoutMs = this.#meanMs + DEVIATIONS * this.#deviationMs;
+    return Math.max(1, Math.min(STRETCH_MAX, underWay / QUEUE_MIN, timeoutMs / this.#idleMs));
   }
 }

@@ -36,12 +36,12 @@ export interface Instant {
 }
 
 /** The step of a core that is under way: its clocks, and what it puts out, in order. */
-export interface Turn<Effect> extends Instant {
+export interface Step<Effect> extends Instant {
   readonly effects: Effect[];
 }
 
-export const put = <Effect>(turn: Turn<Effect>, effect: NoInfer<Effect>): void => {
-  turn.effects.push(effect);
+export const put = <Effect>(step: Step<Effect>, effect: NoInfer<Effect>): void => {
+  step.effects.push(effect);
 };
 
 /** Who the state masters are now: administrators add and remove them while servers run. */

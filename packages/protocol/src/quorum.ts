@@ -10,4 +10,4 @@ export const faultsToleratedBy = (servers: number): number => Math.max(0, Math.f
 export const majority = (servers: number): number => Math.floor(servers / 2) + 1;
 
 /** Matching answers of an object cluster that contain at least one of a correct member: t+1. */
-export const vouching = (faultsTolerated: number): number => faultsTolerated + 1;
+export const weakQuorum = (faultsTolerated: number): number => faultsTolerated + 1;

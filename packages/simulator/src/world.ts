@@ -24,21 +24,21 @@ import {
 import { canonical } from "./bank.ts";
 import { type Response, SimulatedClient } from "./cluster/clients.ts";
 import { buildCluster, type SimulatedCluster } from "./cluster/cluster.ts";
-import { FaultInjector } from "./faults/fault-injector.ts";
-import { HolderWatch } from "./observation/holder-watch.ts";
-import { Host, type HostEffect } from "./runtime/host.ts";
-import { Intruders } from "./faults/intruders.ts";
+import { RegulatorFailover } from "./cluster/failover.ts";
 import { SimulatedManager } from "./cluster/manager.ts";
 import { MasterDatabases } from "./cluster/master-databases.ts";
-import { type FaultCounts, Network } from "./runtime/network.ts";
-import type { ClientOperation, Observation, StoredChange } from "./observation/observation.ts";
-import { LOOK_MS, type LookAtEffect, lookAt, waitOfExecution } from "./runtime/processors.ts";
-import { QuarantineWatch } from "./observation/quarantine-watch.ts";
-import { type SeededRandom, seededRandom } from "./random.ts";
-import { Succession } from "./cluster/failover.ts";
-import { VirtualTime } from "./runtime/virtual-time.ts";
-import { Witness } from "./observation/witness.ts";
 import { type ExecuteEffect, runExecution, runTest } from "./cluster/workers.ts";
+import { FaultInjector } from "./faults/fault-injector.ts";
+import { Intruders } from "./faults/intruders.ts";
+import { HolderWatch } from "./observation/holder-watch.ts";
+import type { ClientOperation, Observation, StoredChange } from "./observation/observation.ts";
+import { QuarantineWatch } from "./observation/quarantine-watch.ts";
+import { Witness } from "./observation/witness.ts";
+import { type SeededRandom, seededRandom } from "./random.ts";
+import { Host, type HostEffect } from "./runtime/host.ts";
+import { type FaultCounts, Network } from "./runtime/network.ts";
+import { CPU_PROBE_MS, type CpuProbeEffect, probeCpu, waitOfExecution } from "./runtime/processors.ts";
+import { VirtualTime } from "./runtime/virtual-time.ts";
 import type { WorldPlan } from "./world-plan.ts";
 
 const MANAGER = "configuration-manager-1";
@@ -60,7 +60,7 @@ export class World {
   readonly #witness: Witness;
   readonly #databases: MasterDatabases;
   readonly #quarantines = new QuarantineWatch();
-  readonly #succession: Succession;
+  readonly #failover: RegulatorFailover;
   readonly #waiting = new Map<string, SimulatedClient>();
   readonly #holders = new HolderWatch((kind) => this.#count(kind));
   #operationId = 0;
@@ -78,12 +78,12 @@ export class World {
     const later = (delay: number, run: () => void): void => this.time.later(delay, run);
     const count = (kind: string): void => this.#count(kind);
     const all = { hosts, later, count, start: (host: Host): void => this.#startHost(host) };
-    this.#succession = new Succession(all, this.#random.fork("succession"));
+    this.#failover = new RegulatorFailover(all, this.#random.fork("succession"));
     const replicas = [...this.#hosts.values()].filter(({ component }) => component === "state-replica");
     this.#witness = new Witness(plan.hasher, this.#cluster.changesOn, () => replicas, plan.shape.faultsTolerated);
     this.#manager = new SimulatedManager(this.#cluster.manager, this.#random.fork("manager"), {
       later: (delay, run) => this.time.later(delay, run),
-      regulator: () => this.#succession.primary,
+      regulator: () => this.#failover.primary,
       send: (to, receiver, message) => this.#transmit(MANAGER, "configuration-manager", to, receiver, message),
       replace: (server, after, started) => this.#replace(server, after, started),
       versionChosen: () => this.#count("versionsChosen"),
@@ -107,7 +107,7 @@ export class World {
     this.#injector = new FaultInjector({
       ...all,
       network: this.#network,
-      takeOver: (former, onLease) => this.#succession.takeOver(former, onLease),
+      takeOver: (former, onLease) => this.#failover.takeOver(former, onLease),
       arrive: (from, effect) => this.#send(this.host(from), effect),
       wantMembers: (count, after) => this.#manager.wantMembers(count, after),
       wantMasters: (servers) => this.#manager.wantMasters(servers),
@@ -195,7 +195,7 @@ export class World {
   }
 
   #startHost(host: Host): void {
-    if (this.#succession.standsBy(host)) return;
+    if (this.#failover.standsBy(host)) return;
     if (host.life > 0) this.#count("restarts");
     // Where a start has to read what is damaged, the replica gives up what follows and goes on as somebody new.
     if (host.disk.isUnreadable) this.#count("disksGivenUp");
@@ -204,7 +204,7 @@ export class World {
     this.#intruders.enter(host.server, this.#isHealed && this.#isNoticed(intruder) ? undefined : intruder);
     // A master tells its decisions again from its checkpoint on; what it told before a crash is compared too.
     if (host.component === "state-master") this.#witness.masterStarted(`${host.server}/${host.life + 1}`);
-    host.start(this.#succession.firstInputs(host));
+    host.start(this.#failover.firstInputs(host));
     if (host.component === "state-master") this.#databases.started(host.server);
   }
 
@@ -254,7 +254,7 @@ export class World {
     for (const at of this.#network.arrivals(from, to, this.time.now)) {
       this.time.at(at, () => {
         if (to === MANAGER) {
-          if (from === this.#succession.primary || component !== "traffic-regulator") this.#manager.receive(message);
+          if (from === this.#failover.primary || component !== "traffic-regulator") this.#manager.receive(message);
         } else {
           for (const heard of this.#intruders.hear(to, from, message))
             this.#deliver(to, { kind: "message", from: { component, server: from }, message: heard });
@@ -292,20 +292,20 @@ export class World {
         return;
       }
       case "lookAt": {
-        const looked = lookAt(
+        const looked = probeCpu(
           this.#plan,
           this.time.now,
-          this.host((effect as LookAtEffect).server),
-          effect as LookAtEffect,
+          this.host((effect as CpuProbeEffect).server),
+          effect as CpuProbeEffect,
         );
-        if (looked) reply(LOOK_MS, looked);
+        if (looked) reply(CPU_PROBE_MS, looked);
         return;
       }
       case "respond":
         this.#respond(effect as unknown as RespondEffect);
         return;
       case "passedOver":
-        this.#succession.passedOver(from, effect as unknown as { readonly server: ServerName });
+        this.#failover.passedOver(from, effect as unknown as { readonly server: ServerName });
         return;
       case "apply": {
         const applied = effect as unknown as ApplyEffect;
@@ -324,7 +324,7 @@ export class World {
   }
 
   #noteDecision(decision: Decision): void {
-    this.#succession.noteDecision(decision);
+    this.#failover.noteDecision(decision);
     this.#holders.note(decision);
   }
 
@@ -336,9 +336,7 @@ export class World {
     const { operation: kind, key } = operation;
     operation.requestId = this.#cluster.requestIdOf(principal, key, kind, text);
     const admission = this.#cluster.admission(exchange, principal, address, kind, key, text);
-    this.time.later(this.#random.between(0.05, 0.5), () =>
-      this.#hosts.get(this.#succession.primary)?.deliver(admission),
-    );
+    this.time.later(this.#random.between(0.05, 0.5), () => this.#hosts.get(this.#failover.primary)?.deliver(admission));
   }
 
   #respond({ exchange, status, headers, bodyText }: RespondEffect): void {

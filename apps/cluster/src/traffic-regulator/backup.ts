@@ -1,13 +1,13 @@
 /**
- * A backup regulator: it replicates the primary's logs and takes over on failover (ADR 0026). `decideSuccession` makes the decisions.
+ * A backup regulator: it replicates the primary's logs and takes over on failover (ADR 0026). `decideFailover` makes the decisions.
  * This file supplies messages and timers, and binds the client address, which succeeds only once the primary has released it.
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import {
-  decideSuccession,
+  decideFailover,
   LogCopy,
   type RegulatedApplication,
-  type Succession,
+  type FailoverDecision,
   type TrafficRegulator,
 } from "@redoubt/protocol";
 import type { AnyMessage, ControlMessage, Epoch, ServerName } from "@redoubt/shared";
@@ -147,18 +147,18 @@ export class RegulatorBackup {
     return performance.now() < this.#handoverEndsAt;
   }
 
-  get #succession(): Succession {
+  get #succession(): FailoverDecision {
     const { server, door } = this.#parts;
     const now = performance.now();
     const silentMs = now - (this.#heardAt > 0 ? this.#heardAt : this.#leaseAt);
-    return decideSuccession({
+    return decideFailover({
       self: server.environment.server,
       regulators: server.peers.filter(({ component }) => component === "traffic-regulator").map((peer) => peer.server),
       lease: this.#lease,
       copied: this.#copied,
       isPrimaryHeard: !this.#isGone && now - this.#heardAt < SILENT_MS,
       silentMs,
-      hasDoor: door.isOpen,
+      hasListener: door.isOpen,
     });
   }
 
@@ -190,7 +190,7 @@ export class RegulatorBackup {
       if (peer.component === "state-master") server.send(peer.server, { kind: "askPrimary" });
   }
 
-  #lead({ logs, replaces }: Extract<Succession, { kind: "lead" }>): void {
+  #lead({ logs, replaces }: Extract<FailoverDecision, { kind: "lead" }>): void {
     const onTurn = this.#onTurn;
     this.#stop();
     this.#parts.server.log.info({ logs, replaces, lag: this.#copy.lag }, "taking over as primary");

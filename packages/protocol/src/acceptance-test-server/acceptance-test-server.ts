@@ -7,7 +7,7 @@ import { Applications } from "../applications.ts";
 import { type Core, put, send } from "../core.ts";
 import { STREAM_SILENCE_MS, silenceAfter } from "../stream-silence.ts";
 import { Candidates } from "./candidates.ts";
-import type { Engine, Turn } from "./engine.ts";
+import type { Engine, Step } from "./engine.ts";
 import { EpochTable, touchesEnded } from "./epochs.ts";
 import { ShadowRuns } from "./shadow-runs.ts";
 import type {
@@ -40,18 +40,18 @@ export function createAcceptanceTestServer(
   };
   return {
     step(input) {
-      const turn: Turn = { now: input.now, wall: input.wall, effects: [] };
-      if (input.kind === "message") receive(engine, turn, input);
+      const step: Step = { now: input.now, wall: input.wall, effects: [] };
+      if (input.kind === "message") receive(engine, step, input);
       else if (input.kind === "loaded") engine.applications.add(input.application);
       else if (input.kind === "masters") {
         engine.masters = input.masters;
-        follow(engine, turn);
-      } else if (input.kind === "tested" && !engine.shadows.tested(engine, turn, input.test, input.verdict))
-        candidateTested(engine, turn, input.test, input.verdict);
-      if (turn.now >= engine.followAt || input.kind === "start") follow(engine, turn);
-      runCandidateTimers(engine, turn);
-      engine.shadows.runTimers(engine, turn);
-      return turn.effects;
+        follow(engine, step);
+      } else if (input.kind === "tested" && !engine.shadows.tested(engine, step, input.test, input.verdict))
+        candidateTested(engine, step, input.test, input.verdict);
+      if (step.now >= engine.followAt || input.kind === "start") follow(engine, step);
+      runCandidateTimers(engine, step);
+      engine.shadows.runTimers(engine, step);
+      return step.effects;
     },
     get wakeAt() {
       const at = Math.min(engine.followAt, engine.checkAt ?? engine.followAt);
@@ -63,42 +63,42 @@ export function createAcceptanceTestServer(
   };
 }
 
-function follow(engine: Engine, turn: Turn): void {
-  engine.followAt = turn.now + STREAM_SILENCE_MS;
+function follow(engine: Engine, step: Step): void {
+  engine.followAt = step.now + STREAM_SILENCE_MS;
   const message = { kind: "follow", after: engine.epochs.through, restarted: false } as const;
-  for (const master of engine.masters) put(turn, send("state-master", master, message));
+  for (const master of engine.masters) put(step, send("state-master", master, message));
 }
 
-function receive(engine: Engine, turn: Turn, input: Extract<AcceptanceTestServerInput, { kind: "message" }>): void {
+function receive(engine: Engine, step: Step, input: Extract<AcceptanceTestServerInput, { kind: "message" }>): void {
   const { message } = input;
   const from = input.from.server;
   switch (message.kind) {
     case "memberAnswer":
-      receiveVote(engine, turn, from, message);
+      receiveVote(engine, step, from, message);
       break;
     case "record":
-      if (!engine.shadows.receiveRecord(engine, turn, message)) receiveRecord(engine, turn, from, message);
+      if (!engine.shadows.receiveRecord(engine, step, message)) receiveRecord(engine, step, from, message);
       break;
     case "shadowResult":
-      engine.shadows.receive(engine, turn, from, message);
+      engine.shadows.receive(engine, step, from, message);
       break;
     case "stream":
-      receiveStream(engine, turn, message);
+      receiveStream(engine, step, message);
       break;
   }
 }
 
 function receiveStream(
   engine: Engine,
-  turn: Turn,
+  step: Step,
   message: Extract<AcceptanceTestServerInput, { kind: "message" }>["message"] & { readonly kind: "stream" },
 ): void {
   const news = engine.epochs.take(message);
   if (news === "gap") {
-    follow(engine, turn);
+    follow(engine, step);
     return;
   }
-  engine.followAt = turn.now + silenceAfter(message);
+  engine.followAt = step.now + silenceAfter(message);
   if (!news.isProgress) return;
   for (const digest of news.decided)
     if (engine.candidates.get(digest)?.isAudit !== true) engine.candidates.drop(digest);
@@ -112,6 +112,6 @@ function receiveStream(
   // Votes that came before the epoch they name; what else is short of votes waits for more.
   if (message.slots.some((slot) => slot.decisions.some((decision) => decision.kind === "epochOpened"))) {
     for (const candidate of [...engine.candidates.all()])
-      if (candidate.stage.kind === "voting") considerFetching(engine, turn, candidate);
+      if (candidate.stage.kind === "voting") considerFetching(engine, step, candidate);
   }
 }

@@ -1,14 +1,14 @@
 /** The parts of one acceptance test server, as its rules see them. No rules here. */
 import type { ServerName } from "@redoubt/shared";
 import type { Applications } from "../applications.ts";
-import type { Turn as TurnOf } from "../core.ts";
+import type { Step as StepOf } from "../core.ts";
 import type { Candidates } from "./candidates.ts";
 import type { EpochTable } from "./epochs.ts";
 import type { ShadowRuns } from "./shadow-runs.ts";
 import type { AcceptanceTestServerDependencies, AcceptanceTestServerEffect } from "./types.ts";
 
 /** One step of this core. */
-export type Turn = TurnOf<AcceptanceTestServerEffect>;
+export type Step = StepOf<AcceptanceTestServerEffect>;
 
 export interface Engine {
   readonly dependencies: AcceptanceTestServerDependencies;

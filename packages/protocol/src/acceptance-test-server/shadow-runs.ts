@@ -16,7 +16,7 @@ import { put, send } from "../core.ts";
 import { digestChange, digestTicket, summarize } from "../digests.ts";
 import { findRecordFlaw, hasRightInput } from "../well-formed.ts";
 import { composeTest, ProvenVersions, startingVersions } from "./before.ts";
-import type { Engine, Turn } from "./engine.ts";
+import type { Engine, Step } from "./engine.ts";
 
 const RUNS_MAX = 256;
 const RUN_NAME_MAX = 256;
@@ -41,7 +41,7 @@ export class ShadowRuns {
   /** By test name. */
   readonly #runs = new Map<string, ShadowRun>();
 
-  receive(engine: Engine, turn: Turn, from: ServerName, { run, record }: ShadowResultMessage): void {
+  receive(engine: Engine, step: Step, from: ServerName, { run, record }: ShadowResultMessage): void {
     const { hasher } = engine.dependencies;
     if (run.length > RUN_NAME_MAX || findRecordFlaw(record) || !hasRightInput(hasher, record)) return;
     if (record.ticket.body.executionServer !== from) return;
@@ -49,7 +49,7 @@ export class ShadowRuns {
     const test = `${PREFIX}${run}:${digest}`;
     const known = this.#runs.get(test);
     if (known) {
-      if (known.verdict) sendVerdict(engine, turn, known, known.verdict);
+      if (known.verdict) sendVerdict(engine, step, known, known.verdict);
       return;
     }
     const running = [...this.#runs.values()].filter((other) => other.from === from && !other.verdict).length;
@@ -68,65 +68,65 @@ export class ShadowRuns {
     };
     this.#runs.set(test, shadow);
     trimOldest(this.#runs, RUNS_MAX);
-    if (!this.#startTest(engine, turn, test, shadow)) this.#ask(engine, turn, test, shadow);
+    if (!this.#startTest(engine, step, test, shadow)) this.#ask(engine, step, test, shadow);
   }
 
-  #ask(engine: Engine, turn: Turn, test: string, shadow: ShadowRun): void {
+  #ask(engine: Engine, step: Step, test: string, shadow: ShadowRun): void {
     const { body } = shadow.record.ticket;
     const members = body.clusters.find((entry) => entry.cluster === body.home)?.members ?? [];
     const member = members[shadow.asked % members.length];
     if (shadow.asked++ >= FETCHES_MAX || member === undefined) {
-      this.#finish(engine, turn, test, shadow, {
+      this.#finish(engine, step, test, shadow, {
         kind: "unable",
         detail: "no member gave the versions it starts from",
       });
       return;
     }
-    shadow.againAt = turn.now + FETCH_RETRY_MS;
+    shadow.againAt = step.now + FETCH_RETRY_MS;
     const versions = startingVersions(shadow.record);
-    put(turn, send("state-replica", member, { kind: "fetchRecord", digest: shadow.digest, versions }));
+    put(step, send("state-replica", member, { kind: "fetchRecord", digest: shadow.digest, versions }));
   }
 
   /** True when the record was for a shadow run. */
-  receiveRecord(engine: Engine, turn: Turn, { digest, before }: RecordMessage): boolean {
+  receiveRecord(engine: Engine, step: Step, { digest, before }: RecordMessage): boolean {
     let isShadow = false;
     for (const [test, shadow] of this.#runs) {
       if (shadow.digest !== digest || shadow.stage !== "fetching") continue;
       isShadow = true;
       shadow.versions.add(before, startingVersions(shadow.record));
-      this.#startTest(engine, turn, test, shadow);
+      this.#startTest(engine, step, test, shadow);
     }
     return isShadow;
   }
 
-  #startTest(engine: Engine, turn: Turn, test: string, shadow: ShadowRun): boolean {
+  #startTest(engine: Engine, step: Step, test: string, shadow: ShadowRun): boolean {
     const effect = composeTest(test, shadow.record, shadow.versions);
     if (!effect) return false;
     shadow.stage = "testing";
     if (effect.operation === GENESIS_OPERATION)
-      this.#finish(engine, turn, test, shadow, judgeGenesis(engine.applications.of(effect.applicationVersion), effect));
-    else put(turn, effect);
+      this.#finish(engine, step, test, shadow, judgeGenesis(engine.applications.of(effect.applicationVersion), effect));
+    else put(step, effect);
     return true;
   }
 
   /** False when the test is not a shadow's. */
-  tested(engine: Engine, turn: Turn, test: string, verdict: Verdict): boolean {
+  tested(engine: Engine, step: Step, test: string, verdict: Verdict): boolean {
     if (!test.startsWith(PREFIX)) return false;
     const shadow = this.#runs.get(test);
-    if (shadow?.stage === "testing") this.#finish(engine, turn, test, shadow, verdict);
+    if (shadow?.stage === "testing") this.#finish(engine, step, test, shadow, verdict);
     return true;
   }
 
-  #finish(engine: Engine, turn: Turn, test: string, shadow: ShadowRun, verdict: Verdict): void {
+  #finish(engine: Engine, step: Step, test: string, shadow: ShadowRun, verdict: Verdict): void {
     shadow.stage = "tested";
     shadow.verdict = verdict;
     if (verdict.kind === "unable") this.#runs.delete(test);
-    sendVerdict(engine, turn, shadow, verdict);
+    sendVerdict(engine, step, shadow, verdict);
   }
 
-  runTimers(engine: Engine, turn: Turn): void {
+  runTimers(engine: Engine, step: Step): void {
     for (const [test, shadow] of [...this.#runs])
-      if (shadow.stage === "fetching" && turn.now >= shadow.againAt) this.#ask(engine, turn, test, shadow);
+      if (shadow.stage === "fetching" && step.now >= shadow.againAt) this.#ask(engine, step, test, shadow);
   }
 
   get wakeAt(): number | undefined {
@@ -139,12 +139,12 @@ export class ShadowRuns {
 
 function sendVerdict(
   engine: Engine,
-  turn: Turn,
+  step: Step,
   { run, digest, from, record }: Pick<ShadowRun, "run" | "digest" | "from" | "record">,
   verdict: Verdict,
 ): void {
   const ticketDigest = digestTicket(engine.dependencies.hasher, record.ticket.body);
   const whose = { executionServer: from, ticketDigest };
   const message = { kind: "shadowVerdict", run, verdict, resultDigest: digest, ...whose } as const;
-  put(turn, send("traffic-regulator", engine.epochs.regulator, message));
+  put(step, send("traffic-regulator", engine.epochs.regulator, message));
 }

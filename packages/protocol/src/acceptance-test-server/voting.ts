@@ -15,11 +15,11 @@ import {
 import { GENESIS_OPERATION, judgeGenesis } from "../application-port.ts";
 import { put, send } from "../core.ts";
 import { digestChange, summarize } from "../digests.ts";
-import { vouching } from "../quorum.ts";
+import { weakQuorum } from "../quorum.ts";
 import { findRecordFlaw, findSummaryFlaw, hasRightInput } from "../well-formed.ts";
 import { composeTest, ProvenVersions, startingVersions } from "./before.ts";
 import { type Candidate, requestOf, type Stage, vouchedAccesses } from "./candidates.ts";
-import type { Engine, Turn } from "./engine.ts";
+import type { Engine, Step } from "./engine.ts";
 
 const FETCH_RETRY_MS = 100;
 const SEND_AGAIN_MS = 300;
@@ -33,7 +33,7 @@ const AUDIT_FETCHES_MAX = 50;
 /** Tests of one change that died before it is left alone. */
 const TESTS_MAX = 3;
 
-export function receiveVote(engine: Engine, turn: Turn, from: ServerName, message: MemberAnswerMessage): void {
+export function receiveVote(engine: Engine, step: Step, from: ServerName, message: MemberAnswerMessage): void {
   const { summary, changeDigest } = message;
   const known = engine.candidates.get(changeDigest);
   if (!known && (findSummaryFlaw(summary) || digestChange(engine.dependencies.hasher, summary) !== changeDigest))
@@ -48,9 +48,9 @@ export function receiveVote(engine: Engine, turn: Turn, from: ServerName, messag
   const accesses = message.accesses?.slice(0, ACCESSES_MAX).filter(isAccess);
   if (accesses?.length) engine.candidates.keepAccesses(candidate, from, accesses);
   const { stage } = candidate;
-  if (stage.kind === "voting") considerFetching(engine, turn, candidate);
-  else if (stage.kind === "tested" && turn.now - (stage.againAt - SEND_AGAIN_MS) >= ANSWER_SPACING_MS)
-    sendVerdict(engine, turn, candidate, stage);
+  if (stage.kind === "voting") considerFetching(engine, step, candidate);
+  else if (stage.kind === "tested" && step.now - (stage.againAt - SEND_AGAIN_MS) >= ANSWER_SPACING_MS)
+    sendVerdict(engine, step, candidate, stage);
 }
 
 const isAccess = ({ object, mode, granted }: LoggedAccess): boolean =>
@@ -59,25 +59,25 @@ const isAccess = ({ object, mode, granted }: LoggedAccess): boolean =>
   mode === "fetch" &&
   typeof granted === "boolean";
 
-export function considerFetching(engine: Engine, turn: Turn, candidate: Candidate): void {
+export function considerFetching(engine: Engine, step: Step, candidate: Candidate): void {
   if (!engine.epochs.isVouched(candidate.summary.ticket.clusters, candidate.voters)) return;
   const versions = new ProvenVersions(engine.dependencies.hasher);
-  candidate.stage = { kind: "fetching", versions, asked: 0, againAt: turn.now };
+  candidate.stage = { kind: "fetching", versions, asked: 0, againAt: step.now };
   engine.timed.add(candidate.digest);
-  askForRecord(engine, turn, candidate);
+  askForRecord(engine, step, candidate);
 }
 
-function askForRecord(engine: Engine, turn: Turn, candidate: Candidate): void {
+function askForRecord(engine: Engine, step: Step, candidate: Candidate): void {
   const { stage, digest } = candidate;
   if (stage.kind !== "fetching") return;
   const voters = [...candidate.voters];
   const voter = voters[stage.asked++ % voters.length];
-  stage.againAt = turn.now + FETCH_RETRY_MS;
+  stage.againAt = step.now + FETCH_RETRY_MS;
   engine.checkAt = Math.min(engine.checkAt ?? stage.againAt, stage.againAt);
-  if (voter !== undefined) put(turn, send("state-replica", voter, { kind: "fetchRecord", digest }));
+  if (voter !== undefined) put(step, send("state-replica", voter, { kind: "fetchRecord", digest }));
 }
 
-export function receiveRecord(engine: Engine, turn: Turn, from: ServerName, message: RecordMessage): void {
+export function receiveRecord(engine: Engine, step: Step, from: ServerName, message: RecordMessage): void {
   const candidate = engine.candidates.get(message.digest);
   if (candidate?.stage.kind !== "fetching" || !candidate.voters.has(from)) return;
   const { record, before } = message;
@@ -86,7 +86,7 @@ export function receiveRecord(engine: Engine, turn: Turn, from: ServerName, mess
   if (digestChange(hasher, summarize(hasher, record)) !== candidate.digest) return;
   const { versions } = candidate.stage;
   versions.add(before, startingVersions(record));
-  const fetched = vouchedAccesses(candidate, vouching(record.ticket.body.faultsTolerated));
+  const fetched = vouchedAccesses(candidate, weakQuorum(record.ticket.body.faultsTolerated));
   const test = composeTest(candidate.digest, record, versions, fetched);
   if (!test) return;
   candidate.stage = { kind: "testing", record };
@@ -95,43 +95,43 @@ export function receiveRecord(engine: Engine, turn: Turn, from: ServerName, mess
   if (test.operation === GENESIS_OPERATION)
     candidateTested(
       engine,
-      turn,
+      step,
       candidate.digest,
       judgeGenesis(engine.applications.of(test.applicationVersion), test),
     );
-  else put(turn, test);
+  else put(step, test);
 }
 
-export function candidateTested(engine: Engine, turn: Turn, test: string, verdict: Verdict): void {
+export function candidateTested(engine: Engine, step: Step, test: string, verdict: Verdict): void {
   const candidate = engine.candidates.get(test as Candidate["digest"]);
   if (candidate?.stage.kind !== "testing") return;
   const { record } = candidate.stage;
   if (verdict.kind === "unable" && candidate.tests < TESTS_MAX) {
     // The test's process died: once more, from the record on.
     candidate.stage = { kind: "voting" };
-    considerFetching(engine, turn, candidate);
+    considerFetching(engine, step, candidate);
     return;
   }
   const stage = { kind: "tested", record, verdict, sent: 0, againAt: 0 } satisfies Stage;
   candidate.stage = stage;
-  sendVerdict(engine, turn, candidate, stage);
+  sendVerdict(engine, step, candidate, stage);
 }
 
 function sendVerdict(
   engine: Engine,
-  turn: Turn,
+  step: Step,
   candidate: Candidate,
   stage: Extract<Stage, { kind: "tested" }>,
 ): void {
   const { digest, summary } = candidate;
   const { record, verdict } = stage;
   stage.sent++;
-  stage.againAt = turn.now + SEND_AGAIN_MS;
+  stage.againAt = step.now + SEND_AGAIN_MS;
   if (stage.sent < SENDS_MAX) engine.timed.add(digest);
   else engine.timed.delete(digest);
   engine.checkAt = Math.min(engine.checkAt ?? stage.againAt, stage.againAt);
   put(
-    turn,
+    step,
     send("traffic-regulator", engine.epochs.regulator, {
       kind: "acceptance",
       ...requestOf(candidate),
@@ -144,25 +144,25 @@ function sendVerdict(
   );
   if (!candidate.isForMasters) return;
   const changes = [{ digest, summary, durable: false, verdict }];
-  for (const master of engine.masters) put(turn, send("state-master", master, { kind: "report", changes }));
+  for (const master of engine.masters) put(step, send("state-master", master, { kind: "report", changes }));
 }
 
 /** Fetches and verdicts that nobody answered in time. */
-export function runCandidateTimers(engine: Engine, turn: Turn): void {
-  if (engine.checkAt === undefined || turn.now < engine.checkAt) return;
+export function runCandidateTimers(engine: Engine, step: Step): void {
+  if (engine.checkAt === undefined || step.now < engine.checkAt) return;
   engine.checkAt = undefined;
   for (const digest of [...engine.timed]) {
     const candidate = engine.candidates.get(digest as Candidate["digest"]);
     const stage = candidate?.stage;
     if (!candidate || (stage?.kind !== "fetching" && stage?.kind !== "tested")) {
       engine.timed.delete(digest);
-    } else if (stage.againAt > turn.now) {
+    } else if (stage.againAt > step.now) {
       engine.checkAt = Math.min(engine.checkAt ?? stage.againAt, stage.againAt);
     } else if (stage.kind === "fetching") {
       if (candidate.isAudit && stage.asked >= AUDIT_FETCHES_MAX) engine.candidates.drop(candidate.digest);
-      else askForRecord(engine, turn, candidate);
+      else askForRecord(engine, step, candidate);
     } else if (stage.kind === "tested") {
-      sendVerdict(engine, turn, candidate, stage);
+      sendVerdict(engine, step, candidate, stage);
       // The masters decide on a read-only change only when asked to, and on an audited one long ago: do not wait for it.
       if (stage.sent >= SENDS_MAX && (candidate.isAudit || candidate.summary.ticket.readOnly))
         engine.candidates.drop(candidate.digest);

@@ -2,7 +2,7 @@
  * What a replication degree is worth now: how many servers there shall be, how many there are, how many must work, and
  * how many faults the group survives by design and at this moment. Pure.
  */
-import { faultsToleratedBy, majority, vouching } from "../quorum.ts";
+import { faultsToleratedBy, majority, weakQuorum } from "../quorum.ts";
 import type { ServerComponent } from "./placement.ts";
 
 export interface DegreeStatus {
@@ -35,7 +35,7 @@ export function degreeStatus(
 ): DegreeStatus {
   const kind = kindOf(component, collocated);
   const byDesign = kind === "any" ? Math.max(0, wanted - 1) : faultsToleratedBy(wanted);
-  const quorum = kind === "any" ? 1 : kind === "majority" ? majority(wanted) : vouching(byDesign);
+  const quorum = kind === "any" ? 1 : kind === "majority" ? majority(wanted) : weakQuorum(byDesign);
   const now = Math.max(0, Math.min(byDesign, live - quorum));
   return { wanted, live, quorum, faultsToleratedNow: now, faultsToleratedByDesign: byDesign };
 }

@@ -16,22 +16,16 @@ import {
   type VersionWrite,
   ZERO_DIGEST,
 } from "@redoubt/shared";
-import { composeReply } from "../application-port.ts";
 import { put, send } from "../core.ts";
 import { absent, digestChange, summarize } from "../digests.ts";
 import { namesLength } from "../well-formed.ts";
-import { failExecution, leave, lineUp, setHandled } from "./dispatching.ts";
-import type { Effects, Engine, Execution, Turn } from "./engine.ts";
-import { withIndexWrites } from "./resolving.ts";
-import { fetchMissing, proceed } from "./starting.ts";
+import type { Effects, Engine, Execution, Step } from "./engine.ts";
 import type { ExecutionServerInput } from "./types.ts";
-
-const CONFLICTS_MAX = 16;
 
 export type Outcome = Pick<Extract<ExecutionServerInput, { kind: "finished" }>, "reply" | "reads" | "writes">;
 
 /** What is wrong with what a run produced, or undefined: a fault of the application, which this server does not send. */
-function findFlaw(
+export function findFlaw(
   execution: Execution,
   { reads, writes }: Outcome,
   reply: string,
@@ -55,48 +49,7 @@ function findFlaw(
   return excess === undefined ? undefined : [excess, "oversize"];
 }
 
-export function finish(engine: Engine, turn: Turn, execution: Execution, outcome: Outcome): void {
-  const { status, body } = outcome.reply;
-  const reply = composeReply(status, body);
-  // A refusal changes nothing, whatever the transaction wrote before it gave up.
-  const kept = status >= 400 ? { ...outcome, writes: [] } : outcome;
-  const flaw = findFlaw(execution, kept, reply);
-  if (flaw) {
-    failExecution(engine, turn, execution, flaw[1], flaw[0]);
-    return;
-  }
-  const effects = { reply, reads: [...new Set(kept.reads)], writes: kept.writes };
-  if (execution.running !== undefined) engine.running.delete(execution.running);
-  execution.running = undefined;
-  conclude(engine, turn, execution, effects);
-}
-
-/** Validates a finished run, adds its index writes and sends it. Called again when index objects have been fetched for it. */
-export function conclude(engine: Engine, turn: Turn, execution: Execution, own: Effects, isAnswer = false): void {
-  execution.outcome = undefined;
-  const validity = execution.shadow ? "valid" : validate(engine, execution, own);
-  if (validity === "stale") failExecution(engine, turn, execution, "stale", "a newer epoch has begun");
-  if (validity === "conflict") runAgain(engine, turn, execution);
-  if (validity !== "valid") return;
-  const { data } = execution;
-  const indexed = data && own.writes.length > 0 ? withIndexWrites(engine, execution, data, own) : undefined;
-  if (indexed?.kind === "failed") {
-    failExecution(engine, turn, execution, indexed.reason, indexed.detail);
-    return;
-  }
-  if (indexed?.kind === "incomplete") {
-    execution.outcome = own;
-    fetchMissing(engine, turn, execution, isAnswer);
-    return;
-  }
-  const effects = indexed?.effects ?? own;
-  const excess = data && excessWithIndexes(execution, effects);
-  if (excess !== undefined) failExecution(engine, turn, execution, "oversize", excess);
-  else if (execution.shadow) finishShadow(engine, turn, execution, effects);
-  else commit(engine, turn, execution, effects);
-}
-
-function excessWithIndexes({ input }: Execution, { reply, reads, writes }: Effects): string | undefined {
+export function excessWithIndexes({ input }: Execution, { reply, reads, writes }: Effects): string | undefined {
   const { versionsPerChangeMax, namesPerChangeBytesMax } = LIMITS;
   if (reads.length > versionsPerChangeMax)
     return `the request touches ${reads.length} objects and index pages; at most ${versionsPerChangeMax} expected`;
@@ -105,28 +58,16 @@ function excessWithIndexes({ input }: Execution, { reply, reads, writes }: Effec
   return writes.length > 0 ? excessOf({ input, reply, writes }) : undefined;
 }
 
-function commit(engine: Engine, turn: Turn, execution: Execution, effects: Effects): void {
+export function commit(engine: Engine, step: Step, execution: Execution, effects: Effects): void {
   const record = composeRecord(engine, execution, effects);
   const summary = summarize(engine.dependencies.hasher, record);
   const digest = digestChange(engine.dependencies.hasher, summary);
   adopt(engine, record, summary, digest);
-  setHandled(engine, execution, { kind: "sent" });
-  engine.outgoing.multicast(engine, turn, record, digest);
+  engine.outgoing.multicast(engine, step, record, digest);
   engine.cache.shrink(() => engine.outgoing.writtenObjects());
-  leave(engine, turn, execution);
 }
 
-function runAgain(engine: Engine, turn: Turn, execution: Execution): void {
-  if (++execution.conflicts > CONFLICTS_MAX) {
-    failExecution(engine, turn, execution, "stale", "the objects kept changing under the transaction");
-    return;
-  }
-  // One line holds up all requests on linked objects, so these get a second optimistic run first.
-  if (!execution.data || execution.conflicts > 1) lineUp(engine, execution);
-  proceed(engine, turn, execution);
-}
-
-function validate(
+export function validate(
   engine: Engine,
   { ticket, snapshot }: Execution,
   { reads, writes }: Effects,
@@ -205,26 +146,13 @@ function adopt(engine: Engine, record: ChangeRecord, { writes }: ChangeSummary, 
   }
 }
 
-/**
- * The internal request that creates the first objects: no application code, so no worker. Writes the first value of every
- * declared object that does not exist. Its reply is `GENESIS_REPLY`.
- */
-export function finishGenesis(engine: Engine, turn: Turn, execution: Execution): void {
-  const writes: { object: string; value: string }[] = [];
-  for (const object of execution.objects) {
-    const value = engine.applications.of(execution.ticket.body.applicationVersion)?.genesisValue(object);
-    if (value !== undefined && !execution.snapshot.get(object)) writes.push({ object, value });
-  }
-  finish(engine, turn, execution, { reply: { status: 200, body: "null" }, reads: execution.objects, writes });
-}
-
 const RESULTS_MAX = 64;
 
 /**
  * Shadow runs (docs/PROTOCOL.md §6): a request once more, on the state another server's failing attempt started from. The result
  * goes to the testers and is thrown away; it touches neither cache nor chains.
  */
-function finishShadow(engine: Engine, turn: Turn, execution: Execution, effects: Effects): void {
+export function finishShadow(engine: Engine, step: Step, execution: Execution, effects: Effects): void {
   const { ticket, input, snapshot, shadow } = execution;
   if (!shadow) return;
   const record: ChangeRecord = {
@@ -243,19 +171,17 @@ function finishShadow(engine: Engine, turn: Turn, execution: Execution, effects:
   };
   engine.shadowResults.set(shadow.run, record);
   trimOldest(engine.shadowResults, RESULTS_MAX);
-  setHandled(engine, execution, { kind: "sent" });
-  sendShadowResult(turn, shadow.run, record);
-  leave(engine, turn, execution);
+  sendShadowResult(step, shadow.run, record);
 }
 
 /** To every member of the home cluster, or in the basic profile to the ticket's acceptance test servers. */
-export function sendShadowResult(turn: Turn, run: string, record: ChangeRecord): void {
+export function sendShadowResult(step: Step, run: string, record: ChangeRecord): void {
   const { body } = record.ticket;
   const message = { kind: "shadowResult", run, record } as const;
   if (body.profile === "basic") {
-    for (const tester of body.testers) put(turn, send("acceptance-test-server", tester, message));
+    for (const tester of body.testers) put(step, send("acceptance-test-server", tester, message));
     return;
   }
   const home = body.clusters.find((entry) => entry.cluster === body.home);
-  for (const member of home?.members ?? []) put(turn, send("state-replica", member, message));
+  for (const member of home?.members ?? []) put(step, send("state-replica", member, message));
 }

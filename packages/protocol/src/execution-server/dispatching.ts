@@ -9,18 +9,15 @@ import {
   type Result,
   type ServerName,
   type ShadowRunMessage,
-  trimOldest,
 } from "@redoubt/shared";
 import type { DeclaredAccess } from "../application-port.ts";
 import { put, send } from "../core.ts";
 import { digestInput } from "../digests.ts";
 import { sendShadowResult } from "./commit.ts";
-import { type Engine, type Execution, handledKey, type Turn } from "./engine.ts";
-import { proceed } from "./starting.ts";
+import { type Engine, type Execution, handledKey, type Step } from "./engine.ts";
+import { type FailureReason, failExecution, lineUp, proceed, setHandled } from "./scheduler.ts";
 
-const HANDLED_MAX = 32_768;
 const ACTIVE_MAX = 8_192;
-const DETAIL_MAX = 2_000;
 /** What a query touches is not known beforehand, so all requests on linked objects share one line. */
 const LINKED_LINE = "$linked";
 /**
@@ -29,10 +26,8 @@ const LINKED_LINE = "$linked";
  */
 const CLOCKS_APART_MS = 3 * 3_600_000;
 
-export type FailureReason = ExecutionFailedMessage["reason"];
-
 /** A regulator whose place another one has taken orders nothing any more, and is told so: it may not know yet. */
-function isOfFormer(engine: Engine, turn: Turn, from: ServerName, order: DispatchMessage | ShadowRunMessage): boolean {
+function isOfFormer(engine: Engine, step: Step, from: ServerName, order: DispatchMessage | ShadowRunMessage): boolean {
   const { requestId, attempt, regulatorEpoch } = order.ticket.body;
   if (regulatorEpoch >= engine.regulatorEpoch) {
     engine.regulator = from;
@@ -48,34 +43,34 @@ function isOfFormer(engine: Engine, turn: Turn, from: ServerName, order: Dispatc
     detail: "the ticket is of a regulator whose place another one has taken",
     alsoInside: [],
   };
-  put(turn, send("traffic-regulator", from, failure));
+  put(step, send("traffic-regulator", from, failure));
   return true;
 }
 
-export function receiveDispatch(engine: Engine, turn: Turn, from: ServerName, message: DispatchMessage): void {
-  if (isOfFormer(engine, turn, from, message)) return;
+export function receiveDispatch(engine: Engine, step: Step, from: ServerName, message: DispatchMessage): void {
+  if (isOfFormer(engine, step, from, message)) return;
   const { ticket, input, disposable } = message;
   const known = engine.handled.get(handledKey({ ticket, shadow: undefined }));
-  if (!known) take(engine, turn, { ticket, input, disposable, shadow: undefined });
-  else if (known.kind === "sent") engine.outgoing.sendAgain(turn, ticket.body.requestId, ticket.body.attempt);
-  else if (known.kind === "executionFailed") put(turn, send("traffic-regulator", from, known));
+  if (!known) take(engine, step, { ticket, input, disposable, shadow: undefined });
+  else if (known.kind === "sent") engine.outgoing.sendAgain(step, ticket.body.requestId, ticket.body.attempt);
+  else if (known.kind === "executionFailed") put(step, send("traffic-regulator", from, known));
 }
 
-export function receiveShadowRun(engine: Engine, turn: Turn, from: ServerName, message: ShadowRunMessage): void {
-  if (isOfFormer(engine, turn, from, message)) return;
+export function receiveShadowRun(engine: Engine, step: Step, from: ServerName, message: ShadowRunMessage): void {
+  if (isOfFormer(engine, step, from, message)) return;
   const { run, ticket, input, reads } = message;
   const at = new Map(reads.filter((read) => read.number > 0).map((read) => [read.object, read]));
   const shadow = { run, at, absent: reads.filter((read) => read.number === 0).map((read) => read.object) };
   const known = engine.handled.get(handledKey({ ticket, shadow }));
   const result = engine.shadowResults.get(run);
-  if (result) sendShadowResult(turn, run, result);
-  else if (known?.kind === "executionFailed") put(turn, send("traffic-regulator", from, known));
-  else if (!known) take(engine, turn, { ticket, input, disposable: true, shadow });
+  if (result) sendShadowResult(step, run, result);
+  else if (known?.kind === "executionFailed") put(step, send("traffic-regulator", from, known));
+  else if (!known) take(engine, step, { ticket, input, disposable: true, shadow });
 }
 
 type Order = Pick<Execution, "ticket" | "input" | "disposable" | "shadow">;
 
-function take(engine: Engine, turn: Turn, order: Order): void {
+function take(engine: Engine, step: Step, order: Order): void {
   const { body } = order.ticket;
   const application = engine.applications.of(body.applicationVersion);
   const access: Result<readonly DeclaredAccess[], string> = application
@@ -101,23 +96,23 @@ function take(engine: Engine, turn: Turn, order: Order): void {
     isLined: false,
     fetch: undefined,
     fetches: 0,
-    arrivedAt: turn.now,
+    arrivedAt: step.now,
   };
-  const hopeless = findHindrance(engine, turn, order, access.ok ? undefined : access.error);
+  const hopeless = findHindrance(engine, step, order, access.ok ? undefined : access.error);
   setHandled(engine, execution, { kind: "active" });
   engine.active.add(execution);
   if (hopeless) {
-    failExecution(engine, turn, execution, hopeless.reason, hopeless.detail);
+    failExecution(engine, step, execution, hopeless.reason, hopeless.detail);
     return;
   }
   if (!order.shadow && execution.lineKeys.some((object) => engine.lines.isLined(object))) lineUp(engine, execution);
-  proceed(engine, turn, execution);
+  proceed(engine, step, execution);
 }
 
 /** Why an order cannot be taken; undefined when it can. Enters the epochs its ticket names. */
 function findHindrance(
   engine: Engine,
-  turn: Turn,
+  step: Step,
   { ticket, input, shadow }: Order,
   accessError: string | undefined,
 ): { readonly reason: FailureReason; readonly detail: string } | undefined {
@@ -125,7 +120,7 @@ function findHindrance(
   if (engine.active.size >= ACTIVE_MAX) return { reason: "refused", detail: "too many executions" };
   if (body.executionServer !== engine.configuration.self)
     return { reason: "refused", detail: `the ticket is for ${body.executionServer}` };
-  if (turn.wall > body.expiresAt + CLOCKS_APART_MS) return { reason: "stale", detail: "the ticket has expired" };
+  if (step.wall > body.expiresAt + CLOCKS_APART_MS) return { reason: "stale", detail: "the ticket has expired" };
   if (digestInput(engine.dependencies.hasher, input) !== body.inputDigest)
     return { reason: "refused", detail: "the input is not the ticket's" };
   if (!engine.applications.of(body.applicationVersion))
@@ -137,54 +132,4 @@ function findHindrance(
   engine.outgoing.endEpochs(ended);
   for (const epoch of ended) engine.serials.delete(epoch);
   return undefined;
-}
-
-export function lineUp(engine: Engine, execution: Execution): void {
-  if (execution.isLined) return;
-  execution.isLined = true;
-  engine.lines.join(execution, execution.lineKeys);
-}
-
-export function setHandled(
-  engine: Engine,
-  execution: Execution,
-  handled: NonNullable<ReturnType<Engine["handled"]["get"]>>,
-): void {
-  engine.handled.set(handledKey(execution), handled);
-  trimOldest(engine.handled, HANDLED_MAX);
-}
-
-/** The execution is over: nothing of it is awaited any more; those behind it in line go on. */
-export function leave(engine: Engine, turn: Turn, execution: Execution): void {
-  engine.active.delete(execution);
-  if (execution.running !== undefined) engine.running.delete(execution.running);
-  execution.running = undefined;
-  if (execution.fetch) engine.fetching.delete(execution.fetch.name);
-  execution.fetch = undefined;
-  if (!execution.isLined) return;
-  execution.isLined = false;
-  for (const next of engine.lines.leave(execution, execution.lineKeys)) proceed(engine, turn, next);
-}
-
-export function failExecution(
-  engine: Engine,
-  turn: Turn,
-  execution: Execution,
-  reason: FailureReason,
-  detail: string,
-  alsoInside: ExecutionFailedMessage["alsoInside"] = [],
-): void {
-  const { requestId, attempt } = execution.ticket.body;
-  const failure: ExecutionFailedMessage = {
-    kind: "executionFailed",
-    requestId,
-    attempt,
-    ...(execution.shadow ? { run: execution.shadow.run } : {}),
-    reason,
-    detail: detail.slice(0, DETAIL_MAX),
-    alsoInside,
-  };
-  setHandled(engine, execution, failure);
-  put(turn, send("traffic-regulator", engine.regulator, failure));
-  leave(engine, turn, execution);
 }

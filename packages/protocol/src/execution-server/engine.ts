@@ -12,14 +12,14 @@ import type {
 import type { DataPort, DeclaredAccess, ObjectWrite } from "../application-port.ts";
 import type { Applications } from "../applications.ts";
 import { attemptKey } from "../attempt-key.ts";
-import type { Turn as TurnOf } from "../core.ts";
+import type { Step as StepOf } from "../core.ts";
 import type { ClusterCache } from "./cache.ts";
 import type { Outgoing } from "./outgoing.ts";
 import type { FetchTally } from "./tally.ts";
 import type { ExecutionServerConfiguration, ExecutionServerDependencies, ExecutionServerEffect } from "./types.ts";
 
 /** One step of this core. */
-export type Turn = TurnOf<ExecutionServerEffect>;
+export type Step = StepOf<ExecutionServerEffect>;
 
 /** One attempt of one request, or one shadow run, at this server. */
 export interface Execution {

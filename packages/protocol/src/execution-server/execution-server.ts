@@ -7,11 +7,11 @@ import type { ServerName, ToExecutionServer } from "@redoubt/shared";
 import { Applications } from "../applications.ts";
 import { type Core, put } from "../core.ts";
 import { ClusterCache } from "./cache.ts";
-import { finish } from "./commit.ts";
-import { failExecution, receiveDispatch, receiveShadowRun } from "./dispatching.ts";
-import { type Engine, ObjectLines, type Turn } from "./engine.ts";
+import { receiveDispatch, receiveShadowRun } from "./dispatching.ts";
+import { type Engine, ObjectLines, type Step } from "./engine.ts";
 import { Outgoing } from "./outgoing.ts";
-import { fetchRefused, receiveFetched, refused, retryFetches } from "./starting.ts";
+import { fetchRefused, receiveFetched, refused, retryFetches } from "./replica-responses.ts";
+import { failExecution, finish } from "./scheduler.ts";
 import type {
   ExecutionServerConfiguration,
   ExecutionServerDependencies,
@@ -31,20 +31,20 @@ export function createExecutionServer(
   const engine = compose(dependencies, configuration);
   return {
     step(input) {
-      const turn: Turn = { now: input.now, wall: input.wall, effects: [] };
-      if (input.kind === "message") receive(engine, turn, input.from.server, input.message);
+      const step: Step = { now: input.now, wall: input.wall, effects: [] };
+      if (input.kind === "message") receive(engine, step, input.from.server, input.message);
       else if (input.kind === "loaded") engine.applications.add(input.application);
-      else if (input.kind === "read") read(engine, turn, input.execution, input.object);
+      else if (input.kind === "read") read(engine, step, input.execution, input.object);
       else if (input.kind === "finished") {
         const execution = engine.running.get(input.execution);
-        if (execution) finish(engine, turn, execution, input);
+        if (execution) finish(engine, step, execution, input);
       } else if (input.kind === "failed") {
         const execution = engine.running.get(input.execution);
-        if (execution) failExecution(engine, turn, execution, input.reason, input.detail, input.alsoInside);
+        if (execution) failExecution(engine, step, execution, input.reason, input.detail, input.alsoInside);
       }
-      retryFetches(engine, turn);
-      engine.outgoing.runTimers(engine, turn);
-      return turn.effects;
+      retryFetches(engine, step);
+      engine.outgoing.runTimers(engine, step);
+      return step.effects;
     },
     get wakeAt() {
       return earliest(engine);
@@ -73,41 +73,41 @@ const compose = (dependencies: ExecutionServerDependencies, configuration: Execu
   names: 1,
 });
 
-function receive(engine: Engine, turn: Turn, from: ServerName, message: ToExecutionServer): void {
+function receive(engine: Engine, step: Step, from: ServerName, message: ToExecutionServer): void {
   switch (message.kind) {
     case "dispatch":
-      receiveDispatch(engine, turn, from, message);
+      receiveDispatch(engine, step, from, message);
       break;
     case "shadowRun":
-      receiveShadowRun(engine, turn, from, message);
+      receiveShadowRun(engine, step, from, message);
       break;
     case "fetched":
-      receiveFetched(engine, turn, from, message);
+      receiveFetched(engine, step, from, message);
       break;
     case "acknowledged":
-      engine.outgoing.acknowledge(turn, from, message.digests);
+      engine.outgoing.acknowledge(step, from, message.digests);
       break;
     case "refused":
-      refused(engine, turn, from, message);
-      fetchRefused(engine, turn, from, message);
+      refused(engine, step, from, message);
+      fetchRefused(engine, step, from, message);
       break;
     case "resend":
-      engine.outgoing.resend(turn, from, message.epoch, message.fromSerial);
+      engine.outgoing.resend(step, from, message.epoch, message.fromSerial);
       break;
   }
 }
 
 /** Everything declared was provided with `execute`; whatever else a transaction asks for it may not have. */
-function read(engine: Engine, turn: Turn, name: string, object: string): void {
+function read(engine: Engine, step: Step, name: string, object: string): void {
   const execution = engine.running.get(name);
   if (!execution) return;
   if (execution.objects.includes(object)) {
     const bytes = execution.snapshot.get(object)?.bytes ?? null;
-    put(turn, { kind: "provide", execution: name, object, bytes });
+    put(step, { kind: "provide", execution: name, object, bytes });
     return;
   }
-  put(turn, { kind: "cancel", execution: name });
-  failExecution(engine, turn, execution, "thrown", `access-template: read ${object}, which is not declared`);
+  put(step, { kind: "cancel", execution: name });
+  failExecution(engine, step, execution, "thrown", `access-template: read ${object}, which is not declared`);
 }
 
 function earliest(engine: Engine): number | undefined {

@@ -3,11 +3,11 @@
  * epoch is over, or they are too old or too many. Also the signed evidence over their digests.
  */
 import type { ChangeRecord, Digest, Epoch, ServerName } from "@redoubt/shared";
+import { AdaptiveTimeout, changeWeight } from "../adaptive-timeout.ts";
 import { attemptKey } from "../attempt-key.ts";
 import { put, send } from "../core.ts";
 import { digestEvidence } from "../digests.ts";
-import { Pace, paceWeight } from "../adaptive-timeout.ts";
-import type { Engine, Turn } from "./engine.ts";
+import type { Engine, Step } from "./engine.ts";
 
 const RETRY_MS = 200;
 const RETRIES_PER_MEMBER = 64;
@@ -52,39 +52,39 @@ export class Outgoing {
   #signAt: number | undefined;
   #retryAt: number | undefined;
   /** From a change to its acknowledgement, as of late. */
-  readonly #pace = new Pace(RETRY_MS);
+  readonly #adaptiveTimeout = new AdaptiveTimeout(RETRY_MS);
   /** Of all changes under way, as the pace counts them. */
   #weight = 0;
 
-  multicast(engine: Engine, turn: Turn, record: ChangeRecord, digest: Digest): void {
+  multicast(engine: Engine, step: Step, record: ChangeRecord, digest: Digest): void {
     const members = membersOf(record);
     const epoch = record.links[0]?.epoch ?? 0;
-    const sent = { record, digest, epoch, sentAt: turn.now, members, waiting: new Set(members), refusals: new Map() };
+    const sent = { record, digest, epoch, sentAt: step.now, members, waiting: new Set(members), refusals: new Map() };
     this.#byDigest.set(digest, sent);
-    this.#weight += paceWeight(record);
+    this.#weight += changeWeight(record);
     const { requestId, attempt } = record.ticket.body;
     this.#byTicket.set(attemptKey({ requestId, attempt }), sent);
     const message = { kind: "change", record } as const;
     for (const member of members) {
-      put(turn, send("state-replica", member, message));
+      put(step, send("state-replica", member, message));
       const changes = this.#byMember.get(member) ?? new Map();
       this.#byMember.set(member, changes.set(digest, sent));
       this.#unsignedFor.add(member);
     }
     this.#unsigned.push(digest);
-    this.#signAt ??= turn.now + EVIDENCE_MS;
-    this.#retryAt ??= turn.now + this.#retryMs;
-    if (this.#unsigned.length >= EVIDENCE_MAX) this.#sign(engine, turn);
+    this.#signAt ??= step.now + EVIDENCE_MS;
+    this.#retryAt ??= step.now + this.#retryMs;
+    if (this.#unsigned.length >= EVIDENCE_MAX) this.#sign(engine, step);
     if (this.#byDigest.size <= KEPT_MAX) return;
     const [oldest] = this.#byDigest.values();
     if (oldest) this.#forget(oldest);
   }
 
-  #sign(engine: Engine, turn: Turn): void {
+  #sign(engine: Engine, step: Step): void {
     const digests = this.#unsigned;
     const signature = engine.dependencies.sign(digestEvidence(engine.dependencies.hasher, digests));
     const message = { kind: "evidence", digests, signature } as const;
-    for (const member of this.#unsignedFor) put(turn, send("state-replica", member, message));
+    for (const member of this.#unsignedFor) put(step, send("state-replica", member, message));
     this.#unsigned = [];
     this.#unsignedFor.clear();
     this.#signAt = undefined;
@@ -92,7 +92,7 @@ export class Outgoing {
 
   #forget(sent: SentChange): void {
     if (!this.#byDigest.delete(sent.digest)) return;
-    this.#weight -= paceWeight(sent.record);
+    this.#weight -= changeWeight(sent.record);
     const { requestId, attempt } = sent.record.ticket.body;
     this.#byTicket.delete(attemptKey({ requestId, attempt }));
     for (const member of sent.members) this.#byMember.get(member)?.delete(sent.digest);
@@ -104,12 +104,12 @@ export class Outgoing {
     if (sent.waiting.size === 0) this.#forget(sent);
   }
 
-  acknowledge(turn: Turn, from: ServerName, digests: readonly Digest[]): void {
+  acknowledge(step: Step, from: ServerName, digests: readonly Digest[]): void {
     this.#silence.delete(from);
     for (const digest of digests) {
       const sent = this.#byDigest.get(digest);
       if (!sent) continue;
-      this.#pace.took(turn.now - sent.sentAt);
+      this.#adaptiveTimeout.took(step.now - sent.sentAt);
       this.#settle(sent, from);
     }
   }
@@ -124,24 +124,24 @@ export class Outgoing {
   }
 
   /** A dispatch came again: send what is missing at once, unless it may still be on its way. */
-  sendAgain(turn: Turn, requestId: string, attempt: number): void {
+  sendAgain(step: Step, requestId: string, attempt: number): void {
     const sent = this.#byTicket.get(attemptKey({ requestId, attempt }));
-    if (!sent || turn.now - sent.sentAt < this.#retryMs) return;
+    if (!sent || step.now - sent.sentAt < this.#retryMs) return;
     for (const member of sent.waiting)
-      put(turn, send("state-replica", member, { kind: "change", record: sent.record }));
+      put(step, send("state-replica", member, { kind: "change", record: sent.record }));
   }
 
   /** A member asks for everything from a serial on. */
-  resend(turn: Turn, member: ServerName, epoch: Epoch, fromSerial: number): void {
+  resend(step: Step, member: ServerName, epoch: Epoch, fromSerial: number): void {
     const resentAt = this.#resentAt.get(member);
-    if (resentAt !== undefined && turn.now - resentAt < RESEND_SPACING_MS) return;
+    if (resentAt !== undefined && step.now - resentAt < RESEND_SPACING_MS) return;
     let count = 0;
     for (const sent of this.#byMember.get(member)?.values() ?? []) {
       if (sent.epoch !== epoch || sent.record.serial < fromSerial) continue;
-      put(turn, send("state-replica", member, { kind: "change", record: sent.record }));
+      put(step, send("state-replica", member, { kind: "change", record: sent.record }));
       if (++count >= RESEND_MAX) break;
     }
-    if (count > 0) this.#resentAt.set(member, turn.now);
+    if (count > 0) this.#resentAt.set(member, step.now);
   }
 
   endEpochs(epochs: readonly Epoch[]): void {
@@ -154,11 +154,11 @@ export class Outgoing {
     return new Set([...this.#byDigest.values()].flatMap(({ record }) => record.writes.map(({ object }) => object)));
   }
 
-  runTimers(engine: Engine, turn: Turn): void {
-    if (this.#signAt !== undefined && turn.now >= this.#signAt) this.#sign(engine, turn);
-    if (this.#retryAt === undefined || turn.now < this.#retryAt) return;
+  runTimers(engine: Engine, step: Step): void {
+    if (this.#signAt !== undefined && step.now >= this.#signAt) this.#sign(engine, step);
+    if (this.#retryAt === undefined || step.now < this.#retryAt) return;
     for (const sent of this.#byDigest.values()) {
-      if (turn.now - sent.sentAt < KEPT_MS) break;
+      if (step.now - sent.sentAt < KEPT_MS) break;
       this.#forget(sent);
     }
     for (const [member, changes] of this.#byMember) {
@@ -166,11 +166,11 @@ export class Outgoing {
       if (changes.size === 0 || !this.#isDue(member)) continue;
       let count = 0;
       for (const sent of changes.values()) {
-        if (turn.now - sent.sentAt < this.#retryMs || ++count > RETRIES_PER_MEMBER) break;
-        put(turn, send("state-replica", member, { kind: "change", record: sent.record }));
+        if (step.now - sent.sentAt < this.#retryMs || ++count > RETRIES_PER_MEMBER) break;
+        put(step, send("state-replica", member, { kind: "change", record: sent.record }));
       }
     }
-    this.#retryAt = this.#byDigest.size > 0 ? turn.now + this.#retryMs : undefined;
+    this.#retryAt = this.#byDigest.size > 0 ? step.now + this.#retryMs : undefined;
   }
 
   /**
@@ -184,7 +184,7 @@ export class Outgoing {
   }
 
   get #retryMs(): number {
-    return RETRY_MS * this.#pace.stretch(this.#weight);
+    return RETRY_MS * this.#adaptiveTimeout.stretch(this.#weight);
   }
 
   get size(): number {

@@ -1,32 +1,32 @@
 /** The parts of one state replica, as its rules see them, and one step's output. No rules here. */
 import type { Digest, Epoch, ServerName } from "@redoubt/shared";
 import type { Applications } from "../applications.ts";
-import { type Hasher, put, type RecordNumber, type Turn as TurnOf } from "../core.ts";
+import { type Hasher, put, type RecordNumber, type Step as StepOf } from "../core.ts";
 import type { RecentKeys } from "../recent.ts";
-import type { AccessLogs } from "./reads/accesses.ts";
 import type { Budgets } from "./admission/budgets.ts";
-import type { ChangeEntry } from "./storage/change-entry.ts";
-import type { ReadConfirmations } from "./storage/confirmations.ts";
-import type { DamageReports } from "./scrub/damage-reports.ts";
-import type { Evidence, RivalChanges } from "./answers/evidence.ts";
 import type { Examiner } from "./admission/examination.ts";
-import type { WaitingFetches } from "./reads/fetches.ts";
 import type { Gaps } from "./admission/gaps.ts";
 import type { HeldChanges } from "./admission/held-changes.ts";
-import type { Transfer } from "./recovery/state-transfer.ts";
-import type { WaitingPromise } from "./decisions/promises.ts";
-import type { RecordReads } from "./storage/record-reads.ts";
 import type { RefusalReports } from "./admission/refusals.ts";
-import type { Reports } from "./answers/reports.ts";
-import type { Scrub } from "./scrub/scrub.ts";
-import type { ShadowTests } from "./answers/shadow.ts";
-import type { ReplicaStore } from "./storage/store.ts";
-import type { StreamState } from "./decisions/stream.ts";
 import type { TicketKeys } from "./admission/ticket-keys.ts";
+import type { Evidence, RivalChanges } from "./answers/evidence.ts";
+import type { Reports } from "./answers/reports.ts";
+import type { ShadowTests } from "./answers/shadow.ts";
+import type { WaitingPromise } from "./decisions/promises.ts";
+import type { StreamState } from "./decisions/stream.ts";
+import type { AccessLogs } from "./reads/accesses.ts";
+import type { WaitingFetches } from "./reads/fetches.ts";
+import type { Transfer } from "./recovery/state-transfer.ts";
+import type { DamageReports } from "./scrub/damage-reports.ts";
+import type { Scrub } from "./scrub/scrub.ts";
+import type { ChangeEntry } from "./storage/change-entry.ts";
+import type { ReadConfirmations } from "./storage/confirmations.ts";
+import type { RecordReads } from "./storage/record-reads.ts";
+import type { ReplicaStore } from "./storage/store.ts";
 import type { AbandonedRecords, StateReplicaConfiguration, StateReplicaDurable, StateReplicaEffect } from "./types.ts";
 
 /** One step of this core. */
-export type Turn = TurnOf<StateReplicaEffect>;
+export type Step = StepOf<StateReplicaEffect>;
 
 export interface JournalPosition {
   /** Number of the record that is journalled next. */
@@ -82,10 +82,10 @@ export interface Replica {
 /** Appends to the journal; returns the record's number. */
 export function journal(
   replica: Replica,
-  turn: Turn,
+  step: Step,
   record: StateReplicaDurable,
   durability: "synced" | "written",
 ): RecordNumber {
-  put(turn, { kind: "append", record, durability });
+  put(step, { kind: "append", record, durability });
   return replica.journal.next++;
 }

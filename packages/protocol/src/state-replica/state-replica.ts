@@ -9,44 +9,44 @@ import type { ApplicationPort } from "../application-port.ts";
 import { Applications } from "../applications.ts";
 import type { CheckpointedCore } from "../core.ts";
 import { RecentKeys } from "../recent.ts";
-import { changeTested } from "./answers/acceptance-tests.ts";
-import { AccessLogs } from "./reads/accesses.ts";
-import { answerAgain, redesignate } from "./answers/answers.ts";
 import { Budgets, isOverBudget } from "./admission/budgets.ts";
-import { restoreCheckpoint, takeCheckpoint } from "./recovery/checkpoint.ts";
-import { ClusterTable, tipOf } from "./storage/clusters.ts";
-import { ReadConfirmations } from "./storage/confirmations.ts";
-import type { Replica, Turn } from "./context.ts";
-import { DamageReports } from "./scrub/damage-reports.ts";
-import { describeObject, sendRecord } from "./reads/describe.ts";
-import { describeChanges } from "./reads/describe-changes.ts";
-import type { EndedChange } from "./storage/aborted-changes.ts";
-import { Evidence, RivalChanges } from "./answers/evidence.ts";
-import { receiveFence } from "./decisions/fences.ts";
-import { sendChanges } from "./decisions/fetched-changes.ts";
-import { receiveFetch, retryFetches, WaitingFetches } from "./reads/fetches.ts";
 import { Gaps } from "./admission/gaps.ts";
 import { HeldChanges, holdKeyOf } from "./admission/held-changes.ts";
 import { receiveChange, wake } from "./admission/intake.ts";
-import { nameJournal, Transfer, type TransferView } from "./recovery/state-transfer.ts";
-import type { ObjectVersion } from "./storage/object-store.ts";
-import { receivePromise } from "./decisions/promises.ts";
-import { RecordReads } from "./storage/record-reads.ts";
 import { countUnknownKeys, RefusalReports } from "./admission/refusals.ts";
-import { Replaying } from "./recovery/replay.ts";
-import { Reports } from "./answers/reports.ts";
-import { Scrub, type ScrubView } from "./scrub/scrub.ts";
-import { ShadowTests } from "./answers/shadow.ts";
-import { ReplicaStore } from "./storage/store.ts";
-import { follow, receiveChanges, receiveStream, retryFetch, StreamState } from "./decisions/stream.ts";
 import { TicketKeys } from "./admission/ticket-keys.ts";
+import { changeTested } from "./answers/acceptance-tests.ts";
+import { answerAgain, redesignate } from "./answers/answers.ts";
+import { Evidence, RivalChanges } from "./answers/evidence.ts";
+import { Reports } from "./answers/reports.ts";
+import { ShadowTests } from "./answers/shadow.ts";
+import type { Replica, Step } from "./context.ts";
+import { receiveFence } from "./decisions/fences.ts";
+import { sendChanges } from "./decisions/fetched-changes.ts";
+import { receivePromise } from "./decisions/promises.ts";
+import { follow, receiveChanges, receiveStream, retryFetch, StreamState } from "./decisions/stream.ts";
+import { AccessLogs } from "./reads/accesses.ts";
+import { describeObject, sendRecord } from "./reads/describe.ts";
+import { describeChanges } from "./reads/describe-changes.ts";
+import { receiveFetch, retryFetches, WaitingFetches } from "./reads/fetches.ts";
+import { restoreCheckpoint, takeCheckpoint } from "./recovery/checkpoint.ts";
+import { Replaying } from "./recovery/replay.ts";
+import { nameJournal, Transfer, type TransferView } from "./recovery/state-transfer.ts";
+import { DamageReports } from "./scrub/damage-reports.ts";
+import { Scrub, type ScrubView } from "./scrub/scrub.ts";
+import type { AbortedChange } from "./storage/aborted-changes.ts";
+import { ClusterTable, tipOf } from "./storage/clusters.ts";
+import { ReadConfirmations } from "./storage/confirmations.ts";
+import type { ObjectVersion } from "./storage/object-store.ts";
+import { RecordReads } from "./storage/record-reads.ts";
+import { ReplicaStore } from "./storage/store.ts";
+import { versionsInMemory } from "./storage/versions.ts";
 import type {
   StateReplicaConfiguration,
   StateReplicaDependencies,
   StateReplicaEffect,
   StateReplicaInput,
 } from "./types.ts";
-import { versionsInMemory } from "./storage/versions.ts";
 
 const REFUSED_CHANGES_MAX = 8_192;
 
@@ -81,7 +81,7 @@ export interface StateReplica extends CheckpointedCore<StateReplicaInput, StateR
   /** For tests: versions in the chain in ascending order as far back as they are in memory, then undecided ones. */
   versionsOf(object: string): readonly ObjectVersion[];
   /** For tests: changes that will never be verified, newest first. */
-  readonly endedChanges: readonly EndedChange[];
+  readonly endedChanges: readonly AbortedChange[];
   /** Sizes, for health reports. */
   readonly memory: ReplicaMemoryUse;
   cluster(cluster: number): ReplicaClusterView;
@@ -96,15 +96,15 @@ export function createStateReplica(
   let started = false;
   return {
     step(input) {
-      const turn: Turn = { now: input.now, wall: input.wall, effects: [] };
+      const step: Step = { now: input.now, wall: input.wall, effects: [] };
       if (started) {
-        takeInput(replica, turn, input);
-        runTimers(replica, turn);
+        takeInput(replica, step, input);
+        runTimers(replica, step);
       } else if (input.kind === "start") {
         started = true;
         for (const record of input.durable) replaying.take(replica, record);
-        replaying.ended(replica, turn);
-        start(replica, turn);
+        replaying.ended(replica, step);
+        start(replica, step);
       } else if (input.kind === "restore") {
         restoreCheckpoint(replica, input.checkpoint, input.through);
       } else if (input.kind === "replay") {
@@ -112,7 +112,7 @@ export function createStateReplica(
         for (const record of input.records) replaying.take(replica, record);
       }
       replica.store.trim();
-      return turn.effects;
+      return step.effects;
     },
     checkpoint: () => (started ? takeCheckpoint(replica) : undefined),
     get wakeAt() {
@@ -208,110 +208,110 @@ function compose(dependencies: StateReplicaDependencies, configuration: StateRep
   };
 }
 
-function start(replica: Replica, turn: Turn): void {
+function start(replica: Replica, step: Step): void {
   replica.store.clusters.restarted();
-  for (const entry of replica.store.undecided()) replica.reports.watch(entry, turn.now);
+  for (const entry of replica.store.undecided()) replica.reports.watch(entry, step.now);
   replica.stream.restarted = replica.journal.next > 0;
-  nameJournal(replica, turn);
-  replica.scrub.start(replica, turn);
-  follow(replica, turn);
+  nameJournal(replica, step);
+  replica.scrub.start(replica, step);
+  follow(replica, step);
 }
 
-function takeInput(replica: Replica, turn: Turn, input: StateReplicaInput): void {
+function takeInput(replica: Replica, step: Step, input: StateReplicaInput): void {
   switch (input.kind) {
     case "message":
-      receive(replica, turn, input.from.server, input.message);
+      receive(replica, step, input.from.server, input.message);
       return;
     case "tested":
-      tested(replica, turn, input);
+      tested(replica, step, input);
       return;
     case "loaded":
-      loaded(replica, turn, input.application);
+      loaded(replica, step, input.application);
       return;
     case "masters":
       replica.masters = input.masters;
-      follow(replica, turn);
+      follow(replica, step);
       return;
     case "recordRead":
-      replica.reads.arrived(replica, turn, input);
+      replica.reads.arrived(replica, step, input);
       return;
     case "recordRepaired":
-      replica.scrub.repaired(replica, turn, input.number, input.ok);
+      replica.scrub.repaired(replica, step, input.number, input.ok);
       return;
     case "swept":
-      replica.scrub.heard(replica, turn, input.sweep, input.news);
+      replica.scrub.heard(replica, step, input.sweep, input.news);
   }
 }
 
 type Handler<Kind extends ToStateReplica["kind"]> = (
   replica: Replica,
-  turn: Turn,
+  step: Step,
   from: ServerName,
   message: Extract<ToStateReplica, { kind: Kind }>,
 ) => void;
 
 const HANDLERS: { readonly [Kind in ToStateReplica["kind"]]: Handler<Kind> } = {
-  change: (replica, turn, from, message) => receiveChange(replica, turn, from, message.record),
+  change: (replica, step, from, message) => receiveChange(replica, step, from, message.record),
   fetch: receiveFetch,
-  evidence: (replica, turn, from, message) => {
+  evidence: (replica, step, from, message) => {
     replica.evidence.keep(from, message);
-    replica.rivals.signed(replica, turn, from);
+    replica.rivals.signed(replica, step, from);
   },
-  shadowResult: (replica, turn, from, message) => replica.shadows.receive(replica, turn, from, message),
-  ticketKey: (replica, turn, from, message) => receiveKey(replica, turn, from, message.regulatorEpoch, message.key),
-  answerAgain: (replica, turn, _from, message) => answerAgain(replica, turn, message),
-  redesignate: (replica, turn, _from, message) => redesignate(replica, turn, message),
+  shadowResult: (replica, step, from, message) => replica.shadows.receive(replica, step, from, message),
+  ticketKey: (replica, step, from, message) => receiveKey(replica, step, from, message.regulatorEpoch, message.key),
+  answerAgain: (replica, step, _from, message) => answerAgain(replica, step, message),
+  redesignate: (replica, step, _from, message) => redesignate(replica, step, message),
   stream: receiveStream,
   promise: receivePromise,
   fence: receiveFence,
   // Only the decision ends a change's reports: what a primary has in memory goes with it.
-  reported: (replica, turn, from, message) => replica.reports.known(message.digests, turn.now, from),
+  reported: (replica, step, from, message) => replica.reports.known(message.digests, step.now, from),
   checksumsDiffer: () => undefined,
-  damageNoted: (replica, _turn, _from, { through }) => replica.damage.noted(through),
+  damageNoted: (replica, _step, _from, { through }) => replica.damage.noted(through),
   fetchChanges: sendChanges,
-  changes: (replica, turn, from, message) => receiveChanges(replica, turn, from, message.records),
+  changes: (replica, step, from, message) => receiveChanges(replica, step, from, message.records),
   fetchRecord: sendRecord,
   describeObject,
   describeChanges,
 };
 
-function receive(replica: Replica, turn: Turn, from: ServerName, message: ToStateReplica): void {
-  if (isOverBudget(replica, turn, from, message)) return;
+function receive(replica: Replica, step: Step, from: ServerName, message: ToStateReplica): void {
+  if (isOverBudget(replica, step, from, message)) return;
   const handler = HANDLERS[message.kind] as Handler<ToStateReplica["kind"]> | undefined;
-  handler?.(replica, turn, from, message);
+  handler?.(replica, step, from, message);
 }
 
-function receiveKey(replica: Replica, turn: Turn, from: ServerName, regulatorEpoch: Epoch, key: string): void {
+function receiveKey(replica: Replica, step: Step, from: ServerName, regulatorEpoch: Epoch, key: string): void {
   replica.keys.add(regulatorEpoch, key);
   if (regulatorEpoch >= replica.regulator.epoch) {
     replica.regulator.server = from;
     replica.regulator.epoch = regulatorEpoch;
   }
-  wake(replica, turn, [holdKeyOf({ kind: "key", regulatorEpoch })]);
-  retryFetches(replica, turn);
+  wake(replica, step, [holdKeyOf({ kind: "key", regulatorEpoch })]);
+  retryFetches(replica, step);
 }
 
 /** Changes and fetches under a version that was not here wait no longer. */
-function loaded(replica: Replica, turn: Turn, application: ApplicationPort): void {
+function loaded(replica: Replica, step: Step, application: ApplicationPort): void {
   if (!replica.applications.add(application)) return;
-  wake(replica, turn, [holdKeyOf({ kind: "version", version: application.version })]);
-  retryFetches(replica, turn);
+  wake(replica, step, [holdKeyOf({ kind: "version", version: application.version })]);
+  retryFetches(replica, step);
 }
 
-function tested(replica: Replica, turn: Turn, input: Extract<StateReplicaInput, { kind: "tested" }>): void {
-  if (!replica.shadows.tested(replica, turn, input.test, input.verdict))
-    changeTested(replica, turn, input.test, input.verdict);
+function tested(replica: Replica, step: Step, input: Extract<StateReplicaInput, { kind: "tested" }>): void {
+  if (!replica.shadows.tested(replica, step, input.test, input.verdict))
+    changeTested(replica, step, input.test, input.verdict);
 }
 
-function runTimers(replica: Replica, turn: Turn): void {
-  if (turn.now >= replica.stream.followDueAt) follow(replica, turn);
-  retryFetch(replica, turn);
-  countUnknownKeys(replica, turn, replica.held.expire(turn.now));
-  replica.gaps.check(replica, turn);
-  replica.reports.flush(replica, turn);
-  replica.scrub.run(replica, turn);
-  replica.damage.run(replica, turn);
-  replica.keys.run(replica, turn);
+function runTimers(replica: Replica, step: Step): void {
+  if (step.now >= replica.stream.followDueAt) follow(replica, step);
+  retryFetch(replica, step);
+  countUnknownKeys(replica, step, replica.held.expire(step.now));
+  replica.gaps.check(replica, step);
+  replica.reports.flush(replica, step);
+  replica.scrub.run(replica, step);
+  replica.damage.run(replica, step);
+  replica.keys.run(replica, step);
 }
 
 function earliest({ stream, held, gaps, reports, scrub, damage, keys }: Replica): number {

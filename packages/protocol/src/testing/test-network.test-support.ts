@@ -72,7 +72,7 @@ interface RoomCore {
   readonly wakeAt: number | undefined;
 }
 
-export class Room {
+export class TestNetwork {
   now = 0;
   readonly random: () => number;
   readonly master: ScriptedMaster;

@@ -1,12 +1,12 @@
 import { describe, expect, it } from "vitest";
-import { genesis, Room, SERVERS, transfer } from "./test-network.test-support.ts";
+import { genesis, SERVERS, TestNetwork, transfer } from "./test-network.test-support.ts";
 import { FIRST_VALUE, MEMBERS } from "./toy.test-support.ts";
 
 const ACCOUNTS = 4;
 const TRANSFERS = 40;
 
-function play(seed: number, lossRate: number, disturb: (room: Room) => void): Room {
-  const room = new Room(seed, lossRate);
+function play(seed: number, lossRate: number, disturb: (room: TestNetwork) => void): TestNetwork {
+  const room = new TestNetwork(seed, lossRate);
   const accounts = Array.from({ length: ACCOUNTS }, (_, index) => index + 1);
   room.submit(genesis(accounts));
   room.run(20_000, () => room.master.outcomes.size === 1);
@@ -21,7 +21,7 @@ function play(seed: number, lossRate: number, disturb: (room: Room) => void): Ro
   return room;
 }
 
-function check(room: Room): void {
+function check(room: TestNetwork): void {
   expect(room.master.outcomes.size).toBe(TRANSFERS + 1);
   const [first] = MEMBERS;
   const chainOf = (member: string, account: number) =>

@@ -9,11 +9,11 @@
  */
 import { assert, ByteReader, ByteWriter } from "@redoubt/shared";
 import type { Checkpoint, RecordNumber } from "../core.ts";
+import { restoreConfiguration } from "./commands.ts";
 import { exportAssignments, restoreAssignments } from "./leases/index.ts";
 import type { HeldEntry } from "./logs/index.ts";
-import { restoreConfiguration } from "./commands.ts";
-import { recoverRequest, takeRecord } from "./recovery.ts";
-import type { Regulator } from "./state.ts";
+import { applyRecord, recoverRequest } from "./recovery.ts";
+import type { RegulatorState } from "./state.ts";
 import type { AdmittedRecord, RegulatorRecord } from "./types.ts";
 
 const FORMAT = "redoubt traffic regulator checkpoint 1";
@@ -26,9 +26,9 @@ interface SmallState {
   readonly placement: Extract<RegulatorRecord, { kind: "placement" }> | null;
   readonly genesisVersions: readonly string[];
   readonly inGoodStanding: readonly string[];
-  readonly quarantine: ReturnType<Regulator["blame"]["quarantine"]["export"]>;
-  readonly facts: ReturnType<Regulator["logs"]["facts"]["export"]>;
-  readonly unqualified: ReturnType<Regulator["logs"]["exportUnqualified"]>;
+  readonly quarantine: ReturnType<RegulatorState["attribution"]["quarantine"]["export"]>;
+  readonly facts: ReturnType<RegulatorState["logs"]["facts"]["export"]>;
+  readonly unqualified: ReturnType<RegulatorState["logs"]["exportInvalid"]>;
   /** Absent in checkpoints of before requests could be held. */
   readonly held?: readonly HeldEntry[];
 }
@@ -37,9 +37,9 @@ interface SmallState {
 interface CarefulState {
   readonly orders: readonly string[];
   readonly discarded: readonly string[];
-  readonly quota: ReturnType<Regulator["way"]["quota"]["export"]>;
-  readonly versions: ReturnType<Regulator["blame"]["versions"]["export"]>;
-  readonly circuits: ReturnType<Regulator["blame"]["breaker"]["export"]>;
+  readonly quota: ReturnType<RegulatorState["lifecycle"]["quota"]["export"]>;
+  readonly versions: ReturnType<RegulatorState["attribution"]["versions"]["export"]>;
+  readonly circuits: ReturnType<RegulatorState["attribution"]["breaker"]["export"]>;
   readonly recognised: readonly string[];
   /** Absent in checkpoints of earlier versions. */
   readonly assignments?: ReturnType<typeof exportAssignments>;
@@ -51,19 +51,19 @@ interface Pending {
 }
 
 /** The last part is {@link CarefulState} with the ids seen; see {@link isSameState}. */
-export function takeCheckpoint(regulator: Regulator): Checkpoint {
+export function takeCheckpoint(regulator: RegulatorState): Checkpoint {
   const { logs, orders } = regulator;
-  const { quarantine } = regulator.blame;
+  const { quarantine } = regulator.attribution;
   const { facts } = regulator.logs;
-  const { genesis, quota } = regulator.way;
+  const { genesis, quota } = regulator.lifecycle;
   const small: SmallState = {
     configuration: regulator.wanted ?? null,
     placement: regulator.leases.savedPlacement ?? null,
     genesisVersions: [...genesis.versions],
-    inGoodStanding: [...regulator.blame.inGoodStanding],
+    inGoodStanding: [...regulator.attribution.inGoodStanding],
     quarantine: quarantine.export(),
     facts: facts.export(),
-    unqualified: logs.exportUnqualified(),
+    unqualified: logs.exportInvalid(),
     held: logs.held.all(),
   };
   const writer = new ByteWriter(64 * 1024 + Math.ceil(logs.verifiedBytes * 1.125))
@@ -79,9 +79,9 @@ export function takeCheckpoint(regulator: Regulator): Checkpoint {
     orders: [...orders],
     discarded: regulator.leases.servers.discarded,
     quota: quota.export(),
-    versions: regulator.blame.versions.export(),
-    circuits: regulator.blame.breaker.export(),
-    recognised: [...regulator.blame.recognised],
+    versions: regulator.attribution.versions.export(),
+    circuits: regulator.attribution.breaker.export(),
+    recognised: [...regulator.attribution.recognised],
     assignments: exportAssignments(regulator),
   };
   const memory = new ByteWriter(64 * 1024).text(JSON.stringify(careful));
@@ -90,7 +90,11 @@ export function takeCheckpoint(regulator: Regulator): Checkpoint {
 }
 
 /** Into a regulator that has taken nothing in yet. Throws on bytes that are no checkpoint of this version. */
-export function restoreCheckpoint(regulator: Regulator, parts: readonly Uint8Array[], through: RecordNumber): void {
+export function restoreCheckpoint(
+  regulator: RegulatorState,
+  parts: readonly Uint8Array[],
+  through: RecordNumber,
+): void {
   const [main, memory] = parts;
   assert(main && memory, "a checkpoint has two parts");
   const reader = new ByteReader(main);
@@ -98,14 +102,14 @@ export function restoreCheckpoint(regulator: Regulator, parts: readonly Uint8Arr
   assert(reader.integer() === through, "a checkpoint says itself which records it stands for");
   const small = JSON.parse(reader.text()) as SmallState;
   if (small.configuration) restoreConfiguration(regulator, small.configuration);
-  if (small.placement) takeRecord(regulator, small.placement);
+  if (small.placement) applyRecord(regulator, small.placement);
   for (const version of small.genesisVersions)
-    regulator.way.genesis.noteDone(version, regulator.applications.first.version);
-  for (const client of small.inGoodStanding) regulator.blame.inGoodStanding.add(client);
+    regulator.lifecycle.genesis.noteDone(version, regulator.applications.first.version);
+  for (const client of small.inGoodStanding) regulator.attribution.inGoodStanding.add(client);
   const { logs } = regulator;
-  regulator.blame.quarantine.restore(small.quarantine);
+  regulator.attribution.quarantine.restore(small.quarantine);
   regulator.logs.facts.restoreAll(small.facts);
-  logs.restoreUnqualified(small.unqualified);
+  logs.restoreInvalid(small.unqualified);
   for (const entry of small.held ?? []) logs.restoreHeld(entry);
   for (const { record, attempt } of readEntries<Pending>(reader)) {
     const request = recoverRequest(regulator, record);
@@ -119,10 +123,10 @@ export function restoreCheckpoint(regulator: Regulator, parts: readonly Uint8Arr
   const careful = JSON.parse(carefulReader.text()) as CarefulState;
   for (const order of careful.orders) regulator.orders.add(order);
   regulator.leases.servers.restoreDiscarded(careful.discarded);
-  regulator.way.quota.restore(careful.quota);
-  regulator.blame.versions.restore(careful.versions);
-  for (const circuit of careful.circuits) regulator.blame.breaker.restore(circuit);
-  for (const client of careful.recognised) regulator.blame.recognised.add(client);
+  regulator.lifecycle.quota.restore(careful.quota);
+  regulator.attribution.versions.restore(careful.versions);
+  for (const circuit of careful.circuits) regulator.attribution.breaker.restore(circuit);
+  for (const client of careful.recognised) regulator.attribution.recognised.add(client);
   restoreAssignments(regulator, careful.assignments ?? []);
   logs.seen.restore(carefulReader);
   carefulReader.end();

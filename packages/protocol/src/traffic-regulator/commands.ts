@@ -10,6 +10,7 @@ import {
   trimOldest,
 } from "@redoubt/shared";
 import {
+  applyVersionChoice,
   block,
   learn,
   loseAttempts,
@@ -17,26 +18,25 @@ import {
   restoreChoice,
   review,
   startRuns,
-  takeChoice,
   unblock,
 } from "./attribution/index.ts";
 import { append, publish, sendTo } from "./context.ts";
 import { findAccess, reviewPlacement, sendTicketKeys } from "./leases/index.ts";
-import { addFact, type MalformedEntry } from "./logs/index.ts";
+import { dispatchWaiting, endHold, makePending, readmit, startRequest } from "./lifecycle/index.ts";
+import { type MalformedEntry, reportEvent } from "./logs/index.ts";
 import { effectsOf, planReview, RERUN_KEY_PREFIX, type ReviewPlan } from "./review-plan.ts";
-import type { Regulator } from "./state.ts";
-import { dispatchWaiting, endHold, makePending, readmit, takeIn } from "./lifecycle/index.ts";
+import type { RegulatorState } from "./state.ts";
 
 const ORDERS_KEPT_MAX = 1_000;
 const PAGE_ENTRIES_MAX = 500;
 const PAGE_CHARACTERS_MAX = 1_000_000;
 const PAYLOAD_SHOWN_MAX = 16_384;
 
-export function onConfiguration(regulator: Regulator, configuration: RegulatorConfigurationMessage): void {
+export function onConfiguration(regulator: RegulatorState, configuration: RegulatorConfigurationMessage): void {
   if (regulator.wanted && configuration.version < regulator.wanted.version) return;
   // The manager repeats itself: only what says something new is journalled.
   const isNews = !regulator.wanted || contentOf(regulator.wanted) !== contentOf(configuration);
-  takeConfiguration(regulator, configuration);
+  applyConfiguration(regulator, configuration);
   if (isNews) append(regulator, { kind: "configuration", configuration });
 }
 
@@ -44,23 +44,23 @@ const contentOf = (configuration: RegulatorConfigurationMessage): string =>
   JSON.stringify({ ...configuration, version: 0 });
 
 /** Of the journal: what it says, without what follows from it. */
-export function restoreConfiguration(regulator: Regulator, configuration: RegulatorConfigurationMessage): void {
+export function restoreConfiguration(regulator: RegulatorState, configuration: RegulatorConfigurationMessage): void {
   regulator.wanted = configuration;
   regulator.leases.link.masters = configuration.masters;
-  regulator.door.clients.configure(configuration.clients);
+  regulator.admission.clients.configure(configuration.clients);
   takeAllowed(regulator, configuration);
   restoreChoice(regulator, configuration.application);
-  regulator.leases.servers.configure(configuration.executionServers, regulator.turn.wall);
+  regulator.leases.servers.configure(configuration.executionServers, regulator.step.wall);
 }
 
-export function takeConfiguration(regulator: Regulator, configuration: RegulatorConfigurationMessage): void {
+export function applyConfiguration(regulator: RegulatorState, configuration: RegulatorConfigurationMessage): void {
   const membersBefore = regulator.wanted?.members.join();
   regulator.wanted = configuration;
   regulator.leases.link.masters = configuration.masters;
-  regulator.door.clients.configure(configuration.clients);
+  regulator.admission.clients.configure(configuration.clients);
   takeAllowed(regulator, configuration);
-  takeChoice(regulator, configuration.application);
-  const gone = regulator.leases.servers.configure(configuration.executionServers, regulator.turn.wall);
+  applyVersionChoice(regulator, configuration.application);
+  const gone = regulator.leases.servers.configure(configuration.executionServers, regulator.step.wall);
   for (const process of gone) {
     // Another process of its name: it has ended, and nobody has said how. Without one the manager has taken it out itself.
     const isReplaced = configuration.executionServers.some(({ server }) => server === process.server);
@@ -76,16 +76,18 @@ export function takeConfiguration(regulator: Regulator, configuration: Regulator
 /** Of messages and journals of before there was an allow list. */
 const NOBODY = { principals: [], addresses: [] } as const;
 
-const takeAllowed = ({ blame: { quarantine } }: Regulator, { allowed = NOBODY }: RegulatorConfigurationMessage): void =>
-  quarantine.allow(allowed);
+const takeAllowed = (
+  { attribution: { quarantine } }: RegulatorState,
+  { allowed = NOBODY }: RegulatorConfigurationMessage,
+): void => quarantine.allow(allowed);
 
 export function onQuarantineOrder(
-  regulator: Regulator,
+  regulator: RegulatorState,
   manager: ServerName,
   { order, action }: QuarantineOrderMessage,
 ): void {
   if (regulator.orders.has(order)) return;
-  rememberOrder(regulator, order);
+  rememberCommand(regulator, order);
   if (action.kind === "block") {
     const { kind: _kind, ...what } = action;
     block(regulator, what, order);
@@ -115,10 +117,10 @@ export function onQuarantineOrder(
 const STATE_AFTER = { release: "released", confirm: "confirmed", reopen: "new" } as const;
 
 /** The review states are reported after blocks and signatures: a manager that has the last of them has everything. */
-function carryOut(regulator: Regulator, { kind }: ReviewDecision, plan: ReviewPlan, order: string): void {
+function carryOut(regulator: RegulatorState, { kind }: ReviewDecision, plan: ReviewPlan, order: string): void {
   for (const { signature } of plan.revoked) {
     append(regulator, { kind: "signatureRevoked", signature });
-    regulator.blame.quarantine.revoke(signature);
+    regulator.attribution.quarantine.revoke(signature);
   }
   for (const what of plan.unblocks) unblock(regulator, what, order);
   for (const what of plan.blocks) block(regulator, what, order);
@@ -127,7 +129,7 @@ function carryOut(regulator: Regulator, { kind }: ReviewDecision, plan: ReviewPl
   const requests = [...plan.entries, ...plan.evicted.map((requestId) => ({ requestId, clientId: "" }))];
   for (const [index, { requestId, clientId }] of requests.entries()) {
     const signatures = index === 0 ? plan.revoked.map(({ signature }) => signature) : [];
-    if (kind === "release") addFact(regulator, { kind: "requestExonerated", requestId, clientId, signatures });
+    if (kind === "release") reportEvent(regulator, { kind: "requestExonerated", requestId, clientId, signatures });
     review(regulator, requestId, STATE_AFTER[kind], order);
   }
   // A released request runs under its own ID, hence at most once however often that is ordered.
@@ -136,13 +138,13 @@ function carryOut(regulator: Regulator, { kind }: ReviewDecision, plan: ReviewPl
   for (const { entry, runsAs } of plan.reruns) rerun(regulator, entry, runsAs);
 }
 
-export function rememberOrder(regulator: Regulator, order: string): void {
+export function rememberCommand(regulator: RegulatorState, order: string): void {
   regulator.orders.add(order);
   trimOldest(regulator.orders, ORDERS_KEPT_MAX);
 }
 
 /** A new request with an id derived from the old: it too takes effect at most once; the old key keeps its rejection. */
-function rerun(regulator: Regulator, entry: MalformedEntry, requestId: RequestId): void {
+function rerun(regulator: RegulatorState, entry: MalformedEntry, requestId: RequestId): void {
   const { dependencies, logs } = regulator;
   const { clientId, operation, inputText, inputDigest, address } = entry;
   const key = RERUN_KEY_PREFIX + entry.requestId;
@@ -158,15 +160,15 @@ function rerun(regulator: Regulator, entry: MalformedEntry, requestId: RequestId
     applicationVersion: regulator.application.version,
     inputText,
     inputDigest,
-    admittedAt: Math.trunc(regulator.turn.wall),
+    admittedAt: Math.trunc(regulator.step.wall),
     seed: dependencies.makeKey() as typeof inputDigest,
   } as const;
   const pending = makePending(regulator, record, access, "rerun");
   pending.state = logs.seen.mayHave(requestId) ? "checking" : "waiting";
-  takeIn(regulator, pending);
+  startRequest(regulator, pending);
 }
 
-export function onReadLog(regulator: Regulator, manager: ServerName, message: ReadLogMessage): void {
+export function onReadLog(regulator: RegulatorState, manager: ServerName, message: ReadLogMessage): void {
   const limit = Math.max(0, Math.min(PAGE_ENTRIES_MAX, Math.trunc(message.limit)));
   const entries: Readonly<Record<string, unknown>>[] = [];
   let characters = 0;
@@ -183,7 +185,7 @@ export function onReadLog(regulator: Regulator, manager: ServerName, message: Re
 
 /** Newest first (L3: oldest first). */
 function entriesOf(
-  regulator: Regulator,
+  regulator: RegulatorState,
   { log, requestId, clientId }: ReadLogMessage,
   limit: number,
 ): Readonly<Record<string, unknown>>[] {
@@ -199,7 +201,7 @@ function entriesOf(
     const quarantined = entries
       .filter((entry) => entry !== undefined)
       .map((entry) => ({ ...entry, inputText: entry.inputText.slice(0, PAYLOAD_SHOWN_MAX), ...trace }));
-    const unqualified = requestId === undefined ? logs.newestUnqualified(limit, clientId) : [];
+    const unqualified = requestId === undefined ? logs.newestInvalid(limit, clientId) : [];
     return [...quarantined, ...unqualified.map((entry) => ({ ...entry }))].slice(0, limit);
   }
   const isWanted = ({ record }: { record: { clientId: string } }) =>
@@ -220,7 +222,7 @@ function entriesOf(
 }
 
 function traceOf(
-  { logs, logs: { traces } }: Regulator,
+  { logs, logs: { traces } }: RegulatorState,
   requestId: RequestId,
 ): { readonly trace: RequestTraceSeen } | undefined {
   const trace = logs.pending(requestId)?.trace ?? traces.of(requestId);

@@ -25,9 +25,9 @@ export interface Settings {
   readonly pendingRequestsPerClientMax: number;
 }
 
-export interface Common {
+export interface BaseContext {
   /** The step under way: its clocks and what it puts out. */
-  readonly turn: { now: number; wall: number; effects: TrafficRegulatorEffect[] };
+  readonly step: { now: number; wall: number; effects: TrafficRegulatorEffect[] };
   readonly dependencies: TrafficRegulatorDependencies;
   readonly settings: Settings;
   /** The version that admits requests now. Everything about a request is asked of its own version (`applicationOf`). */
@@ -44,31 +44,36 @@ export interface Common {
   records: number;
 }
 
-export const isPrimary = (regulator: Common): boolean => regulator.epoch > 0 && !regulator.demoted;
+export const isPrimary = (regulator: Pick<BaseContext, "epoch" | "demoted">): boolean =>
+  regulator.epoch > 0 && !regulator.demoted;
 
-export function append(regulator: Common, record: RegulatorRecord): void {
+export function append(regulator: Pick<BaseContext, "step" | "records">, record: RegulatorRecord): void {
   regulator.records += 1;
-  put(regulator.turn, { kind: "append", record, durability: "written" });
+  put(regulator.step, { kind: "append", record, durability: "written" });
 }
 
 export function sendTo<Receiver extends keyof MessagesTo>(
-  regulator: Common,
+  regulator: Pick<BaseContext, "step" | "traffic">,
   component: Receiver,
   to: ServerName,
   message: MessagesTo[Receiver],
 ): void {
   regulator.traffic.countEdge("traffic-regulator", component);
-  put(regulator.turn, send(component, to, message));
+  put(regulator.step, send(component, to, message));
 }
 
-export function publish(regulator: Common, fact: PublishedFact): void {
-  put(regulator.turn, { kind: "publish", fact });
+export function publish(regulator: Pick<BaseContext, "step">, fact: PublishedFact): void {
+  put(regulator.step, { kind: "publish", fact });
 }
 
-export function respond(regulator: Common, exchange: string, answer: Omit<RespondEffect, "kind" | "exchange">): void {
+export function respond(
+  regulator: Pick<BaseContext, "step" | "traffic">,
+  exchange: string,
+  answer: Omit<RespondEffect, "kind" | "exchange">,
+): void {
   regulator.traffic.countEdge("traffic-regulator", "client");
   if (answer.status >= 500) regulator.traffic.count("serverErrors");
-  put(regulator.turn, {
+  put(regulator.step, {
     kind: "respond",
     exchange,
     status: answer.status,

@@ -25,8 +25,8 @@
  * the logs and its turn (`backup/`).
  */
 export { covers, exemptWithin, normaliseAddress, normaliseRange } from "./addresses.ts";
-export { decideSuccession, LogCopy, LogFeed, type LogSource, type Succession } from "./backup/index.ts";
 export { BREAKER_OPEN_MS, BREAKER_PRINCIPALS } from "./attribution/index.ts";
+export { decideFailover, type FailoverDecision, LogCopy, LogFeed, type LogSource } from "./backup/index.ts";
 export { isSameState as isSameRegulatorState } from "./checkpoint.ts";
 export { describeProblems, PROBLEM_TYPE_BASE, problemResponse } from "./problems.ts";
 export { createTrafficRegulator } from "./regulator.ts";

@@ -1,20 +1,20 @@
 import type { Digest, RegulatorFact, RequestId } from "@redoubt/shared";
 import { describe, expect, test } from "vitest";
 import { isExempt, normaliseAddress } from "./addresses.ts";
+import { InvalidRequestLimiter } from "./admission/invalid-requests.ts";
 import { Quarantine } from "./attribution/sanctions/quarantine.ts";
 import { Suspects } from "./attribution/sanctions/suspects.ts";
-import { UnqualifiedLimiter } from "./admission/invalid-requests.ts";
 import { MastersLink } from "./leases/masters-link.ts";
 import { PlacementTable } from "./leases/placement.ts";
 import { ExecutionServers } from "./leases/servers.ts";
 import { chooseTesters } from "./leases/tickets.ts";
-import { FactLedger } from "./logs/event-outbox.ts";
+import { Ancestors } from "./lifecycle/release/ancestors.ts";
+import { splitReply } from "./lifecycle/release/reply-content.ts";
+import { Deadlines } from "./lifecycle/timeouts/deadlines.ts";
+import { EventOutbox } from "./logs/event-outbox.ts";
 import { SeenFilter } from "./logs/seen-filter.ts";
 import { problemResponse } from "./problems.ts";
 import { TrafficCounters } from "./traffic.ts";
-import { Ancestors } from "./lifecycle/release/ancestors.ts";
-import { Deadlines } from "./lifecycle/timeouts/deadlines.ts";
-import { splitReply } from "./lifecycle/release/reply-content.ts";
 
 const id = (number: number): RequestId => number.toString(16).padStart(8, "0").repeat(8) as RequestId;
 const digest = (letter: string): Digest => letter.repeat(64) as Digest;
@@ -61,7 +61,7 @@ describe("facts", () => {
   const fact: RegulatorFact = { kind: "requestExonerated", requestId: id(1), clientId: "a" };
 
   test("are repeated until acknowledged, and numbered without holes", () => {
-    const ledger = new FactLedger();
+    const ledger = new EventOutbox();
     expect(ledger.add(fact, 0).number).toBe(1);
     expect(ledger.add(fact, 0).number).toBe(2);
     expect(ledger.due(0).map(({ number }) => number)).toEqual([1, 2]);
@@ -75,7 +75,7 @@ describe("facts", () => {
   });
 
   test("go on numbering after a restart", () => {
-    const ledger = new FactLedger();
+    const ledger = new EventOutbox();
     ledger.restore({ number: 7, at: 0, fact });
     expect(ledger.add(fact, 0).number).toBe(8);
   });
@@ -296,7 +296,7 @@ test("suspects: from the first failure until attribution ends, and after repeate
 });
 
 test("unqualified requests cannot fill the disk: what is left out is counted", () => {
-  const limiter = new UnqualifiedLimiter();
+  const limiter = new InvalidRequestLimiter();
   const written = Array.from({ length: 1_000 }, () => limiter.take(0)).filter((omitted) => omitted !== undefined);
   expect(written).toHaveLength(200);
   expect(limiter.take(10_000)).toBe(800);

@@ -7,29 +7,29 @@ import { isEndUser } from "@redoubt/shared";
 import { GENESIS_OPERATION } from "../application-port.ts";
 import type { DamagedRecord } from "../core.ts";
 import { applicationOf, noteRecovered, restoreVersions } from "./attribution/index.ts";
+import { rememberCommand, restoreConfiguration } from "./commands.ts";
 import { assign, findAccess, forgetAmbiguous } from "./leases/index.ts";
-import { note, type PendingRequest } from "./logs/index.ts";
-import { rememberOrder, restoreConfiguration } from "./commands.ts";
-import { RERUN_KEY_PREFIX } from "./review-plan.ts";
-import type { Regulator } from "./state.ts";
-import type { AdmittedRecord, QuarantinedRecord, RegulatorRecord } from "./types.ts";
 import { enter, makePending } from "./lifecycle/index.ts";
+import { note, type PendingRequest } from "./logs/index.ts";
+import { RERUN_KEY_PREFIX } from "./review-plan.ts";
+import type { RegulatorState } from "./state.ts";
+import type { AdmittedRecord, QuarantinedRecord, RegulatorRecord } from "./types.ts";
 
 /** Among so many replies there is one that was written, which every member must hold. */
 const RECENT = 64;
 
 /** Takes in records in their order; nothing is done about them before {@link begin}. */
-export function replay(regulator: Regulator, records: readonly (RegulatorRecord | DamagedRecord)[]): void {
+export function replay(regulator: RegulatorState, records: readonly (RegulatorRecord | DamagedRecord)[]): void {
   for (const record of records) {
     // There is nobody to ask what was there, and what follows would mean something else without it.
     if (record.kind === "damaged") throw new Error(`record ${regulator.records} of the journal is damaged`);
-    takeRecord(regulator, record);
+    applyRecord(regulator, record);
     regulator.records += 1;
   }
 }
 
 /** The journal is taken in. */
-export function begin(regulator: Regulator): void {
+export function begin(regulator: RegulatorState): void {
   regulator.started = true;
   regulator.leases.link.hasLedBefore = regulator.records > 0;
   for (const request of regulator.logs.allPending()) {
@@ -42,9 +42,9 @@ export function begin(regulator: Regulator): void {
   if (written) regulator.leases.lastReleased = { requestId: written.requestId, attempt: 1 };
 }
 
-export function takeRecord(regulator: Regulator, record: RegulatorRecord): void {
+export function applyRecord(regulator: RegulatorState, record: RegulatorRecord): void {
   const { logs } = regulator;
-  const { quarantine } = regulator.blame;
+  const { quarantine } = regulator.attribution;
   switch (record.kind) {
     case "admitted":
       takeAdmitted(regulator, record);
@@ -59,8 +59,8 @@ export function takeRecord(regulator: Regulator, record: RegulatorRecord): void 
       const request = logs.pending(record.requestId);
       if (!request) return;
       if (!request.internal && !isEndUser(request.record.clientId))
-        regulator.blame.inGoodStanding.add(request.record.clientId);
-      regulator.blame.versions.done.add(request.record, record.status);
+        regulator.attribution.inGoodStanding.add(request.record.clientId);
+      regulator.attribution.versions.done.add(request.record, record.status);
       logs.verify(record);
       return;
     }
@@ -70,7 +70,7 @@ export function takeRecord(regulator: Regulator, record: RegulatorRecord): void 
       takeQuarantine(regulator, record);
       return;
     case "unqualified":
-      logs.addUnqualified(record);
+      logs.addInvalid(record);
       return;
     case "blocked":
       quarantine.block(record);
@@ -88,7 +88,7 @@ export function takeRecord(regulator: Regulator, record: RegulatorRecord): void 
       return;
     case "reviewed":
       logs.review(record.requestId, record.state);
-      rememberOrder(regulator, record.order);
+      rememberCommand(regulator, record.order);
       return;
     case "fact": {
       const { number, at, fact } = record;
@@ -103,7 +103,7 @@ export function takeRecord(regulator: Regulator, record: RegulatorRecord): void 
       restoreConfiguration(regulator, record.configuration);
       return;
     case "genesisDone":
-      regulator.way.genesis.noteDone(record.applicationVersion, regulator.applications.first.version);
+      regulator.lifecycle.genesis.noteDone(record.applicationVersion, regulator.applications.first.version);
       return;
     case "passedOn":
     case "trial":
@@ -112,16 +112,16 @@ export function takeRecord(regulator: Regulator, record: RegulatorRecord): void 
       return;
     case "placement":
       regulator.leases.savedPlacement = record;
-      regulator.leases.placement.restore(record.domains, regulator.turn.now);
+      regulator.leases.placement.restore(record.domains, regulator.step.now);
       regulator.leases.link.through = Math.max(regulator.leases.link.through, record.through);
-      regulator.way.ancestors.restore(record.heads);
+      regulator.lifecycle.ancestors.restore(record.heads);
       forgetAmbiguous(regulator);
       return;
   }
 }
 
 function takeAttempt(
-  regulator: Regulator,
+  regulator: RegulatorState,
   { requestId, attempt }: Pick<QuarantinedRecord, "requestId" | "attempt">,
 ): void {
   const request = regulator.logs.pending(requestId);
@@ -130,7 +130,7 @@ function takeAttempt(
   assign(regulator, request, attempt);
 }
 
-function takeAdmitted(regulator: Regulator, record: AdmittedRecord): void {
+function takeAdmitted(regulator: RegulatorState, record: AdmittedRecord): void {
   const { logs } = regulator;
   if (record.released) logs.release(record.requestId);
   if (logs.which(record.requestId) !== undefined) return;
@@ -139,11 +139,11 @@ function takeAdmitted(regulator: Regulator, record: AdmittedRecord): void {
   assign(regulator, request, request.attempt);
   // A released one was counted when it came.
   if (record.operation !== GENESIS_OPERATION && !record.released)
-    regulator.way.quota.add(record.clientId, record.admittedAt);
+    regulator.lifecycle.quota.add(record.clientId, record.admittedAt);
 }
 
 function takeQuarantine(
-  { logs, blame: { recognised } }: Regulator,
+  { logs, attribution: { recognised } }: RegulatorState,
   record: Extract<RegulatorRecord, { kind: "quarantined" | "holdEnding" | "holdEnded" }>,
 ): void {
   if (record.kind === "holdEnding") logs.held.end(record.requestId);
@@ -154,7 +154,7 @@ function takeQuarantine(
   }
 }
 
-export function recoverRequest(regulator: Regulator, record: AdmittedRecord): PendingRequest {
+export function recoverRequest(regulator: RegulatorState, record: AdmittedRecord): PendingRequest {
   const access = findAccess(applicationOf(regulator, record), record.operation, record.inputText, record.clientId);
   // An operation that a new contract no longer has: members will refuse it, and it ends by the ordinary rules.
   const known = "problem" in access ? { clusters: [0], home: 0 } : access;

@@ -5,40 +5,31 @@
 import { assert, type ToTrafficRegulator, unreachable } from "@redoubt/shared";
 import type { Sender } from "../core.ts";
 import { normaliseAddress } from "./addresses.ts";
+import { admit, lookUp } from "./admission/index.ts";
 import {
   continueAudits,
   isFlooding,
   isInvented,
   noteMember,
+  onApplicationLoaded,
+  onCpuReading,
   onEvidence,
   onExecutionFailed,
-  onLooked,
   onRefusalReport,
   onServerGone,
   onShadowFailed,
   onShadowVerdict,
   RefusalTally,
-  takeLoaded,
 } from "./attribution/index.ts";
 import { restoreCheckpoint, takeCheckpoint } from "./checkpoint.ts";
-import { append, sendTo } from "./context.ts";
-import { admit, lookUp } from "./admission/index.ts";
-import { noteHeard, onKeyAsked, sendWishes } from "./leases/index.ts";
 import { onConfiguration, onQuarantineOrder, onReadLog, restoreConfiguration } from "./commands.ts";
-import { begin, replay } from "./recovery.ts";
-import { openRegulator, type Regulator } from "./state.ts";
-import type {
-  TrafficRegulator,
-  TrafficRegulatorConfiguration,
-  TrafficRegulatorDependencies,
-  TrafficRegulatorEffect,
-  TrafficRegulatorInput,
-} from "./types.ts";
+import { append, sendTo } from "./context.ts";
+import { noteHeard, onKeyAsked, sendEpochChanges } from "./leases/index.ts";
 import {
   chooseHolder,
   isAdmitting,
   judgeAndAct,
-  keepHouse,
+  markActivity,
   onAcceptance,
   onAnswer,
   onOutcomes,
@@ -46,10 +37,19 @@ import {
   onStream,
   onTesterAsked,
   overdueMs,
+  runDueTimers,
+  runMaintenance,
   sendOutcomeQuestions,
-  stir,
-  takeDue,
 } from "./lifecycle/index.ts";
+import { begin, replay } from "./recovery.ts";
+import { createRegulatorState, type RegulatorState } from "./state.ts";
+import type {
+  TrafficRegulator,
+  TrafficRegulatorConfiguration,
+  TrafficRegulatorDependencies,
+  TrafficRegulatorEffect,
+  TrafficRegulatorInput,
+} from "./types.ts";
 
 const ASKS_PER_MESSAGE = 512;
 
@@ -57,24 +57,24 @@ export function createTrafficRegulator(
   dependencies: TrafficRegulatorDependencies,
   configuration: TrafficRegulatorConfiguration,
 ): TrafficRegulator {
-  const regulator = openRegulator(dependencies, configuration);
+  const regulator = createRegulatorState(dependencies, configuration);
   const refusals = new RefusalTally();
 
   const step = (input: TrafficRegulatorInput): TrafficRegulatorEffect[] => {
-    regulator.turn.now = input.now;
-    regulator.turn.wall = input.wall;
-    regulator.turn.effects = [];
+    regulator.step.now = input.now;
+    regulator.step.wall = input.wall;
+    regulator.step.effects = [];
     if (!regulator.started) {
-      takeJournal(regulator, configuration, input);
-      if (!regulator.started) return regulator.turn.effects;
+      loadJournal(regulator, configuration, input);
+      if (!regulator.started) return regulator.step.effects;
     } else route(regulator, refusals, input);
-    if (isNews(input)) stir(regulator);
-    takeDue(regulator);
+    if (isNews(input)) markActivity(regulator);
+    runDueTimers(regulator);
     continueAudits(regulator);
-    keepHouse(regulator);
+    runMaintenance(regulator);
     judgeAll(regulator);
     flush(regulator);
-    return regulator.turn.effects;
+    return regulator.step.effects;
   };
 
   return {
@@ -82,11 +82,11 @@ export function createTrafficRegulator(
     checkpoint: () => (regulator.started || succeeds(regulator) ? takeCheckpoint(regulator) : undefined),
     get wakeAt() {
       if (!regulator.started) return undefined;
-      const facts = regulator.logs.facts.wakeAt(regulator.turn.now) ?? Number.POSITIVE_INFINITY;
+      const facts = regulator.logs.facts.wakeAt(regulator.step.now) ?? Number.POSITIVE_INFINITY;
       return Math.min(
-        regulator.blame.audits.wakeAt,
-        regulator.way.housekeepingAt,
-        regulator.way.deadlines.next ?? Number.POSITIVE_INFINITY,
+        regulator.attribution.audits.wakeAt,
+        regulator.lifecycle.maintenanceAt,
+        regulator.lifecycle.deadlines.next ?? Number.POSITIVE_INFINITY,
         facts,
       );
     },
@@ -94,7 +94,7 @@ export function createTrafficRegulator(
       return isAdmitting(regulator);
     },
     get isBelowQuorum() {
-      return regulator.way.quorum.isMissing;
+      return regulator.lifecycle.quorum.isMissing;
     },
     get stalledMs() {
       return overdueMs(regulator);
@@ -116,9 +116,10 @@ export function createTrafficRegulator(
       return log && { log, state: regulator.logs.pending(requestId)?.state ?? "ended" };
     },
     isBlocked: ({ principal, address }) =>
-      (principal !== undefined && regulator.blame.quarantine.isPrincipalBlocked(principal, regulator.turn.wall)) ||
+      (principal !== undefined &&
+        regulator.attribution.quarantine.isPrincipalBlocked(principal, regulator.step.wall)) ||
       (address !== undefined &&
-        regulator.blame.quarantine.isAddressBlocked(normaliseAddress(address), regulator.turn.wall)),
+        regulator.attribution.quarantine.isAddressBlocked(normaliseAddress(address), regulator.step.wall)),
     placement: () => regulator.leases.placement.export(),
   };
 }
@@ -129,8 +130,8 @@ function isNews(input: TrafficRegulatorInput): boolean {
 }
 
 /** Whatever came in before is taken in; nothing leaves before the start. */
-function takeJournal(
-  regulator: Regulator,
+function loadJournal(
+  regulator: RegulatorState,
   { initial }: TrafficRegulatorConfiguration,
   input: TrafficRegulatorInput,
 ): void {
@@ -148,9 +149,12 @@ function takeJournal(
 }
 
 /** What it has taken in is whole although it has not started: a backup keeps it before it takes over. */
-const succeeds = ({ leases }: Regulator): boolean => leases.link.replaces !== undefined;
+const succeeds = ({ leases }: RegulatorState): boolean => leases.link.replaces !== undefined;
 
-function succeed(regulator: Regulator, { epoch, records }: Extract<TrafficRegulatorInput, { kind: "succeed" }>): void {
+function succeed(
+  regulator: RegulatorState,
+  { epoch, records }: Extract<TrafficRegulatorInput, { kind: "succeed" }>,
+): void {
   if (!regulator.started) {
     regulator.records = records;
     regulator.logs.facts.skip(epoch);
@@ -158,7 +162,7 @@ function succeed(regulator: Regulator, { epoch, records }: Extract<TrafficRegula
   regulator.leases.link.replace(epoch);
 }
 
-function route(regulator: Regulator, refusals: RefusalTally, input: TrafficRegulatorInput): void {
+function route(regulator: RegulatorState, refusals: RefusalTally, input: TrafficRegulatorInput): void {
   switch (input.kind) {
     case "start":
     case "restore":
@@ -176,13 +180,13 @@ function route(regulator: Regulator, refusals: RefusalTally, input: TrafficRegul
       succeed(regulator, input);
       return;
     case "looked":
-      onLooked(regulator, input);
+      onCpuReading(regulator, input);
       return;
     case "abandoned":
       abandon(regulator, input.exchange);
       return;
     case "loaded":
-      takeLoaded(regulator, input.application);
+      onApplicationLoaded(regulator, input.application);
       return;
     case "lookUp":
       lookUp(regulator, input);
@@ -194,7 +198,7 @@ function route(regulator: Regulator, refusals: RefusalTally, input: TrafficRegul
   }
 }
 
-function abandon(regulator: Regulator, exchange: string): void {
+function abandon(regulator: RegulatorState, exchange: string): void {
   const request = regulator.logs.exchanges.get(exchange);
   if (!request) return;
   regulator.logs.exchanges.delete(exchange);
@@ -203,7 +207,12 @@ function abandon(regulator: Regulator, exchange: string): void {
 }
 
 /** The sender's component is authenticated by the link, and so checked again here: one table, two places. */
-function routeMessage(regulator: Regulator, refusals: RefusalTally, from: Sender, message: ToTrafficRegulator): void {
+function routeMessage(
+  regulator: RegulatorState,
+  refusals: RefusalTally,
+  from: Sender,
+  message: ToTrafficRegulator,
+): void {
   regulator.traffic.countEdge(from.component, "traffic-regulator");
   switch (from.component) {
     case "state-replica":
@@ -216,7 +225,7 @@ function routeMessage(regulator: Regulator, refusals: RefusalTally, from: Sender
       else if (message.kind === "shadowVerdict") onShadowVerdict(regulator, from, message);
       return;
     case "acceptance-test-server":
-      regulator.leases.heard.set(from.server, regulator.turn.now);
+      regulator.leases.heard.set(from.server, regulator.step.now);
       if (message.kind === "acceptance") onAcceptance(regulator, from, message);
       else if (message.kind === "shadowVerdict") onShadowVerdict(regulator, from, message);
       return;
@@ -245,16 +254,16 @@ function routeMessage(regulator: Regulator, refusals: RefusalTally, from: Sender
 }
 
 /** Judging one request may settle what others wait for: until nobody gains anything any more. */
-function judgeAll(regulator: Regulator): void {
-  for (const request of regulator.way.toJudge) {
-    regulator.way.toJudge.delete(request);
+function judgeAll(regulator: RegulatorState): void {
+  for (const request of regulator.lifecycle.toJudge) {
+    regulator.lifecycle.toJudge.delete(request);
     judgeAndAct(regulator, request);
   }
 }
 
 /** What the step collected leaves together. */
-function flush(regulator: Regulator): void {
-  sendWishes(regulator, chooseHolder);
+function flush(regulator: RegulatorState): void {
+  sendEpochChanges(regulator, chooseHolder);
   sendOutcomeQuestions(regulator);
   for (const [member, asks] of regulator.leases.asks) {
     const requests = [...asks.values()];
@@ -265,7 +274,7 @@ function flush(regulator: Regulator): void {
       });
   }
   if (regulator.leases.asks.size > 0) regulator.leases.asks.clear();
-  const facts = regulator.logs.facts.due(regulator.turn.now);
+  const facts = regulator.logs.facts.due(regulator.step.now);
   if (facts.length > 0)
     for (const manager of regulator.settings.managers)
       sendTo(regulator, "configuration-manager", manager, { kind: "regulatorFacts", facts });

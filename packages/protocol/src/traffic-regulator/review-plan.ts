@@ -29,7 +29,7 @@ import {
 } from "./attribution/index.ts";
 import { findAccess } from "./leases/index.ts";
 import type { HeldEntry, MalformedEntry } from "./logs/index.ts";
-import type { Regulator } from "./state.ts";
+import type { RegulatorState } from "./state.ts";
 
 /** No client can choose such a key: keys are visible ASCII. */
 export const RERUN_KEY_PREFIX = "\u0001rerun/";
@@ -49,7 +49,7 @@ export interface ReviewPlan {
   readonly reruns: { readonly entry: MalformedEntry; readonly runsAs: RequestId }[];
 }
 
-export function planReview(regulator: Regulator, decision: ReviewDecision): ReviewPlan {
+export function planReview(regulator: RegulatorState, decision: ReviewDecision): ReviewPlan {
   const { logs } = regulator;
   const named = decision.kind === "unblock" ? [] : [...new Set(decision.requestIds)];
   const plan: ReviewPlan = {
@@ -76,7 +76,7 @@ export function planReview(regulator: Regulator, decision: ReviewDecision): Revi
   return plan;
 }
 
-const stillHeld = ({ logs }: Regulator, entries: readonly MalformedEntry[]): HeldEntry[] =>
+const stillHeld = ({ logs }: RegulatorState, entries: readonly MalformedEntry[]): HeldEntry[] =>
   entries.flatMap(({ requestId }) => logs.held.get(requestId) ?? []).filter(({ isEnding }) => !isEnding);
 
 type Payload = Pick<MalformedEntry, "operation" | "inputDigest">;
@@ -86,7 +86,7 @@ const distinctPayloads = <Each extends Payload>(all: readonly Each[]): Each[] =>
 ];
 
 /** The entries of L1 that the decision does not name and that have one of these payloads. */
-function othersWith({ logs }: Regulator, plan: ReviewPlan, payloads: readonly Payload[]): MalformedEntry[] {
+function othersWith({ logs }: RegulatorState, plan: ReviewPlan, payloads: readonly Payload[]): MalformedEntry[] {
   const wanted = new Set(payloads.map(payloadOf));
   const named = new Set(plan.entries.map(({ requestId }) => requestId));
   return [...logs.allMalformed(), ...logs.held.all()].filter(
@@ -94,9 +94,9 @@ function othersWith({ logs }: Regulator, plan: ReviewPlan, payloads: readonly Pa
   );
 }
 
-function planRelease(regulator: Regulator, plan: ReviewPlan, rerun: boolean): void {
+function planRelease(regulator: RegulatorState, plan: ReviewPlan, rerun: boolean): void {
   const { logs } = regulator;
-  const { quarantine } = regulator.blame;
+  const { quarantine } = regulator.attribution;
   const lifted = new Set([...plan.entries.map(({ requestId }) => requestId), ...plan.evicted]);
   const signatures = distinctPayloads([
     ...plan.entries.flatMap((entry) => quarantine.match(entry) ?? []),
@@ -118,7 +118,7 @@ function planRelease(regulator: Regulator, plan: ReviewPlan, rerun: boolean): vo
 }
 
 /** The new request's ID derives from the old one's, so it takes effect at most once however often it is ordered. */
-function planRerun({ dependencies, logs, application }: Regulator, plan: ReviewPlan, entry: MalformedEntry): void {
+function planRerun({ dependencies, logs, application }: RegulatorState, plan: ReviewPlan, entry: MalformedEntry): void {
   const { requestId, clientId, operation, inputText, inputDigest } = entry;
   // A held request that is being rejected is not rerun: the masters may not have closed its ID yet.
   if (logs.held.get(requestId)) return;
@@ -127,29 +127,29 @@ function planRerun({ dependencies, logs, application }: Regulator, plan: ReviewP
   plan.reruns.push({ entry, runsAs });
 }
 
-function planReopen(regulator: Regulator, plan: ReviewPlan): void {
+function planReopen(regulator: RegulatorState, plan: ReviewPlan): void {
   const blamed = plan.entries.filter((entry) => entry.review === "released" && entry.blamed && !entry.spared);
   planSanctions(regulator, plan, blamed);
   for (const other of othersWith(regulator, plan, plan.learned))
     if (other.signature !== undefined && other.review === "new") planBlock(regulator, plan, other);
 }
 
-function planSanctions(regulator: Regulator, plan: ReviewPlan, entries: readonly MalformedEntry[]): void {
+function planSanctions(regulator: RegulatorState, plan: ReviewPlan, entries: readonly MalformedEntry[]): void {
   for (const entry of entries) planBlock(regulator, plan, entry);
   // A request that was executed is a better source than one that a signature stopped.
   const sources = entries.toSorted(
     (one, other) => Number(one.signature !== undefined) - Number(other.signature !== undefined),
   );
   for (const entry of distinctPayloads(sources.filter(earnsSignature)))
-    if (!regulator.blame.quarantine.match(entry)) plan.learned.push(signatureFor(regulator, entry));
+    if (!regulator.attribution.quarantine.match(entry)) plan.learned.push(signatureFor(regulator, entry));
 }
 
 /** A block that is in force keeps its expiry. */
-function planBlock(regulator: Regulator, plan: ReviewPlan, entry: MalformedEntry): void {
+function planBlock(regulator: RegulatorState, plan: ReviewPlan, entry: MalformedEntry): void {
   if (isSystemPrincipal(entry.clientId)) return;
   const { principal, address, ...cause } = blockFor(regulator, entry);
   const isMissing = (kind: "principal" | "address", name: string): boolean =>
-    !regulator.blame.quarantine.hasCause(kind, name, entry.requestId, regulator.turn.wall);
+    !regulator.attribution.quarantine.hasCause(kind, name, entry.requestId, regulator.step.wall);
   const names = {
     ...(principal !== undefined && isMissing("principal", principal) ? { principal } : {}),
     ...(address !== undefined && isMissing("address", address) ? { address } : {}),
@@ -158,8 +158,8 @@ function planBlock(regulator: Regulator, plan: ReviewPlan, entry: MalformedEntry
 }
 
 /** Tries the plan on a copy of the regulator's tables, and compares them before and after. */
-export function effectsOf(regulator: Regulator, plan: ReviewPlan): ReviewEffects {
-  const before = regulator.blame.quarantine;
+export function effectsOf(regulator: RegulatorState, plan: ReviewPlan): ReviewEffects {
+  const before = regulator.attribution.quarantine;
   const changes = [...plan.blocks, ...plan.unblocks];
   const principals = new Set([
     ...plan.entries.map(({ clientId }) => clientId),
@@ -202,7 +202,7 @@ export function effectsOf(regulator: Regulator, plan: ReviewPlan): ReviewEffects
 }
 
 function senderEffects(
-  regulator: Regulator,
+  regulator: RegulatorState,
   plan: ReviewPlan,
   after: Quarantine,
   kind: SenderEffect["kind"],
@@ -211,18 +211,18 @@ function senderEffects(
   const isClient = kind === "client";
   const nameOf = (each: Unblock): string | undefined => (isClient ? each.principal : each.address);
   const isBlockedIn = (table: Quarantine, name: string): boolean =>
-    isClient ? table.isPrincipalBlocked(name, regulator.turn.wall) : table.isAddressBlocked(name, regulator.turn.wall);
+    isClient ? table.isPrincipalBlocked(name, regulator.step.wall) : table.isAddressBlocked(name, regulator.step.wall);
   const lifted = new Set(plan.unblocks.map(nameOf));
   const direct = new Set([
     ...plan.entries.map((entry) => (isClient ? entry.clientId : entry.address)),
     ...plan.unblocks.filter(({ requestId }) => requestId === undefined || plan.evicted.includes(requestId)).map(nameOf),
   ]);
-  const now = Math.trunc(regulator.turn.wall);
+  const now = Math.trunc(regulator.step.wall);
   const lengths = new Map(plan.blocks.map((block) => [nameOf(block), (block.until ?? now) - now]));
   return [...names].map((name) => ({
     kind,
     name,
-    wasBlocked: isBlockedIn(regulator.blame.quarantine, name),
+    wasBlocked: isBlockedIn(regulator.attribution.quarantine, name),
     isBlocked: isBlockedIn(after, name),
     blockMs: lengths.get(name) ?? 0,
     losesBlock: lifted.has(name),

@@ -1,16 +1,30 @@
 /** The whole regulator: what every room works with, each room's own part, and what only this folder's own files know. */
+
 import { LIMITS } from "@redoubt/shared";
 import { Applications } from "../applications.ts";
-import { openBlame } from "./attribution/index.ts";
-import type { Settings } from "./context.ts";
-import { openDoor, type Regulator as WithDoor } from "./admission/index.ts";
-import { openLeases } from "./leases/index.ts";
+import { type AdmissionState, createAdmissionState } from "./admission/index.ts";
+import { type AttributionState, createAttributionState } from "./attribution/index.ts";
+import type { BaseContext, Settings } from "./context.ts";
+import { createLeasesState, type LeasesState } from "./leases/index.ts";
+import {
+  advance,
+  createLifecycleEntry,
+  createLifecycleState,
+  dispatchWaiting,
+  enterWaiting,
+  KeyQuota,
+  type LifecycleState,
+} from "./lifecycle/index.ts";
 import { RequestLogs } from "./logs/index.ts";
 import { TrafficCounters } from "./traffic.ts";
 import type { TrafficRegulatorConfiguration, TrafficRegulatorDependencies } from "./types.ts";
-import { advance, dispatchWaiting, enterWaiting, KeyQuota, openWay } from "./lifecycle/index.ts";
 
-export interface Regulator extends WithDoor {
+export interface RegulatorState extends BaseContext {
+  readonly admission: AdmissionState;
+  readonly lifecycle: LifecycleState;
+  readonly attribution: AttributionState;
+  readonly leases: LeasesState;
+  readonly logs: RequestLogs;
   /** Orders of the manager carried out already, newest last. */
   readonly orders: Set<string>;
   /** The journal is taken in; before that nothing is done. */
@@ -29,15 +43,15 @@ const settingsOf = (configuration: TrafficRegulatorConfiguration): Settings => (
   pendingRequestsPerClientMax: configuration.pendingRequestsPerClientMax ?? LIMITS.pendingRequestsPerClientMax,
 });
 
-export function openRegulator(
+export function createRegulatorState(
   dependencies: TrafficRegulatorDependencies,
   configuration: TrafficRegulatorConfiguration,
-): Regulator {
+): RegulatorState {
   const { masters, application } = configuration;
   const settings = settingsOf(configuration);
   const requestsMax = configuration.requestsPerClientPerWindowMax ?? LIMITS.requestsPerClientPerWindowMax;
-  const regulator: Regulator = {
-    turn: { now: 0, wall: 0, effects: [] },
+  const regulator: RegulatorState = {
+    step: { now: 0, wall: 0, effects: [] },
     dependencies,
     settings,
     application,
@@ -48,14 +62,14 @@ export function openRegulator(
     traffic: new TrafficCounters(),
     records: 0,
     logs: new RequestLogs(dependencies.hasher, configuration.verifiedInMemoryMax ?? VERIFIED_IN_MEMORY_MAX),
-    leases: openLeases(dependencies, masters, configuration.overload),
-    blame: openBlame({
+    leases: createLeasesState(dependencies, masters, configuration.overload),
+    attribution: createAttributionState({
       advance: (request, event) => advance(regulator, request, event),
       wait: (request) => enterWaiting(regulator, request),
       dispatchWaiting: () => dispatchWaiting(regulator),
     }),
-    way: openWay(new KeyQuota(settings.windowMs, requestsMax)),
-    door: openDoor(),
+    lifecycle: createLifecycleState(new KeyQuota(settings.windowMs, requestsMax)),
+    admission: createAdmissionState(createLifecycleEntry(() => regulator)),
     orders: new Set(),
     started: false,
   };

@@ -38,7 +38,7 @@ export type TrafficRegulatorInput =
   | CheckpointedInput<RegulatorRecord>
   | (Instant & AdmitRequest & { readonly kind: "admit" })
   | (Instant & ApplicationLoadedInput<RegulatedApplication>)
-  /** Answers `lookAt`, by the node agent that runs the process. */
+  /** Answers `probeCpu`, by the node agent that runs the process. */
   | (Instant & {
       readonly kind: "looked";
       readonly server: ServerName;
@@ -179,7 +179,7 @@ export interface QuarantinedRecord {
 }
 
 /** L1, class `unqualified`: never got as far as a request id worth keeping; never blocks, never teaches. */
-export interface UnqualifiedRecord {
+export interface InvalidRequestRecord {
   readonly kind: "unqualified";
   readonly clientId: string;
   readonly address: string;
@@ -225,7 +225,7 @@ export type RegulatorRecord =
   | { readonly kind: "attempt"; readonly requestId: RequestId; readonly attempt: number }
   | VerifiedRecord
   | QuarantinedRecord
-  | UnqualifiedRecord
+  | InvalidRequestRecord
   /** A held request is to be rejected: from here on it cannot be released. */
   | { readonly kind: "holdEnding"; readonly requestId: RequestId }
   /** The masters have closed the id of a held request. */

@@ -33,11 +33,11 @@ const ATTACKS: readonly SeededAdversaryFactory[] = Object.values(SERVICE_ADVERSA
 export function servingBoard(plan: WorldPlan): WorldPlan {
   const random = seededRandom(plan.seed).fork("board");
   const attack = random.pick(ATTACKS);
-  const isCaptured = (server: string): boolean =>
+  const isCompromised = (server: string): boolean =>
     server.startsWith("execution-server") && plan.behavioursOf(server, 1).length > 0;
   const servers = Array.from({ length: plan.shape.executionServers }, (_, index) => `execution-server-${index + 1}`);
   // One more lying process could frame a client (ADR 0004), so the attack joins an intruder that is there, if any is.
-  const target = servers.find(isCaptured) ?? servers[0];
+  const target = servers.find(isCompromised) ?? servers[0];
   return {
     ...plan,
     shape: { ...plan.shape, application: "board" },

@@ -32,7 +32,7 @@ export interface ClientSurroundings {
   readonly nextId: () => number;
 }
 
-const PATIENCE_MS = 1_500;
+const TIMEOUT_MS = 1_500;
 
 export class SimulatedClient {
   readonly name: string;
@@ -123,7 +123,7 @@ export class SimulatedClient {
     const exchange = `${this.name}/${++this.#exchanges}`;
     this.#exchange = exchange;
     this.#surroundings.submit(exchange, this, current);
-    this.#surroundings.later(PATIENCE_MS, () => {
+    this.#surroundings.later(TIMEOUT_MS, () => {
       if (this.#current === current && this.#exchange === exchange) this.#send();
     });
   }

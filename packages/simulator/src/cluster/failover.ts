@@ -3,25 +3,25 @@
  * newest records, while the former one is dead or, worse than the real thing, goes on for a while.
  */
 import type { Decision, ServerName } from "@redoubt/shared";
-import type { Host } from "../runtime/host.ts";
 import type { SeededRandom } from "../random.ts";
+import type { Host } from "../runtime/host.ts";
 
 const LACKING_MAX = 40;
 
 /** What has become of the former one: dead, alive without knowing anything, or gone for good with its disk. */
 export type Former = "killed" | "unaware" | "gone";
 
-export interface SuccessionSurroundings {
+export interface FailoverSurroundings {
   readonly hosts: ReadonlyMap<ServerName, Host>;
   readonly start: (host: Host) => void;
   readonly later: (delayMs: number, run: () => void) => void;
   readonly count: (kind: string) => void;
 }
 
-export class Succession {
+export class RegulatorFailover {
   /** Clients and manager turn to it. */
   primary: ServerName = "traffic-regulator-1";
-  readonly #world: SuccessionSurroundings;
+  readonly #world: FailoverSurroundings;
   readonly #random: SeededRandom;
   /** Epoch of the newest lease. */
   #lease = 0;
@@ -31,7 +31,7 @@ export class Succession {
   /** Lease that the next process of a server replaces. */
   readonly #replaces = new Map<ServerName, number>();
 
-  constructor(world: SuccessionSurroundings, random: SeededRandom) {
+  constructor(world: FailoverSurroundings, random: SeededRandom) {
     this.#world = world;
     this.#random = random;
   }

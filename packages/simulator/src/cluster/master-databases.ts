@@ -30,7 +30,7 @@ interface Database {
 const BATCH_MAX = 16;
 const WORK_MS_MAX = 25;
 /** As the process around a master does. */
-const LOOK_MS = 250;
+const CPU_PROBE_MS = 250;
 /** Rows this much older than the newest are reduced (docs/adr/0022-reduced-metadata.md). */
 const WHOLE_MS = 1_000;
 
@@ -109,7 +109,7 @@ export class MasterDatabases {
 
   /** A state that came as a snapshot brings no rows of its own that would call for those before them. */
   #lookLater(server: ServerName, database: Database): void {
-    this.#surroundings.later(LOOK_MS, () => {
+    this.#surroundings.later(CPU_PROBE_MS, () => {
       if ((database.rows.at(-1)?.slot ?? 0) < this.#surroundings.rowsAfter(server)) this.#workLater(server, database);
       this.#lookLater(server, database);
     });

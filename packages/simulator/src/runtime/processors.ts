@@ -1,15 +1,15 @@
 /** Processors that execution servers wait for while there are faults, and what node agents read of that. */
 import type { TrafficRegulatorEffect, TrafficRegulatorInput } from "@redoubt/protocol";
-import type { Host } from "./host.ts";
 import type { SeededRandom } from "../random.ts";
 import type { WorldPlan } from "../world-plan.ts";
+import type { Host } from "./host.ts";
 
-export type LookAtEffect = Extract<TrafficRegulatorEffect, { kind: "lookAt" }>;
+export type CpuProbeEffect = Extract<TrafficRegulatorEffect, { kind: "lookAt" }>;
 type Looked = Omit<Extract<TrafficRegulatorInput, { kind: "looked" }>, "now" | "wall">;
 type Plan = Pick<WorldPlan, "starvedMs" | "safetyPhaseMs">;
 
 /** What a node agent takes to look at a process. */
-export const LOOK_MS = 1;
+export const CPU_PROBE_MS = 1;
 const WAITED_SHARE = 0.9;
 
 /** What an execution that begins now waits for a processor; nobody waits any longer than there are faults. */
@@ -18,11 +18,11 @@ export function waitOfExecution({ starvedMs, safetyPhaseMs }: Plan, now: number,
 }
 
 /** The answer of the node agent; undefined when the process is gone. */
-export function lookAt(
+export function probeCpu(
   { starvedMs, safetyPhaseMs }: Plan,
   now: number,
   host: Host,
-  { server, incarnation }: LookAtEffect,
+  { server, incarnation }: CpuProbeEffect,
 ): Looked | undefined {
   if (!host.running || incarnation !== `${server}/${host.life}`) return undefined;
   const waitedMs = starvedMs ? WAITED_SHARE * Math.min(now, safetyPhaseMs) : 0;

@@ -6,7 +6,7 @@ import type { Host } from "../runtime/host.ts";
 
 const POLL_MS = 2;
 /** Beyond that nothing more is to come. */
-const LOOK_MS = 3_600;
+const CPU_PROBE_MS = 3_600;
 
 export const isPrimary = ({ running, core }: Host): boolean =>
   running && "isPrimary" in core && core.isPrimary === true;
@@ -27,7 +27,7 @@ export const isSettled = (placement: readonly PlacementEntry[]): boolean =>
   placement.every(({ epoch, settledEpoch }) => epoch === settledEpoch);
 
 /** Calls back when the condition holds, looking again and again. */
-export function when(stage: Stage, condition: () => boolean, act: () => void, untilMs = LOOK_MS): void {
+export function when(stage: Stage, condition: () => boolean, act: () => void, untilMs = CPU_PROBE_MS): void {
   if (condition()) act();
   else if (untilMs > 0) stage.later(POLL_MS, () => when(stage, condition, act, untilMs - POLL_MS));
 }

@@ -14,7 +14,7 @@ const RIVALS = 5;
 const DISTURBANCES = 6;
 
 export const rivalCreations =
-  (isCaptured: boolean) =>
+  (isCompromised: boolean) =>
   (plan: WorldPlan): WorldPlan => {
     const random = seededRandom(plan.seed).fork("rival creations");
     const events = Array.from({ length: DISTURBANCES }, (_, index) => {
@@ -33,7 +33,7 @@ export const rivalCreations =
       }),
       faults: { network: { loss: 0.01, duplication: 0.01, reordering: 0.1, delayMs: 1 }, events },
       behavioursOf: (server, life) =>
-        isCaptured && server.startsWith("execution-server") && life <= 2 ? [createsAgain] : [],
+        isCompromised && server.startsWith("execution-server") && life <= 2 ? [createsAgain] : [],
       faultyReplicas: new Set(),
     };
   };

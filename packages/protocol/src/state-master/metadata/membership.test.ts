@@ -3,7 +3,7 @@ import { beforeEach, describe, expect, test } from "vitest";
 import { nodeHasher } from "../../testing/hasher.test-support.ts";
 import { HOLDER } from "../changes.test-support.ts";
 import type { MasterCommand } from "../commands.ts";
-import { isOfMember, isStruckOff } from "./membership.ts";
+import { isEvicted, isOfMember } from "./membership.ts";
 import { applyCommand } from "./metadata.ts";
 import { type Applied, createMetadataState, type MetadataState } from "./metadata-state.ts";
 
@@ -154,7 +154,7 @@ describe("a larger group", () => {
     expect(open(ALL, 1)).toEqual(ALL);
     expect(terms()).toMatchObject({ faultsTolerated: 1, vacant: 0 });
     const ending = { faultsTolerated: 2 };
-    expect(isStruckOff(state, ending, { wanted: { members: ALL, faultsTolerated: 1 } }, FIVE)).toBe(false);
+    expect(isEvicted(state, ending, { wanted: { members: ALL, faultsTolerated: 1 } }, FIVE)).toBe(false);
   });
 
   test("does not seat again who left and fell behind", () => {
@@ -179,11 +179,11 @@ describe("a replaced member", () => {
     open(ALL);
     const ending = { faultsTolerated: 1 };
     const wanted = { members: [ONE, TWO, FOUR], faultsTolerated: 1 };
-    expect(isStruckOff(state, ending, { wanted }, THREE)).toBe(true);
+    expect(isEvicted(state, ending, { wanted }, THREE)).toBe(true);
     identify(TWO, "first");
     identify(TWO, "second");
-    expect(isStruckOff(state, ending, { wanted }, TWO)).toBe(true);
-    expect(isStruckOff(state, ending, { wanted }, ONE)).toBe(false);
+    expect(isEvicted(state, ending, { wanted }, TWO)).toBe(true);
+    expect(isEvicted(state, ending, { wanted }, ONE)).toBe(false);
   });
 });
 

@@ -95,7 +95,7 @@ export function isOfMember(state: MetadataState, server: ServerName, identity: s
  * True when a silent member of the ending epoch counts among its faulty ones: its journal is lost, or it is being replaced
  * in a group that is not made smaller. Whoever leaves because fewer are wanted is as good as before.
  */
-export function isStruckOff(
+export function isEvicted(
   state: MetadataState,
   ending: Pick<EpochTerms, "faultsTolerated">,
   opening: Pick<EpochTerms, "wanted">,

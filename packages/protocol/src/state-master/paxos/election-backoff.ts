@@ -5,14 +5,14 @@
 import type { ServerName } from "@redoubt/shared";
 import { PAXOS_LIMITS } from "./timing.ts";
 
-export class Hesitation {
+export class ElectionBackoff {
   #times = 1;
   #since = 0;
   #givenUp: ServerName | undefined;
 
   /** At least 1. */
   at(now: number): number {
-    return Math.max(1, this.#times * 0.5 ** ((now - this.#since) / PAXOS_LIMITS.hesitationHalfLifeMs));
+    return Math.max(1, this.#times * 0.5 ** ((now - this.#since) / PAXOS_LIMITS.backoffHalfLifeMs));
   }
 
   gaveUp(leader: ServerName): void {
@@ -22,7 +22,7 @@ export class Hesitation {
   heard(leader: ServerName, now: number): void {
     if (leader !== this.#givenUp) return;
     this.#givenUp = undefined;
-    this.#times = Math.min(PAXOS_LIMITS.hesitationMax, 2 * this.at(now));
+    this.#times = Math.min(PAXOS_LIMITS.backoffFactorMax, 2 * this.at(now));
     this.#since = now;
   }
 }

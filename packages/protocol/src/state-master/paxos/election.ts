@@ -3,14 +3,13 @@
  * majority ever accepted, taken over slot by slot under the new ballot. Only who has a seat, its state and its database
  * asks, and only answers said under identities with seats count.
  */
-import { type Ballot, FIRST_IDENTITY, type PaxosEntry, type ServerName, type Slot, unreachable } from "@redoubt/shared";
+import { type Ballot, type PaxosEntry, type ServerName, type Slot, unreachable } from "@redoubt/shared";
 import { areBallotsEqual, compareBallots } from "./ballot.ts";
-import { sendDecided } from "./following.ts";
-import { advance, proposeAgain, sendHeartbeat } from "./leading.ts";
 import type { Machine, MessageOf } from "./machine.ts";
-import { cutAtMembership, seatOf } from "./membership.ts";
+import { cutAtMembership, seatOf, senderIdentity } from "./membership.ts";
 import { Candidacy, Proposer } from "./proposer.ts";
-import { offerSnapshot } from "./snapshots.ts";
+import { countVotes, fillSlots, proposeAgain, sendHeartbeat } from "./replication.ts";
+import { offerSnapshot, sendDecided } from "./snapshots.ts";
 
 export function startPreVote<Command>(machine: Machine<Command>): void {
   const { seat } = machine;
@@ -95,13 +94,8 @@ export function onPreVote<Command>(machine: Machine<Command>, from: ServerName, 
   const { promised, decidedThrough } = machine.log;
   const isBehind = message.decidedThrough < decidedThrough;
   const granted = compareBallots(message.ballot, promised) > 0 && !machine.hasLeader() && !isBehind;
-  machine.send(from, { kind: "preVoted", ballot: message.ballot, granted, promised, ...saidBy(machine) });
+  machine.send(from, { kind: "preVoted", ballot: message.ballot, granted, promised, ...senderIdentity(machine) });
   if (isBehind) sendDecided(machine, from, message.decidedThrough + 1);
-}
-
-/** Left out where it is the first identity, as nearly always. */
-export function saidBy<Command>({ said }: Machine<Command>): { readonly identity?: string } {
-  return said === FIRST_IDENTITY ? {} : { identity: said };
 }
 
 export function onPreVoted<Command>(machine: Machine<Command>, from: ServerName, message: MessageOf<"preVoted">): void {
@@ -140,7 +134,7 @@ export function onPrepare<Command>(machine: Machine<Command>, from: ServerName, 
     accepted: chunk.entries,
     decidedThrough,
     ...rest,
-    ...saidBy(machine),
+    ...senderIdentity(machine),
   });
 }
 
@@ -188,5 +182,11 @@ function startLeading<Command>(machine: Machine<Command>, candidacy: Candidacy<C
   }
   proposeAgain(machine, proposer, entries);
   for (const peer of proposer.peers.keys()) sendHeartbeat(machine, proposer, peer);
-  advance(machine, proposer);
+  if (countVotes(machine, proposer) && fillSlots(machine, proposer) === "ballotEnded") reconfigured(machine);
+}
+
+/** Other members than before: a leader or candidate starts over among them. */
+export function reconfigured<Command>(machine: Machine<Command>): void {
+  if (machine.role.kind === "leader") startCandidacyAtOnce(machine);
+  else if (machine.role.kind !== "follower") machine.follow(undefined);
 }

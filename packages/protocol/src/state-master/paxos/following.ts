@@ -1,10 +1,10 @@
 /** What everybody but the leader does: accepts its entries, learns what is decided, and asks for what is missing. */
 import type { Ballot, PaxosEntry, ServerName, Slot } from "@redoubt/shared";
 import { areBallotsEqual, compareBallots } from "./ballot.ts";
-import { saidBy, startCandidacyAtOnce } from "./election.ts";
-import { reconfigured } from "./leading.ts";
+import { reconfigured, startCandidacyAtOnce } from "./election.ts";
 import type { Machine, MessageOf } from "./machine.ts";
-import { offerSnapshot } from "./snapshots.ts";
+import { senderIdentity } from "./membership.ts";
+import { sendDecided } from "./snapshots.ts";
 import { PAXOS_LIMITS } from "./timing.ts";
 
 /** Takes a message for a leader's; false, and the sender told, when its ballot is outdated. */
@@ -17,7 +17,7 @@ function acknowledgeLeader<Command>(
   const { promised } = machine.log;
   machine.heardLeader(from);
   if (compareBallots(ballot, promised) < 0) {
-    machine.send(from, { kind: "accepted", ballot, granted: false, promised, slots: [], ...saidBy(machine) });
+    machine.send(from, { kind: "accepted", ballot, granted: false, promised, slots: [], ...senderIdentity(machine) });
     return false;
   }
   machine.follow(from, isResting);
@@ -69,7 +69,7 @@ function answerLeader<Command>(
     durableThrough,
     appliedThrough,
     ...answers,
-    ...saidBy(machine),
+    ...senderIdentity(machine),
   });
 }
 
@@ -91,18 +91,6 @@ function learn<Command>(machine: Machine<Command>, from: ServerName, ballot: Bal
   if (isBehind && machine.now >= machine.caughtUpAt + PAXOS_LIMITS.catchUpMs && !machine.snapshots.fetched) {
     machine.askToCatchUp(from);
   }
-}
-
-/** A request for forgotten slots: single entries are gone, what they led to is offered. */
-export function sendDecided<Command>(machine: Machine<Command>, to: ServerName, fromSlot: Slot): void {
-  const { decidedThrough, forgottenThrough } = machine.log;
-  if (fromSlot > decidedThrough) return;
-  if (fromSlot <= forgottenThrough) {
-    offerSnapshot(machine, to, fromSlot);
-    return;
-  }
-  const { entries } = machine.log.chunk(fromSlot, decidedThrough);
-  machine.send(to, { kind: "decided", entries });
 }
 
 /** From somebody who learns: a server that the membership does not know is sent to from now on. */

@@ -19,7 +19,7 @@ import type { Instant } from "../../core.ts";
 import { AcceptorLog } from "./acceptor-log.ts";
 import { compareBallots } from "./ballot.ts";
 import { CutMarks } from "./cut-marks.ts";
-import { Hesitation } from "./election-backoff.ts";
+import { ElectionBackoff } from "./election-backoff.ts";
 import { firstMembership, isSeated, quorumOf, seatOf } from "./membership.ts";
 import type { PaxosCheckpoint, PaxosConfiguration, PaxosEffect, PaxosRecord } from "./paxos-types.ts";
 import type { Candidacy, Proposer } from "./proposer.ts";
@@ -47,7 +47,7 @@ export class Machine<Command> {
   leaderAt = Number.NEGATIVE_INFINITY;
   /** So many times longer than from a busy leader nothing may be heard from this one. */
   #patience = 1;
-  readonly #hesitation = new Hesitation();
+  readonly #backoff = new ElectionBackoff();
   /** The connection to the leader has ended: it is no busy one. */
   #isLeaderCutOff = false;
   /** Highest round seen anywhere: the next ballot is above it. */
@@ -160,18 +160,18 @@ export class Machine<Command> {
   }
 
   get #electionTimeoutMs(): number {
-    return PAXOS_LIMITS.electionTimeoutMs * (this.#isLeaderCutOff ? 1 : this.#hesitation.at(this.now));
+    return PAXOS_LIMITS.electionTimeoutMs * (this.#isLeaderCutOff ? 1 : this.#backoff.at(this.now));
   }
 
   /** Nothing was heard from the leader for too long. */
   giveUpLeader(): void {
-    if (this.leader !== undefined && !this.#isLeaderCutOff) this.#hesitation.gaveUp(this.leader);
+    if (this.leader !== undefined && !this.#isLeaderCutOff) this.#backoff.gaveUp(this.leader);
     this.leader = undefined;
   }
 
   /** A message that only a leader sends, be it one still or not. */
   heardLeader(server: ServerName): void {
-    this.#hesitation.heard(server, this.now);
+    this.#backoff.heard(server, this.now);
   }
 
   /** Becomes a follower, of nobody in particular when `leader` is undefined. What was queued is dropped. */

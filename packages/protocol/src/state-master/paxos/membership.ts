@@ -10,6 +10,7 @@ import {
 } from "@redoubt/shared";
 import { majority } from "../../quorum.ts";
 import { compareBallots } from "./ballot.ts";
+import type { Machine } from "./machine.ts";
 
 export const firstMembership = (servers: readonly ServerName[]): MasterMembership => ({
   seats: servers.map((server, seat) => ({ server, identity: FIRST_IDENTITY, seat })),
@@ -64,4 +65,9 @@ export function cutAtMembership<Command>(
     refuted.add(change.slot);
   }
   return { through: barrier, refuted };
+}
+
+/** Left out where it is the first identity, as nearly always. */
+export function senderIdentity<Command>({ said }: Machine<Command>): { readonly identity?: string } {
+  return said === FIRST_IDENTITY ? {} : { identity: said };
 }

@@ -172,3 +172,15 @@ function install<Command>(machine: Machine<Command>, { from, offer, parts }: Fet
 export function dropServed<Command>({ snapshots, now }: Machine<Command>): void {
   if (snapshots.served && now >= snapshots.served.askedAt + PAXOS_LIMITS.snapshotKeptMs) snapshots.served = undefined;
 }
+
+/** A request for forgotten slots: single entries are gone, what they led to is offered. */
+export function sendDecided<Command>(machine: Machine<Command>, to: ServerName, fromSlot: Slot): void {
+  const { decidedThrough, forgottenThrough } = machine.log;
+  if (fromSlot > decidedThrough) return;
+  if (fromSlot <= forgottenThrough) {
+    offerSnapshot(machine, to, fromSlot);
+    return;
+  }
+  const { entries } = machine.log.chunk(fromSlot, decidedThrough);
+  machine.send(to, { kind: "decided", entries });
+}

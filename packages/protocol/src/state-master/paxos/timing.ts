@@ -6,8 +6,8 @@ export const PAXOS_LIMITS = {
    * A leader that was given up and speaks after all was only busy, as it will be again: from then on everybody who gave it up waits twice
    * as long, at most so many times {@link electionTimeoutMs}, and half of that is forgotten in each of these periods.
    */
-  hesitationMax: 16,
-  hesitationHalfLifeMs: 30_000,
+  backoffFactorMax: 16,
+  backoffHalfLifeMs: 30_000,
   heartbeatMs: 50,
   /** A leader with nothing to decide for so long shows more rarely that it is there, and says so before: its followers are as much more patient. */
   restAfterMs: 2_000,

@@ -9,8 +9,8 @@
  */
 import type { ChecksumsMessage, Digest, ServerName, Slot } from "@redoubt/shared";
 import type { MasterContext } from "../context.ts";
-import { RecentChecksums } from "./recent-checksums.ts";
 import type { VersionRow } from "../types.ts";
+import { RecentChecksums } from "./recent-checksums.ts";
 
 /** Versions remembered after newer ones were verified. */
 const RECENT_MAX = 65_536;
@@ -28,7 +28,7 @@ interface Pass {
 }
 
 /** A pass in which nothing was wrong. */
-export interface WholePass {
+export interface CompletedPass {
   readonly identity: string;
   readonly appliedThrough: Slot;
 }
@@ -70,7 +70,7 @@ export class ChecksumAudit {
   }
 
   /** On the primary. Returns the pass when this message ends it and everything was equal. */
-  take(from: ServerName, message: ChecksumsMessage): WholePass | undefined {
+  take(from: ServerName, message: ChecksumsMessage): CompletedPass | undefined {
     const entries = message.entries.slice(0, CHECKSUM_ENTRIES_MAX);
     const pass = this.#passOf(from, message);
     const differing: { object: string; number: number; c2: Digest }[] = [];

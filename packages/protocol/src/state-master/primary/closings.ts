@@ -4,7 +4,7 @@
  * undecided record cannot refuse; if that lasts, a new epoch's settlement decides the record first.
  */
 import { type CloseMessage, type FencedMessage, LIMITS, type RequestId, type ServerName } from "@redoubt/shared";
-import { vouching } from "../../quorum.ts";
+import { weakQuorum } from "../../quorum.ts";
 import { toRanges } from "../../ranges.ts";
 import { MASTER_TIMES, type MasterContext } from "../context.ts";
 import { clusterRecord } from "../metadata/metadata-state.ts";
@@ -98,7 +98,7 @@ export class Closings {
     if (!home || now < closing.proposedAt + MASTER_TIMES.commandResendMs) return;
     const { members, faultsTolerated } = home.settled;
     const fences = members.filter((member) => closing.fenced.has(member)).length;
-    if (fences >= vouching(faultsTolerated) && members.length > 0) {
+    if (fences >= weakQuorum(faultsTolerated) && members.length > 0) {
       closing.proposedAt = now;
       this.#context.propose({ kind: "close", requestId, home: closing.home });
     } else if (closing.recordSince !== undefined && now >= closing.recordSince + MASTER_TIMES.closingStuckMs) {

@@ -7,11 +7,11 @@
  * One change at a time: an admission waits until no epoch is unsettled. Striking off waits for nothing.
  */
 import type { ServerName } from "@redoubt/shared";
-import type { WholePass } from "./checksum-audit.ts";
 import { MASTER_TIMES, type MasterContext } from "../context.ts";
-import type { EpochRequests } from "./epoch-requests.ts";
 import { IDENTITY_MAX, seatMembers } from "../metadata/membership.ts";
 import type { EpochTerms } from "../metadata/metadata-state.ts";
+import type { CompletedPass } from "./checksum-audit.ts";
+import type { EpochRequests } from "./epoch-requests.ts";
 
 export class MembershipKeeper {
   readonly #context: MasterContext;
@@ -52,7 +52,7 @@ export class MembershipKeeper {
   }
 
   /** A replica that nobody counts on holds everything there is. */
-  whole(server: ServerName, { identity, appliedThrough }: WholePass): void {
+  whole(server: ServerName, { identity, appliedThrough }: CompletedPass): void {
     const { state } = this.#context;
     const standing = state.standings.get(server);
     if (standing?.identity !== identity || standing.state === "whole" || state.openEpochs.size > 0) return;

@@ -13,16 +13,16 @@ import {
   type ToStateMaster,
 } from "@redoubt/shared";
 import type { Sender } from "../../core.ts";
-import type { ChecksumAudit } from "./checksum-audit.ts";
-import { Closings } from "./closings.ts";
 import type { MasterCommand } from "../commands.ts";
 import { MASTER_TIMES, type MasterContext } from "../context.ts";
-import type { EpochRequests } from "./epoch-requests.ts";
-import type { MembershipKeeper } from "./membership-keeper.ts";
 import { isOpeningOutdated, isValidOpening } from "../metadata/metadata-epochs.ts";
 import { mayTake } from "../metadata/metadata-outcomes.ts";
-import { ReportCollector } from "./report-collector.ts";
 import { SettlementDriver } from "../settlement/settlement-driver.ts";
+import type { ChecksumAudit } from "./checksum-audit.ts";
+import { Closings } from "./closings.ts";
+import type { EpochRequests } from "./epoch-requests.ts";
+import type { MembershipKeeper } from "./membership-keeper.ts";
+import { ReportCollector } from "./report-collector.ts";
 import { VerifyPipeline } from "./verify-pipeline.ts";
 
 /** Request ids in one question. */
@@ -144,16 +144,16 @@ export class Primary {
         break;
       case "close":
         if (this.#mayOrder(from) && isRequestId(message.requestId) && !this.#closings.want(message))
-          this.#tellOutcomes(from, [message.requestId]);
+          this.#sendOutcomes(from, [message.requestId]);
         break;
       case "outcomeOf":
-        this.#tellOutcomes(from, message.requests.slice(0, OUTCOMES_MAX));
+        this.#sendOutcomes(from, message.requests.slice(0, OUTCOMES_MAX));
         break;
       case "claimPrimary":
         this.#claimPrimary(from, message);
         break;
       case "askPrimary":
-        this.#tellPrimary(from);
+        this.#sendPrimary(from);
         break;
       case "checksums": {
         const whole = this.#audit.take(from.server, message);
@@ -161,7 +161,7 @@ export class Primary {
         break;
       }
       case "damage":
-        this.#tellDamage(from, message);
+        this.#reportDamage(from, message);
         break;
       case "paxos":
       case "follow":
@@ -189,7 +189,7 @@ export class Primary {
   }
 
   /** Each event is acknowledged when it has been told; told twice, the manager knows it by its number. */
-  #tellDamage(from: Sender, message: DamageMessage): void {
+  #reportDamage(from: Sender, message: DamageMessage): void {
     const events = message.events.slice(0, DAMAGE_EVENTS_MAX);
     const last = events.at(-1);
     if (!last) return;
@@ -202,7 +202,7 @@ export class Primary {
    * What is decided stays decided and is said at once. That something is not decided may be old news from a master that
    * no longer leads: it is said only once a majority has confirmed, after the question came, that this one does.
    */
-  #tellOutcomes(from: Sender, requests: readonly RequestId[]): void {
+  #sendOutcomes(from: Sender, requests: readonly RequestId[]): void {
     if (from.component !== "traffic-regulator") return;
     if (requests.every((requestId) => this.#context.state.outcomes.has(requestId))) {
       this.#say(from.server, requests);
@@ -237,11 +237,11 @@ export class Primary {
     const claim = { component, server: from.server, ...(replaces === undefined ? {} : { replaces }) };
     if (mayTake(this.#context.state.leases.get(component), claim))
       this.#context.propose({ kind: "claimPrimary", nonce, mastersKey, ...claim });
-    else this.#tellPrimary(from);
+    else this.#sendPrimary(from);
   }
 
   /** It may be old news: whoever acts on it names the epoch in its claim, and is refused then. */
-  #tellPrimary(from: Sender): void {
+  #sendPrimary(from: Sender): void {
     if (from.component !== "traffic-regulator") return;
     const { server, epoch } = this.#context.state.leases.get("traffic-regulator") ?? { server: "", epoch: 0 };
     this.#context.send("traffic-regulator", from.server, { kind: "primaryIs", server, epoch });

@@ -13,7 +13,7 @@ import {
   type ServerName,
 } from "@redoubt/shared";
 import type { Sender } from "../../core.ts";
-import { faultsToleratedBy, vouching } from "../../quorum.ts";
+import { faultsToleratedBy, weakQuorum } from "../../quorum.ts";
 import { type MasterChange, toMasterChange } from "../commands.ts";
 import { MASTER_TIMES, type MasterContext } from "../context.ts";
 import { clusterRecord, type EpochTerms, isInSettledEpochs, type MetadataState } from "../metadata/metadata-state.ts";
@@ -93,7 +93,7 @@ export class ReportCollector {
     const candidate: Candidate = {
       change,
       profile: summary.ticket.profile,
-      testServersNeeded: vouching(faultsToleratedBy(summary.ticket.testers.length)),
+      testServersNeeded: weakQuorum(faultsToleratedBy(summary.ticket.testers.length)),
       holders: new Set(),
       passedMembers: new Set(),
       passedTestServers: new Set(),
@@ -186,7 +186,7 @@ function isHeldEverywhere(state: MetadataState, { change, holders }: Candidate):
   for (const { cluster } of change.links) {
     const terms = clusterRecord(state, cluster)?.settled;
     if (terms === checked) continue;
-    if (!terms || countMembers(terms, holders) < vouching(terms.faultsTolerated)) return false;
+    if (!terms || countMembers(terms, holders) < weakQuorum(terms.faultsTolerated)) return false;
     checked = terms;
   }
   return checked !== undefined;
@@ -200,7 +200,7 @@ export function acceptedBy(state: MetadataState, candidate: Candidate): ServerNa
   if (!isHeldEverywhere(state, candidate)) return undefined;
   const home = clusterRecord(state, candidate.change.home)?.settled;
   const passed = home?.members.filter((member) => candidate.passedMembers.has(member)) ?? [];
-  if (home && passed.length >= vouching(home.faultsTolerated)) return passed;
+  if (home && passed.length >= weakQuorum(home.faultsTolerated)) return passed;
   const { profile, passedTestServers, testServersNeeded } = candidate;
   return profile === "basic" && passedTestServers.size >= testServersNeeded ? [...passedTestServers] : undefined;
 }

@@ -14,7 +14,7 @@ import {
 import { eachCluster } from "../../ranges.ts";
 import type { MasterChange } from "../commands.ts";
 import { MASTER_TIMES, type MasterContext } from "../context.ts";
-import { isOfMember, isStruckOff } from "../metadata/membership.ts";
+import { isEvicted, isOfMember } from "../metadata/membership.ts";
 import { clusterRecord, type EpochTerms, isInSettledEpochs, type OpenEpoch } from "../metadata/metadata-state.ts";
 import { PromisedPages } from "./promised-pages.ts";
 import { classify, type SettledCluster, type Settlement, settledCluster } from "./settlement.ts";
@@ -180,7 +180,7 @@ export class SettlementDriver {
       if (known) return { ...record.settled, struckOff: known, head: record.head };
       const settled = settledCluster(
         record.settled,
-        (member) => isStruckOff(state, record.settled, open.terms, member),
+        (member) => isEvicted(state, record.settled, open.terms, member),
         record.head,
       );
       byTerms.set(record.settled, settled.struckOff);

@@ -66,7 +66,7 @@ const promisedOf = (question: SettlementQuestion, cluster: SettledCluster): Serv
   cluster.members.filter((member) => question.lists.has(member));
 
 /** Faulty members (struck off, or proved so) whose list does not count; never more than can be faulty at all. */
-function struckOffOf(question: SettlementQuestion, cluster: SettledCluster): number {
+function evictedCountOf(question: SettlementQuestion, cluster: SettledCluster): number {
   const faulty = cluster.members.filter((member) => cluster.struckOff.has(member) || question.faulty.has(member));
   const silent = faulty.filter((member) => !question.lists.has(member)).length;
   return Math.min(cluster.faultsTolerated, silent + (cluster.vacant ?? 0));
@@ -106,7 +106,7 @@ function standingByCopies(
     const promised = promisedOf(question, cluster);
     const copies = promised.filter((member) => held.get(member)?.has(change.digest));
     const lacking = promised.length - copies.length;
-    if (lacking >= cluster.faultsTolerated + 1 - struckOffOf(question, cluster)) return "void";
+    if (lacking >= cluster.faultsTolerated + 1 - evictedCountOf(question, cluster)) return "void";
     if (copies.length < cluster.faultsTolerated + 1) standing = "waits";
   }
   return standing;
@@ -153,9 +153,9 @@ const rank = (standing: Standing | undefined): number => (standing === "survives
 /** An ending epoch's terms against what is known of its members when the new one is settled. */
 export function settledCluster(
   ending: { readonly members: readonly ServerName[]; readonly faultsTolerated: number; readonly vacant: number },
-  isStruckOff: (member: ServerName) => boolean,
+  isEvicted: (member: ServerName) => boolean,
   head: Digest,
 ): SettledCluster {
   const { members, faultsTolerated, vacant } = ending;
-  return { members, faultsTolerated, vacant, struckOff: new Set(members.filter(isStruckOff)), head };
+  return { members, faultsTolerated, vacant, struckOff: new Set(members.filter(isEvicted)), head };
 }

@@ -1,11 +1,11 @@
 import { LIMITS } from "@redoubt/shared";
 import { describe, expect, it } from "vitest";
 import { EXECUTION_SERVER, MEMBERS, order } from "../../testing/toy.test-support.ts";
-import { Budgets } from "./budgets.ts";
-import type { Turn } from "../context.ts";
+import type { Step } from "../context.ts";
 import { readyMember } from "../member.test-support.ts";
+import { Budgets } from "./budgets.ts";
 
-const turn = (now: number): Turn => ({ now, wall: now, effects: [] });
+const step = (now: number): Step => ({ now, wall: now, effects: [] });
 const body = (name: string) => ({
   requestId: name.padStart(64, "0") as never,
   attempt: 1,
@@ -14,14 +14,14 @@ const body = (name: string) => ({
 
 /** Messages in one moment until something else than `pass` comes. */
 function passedAtOnce(budgets: Budgets, name: string, now: number): number {
-  for (let count = 0; ; count++) if (budgets.take(EXECUTION_SERVER, body(name), turn(now)) !== "pass") return count;
+  for (let count = 0; ; count++) if (budgets.take(EXECUTION_SERVER, body(name), step(now)) !== "pass") return count;
 }
 
 describe("what an execution server may send", () => {
   it("is a budget per genuine ticket, whatever is left for others", () => {
     const budgets = new Budgets();
-    budgets.grant(EXECUTION_SERVER, body("a"), turn(0));
-    budgets.grant(EXECUTION_SERVER, body("b"), turn(0));
+    budgets.grant(EXECUTION_SERVER, body("a"), step(0));
+    budgets.grant(EXECUTION_SERVER, body("b"), step(0));
     expect(passedAtOnce(budgets, "a", 0)).toBe(96);
     expect(passedAtOnce(budgets, "b", 0)).toBe(96);
   });
@@ -35,11 +35,11 @@ describe("what an execution server may send", () => {
   it("without a ticket, is hardly more for one that has served thousands of requests", () => {
     const budgets = new Budgets();
     for (let request = 0; request < 5_000; request++) {
-      budgets.take(EXECUTION_SERVER, body(`${request}`), turn(request));
-      budgets.grant(EXECUTION_SERVER, body(`${request}`), turn(request));
+      budgets.take(EXECUTION_SERVER, body(`${request}`), step(request));
+      budgets.grant(EXECUTION_SERVER, body(`${request}`), step(request));
     }
     let passed = 0;
-    while (budgets.take(EXECUTION_SERVER, undefined, turn(5_000)) === "pass") passed++;
+    while (budgets.take(EXECUTION_SERVER, undefined, step(5_000)) === "pass") passed++;
     expect(passed).toBeLessThanOrEqual(1_024);
   });
 
@@ -47,9 +47,9 @@ describe("what an execution server may send", () => {
     const budgets = new Budgets();
     const decisions = new Set<string>();
     for (let request = 0; request < 4_000; request++) {
-      decisions.add(budgets.take(EXECUTION_SERVER, body(`${request}`), turn(0)));
-      budgets.grant(EXECUTION_SERVER, body(`${request}`), turn(0));
-      decisions.add(budgets.take(EXECUTION_SERVER, undefined, turn(0)));
+      decisions.add(budgets.take(EXECUTION_SERVER, body(`${request}`), step(0)));
+      budgets.grant(EXECUTION_SERVER, body(`${request}`), step(0));
+      decisions.add(budgets.take(EXECUTION_SERVER, undefined, step(0)));
     }
     expect([...decisions]).toEqual(["pass"]);
   });
@@ -59,18 +59,18 @@ describe("what an execution server may send", () => {
     const decisions = new Set<string>();
     for (let round = 0; round < 50; round++)
       for (let request = 0; request < 512; request++) {
-        decisions.add(budgets.take(EXECUTION_SERVER, body(`${request}`), turn(5_000)));
-        budgets.grant(EXECUTION_SERVER, body(`${request}`), turn(5_000));
+        decisions.add(budgets.take(EXECUTION_SERVER, body(`${request}`), step(5_000)));
+        budgets.grant(EXECUTION_SERVER, body(`${request}`), step(5_000));
       }
     expect([...decisions]).toEqual(["pass"]);
   });
 
   it("is told once a second when it is far beyond, and of one sender it takes nothing from another", () => {
     const budgets = new Budgets();
-    const told = Array.from({ length: 2_000 }, () => budgets.take(EXECUTION_SERVER, body("x"), turn(0)));
+    const told = Array.from({ length: 2_000 }, () => budgets.take(EXECUTION_SERVER, body("x"), step(0)));
     expect(told.filter((decision) => decision === "tell")).toHaveLength(1);
-    expect(budgets.take("execution-server-2", body("x"), turn(0))).toBe("pass");
-    const again = Array.from({ length: 2_000 }, () => budgets.take(EXECUTION_SERVER, body("x"), turn(1_000)));
+    expect(budgets.take("execution-server-2", body("x"), step(0))).toBe("pass");
+    const again = Array.from({ length: 2_000 }, () => budgets.take(EXECUTION_SERVER, body("x"), step(1_000)));
     expect(again.filter((decision) => decision === "tell")).toHaveLength(1);
   });
 });

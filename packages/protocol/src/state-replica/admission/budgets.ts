@@ -17,7 +17,7 @@ import {
 } from "@redoubt/shared";
 import { attemptKey } from "../../attempt-key.ts";
 import { TokenBucket } from "../../token-bucket.ts";
-import type { Replica, Turn } from "../context.ts";
+import type { Replica, Step } from "../context.ts";
 import { reportRefusal } from "./refusals.ts";
 
 /** Messages under one ticket: an honest server asks ten times a second at most and sends its change five times. */
@@ -37,7 +37,7 @@ const GIVEN_BACK = { capacity: 16_384, perSecond: 4_096 };
 const SENDERS_MAX = 1_024;
 const TICKETS_MAX = 16_384;
 /** Dropped within one second before it is told: less may be a jam that cleared. */
-const TOLD_AT = 64;
+const REPORTED_AT = 64;
 const WINDOW_MS = 1_000;
 
 interface Sender {
@@ -58,7 +58,7 @@ export class Budgets {
   readonly #senders = new Map<ServerName, Sender>();
 
   /** Before a message is looked at. `tell`: it is dropped, and the regulator should know. */
-  take(from: ServerName, body: Pick<TicketBody, "requestId" | "attempt"> | undefined, { now }: Turn): BudgetDecision {
+  take(from: ServerName, body: Pick<TicketBody, "requestId" | "attempt"> | undefined, { now }: Step): BudgetDecision {
     const sender = this.#senderOf(from, now);
     const ticket = body && sender.tickets.get(attemptKey(body));
     const isWithin = ticket
@@ -67,13 +67,13 @@ export class Budgets {
     if (isWithin) return "pass";
     if (now - sender.since >= WINDOW_MS) Object.assign(sender, { since: now, dropped: 0, told: false });
     sender.dropped++;
-    if (sender.told || sender.dropped < TOLD_AT) return "drop";
+    if (sender.told || sender.dropped < REPORTED_AT) return "drop";
     sender.told = true;
     return "tell";
   }
 
   /** The ticket of a message that passed is genuine: from now on it has a budget of its own. */
-  grant(from: ServerName, body: Pick<TicketBody, "requestId" | "attempt" | "clusters">, { now }: Turn): void {
+  grant(from: ServerName, body: Pick<TicketBody, "requestId" | "attempt" | "clusters">, { now }: Step): void {
     const { tickets, bucket, underTickets } = this.#senderOf(from, now);
     const name = attemptKey(body);
     if (tickets.has(name)) return;
@@ -85,7 +85,7 @@ export class Budgets {
   }
 
   /** It could not be judged yet, which is not its sender's fault while it is not far too much. */
-  giveBack(from: ServerName, { now }: Turn): void {
+  giveBack(from: ServerName, { now }: Step): void {
     const { bucket, givenBack } = this.#senderOf(from, now);
     if (givenBack.take(now)) bucket.grant(1, SENDER_LEVEL_MAX);
   }
@@ -110,27 +110,27 @@ export class Budgets {
 }
 
 /** True for a message of an execution server that is to be dropped unread. */
-export function isOverBudget(replica: Replica, turn: Turn, from: ServerName, message: ToStateReplica): boolean {
+export function isOverBudget(replica: Replica, step: Step, from: ServerName, message: ToStateReplica): boolean {
   switch (message.kind) {
     case "change":
     case "shadowResult":
-      return isBeyond(replica, turn, from, message.record.ticket.body);
+      return isBeyond(replica, step, from, message.record.ticket.body);
     case "fetch":
-      return isBeyond(replica, turn, from, message.ticket.body);
+      return isBeyond(replica, step, from, message.ticket.body);
     case "evidence":
-      return isBeyond(replica, turn, from, undefined);
+      return isBeyond(replica, step, from, undefined);
     default:
       return false;
   }
 }
 
-function isBeyond(replica: Replica, turn: Turn, from: ServerName, body: TicketBody | undefined): boolean {
-  const decision = replica.budgets.take(from, body, turn);
+function isBeyond(replica: Replica, step: Step, from: ServerName, body: TicketBody | undefined): boolean {
+  const decision = replica.budgets.take(from, body, step);
   if (decision === "tell") {
     const isNamed = body !== undefined && isRequestId(body.requestId) && Number.isSafeInteger(body.attempt);
     const [requestId, attempt] = isNamed ? [body.requestId, body.attempt] : [ZERO_DIGEST as string as RequestId, 0];
-    const detail = `more than ${TOLD_AT} messages beyond its budget within a second`;
-    reportRefusal(replica, turn, from, { requestId, attempt, reason: "flood", detail, act: "flood" });
+    const detail = `more than ${REPORTED_AT} messages beyond its budget within a second`;
+    reportRefusal(replica, step, from, { requestId, attempt, reason: "flood", detail, act: "flood" });
   }
   return decision !== "pass";
 }

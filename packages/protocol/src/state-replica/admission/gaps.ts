@@ -4,7 +4,7 @@
  */
 import { type Epoch, LIMITS, type ObjectClusterNumber, type ServerName } from "@redoubt/shared";
 import { put, send } from "../../core.ts";
-import type { Replica, Turn } from "../context.ts";
+import type { Replica, Step } from "../context.ts";
 import { reportRefusal } from "./refusals.ts";
 
 const RESEND_MS = 50;
@@ -27,45 +27,45 @@ export class Gaps {
   readonly #reportedAt = new Map<Epoch, number>();
   #checkAt: number | undefined;
 
-  notice(replica: Replica, turn: Turn, gap: Omit<Gap, "since">): void {
+  notice(replica: Replica, step: Step, gap: Omit<Gap, "since">): void {
     const known = this.#open.get(gap.cluster);
     if (!known || known.epoch !== gap.epoch || !replica.held.has(known.key))
-      this.#open.set(gap.cluster, { ...gap, since: turn.now });
-    this.#checkAt ??= turn.now + RESEND_MS;
-    this.#askResend(replica, turn, gap, RESEND_FIRST_MS);
+      this.#open.set(gap.cluster, { ...gap, since: step.now });
+    this.#checkAt ??= step.now + RESEND_MS;
+    this.#askResend(replica, step, gap, RESEND_FIRST_MS);
   }
 
-  #askResend(replica: Replica, turn: Turn, { cluster, epoch, from }: Omit<Gap, "since">, spacingMs: number): void {
+  #askResend(replica: Replica, step: Step, { cluster, epoch, from }: Omit<Gap, "since">, spacingMs: number): void {
     const askedAt = this.#resendAskedAt.get(from);
-    if (askedAt !== undefined && turn.now - askedAt < spacingMs) return;
-    this.#resendAskedAt.set(from, turn.now);
+    if (askedAt !== undefined && step.now - askedAt < spacingMs) return;
+    this.#resendAskedAt.set(from, step.now);
     const fromSerial = replica.store.clusters.get(cluster).lastSerial + 1;
-    put(turn, send("execution-server", from, { kind: "resend", epoch, fromSerial }));
+    put(step, send("execution-server", from, { kind: "resend", epoch, fromSerial }));
   }
 
-  check(replica: Replica, turn: Turn): void {
-    if (this.#checkAt === undefined || turn.now < this.#checkAt) return;
+  check(replica: Replica, step: Step): void {
+    if (this.#checkAt === undefined || step.now < this.#checkAt) return;
     for (const gap of [...this.#open.values()]) {
       const state = replica.store.clusters.get(gap.cluster);
       if (state.installed.epoch !== gap.epoch || !replica.held.has(gap.key)) {
         this.#open.delete(gap.cluster);
         continue;
       }
-      this.#askResend(replica, turn, gap, RESEND_MS);
-      if (turn.now - gap.since >= LIMITS.gapMs) this.#report(replica, turn, gap, state.lastSerial + 1);
+      this.#askResend(replica, step, gap, RESEND_MS);
+      if (step.now - gap.since >= LIMITS.gapMs) this.#report(replica, step, gap, state.lastSerial + 1);
     }
-    this.#checkAt = this.#open.size > 0 ? turn.now + RESEND_MS : undefined;
+    this.#checkAt = this.#open.size > 0 ? step.now + RESEND_MS : undefined;
   }
 
   /** One report per epoch is enough: a new epoch is opened for the whole domain. */
-  #report(replica: Replica, turn: Turn, { epoch, cluster, from, key }: Gap, fromSerial: number): void {
+  #report(replica: Replica, step: Step, { epoch, cluster, from, key }: Gap, fromSerial: number): void {
     const reportedAt = this.#reportedAt.get(epoch);
-    if (reportedAt !== undefined && turn.now - reportedAt < REPORT_MS) return;
+    if (reportedAt !== undefined && step.now - reportedAt < REPORT_MS) return;
     this.#reportedAt.clear();
-    this.#reportedAt.set(epoch, turn.now);
+    this.#reportedAt.set(epoch, step.now);
     for (const master of replica.masters)
-      put(turn, send("state-master", master, { kind: "gap", epoch, cluster, fromSerial }));
-    reportGap(replica, turn, { from, key, cluster });
+      put(step, send("state-master", master, { kind: "gap", epoch, cluster, fromSerial }));
+    reportGap(replica, step, { from, key, cluster });
   }
 
   get wakeAt(): number | undefined {
@@ -74,10 +74,10 @@ export class Gaps {
 }
 
 /** It was asked again and again, and sends what follows but not this: told to the regulator as partial multicast. */
-function reportGap(replica: Replica, turn: Turn, { from, key, cluster }: Pick<Gap, "from" | "key" | "cluster">): void {
+function reportGap(replica: Replica, step: Step, { from, key, cluster }: Pick<Gap, "from" | "key" | "cluster">): void {
   const waiting = replica.held.first(key);
   if (!waiting) return;
   const { requestId, attempt } = waiting.record.ticket.body;
   const detail = `what cluster ${cluster} had before it is missing, and was not sent again`;
-  reportRefusal(replica, turn, from, { requestId, attempt, reason: "gap", detail, act: "partial-multicast" });
+  reportRefusal(replica, step, from, { requestId, attempt, reason: "gap", detail, act: "partial-multicast" });
 }

@@ -6,13 +6,14 @@ import { type ChangeRecord, LIMITS, type ObjectClusterNumber, type RequestId, ty
 import type { RecordNumber } from "../../core.ts";
 import { digestChange, digestTicket, summarize } from "../../digests.ts";
 import { findRecordFlaw } from "../../well-formed.ts";
-import { type Admission, type AdmissionView, admit, type HoldReason } from "./admission.ts";
-import { type AskedAttempt, answerAccepted, relationTo, sendAnswer, withEntry } from "../answers/answers.ts";
+import { sendAnswer } from "../answers/answer-messages.ts";
+import { type AskedAttempt, answerAccepted, relationTo, withEntry } from "../answers/answers.ts";
+import { journal, type Replica, type Step } from "../context.ts";
 import { newEntry } from "../storage/change-entry.ts";
-import { journal, type Replica, type Turn } from "../context.ts";
+import type { Needs } from "../storage/object-store.ts";
+import { type Admission, type AdmissionView, admit, type HoldReason } from "./admission.ts";
 import { type ExaminedChange, examineChange } from "./examination.ts";
 import { type HeldChange, HOLD_MS, holdKeyOf } from "./held-changes.ts";
-import type { Needs } from "../storage/object-store.ts";
 import { type RefusedDigests, sendRefusal } from "./refusals.ts";
 
 export const viewOf = (replica: Replica): AdmissionView => {
@@ -44,34 +45,34 @@ export const viewOf = (replica: Replica): AdmissionView => {
 type Waiting = Pick<HeldChange, "from" | "record" | "examined" | "records">;
 
 /** A `change` from an execution server. */
-export const receiveChange = (replica: Replica, turn: Turn, from: ServerName, record: ChangeRecord): void =>
-  judgeAll(replica, turn, [{ from, record, examined: undefined }]);
+export const receiveChange = (replica: Replica, step: Step, from: ServerName, record: ChangeRecord): void =>
+  judgeAll(replica, step, [{ from, record, examined: undefined }]);
 
 /** Judges again what waited for this. */
-export const wake = (replica: Replica, turn: Turn, keys: readonly string[]): void =>
-  judgeAll(replica, turn, takeAll(replica, keys));
+export const wake = (replica: Replica, step: Step, keys: readonly string[]): void =>
+  judgeAll(replica, step, takeAll(replica, keys));
 
 const takeAll = (replica: Replica, keys: readonly string[]): Waiting[] => keys.flatMap((key) => replica.held.take(key));
 
-function judgeAll(replica: Replica, turn: Turn, changes: readonly Waiting[]): void {
+function judgeAll(replica: Replica, step: Step, changes: readonly Waiting[]): void {
   const view = viewOf(replica);
   const work = [...changes].reverse();
   for (let next = work.pop(); next; next = work.pop()) {
     const { from, record } = next;
     const examined = next.examined ?? examineChange(replica.examiner, from, record);
     if (examined.kind === "refuse") {
-      sendRefusal(replica, turn, from, record.ticket.body, examined, () => digestsOf(replica, record));
+      sendRefusal(replica, step, from, record.ticket.body, examined, () => digestsOf(replica, record));
     } else if (examined.kind !== "examined") {
       const key = holdKeyOf(
         examined.kind === "keyMissing"
           ? { kind: "key", regulatorEpoch: examined.regulatorEpoch }
           : { kind: "version", version: examined.version },
       );
-      replica.budgets.giveBack(from, turn);
-      replica.held.add({ from, record, examined: undefined, key, until: turn.now + HOLD_MS });
+      replica.budgets.giveBack(from, step);
+      replica.held.add({ from, record, examined: undefined, key, until: step.now + HOLD_MS });
     } else {
-      replica.budgets.grant(from, record.ticket.body, turn);
-      work.push(...judge(replica, turn, view, examined, next.records).reverse());
+      replica.budgets.grant(from, record.ticket.body, step);
+      work.push(...judge(replica, step, view, examined, next.records).reverse());
     }
   }
 }
@@ -79,7 +80,7 @@ function judgeAll(replica: Replica, turn: Turn, changes: readonly Waiting[]): vo
 /** Returns the changes that are to be judged now because of this one. */
 function judge(
   replica: Replica,
-  turn: Turn,
+  step: Step,
   view: AdmissionView,
   change: ExaminedChange,
   records: readonly RecordNumber[] = [],
@@ -87,20 +88,20 @@ function judge(
   const admission = admit(view, change);
   switch (admission.kind) {
     case "accept":
-      accept(replica, turn, change);
+      accept(replica, step, change);
       return passBy(replica, change.record);
     case "repeated":
-      repeat(replica, turn, change);
+      repeat(replica, step, change);
       return [];
     case "hold":
-      if (admission.until.kind === "records") holdForRecords(replica, turn, change, admission.until, records);
-      else hold(replica, turn, change, admission.until);
+      if (admission.until.kind === "records") holdForRecords(replica, step, change, admission.until, records);
+      else hold(replica, step, change, admission.until);
       return [];
     case "refuse": {
       const { reason } = admission;
       const { requestId, attempt, now: admittedAt } = change.record.ticket.body;
-      refuseExamined(replica, turn, view, change, admission);
-      if (reason === "obsolete-request") hintAtKnown(replica, turn, requestId, { attempt, admittedAt });
+      refuseExamined(replica, step, view, change, admission);
+      if (reason === "obsolete-request") hintAtKnown(replica, step, requestId, { attempt, admittedAt });
       if (!admission.inTurn) return [];
       replica.refused.add(change.digest);
       return passBy(replica, change.record);
@@ -118,7 +119,7 @@ function digestsOf({ hasher }: Replica, record: ChangeRecord): RefusedDigests {
 /** A second change for a ticket of which one is known here is equivocation, whatever else is wrong with it. */
 function refuseExamined(
   replica: Replica,
-  turn: Turn,
+  step: Step,
   view: AdmissionView,
   change: ExaminedChange,
   refusal: Extract<Admission, { kind: "refuse" }>,
@@ -133,8 +134,8 @@ function refuseExamined(
     ? "equivocation"
     : (refusal.act ?? (refusal.reason === "obsolete-request" ? "replayed-request" : undefined));
   const told = { reason: refusal.reason, detail: refusal.detail, ...(act ? { act } : {}) };
-  sendRefusal(replica, turn, from, body, told, () => ({ ticketDigest, changeDigest: digest }));
-  if (isRival) replica.rivals.note(replica, turn, entry, change);
+  sendRefusal(replica, step, from, body, told, () => ({ ticketDigest, changeDigest: digest }));
+  if (isRival) replica.rivals.note(replica, step, entry, change);
 }
 
 /** The change was judged in its turn: its serial is used up in every cluster kept here. Returns what that wakes. */
@@ -159,40 +160,40 @@ export const keysOfCluster = (replica: Replica, cluster: ObjectClusterNumber): s
   ];
 };
 
-function accept(replica: Replica, turn: Turn, { from, record, digest, summary }: ExaminedChange): void {
+function accept(replica: Replica, step: Step, { from, record, digest, summary }: ExaminedChange): void {
   if (!record.ticket.body.readOnly) {
-    replica.reports.owe(from, digest, turn.now);
+    replica.reports.owe(from, digest, step.now);
     const parents = replica.store.parentsOf(record);
     const log = replica.accesses.of(record.ticket.body);
-    if (log) journal(replica, turn, { kind: "accesses", change: digest, ...log }, "synced");
-    const number = journal(replica, turn, { kind: "accepted", record, parents }, "synced");
+    if (log) journal(replica, step, { kind: "accesses", change: digest, ...log }, "synced");
+    const number = journal(replica, step, { kind: "accepted", record, parents }, "synced");
     const entry = replica.store.insert(newEntry(digest, record, summary, { number, parents }));
-    replica.reports.watch(entry, turn.now);
-    answerAccepted(replica, turn, entry);
+    replica.reports.watch(entry, step.now);
+    answerAccepted(replica, step, entry);
     return;
   }
-  replica.reports.acknowledge(from, digest, turn.now);
+  replica.reports.acknowledge(from, digest, step.now);
   const isBarred = record.links.some(({ cluster, epoch }) => epoch <= replica.store.clusters.get(cluster).readBarrier);
   if (isBarred) return;
   const entry = newEntry(digest, record, summary);
   replica.confirmations.add(entry);
-  answerAccepted(replica, turn, entry);
+  answerAccepted(replica, step, entry);
 }
 
 /** The same change again: the first answer or acknowledgement may be lost. */
-function repeat(replica: Replica, turn: Turn, { from, record, digest }: ExaminedChange): void {
+function repeat(replica: Replica, step: Step, { from, record, digest }: ExaminedChange): void {
   const { requestId } = record.ticket.body;
   const entry = replica.store.byRequest(requestId, new Set()) ?? replica.confirmations.get(digest);
   const isReported = record.ticket.body.readOnly || entry?.status !== "undecided";
-  if (isReported) replica.reports.acknowledge(from, digest, turn.now);
-  else replica.reports.owe(from, digest, turn.now);
+  if (isReported) replica.reports.acknowledge(from, digest, step.now);
+  else replica.reports.owe(from, digest, step.now);
   if (!entry || entry.testing) return;
   const isFirst = record.ticket.body.testers[0] === replica.configuration.self;
-  sendAnswer(replica, turn, entry, { withReply: isFirst, known: false });
+  sendAnswer(replica, step, entry, { withReply: isFirst, known: false });
 }
 
-function hintAtKnown(replica: Replica, turn: Turn, requestId: RequestId, came: AskedAttempt): void {
-  withEntry(replica, turn, requestId, (later, entry) => {
+function hintAtKnown(replica: Replica, step: Step, requestId: RequestId, came: AskedAttempt): void {
+  withEntry(replica, step, requestId, (later, entry) => {
     sendAnswer(replica, later, entry, { withReply: true, ...relationTo(entry.record.ticket.body, came) });
   });
 }
@@ -202,7 +203,7 @@ type RecordsReason = Extract<HoldReason, { readonly kind: "records" }>;
 /** `earlier`: what was read for it before, which must be at hand once more when the rest has come. */
 function holdForRecords(
   replica: Replica,
-  turn: Turn,
+  step: Step,
   examined: ExaminedChange,
   reason: RecordsReason,
   earlier: readonly RecordNumber[],
@@ -210,19 +211,19 @@ function holdForRecords(
   const { from, record } = examined;
   const key = holdKeyOf(reason);
   const records = [...new Set([...earlier, ...reason.numbers])];
-  if (!replica.held.add({ from, record, examined, key, records, until: turn.now + HOLD_MS })) return;
-  replica.reads.wait(replica, turn, records, (later) => wake(replica, later, [key]), { sender: from });
+  if (!replica.held.add({ from, record, examined, key, records, until: step.now + HOLD_MS })) return;
+  replica.reads.wait(replica, step, records, (later) => wake(replica, later, [key]), { sender: from });
 }
 
 function hold(
   replica: Replica,
-  turn: Turn,
+  step: Step,
   examined: ExaminedChange,
   reason: Exclude<HoldReason, RecordsReason>,
 ): void {
   const { from, record } = examined;
   const key = holdKeyOf(reason);
-  replica.held.add({ from, record, examined, key, until: turn.now + HOLD_MS });
+  replica.held.add({ from, record, examined, key, until: step.now + HOLD_MS });
   if (reason.kind === "epoch" || !replica.held.has(key)) return;
-  replica.gaps.notice(replica, turn, { cluster: reason.cluster, epoch: reason.epoch, from, key });
+  replica.gaps.notice(replica, step, { cluster: reason.cluster, epoch: reason.epoch, from, key });
 }

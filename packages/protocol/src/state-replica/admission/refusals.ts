@@ -13,7 +13,7 @@ import {
   trimOldest,
 } from "@redoubt/shared";
 import { put, send } from "../../core.ts";
-import type { Replica, Turn } from "../context.ts";
+import type { Replica, Step } from "../context.ts";
 import type { Refusal } from "./examination.ts";
 
 const REPORTS_PER_SECOND_MAX = 64;
@@ -65,7 +65,7 @@ export interface RefusedDigests {
  */
 export function sendRefusal(
   replica: Replica,
-  turn: Turn,
+  step: Step,
   from: ServerName,
   body: TicketBody,
   refusal: Pick<Refusal, "reason" | "detail" | "act">,
@@ -74,9 +74,9 @@ export function sendRefusal(
   const { requestId, attempt } = body;
   if (!isRequestId(requestId) || !Number.isSafeInteger(attempt) || attempt < 0) return;
   const { reason, detail, act } = refusal;
-  put(turn, send("execution-server", from, { kind: "refused", requestId, attempt, reason }));
+  put(step, send("execution-server", from, { kind: "refused", requestId, attempt, reason }));
   if (reason === "ticket" && !(act === "forged-ticket" && replica.refusals.countForged(from))) return;
-  reportRefusal(replica, turn, from, {
+  reportRefusal(replica, step, from, {
     requestId,
     attempt,
     reason,
@@ -90,14 +90,14 @@ export function sendRefusal(
  * Messages of a regulator epoch that neither the regulator nor the masters have made known within the time they were held
  * for count as forged, too. Of one that there is, or was before this member's process, only the key is missing here.
  */
-export function countUnknownKeys(replica: Replica, turn: Turn, expired: readonly Expired[]): void {
+export function countUnknownKeys(replica: Replica, step: Step, expired: readonly Expired[]): void {
   for (const { from, record, examined } of expired) {
     const { requestId, attempt, regulatorEpoch } = record.ticket.body;
     // A version of the application that has not come here yet says nothing against whoever runs it.
     const isUnheardOf = regulatorEpoch > replica.regulator.epoch && !replica.keys.has(regulatorEpoch);
     if (examined !== undefined || !isUnheardOf || !replica.refusals.countForged(from)) continue;
     const detail = `nobody has made known regulator epoch ${regulatorEpoch}`;
-    reportRefusal(replica, turn, from, { requestId, attempt, reason: "unknown-key", detail, act: "forged-ticket" });
+    reportRefusal(replica, step, from, { requestId, attempt, reason: "unknown-key", detail, act: "forged-ticket" });
   }
 }
 
@@ -117,11 +117,11 @@ interface Report {
   readonly digests?: () => RefusedDigests;
 }
 
-export function reportRefusal(replica: Replica, turn: Turn, from: ServerName, report: Report): void {
+export function reportRefusal(replica: Replica, step: Step, from: ServerName, report: Report): void {
   const { digests, reason, act = "" } = report;
-  if (!replica.refusals.mayReport(from, `${reason} ${act}`, turn.now)) return;
+  if (!replica.refusals.mayReport(from, `${reason} ${act}`, step.now)) return;
   const { requestId, attempt } = report;
   const what = { requestId, attempt, reason, detail: report.detail.slice(0, DETAIL_MAX), ...digests?.() };
   const message = { kind: "refusalReport", executionServer: from, ...what, ...(act ? { act } : {}) } as const;
-  put(turn, send("traffic-regulator", replica.regulator.server, message));
+  put(step, send("traffic-regulator", replica.regulator.server, message));
 }

@@ -5,7 +5,7 @@
  */
 import { type Epoch, trimOldest } from "@redoubt/shared";
 import { put, send } from "../../core.ts";
-import type { Replica, Turn } from "../context.ts";
+import type { Replica, Step } from "../context.ts";
 
 /** Older regulator epochs are of interest only to changes under way. */
 const KEYS_MAX = 16;
@@ -30,12 +30,12 @@ export class TicketKeys {
   }
 
   /** Asks the regulator of the epoch that the masters named last. */
-  run({ regulator }: Pick<Replica, "regulator">, turn: Turn): void {
+  run({ regulator }: Pick<Replica, "regulator">, step: Step): void {
     this.#isMissing = regulator.epoch > 0 && !this.#keys.has(regulator.epoch);
-    if (!this.#isMissing || turn.now < this.#askAt) return;
-    this.#askAt = turn.now + ASK_AGAIN_MS;
+    if (!this.#isMissing || step.now < this.#askAt) return;
+    this.#askAt = step.now + ASK_AGAIN_MS;
     const message = { kind: "askTicketKey", regulatorEpoch: regulator.epoch } as const;
-    put(turn, send("traffic-regulator", regulator.server, message));
+    put(step, send("traffic-regulator", regulator.server, message));
   }
 
   get wakeAt(): number {

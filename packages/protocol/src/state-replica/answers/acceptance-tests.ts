@@ -11,12 +11,12 @@ import {
   type TestedWrite,
 } from "../../application-port.ts";
 import { put } from "../../core.ts";
-import { isFirstTester, sendAnswer } from "./answers.ts";
+import type { Replica, Step } from "../context.ts";
 import type { ChangeEntry } from "../storage/change-entry.ts";
-import type { Replica, Turn } from "../context.ts";
 import type { Needs } from "../storage/object-store.ts";
 import { withRecords } from "../storage/record-reads.ts";
 import { bytesOfVersion } from "../storage/versions.ts";
+import { isFirstTester, sendAnswer } from "./answer-messages.ts";
 
 /**
  * When the change was made, or now: what survives until its members have left is tested by those who took their places, whose passes
@@ -81,15 +81,15 @@ export function composeTest(
 /** Puts the test out once the versions it needs are in memory, or gives the verdict where no application code is needed. */
 export function runTest(
   replica: Replica,
-  turn: Turn,
+  step: Step,
   test: string,
   record: ChangeRecord,
-  judged: (turn: Turn, verdict: Verdict) => void,
+  judged: (step: Step, verdict: Verdict) => void,
 ): void {
-  const unable = (later: Turn, detail: string) => judged(later, { kind: "unable", detail });
+  const unable = (later: Step, detail: string) => judged(later, { kind: "unable", detail });
   withRecords(
     replica,
-    turn,
+    step,
     (later, needs) => {
       const effect = composeTest(replica, test, record, needs);
       if (needs.size > 0) return;
@@ -106,30 +106,30 @@ export function runTest(
  * Tests the change unless that was done or is going on. True when an answer with a verdict has been or will be sent, so
  * that the caller need not answer.
  */
-export function startTest(replica: Replica, turn: Turn, entry: ChangeEntry): boolean {
+export function startTest(replica: Replica, step: Step, entry: ChangeEntry): boolean {
   if (!replica.configuration.hostsAcceptanceTests || entry.verdict) return false;
   if (entry.testing) return true;
   entry.testing = true;
   replica.testing.set(entry.digest, entry);
-  runTest(replica, turn, entry.digest, entry.record, (later, verdict) => {
+  runTest(replica, step, entry.digest, entry.record, (later, verdict) => {
     if (replica.testing.get(entry.digest) === entry) finishTest(replica, later, entry, verdict);
   });
   return true;
 }
 
-function finishTest(replica: Replica, turn: Turn, entry: ChangeEntry, verdict: Verdict): void {
+function finishTest(replica: Replica, step: Step, entry: ChangeEntry, verdict: Verdict): void {
   entry.testing = false;
   replica.testing.delete(entry.digest);
   if (entry.status === "dropped") return;
   entry.verdict = verdict;
-  sendAnswer(replica, turn, entry, { withReply: isFirstTester(replica, entry), known: false });
-  if (!entry.record.ticket.body.readOnly || entry.escalated) replica.reports.report(entry, turn.now);
+  sendAnswer(replica, step, entry, { withReply: isFirstTester(replica, entry), known: false });
+  if (!entry.record.ticket.body.readOnly || entry.escalated) replica.reports.report(entry, step.now);
   // A test that died says nothing; the next time somebody asks it is run again.
   if (verdict.kind === "unable") entry.verdict = undefined;
 }
 
 /** The routine's answer about a change; it may have been dropped meanwhile. */
-export function changeTested(replica: Replica, turn: Turn, test: string, verdict: Verdict): void {
+export function changeTested(replica: Replica, step: Step, test: string, verdict: Verdict): void {
   const entry = replica.testing.get(test as Digest);
-  if (entry) finishTest(replica, turn, entry, verdict);
+  if (entry) finishTest(replica, step, entry, verdict);
 }

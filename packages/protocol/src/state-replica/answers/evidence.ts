@@ -5,9 +5,9 @@
  */
 import { type ChangeSummary, type Digest, type EvidenceMessage, type ServerName, trimOldest } from "@redoubt/shared";
 import { put, send } from "../../core.ts";
-import type { ChangeEntry } from "../storage/change-entry.ts";
-import type { Replica, Turn } from "../context.ts";
 import type { ExaminedChange } from "../admission/examination.ts";
+import type { Replica, Step } from "../context.ts";
+import type { ChangeEntry } from "../storage/change-entry.ts";
 
 const BATCHES_PER_SENDER_MAX = 64;
 const DIGESTS_PER_BATCH_MAX = 256;
@@ -43,12 +43,12 @@ export class Evidence {
 }
 
 /** Shows the regulator that its sender signed this change. False while no signature is here. */
-export function sendEvidence(replica: Replica, turn: Turn, changeDigest: Digest, summary: ChangeSummary): boolean {
+export function sendEvidence(replica: Replica, step: Step, changeDigest: Digest, summary: ChangeSummary): boolean {
   const { requestId, attempt, executionServer } = summary.ticket;
   const evidence = replica.evidence.find(executionServer, changeDigest);
   if (!evidence) return false;
   const report = { kind: "evidenceReport", requestId, attempt, changeDigest, summary, evidence } as const;
-  put(turn, send("traffic-regulator", replica.regulator.server, report));
+  put(step, send("traffic-regulator", replica.regulator.server, report));
   return true;
 }
 
@@ -64,7 +64,7 @@ export class RivalChanges {
   readonly #byDigest = new Map<Digest, Rivals>();
 
   /** `refused` names another content than `held` for one ticket. */
-  note(replica: Replica, turn: Turn, held: ChangeEntry, refused: ExaminedChange): void {
+  note(replica: Replica, step: Step, held: ChangeEntry, refused: ExaminedChange): void {
     if (this.#byDigest.has(refused.digest)) return;
     const changes = [
       [held.digest, replica.store.summaryOf(held)],
@@ -73,17 +73,17 @@ export class RivalChanges {
     const rivals = { from: refused.from, changes };
     this.#byDigest.set(refused.digest, rivals);
     trimOldest(this.#byDigest, RIVALS_MAX);
-    this.#prove(replica, turn, refused.digest, rivals);
+    this.#prove(replica, step, refused.digest, rivals);
   }
 
   /** New signatures of this server have come. */
-  signed(replica: Replica, turn: Turn, from: ServerName): void {
-    for (const [digest, rivals] of this.#byDigest) if (rivals.from === from) this.#prove(replica, turn, digest, rivals);
+  signed(replica: Replica, step: Step, from: ServerName): void {
+    for (const [digest, rivals] of this.#byDigest) if (rivals.from === from) this.#prove(replica, step, digest, rivals);
   }
 
-  #prove(replica: Replica, turn: Turn, digest: Digest, { from, changes }: Rivals): void {
+  #prove(replica: Replica, step: Step, digest: Digest, { from, changes }: Rivals): void {
     if (!changes.every(([change]) => replica.evidence.find(from, change))) return;
     this.#byDigest.delete(digest);
-    for (const [change, summary] of changes) sendEvidence(replica, turn, change, summary);
+    for (const [change, summary] of changes) sendEvidence(replica, step, change, summary);
   }
 }

@@ -10,10 +10,10 @@
 import { type Digest, LIMITS, type ReportMessage, type ServerName, trimOldest } from "@redoubt/shared";
 import { put, send } from "../../core.ts";
 import { Queue } from "../../queue.ts";
-import { isHomeMember, startTest } from "./acceptance-tests.ts";
-import { sendMemberAnswers } from "./answers.ts";
+import type { Replica, Step } from "../context.ts";
 import type { ChangeEntry } from "../storage/change-entry.ts";
-import type { Replica, Turn } from "../context.ts";
+import { isHomeMember, startTest } from "./acceptance-tests.ts";
+import { sendMemberAnswers } from "./answer-messages.ts";
 
 /**
  * Every batch wakes all masters and all members: with few requests at a time that costs more than the requests. Batches end when the
@@ -21,16 +21,16 @@ import type { Replica, Turn } from "../context.ts";
  * has to come before its execution server repeats the change.
  */
 const BATCH_MS = 80;
-const HURRIED_BATCH_MS = 2;
+const EXPEDITED_BATCH_MS = 2;
 /** So long after the regulator's last word of it, or a settlement with survivors. */
-const HURRY_MS = 1_000;
+const EXPEDITE_MS = 1_000;
 const CHANGES_PER_REPORT_MAX = 256;
 const ITEMS_PER_REPORT_MAX = 4_096;
 /**
  * A primary that has the report and is late is busy: the same said again at once would not help it. It hears it again the first two times,
  * then every fourth.
  */
-const isWorthSaying = (times: number): boolean => times < 2 || (times + 1) % 4 === 0;
+const isWorthRepeating = (times: number): boolean => times < 2 || (times + 1) % 4 === 0;
 /** Reads and writes that are reported again at a time; the next go when the masters have answered these, or had time for it. */
 const REPEATED_ITEMS_MAX = 1_024;
 const OWED_MAX = 2 * LIMITS.unlabelledChangesMax;
@@ -67,7 +67,7 @@ export class Reports {
   #flushAt: number | undefined;
   /** The time of day less the monotonic one, as of the last step. */
   #wallAhead = 0;
-  #hurriedUntil = Number.NEGATIVE_INFINITY;
+  #expeditedUntil = Number.NEGATIVE_INFINITY;
   /** Undecided changes by the time they are looked at again. */
   readonly #again = new Queue<{ readonly digest: Digest; readonly at: number; readonly times: number }>();
   /** What was reported again last and is not answered yet. */
@@ -80,13 +80,13 @@ export class Reports {
   }
 
   /** Somebody waits for what the masters decide. */
-  hurry(now: number): void {
-    this.#hurriedUntil = now + HURRY_MS;
-    if (this.#flushAt !== undefined) this.#flushAt = Math.min(this.#flushAt, now + HURRIED_BATCH_MS);
+  expedite(now: number): void {
+    this.#expeditedUntil = now + EXPEDITE_MS;
+    if (this.#flushAt !== undefined) this.#flushAt = Math.min(this.#flushAt, now + EXPEDITED_BATCH_MS);
   }
 
   #flushWithin(now: number): void {
-    if (now < this.#hurriedUntil) this.#flushAt ??= now + HURRIED_BATCH_MS;
+    if (now < this.#expeditedUntil) this.#flushAt ??= now + EXPEDITED_BATCH_MS;
     else this.#flushAt ??= now + BATCH_MS - (Math.abs(now + this.#wallAhead) % BATCH_MS);
   }
 
@@ -135,44 +135,44 @@ export class Reports {
     this.#again.push({ digest: entry.digest, at: now + LIMITS.unlabelledMs, times });
   }
 
-  flush(replica: Replica, turn: Turn): void {
-    this.#wallAhead = turn.wall - turn.now;
-    if (this.#flushAt !== undefined && turn.now >= this.#flushAt) {
+  flush(replica: Replica, step: Step): void {
+    this.#wallAhead = step.wall - step.now;
+    if (this.#flushAt !== undefined && step.now >= this.#flushAt) {
       this.#flushAt = undefined;
       const { masters } = replica;
       const { primary } = replica.stream;
-      sendReports(replica, turn, this.#fresh, masters.includes(primary) ? [primary] : masters);
+      sendReports(replica, step, this.#fresh, masters.includes(primary) ? [primary] : masters);
       this.#fresh = new Set();
       for (const [server, digests] of this.#acknowledged)
-        put(turn, send("execution-server", server, { kind: "acknowledged", digests }));
+        put(step, send("execution-server", server, { kind: "acknowledged", digests }));
       this.#acknowledged = new Map();
     }
-    this.#reportAgain(replica, turn);
+    this.#reportAgain(replica, step);
   }
 
-  #reportAgain(replica: Replica, turn: Turn): void {
+  #reportAgain(replica: Replica, step: Step): void {
     // Nobody is to be woken for what has been decided meanwhile.
     for (let next = this.#again.peek(); next && !replica.store.undecidedOf(next.digest); next = this.#again.peek())
       this.#again.shift();
-    if (turn.now < this.#nextRoundAt) return;
+    if (step.now < this.#nextRoundAt) return;
     const due: ChangeEntry[] = [];
     let weight = 0;
     for (let next = this.#again.peek(); next && weight < REPEATED_ITEMS_MAX; next = this.#again.peek()) {
-      if (turn.now < next.at) break;
+      if (step.now < next.at) break;
       this.#again.shift();
       const entry = replica.store.undecidedOf(next.digest);
       if (!entry) continue;
-      this.watch(entry, turn.now, next.times + 1);
+      this.watch(entry, step.now, next.times + 1);
       const isInHand = this.#known.get(next.digest) === replica.stream.primary;
-      if (isInHand && !isWorthSaying(next.times)) continue;
+      if (isInHand && !isWorthRepeating(next.times)) continue;
       due.push(entry);
       weight += weightOf(entry.record);
-      sendMemberAnswers(replica, turn, entry);
-      testAgain(replica, turn, entry, next.times);
+      sendMemberAnswers(replica, step, entry);
+      testAgain(replica, step, entry, next.times);
     }
     if (due.length === 0) return;
-    sendReports(replica, turn, due, replica.masters);
-    this.#repeatedAt = turn.now;
+    sendReports(replica, step, due, replica.masters);
+    this.#repeatedAt = step.now;
     this.#repeated.clear();
     for (const { digest } of due) this.#repeated.add(digest);
   }
@@ -194,20 +194,20 @@ export class Reports {
  * bring it. The testers test again at once, the other home members when that did not help; in the basic profile the
  * regulator names another acceptance test server then.
  */
-function testAgain(replica: Replica, turn: Turn, entry: ChangeEntry, times: number): void {
+function testAgain(replica: Replica, step: Step, entry: ChangeEntry, times: number): void {
   const { body } = entry.record.ticket;
   if (body.profile === "basic" && times > 0) {
     const { requestId, attempt } = body;
-    put(turn, send("traffic-regulator", replica.regulator.server, { kind: "askTester", requestId, attempt }));
+    put(step, send("traffic-regulator", replica.regulator.server, { kind: "askTester", requestId, attempt }));
   }
   const isTester = body.testers.includes(replica.configuration.self);
   if (body.profile === "optimized" && (isTester || (times > 0 && isHomeMember(replica, entry))))
-    startTest(replica, turn, entry);
+    startTest(replica, step, entry);
 }
 
 export function sendReports(
   replica: Replica,
-  turn: Turn,
+  step: Step,
   entries: Iterable<ChangeEntry>,
   masters: readonly ServerName[],
 ): void {
@@ -221,6 +221,6 @@ export function sendReports(
     items.push(verdict ? { digest, summary, durable, verdict } : { digest, summary, durable });
   }
   for (const changes of inMessages(items)) {
-    for (const master of masters) put(turn, send("state-master", master, { kind: "report", changes }));
+    for (const master of masters) put(step, send("state-master", master, { kind: "report", changes }));
   }
 }

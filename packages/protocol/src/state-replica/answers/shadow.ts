@@ -12,10 +12,10 @@ import {
 } from "@redoubt/shared";
 import { put, send } from "../../core.ts";
 import { shadowRunName } from "../../shadow-run-name.ts";
-import { runTest } from "./acceptance-tests.ts";
-import type { Replica, Turn } from "../context.ts";
 import { examineChange, examineTicket, refuse } from "../admission/examination.ts";
 import { sendRefusal } from "../admission/refusals.ts";
+import type { Replica, Step } from "../context.ts";
+import { runTest } from "./acceptance-tests.ts";
 
 const RUNS_MAX = 256;
 const RUN_NAME_MAX = 256;
@@ -34,18 +34,18 @@ export class ShadowTests {
   /** By run and result; a run repeated with another result is tested too. */
   readonly #tests = new Map<string, ShadowTest>();
 
-  receive(replica: Replica, turn: Turn, from: ServerName, { run, record }: ShadowResultMessage): void {
+  receive(replica: Replica, step: Step, from: ServerName, { run, record }: ShadowResultMessage): void {
     if (!replica.configuration.hostsAcceptanceTests || run.length > RUN_NAME_MAX) return;
     // Nobody is judged by a result that is not the named server's; the regulator asks again or gives the run up.
     const ticket = examineTicket(replica.examiner, from, record.ticket);
-    if (ticket.kind === "refuse") sendRefusal(replica, turn, from, record.ticket.body, ticket);
+    if (ticket.kind === "refuse") sendRefusal(replica, step, from, record.ticket.body, ticket);
     if (ticket.kind !== "examined") return;
     const { ticketDigest } = ticket;
     const { body } = record.ticket;
-    replica.budgets.grant(from, body, turn);
+    replica.budgets.grant(from, body, step);
     if (run !== shadowRunName(body)) {
       const refusal = refuse("malformed", "a result for a shadow run of another name", "fabricated-reply");
-      sendRefusal(replica, turn, from, body, refusal, () => ({ ticketDigest }));
+      sendRefusal(replica, step, from, body, refusal, () => ({ ticketDigest }));
       return;
     }
     const examined = examineChange(replica.examiner, from, record);
@@ -53,40 +53,40 @@ export class ShadowTests {
     if (examined.kind === "keyMissing" || examined.kind === "versionMissing") return;
     if (examined.kind === "refuse") {
       const verdict = { kind: "fail", check: examined.reason, detail: examined.detail } as const;
-      sendVerdict(replica, turn, { run, from, ticketDigest, resultDigest: ZERO_DIGEST }, verdict);
+      sendVerdict(replica, step, { run, from, ticketDigest, resultDigest: ZERO_DIGEST }, verdict);
       return;
     }
     const test = `${PREFIX}${run}:${examined.digest}`;
     const known = this.#tests.get(test);
     if (known) {
-      if (known.verdict) sendVerdict(replica, turn, known, known.verdict);
+      if (known.verdict) sendVerdict(replica, step, known, known.verdict);
       return;
     }
     const running = [...this.#tests.values()].filter((other) => other.from === from && !other.verdict).length;
     if (running >= RUNNING_PER_SENDER_MAX) return;
     this.#tests.set(test, { run, from, ticketDigest, resultDigest: examined.digest, verdict: undefined });
     trimOldest(this.#tests, RUNS_MAX);
-    runTest(replica, turn, test, record, (later, verdict) => this.tested(replica, later, test, verdict));
+    runTest(replica, step, test, record, (later, verdict) => this.tested(replica, later, test, verdict));
   }
 
   /** False when the test is not a shadow's. */
-  tested(replica: Replica, turn: Turn, test: string, verdict: Verdict): boolean {
+  tested(replica: Replica, step: Step, test: string, verdict: Verdict): boolean {
     if (!test.startsWith(PREFIX)) return false;
     const shadow = this.#tests.get(test);
     if (!shadow) return true;
     if (verdict.kind === "unable") this.#tests.delete(test);
     else shadow.verdict = verdict;
-    sendVerdict(replica, turn, shadow, verdict);
+    sendVerdict(replica, step, shadow, verdict);
     return true;
   }
 }
 
 function sendVerdict(
   replica: Replica,
-  turn: Turn,
+  step: Step,
   { run, from, ticketDigest, resultDigest }: Omit<ShadowTest, "verdict">,
   verdict: Verdict,
 ): void {
   const message = { kind: "shadowVerdict", run, verdict, resultDigest, executionServer: from, ticketDigest } as const;
-  put(turn, send("traffic-regulator", replica.regulator.server, message));
+  put(step, send("traffic-regulator", replica.regulator.server, message));
 }

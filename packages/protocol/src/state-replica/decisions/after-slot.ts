@@ -1,20 +1,21 @@
 /** What a live member does after it took in a slot: wake what waited for it, test and report survivors again. */
-import { isHomeMember, startTest } from "../answers/acceptance-tests.ts";
-import { sendMemberAnswers } from "../answers/answers.ts";
-import type { ChangeEntry } from "../storage/change-entry.ts";
-import type { Replica, Turn } from "../context.ts";
-import { retryFetches } from "../reads/fetches.ts";
+
 import { holdKeyOf } from "../admission/held-changes.ts";
 import { keysOfCluster, wake } from "../admission/intake.ts";
+import { isHomeMember, startTest } from "../answers/acceptance-tests.ts";
+import { sendMemberAnswers } from "../answers/answer-messages.ts";
+import type { Replica, Step } from "../context.ts";
+import { retryFetches } from "../reads/fetches.ts";
+import type { ChangeEntry } from "../storage/change-entry.ts";
 import type { SlotConsequences } from "./apply-slot.ts";
 
-export function afterSlot(replica: Replica, turn: Turn, consequences: SlotConsequences): void {
-  for (const entry of consequences.survivors) takeUpSurvivor(replica, turn, entry);
-  if (replica.held.size > 0) wake(replica, turn, keysOf(replica, consequences));
+export function afterSlot(replica: Replica, step: Step, consequences: SlotConsequences): void {
+  for (const entry of consequences.survivors) takeUpSurvivor(replica, step, entry);
+  if (replica.held.size > 0) wake(replica, step, keysOf(replica, consequences));
   if (consequences.installedEpochs.size === 0) return;
-  replica.transfer.installed(replica.store.clusters, turn.now);
-  replica.scrub.hasten(replica, turn.now);
-  retryFetches(replica, turn);
+  replica.transfer.installed(replica.store.clusters, step.now);
+  replica.scrub.hasten(replica, step.now);
+  retryFetches(replica, step);
 }
 
 const keysOf = (replica: Replica, { installedEpochs, clusters }: SlotConsequences): string[] => [
@@ -23,11 +24,11 @@ const keysOf = (replica: Replica, { installedEpochs, clusters }: SlotConsequence
 ];
 
 /** Testers of the old epoch may be gone: every home member tests a survivor (docs/PROTOCOL.md §4). */
-function takeUpSurvivor(replica: Replica, turn: Turn, entry: ChangeEntry): void {
+function takeUpSurvivor(replica: Replica, step: Step, entry: ChangeEntry): void {
   // Its client may wait for the masters' word.
-  replica.reports.hurry(turn.now);
-  replica.reports.watch(entry, turn.now);
-  if (isHomeMember(replica, entry) && startTest(replica, turn, entry)) return;
-  replica.reports.report(entry, turn.now);
-  sendMemberAnswers(replica, turn, entry);
+  replica.reports.expedite(step.now);
+  replica.reports.watch(entry, step.now);
+  if (isHomeMember(replica, entry) && startTest(replica, step, entry)) return;
+  replica.reports.report(entry, step.now);
+  sendMemberAnswers(replica, step, entry);
 }

@@ -4,12 +4,12 @@
  */
 import type { FenceMessage, ServerName } from "@redoubt/shared";
 import { put, send } from "../../core.ts";
-import { journal, type Replica, type Turn } from "../context.ts";
+import { journal, type Replica, type Step } from "../context.ts";
 import { withRecords } from "../storage/record-reads.ts";
 
-export function receiveFence(replica: Replica, turn: Turn, from: ServerName, message: FenceMessage): void {
+export function receiveFence(replica: Replica, step: Step, from: ServerName, message: FenceMessage): void {
   const { requestId, home } = message;
-  withRecords(replica, turn, (later, needs) => {
+  withRecords(replica, step, (later, needs) => {
     const hasRecord = replica.store.byRequest(requestId, needs) !== undefined;
     const isFenced = !hasRecord && replica.store.isFenced(requestId, needs);
     if (needs.size > 0) return;

@@ -18,11 +18,11 @@ import {
 import { put, send } from "../../core.ts";
 import { digestChange, summarize } from "../../digests.ts";
 import { findRecordFlaw, hasRightInput } from "../../well-formed.ts";
+import { journal, type Replica, type Step } from "../context.ts";
 import { type ChangeEntry, type ChangePlace, newEntry } from "../storage/change-entry.ts";
-import { journal, type Replica, type Turn } from "../context.ts";
-import { namedChanges } from "./apply-slot.ts";
 import type { Needs } from "../storage/object-store.ts";
 import { withRecords } from "../storage/record-reads.ts";
+import { namedChanges } from "./apply-slot.ts";
 import { deadSurvivors } from "./superseded.ts";
 
 const FETCH_RETRY_MS = 100;
@@ -57,11 +57,11 @@ export function collectMissing(replica: Replica, slot: SlotDecisions): ChangeNam
 }
 
 /** Journals the change, unless that was done with the same parents before a crash. */
-export function placeFetched(replica: Replica, turn: Turn, digest: Digest, fetched: FetchedChange): ChangeEntry {
+export function placeFetched(replica: Replica, step: Step, digest: Digest, fetched: FetchedChange): ChangeEntry {
   const { record, summary, place } = fetched;
   const parents = replica.store.parentsOf(record);
   if (place && isSame(place.parents, parents)) return newEntry(digest, record, summary, place);
-  const number = journal(replica, turn, { kind: "fetched", record, parents }, "synced");
+  const number = journal(replica, step, { kind: "fetched", record, parents }, "synced");
   return newEntry(digest, record, summary, { number, parents });
 }
 
@@ -75,10 +75,10 @@ const isSame = (one: readonly unknown[], other: readonly unknown[]): boolean =>
   one.length === other.length && one.every((item, index) => item === other[index]);
 
 /** Asks the next peer for what the first slots lack. */
-export function askForMissing(replica: Replica, turn: Turn): void {
+export function askForMissing(replica: Replica, step: Step): void {
   const { stream } = replica;
-  if (stream.fetchAt !== undefined && turn.now < stream.fetchAt) return;
-  if (turn.now < replica.transfer.mayAskAt) {
+  if (stream.fetchAt !== undefined && step.now < stream.fetchAt) return;
+  if (step.now < replica.transfer.mayAskAt) {
     stream.fetchAt = replica.transfer.mayAskAt;
     return;
   }
@@ -88,16 +88,16 @@ export function askForMissing(replica: Replica, turn: Turn): void {
     if (wanted.size >= FETCH_DIGESTS_MAX) break;
   }
   stream.wanted = wanted;
-  stream.fetchAt = turn.now + (wanted.size >= FETCH_DIGESTS_MAX ? FULL_FETCH_RETRY_MS : FETCH_RETRY_MS);
+  stream.fetchAt = step.now + (wanted.size >= FETCH_DIGESTS_MAX ? FULL_FETCH_RETRY_MS : FETCH_RETRY_MS);
   const peers = [...stream.peers];
   const peer = peers[stream.peerTurn++ % Math.max(1, peers.length)];
   const digests = [...wanted.keys()].slice(0, FETCH_DIGESTS_MAX);
   const requestIds = [...wanted.values()].slice(0, FETCH_DIGESTS_MAX);
-  if (peer !== undefined) put(turn, send("state-replica", peer, { kind: "fetchChanges", digests, requestIds }));
+  if (peer !== undefined) put(step, send("state-replica", peer, { kind: "fetchChanges", digests, requestIds }));
 }
 
 /** Another member's changes: right when, and only when, their digest is one that was asked for. True: some were. */
-export function keepWanted(replica: Replica, turn: Turn, records: readonly ChangeRecord[]): boolean {
+export function keepWanted(replica: Replica, step: Step, records: readonly ChangeRecord[]): boolean {
   const { stream, hasher } = replica;
   let changes = 0;
   let characters = 0;
@@ -110,7 +110,7 @@ export function keepWanted(replica: Replica, turn: Turn, records: readonly Chang
     changes += 1;
     characters += charactersOf(record);
   }
-  if (changes > 0) replica.transfer.received(characters, changes, turn.now);
+  if (changes > 0) replica.transfer.received(characters, changes, step.now);
   return changes > 0;
 }
 
@@ -119,11 +119,11 @@ const charactersOf = ({ writes, input, reply }: ChangeRecord): number =>
   writes.reduce((sum, write) => sum + write.bytes.length + 256, 2_048) + input.length + reply.length;
 
 /** Answers another member's `fetchChanges` with as much as fits into a message. */
-export function sendChanges(replica: Replica, turn: Turn, to: ServerName, message: FetchChangesMessage): void {
+export function sendChanges(replica: Replica, step: Step, to: ServerName, message: FetchChangesMessage): void {
   const { digests, requestIds } = message;
   withRecords(
     replica,
-    turn,
+    step,
     (later, needs) => {
       const records: ChangeRecord[] = [];
       let characters = 0;

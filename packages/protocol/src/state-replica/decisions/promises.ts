@@ -13,9 +13,9 @@ import {
 } from "@redoubt/shared";
 import { put, send } from "../../core.ts";
 import { areValidRanges, eachCluster, inRanges } from "../../ranges.ts";
+import { journal, type Replica, type Step } from "../context.ts";
+import { reportsIdentity } from "../recovery/state-transfer.ts";
 import type { ChangeEntry } from "../storage/change-entry.ts";
-import { journal, type Replica, type Turn } from "../context.ts";
-import { saysIdentity } from "../recovery/state-transfer.ts";
 import { estimateSummaryBytes } from "../storage/store.ts";
 
 const WAITING_MAX = 8;
@@ -26,21 +26,21 @@ export interface WaitingPromise {
   readonly message: PromiseMessage;
 }
 
-export function receivePromise(replica: Replica, turn: Turn, from: ServerName, message: PromiseMessage): void {
+export function receivePromise(replica: Replica, step: Step, from: ServerName, message: PromiseMessage): void {
   if (!areValidRanges(message.clusters)) return;
   if (replica.stream.appliedThrough >= message.epoch) {
-    answerPromise(replica, turn, from, message);
+    answerPromise(replica, step, from, message);
     return;
   }
   const others = replica.promises.splice(0).filter((other) => other.message.epoch !== message.epoch);
   replica.promises.push(...[...others, { from, message }].slice(-WAITING_MAX));
 }
 
-export function answerPromises(replica: Replica, turn: Turn): void {
-  for (const { from, message } of replica.promises.splice(0)) receivePromise(replica, turn, from, message);
+export function answerPromises(replica: Replica, step: Step): void {
+  for (const { from, message } of replica.promises.splice(0)) receivePromise(replica, step, from, message);
 }
 
-function answerPromise(replica: Replica, turn: Turn, from: ServerName, message: PromiseMessage): void {
+function answerPromise(replica: Replica, step: Step, from: ServerName, message: PromiseMessage): void {
   const { epoch, clusters } = message;
   let isNew = false;
   for (const cluster of eachCluster(clusters)) {
@@ -50,18 +50,18 @@ function answerPromise(replica: Replica, turn: Turn, from: ServerName, message: 
     isNew ||= state.promised < epoch;
   }
   if (isNew) {
-    journal(replica, turn, { kind: "promise", epoch, clusters }, "synced");
-    takePromise(replica, message);
+    journal(replica, step, { kind: "promise", epoch, clusters }, "synced");
+    applyPromise(replica, message);
   }
   const undecided = replica.store.undecidedTouching((cluster) => inRanges(clusters, cluster));
   const { appliedThrough } = replica.stream;
-  const content = { kind: "promised", epoch, clusters, appliedThrough, ...saysIdentity(replica) } as const;
+  const content = { kind: "promised", epoch, clusters, appliedThrough, ...reportsIdentity(replica) } as const;
   const pages = inPages(undecided, replica.configuration.promisedBytesMax ?? PROMISED_BYTES_MAX);
   const listing = pages.length > 1 ? digestListing(replica, epoch, undecided) : ZERO_DIGEST;
   for (const [index, page] of pages.entries()) {
     const summaries = page.map((entry) => replica.store.summaryOf(entry));
     const place = pages.length > 1 ? { page: { listing, index, count: pages.length } } : {};
-    put(turn, send("state-master", from, { ...content, undecided: summaries, ...place }));
+    put(step, send("state-master", from, { ...content, undecided: summaries, ...place }));
   }
 }
 
@@ -89,7 +89,7 @@ function digestListing({ hasher, stream }: Replica, epoch: Epoch, entries: reado
 }
 
 /** Also when the journal is read. */
-export function takePromise(replica: Replica, { epoch, clusters }: Pick<PromiseMessage, "epoch" | "clusters">): void {
+export function applyPromise(replica: Replica, { epoch, clusters }: Pick<PromiseMessage, "epoch" | "clusters">): void {
   for (const cluster of eachCluster(clusters)) {
     const state = replica.store.clusters.get(cluster);
     state.promised = Math.max(state.promised, epoch);

@@ -16,8 +16,10 @@ import {
 import { put, type RecordNumber, send } from "../../core.ts";
 import { Queue } from "../../queue.ts";
 import { STREAM_SILENCE_MS, silenceAfter } from "../../stream-silence.ts";
+import { journal, type Replica, type Step } from "../context.ts";
+import { reportsIdentity } from "../recovery/state-transfer.ts";
 import { afterSlot } from "./after-slot.ts";
-import { journal, type Replica, type Turn } from "../context.ts";
+import { applySlot, namedChanges, type PlaceFetched } from "./apply-slot.ts";
 import {
   askForMissing,
   collectMissing,
@@ -26,8 +28,6 @@ import {
   placeFetched,
   placeReplayed,
 } from "./fetched-changes.ts";
-import { saysIdentity } from "../recovery/state-transfer.ts";
-import { applySlot, namedChanges, type PlaceFetched } from "./apply-slot.ts";
 import { answerPromises } from "./promises.ts";
 import { deadSurvivors } from "./superseded.ts";
 
@@ -67,32 +67,32 @@ export class StreamState {
   }
 }
 
-export function follow(replica: Replica, turn: Turn): void {
+export function follow(replica: Replica, step: Step): void {
   const { stream } = replica;
-  stream.followAt = turn.now + STREAM_SILENCE_MS;
-  if (stream.restartedAgainAt !== undefined && turn.now >= stream.restartedAgainAt) {
+  stream.followAt = step.now + STREAM_SILENCE_MS;
+  if (stream.restartedAgainAt !== undefined && step.now >= stream.restartedAgainAt) {
     const isBarred = replica.store.clusters.hasReadBarrier();
     stream.restarted ||= isBarred;
-    stream.restartedAgainAt = isBarred ? turn.now + RESTARTED_AGAIN_MS : undefined;
+    stream.restartedAgainAt = isBarred ? step.now + RESTARTED_AGAIN_MS : undefined;
   }
   const { restarted } = stream;
-  const message = { kind: "follow", after: stream.coveredThrough, restarted, ...saysIdentity(replica) } as const;
-  for (const master of replica.masters) put(turn, send("state-master", master, message));
+  const message = { kind: "follow", after: stream.coveredThrough, restarted, ...reportsIdentity(replica) } as const;
+  for (const master of replica.masters) put(step, send("state-master", master, message));
 }
 
-export function receiveStream(replica: Replica, turn: Turn, from: ServerName, message: StreamMessage): void {
+export function receiveStream(replica: Replica, step: Step, from: ServerName, message: StreamMessage): void {
   const { stream } = replica;
   stream.primary = message.primary;
-  stream.followAt = turn.now + silenceAfter(message);
+  stream.followAt = step.now + silenceAfter(message);
   if (stream.restarted && from === message.primary) {
     stream.restarted = false;
-    stream.restartedAgainAt = turn.now + RESTARTED_AGAIN_MS;
+    stream.restartedAgainAt = step.now + RESTARTED_AGAIN_MS;
   }
   if (message.through <= stream.coveredThrough) return;
   if (message.after > stream.coveredThrough) {
     // Something before it was lost: do not wait for the silence to ask.
     const after = stream.coveredThrough;
-    put(turn, send("state-master", from, { kind: "follow", after, restarted: false, ...saysIdentity(replica) }));
+    put(step, send("state-master", from, { kind: "follow", after, restarted: false, ...reportsIdentity(replica) }));
     return;
   }
   if (stream.slots.size >= SLOTS_MAX) return;
@@ -102,40 +102,40 @@ export function receiveStream(replica: Replica, turn: Turn, from: ServerName, me
     stream.coveredThrough = slot.slot;
   }
   stream.coveredThrough = message.through;
-  advance(replica, turn);
+  advance(replica, step);
 }
 
 /** Takes in as many queued slots as it can; asks for what the next one lacks. */
-export function advance(replica: Replica, turn: Turn): void {
+export function advance(replica: Replica, step: Step): void {
   const { stream } = replica;
   const wasFull = stream.slots.size >= SLOTS_MAX;
   for (let slot = stream.slots.peek(); slot; slot = stream.slots.peek()) {
     if (collectMissing(replica, slot).length > 0) {
-      askForMissing(replica, turn);
+      askForMissing(replica, step);
       return;
     }
     stream.slots.shift();
-    takeIn(replica, turn, slot);
+    takeIn(replica, step, slot);
   }
   stream.fetchAt = undefined;
   stream.wanted = new Map();
   stream.appliedThrough = stream.coveredThrough;
-  answerPromises(replica, turn);
-  if (wasFull) follow(replica, turn);
+  answerPromises(replica, step);
+  if (wasFull) follow(replica, step);
 }
 
-function takeIn(replica: Replica, turn: Turn, slot: SlotDecisions): void {
+function takeIn(replica: Replica, step: Step, slot: SlotDecisions): void {
   // Installing an epoch must outlive the process before any read is confirmed in it (read barrier).
   const durability = slot.decisions.some((decision) => decision.kind === "settled") ? "synced" : "written";
   const dead = findSuperseded(replica, slot);
-  const place: PlaceFetched = (digest, fetched) => placeFetched(replica, turn, digest, fetched);
+  const place: PlaceFetched = (digest, fetched) => placeFetched(replica, step, digest, fetched);
   const consequences = applySlot(replica, slot, dead, place);
   const record = { kind: "applied", slot, ...(dead.length > 0 ? { superseded: dead } : {}) } as const;
-  const number = journal(replica, turn, record, durability);
+  const number = journal(replica, step, record, durability);
   for (const requestId of consequences.closed) replica.store.fence(requestId, number);
   replica.stream.appliedThrough = slot.slot;
   replica.stream.journalledThrough = slot.slot;
-  afterSlot(replica, turn, consequences);
+  afterSlot(replica, step, consequences);
 }
 
 /** What the slot names and this member passes over: only where something of it cannot be had any more. */
@@ -164,18 +164,18 @@ export function replaySlot(
   stream.coveredThrough = slot.slot;
 }
 
-export function retryFetch(replica: Replica, turn: Turn): void {
+export function retryFetch(replica: Replica, step: Step): void {
   const { fetchAt } = replica.stream;
-  if (fetchAt !== undefined && turn.now >= fetchAt) advance(replica, turn);
+  if (fetchAt !== undefined && step.now >= fetchAt) advance(replica, step);
 }
 
 /** Another member's answer to `fetchChanges`. */
-export function receiveChanges(replica: Replica, turn: Turn, from: ServerName, records: readonly ChangeRecord[]): void {
+export function receiveChanges(replica: Replica, step: Step, from: ServerName, records: readonly ChangeRecord[]): void {
   const { stream } = replica;
-  replica.scrub.offer(replica, turn, records);
-  if (!keepWanted(replica, turn, records)) return;
+  replica.scrub.offer(replica, step, records);
+  if (!keepWanted(replica, step, records)) return;
   // This member has them: go on with it at once.
   stream.fetchAt = undefined;
   stream.peerTurn = Math.max(0, [...stream.peers].indexOf(from));
-  advance(replica, turn);
+  advance(replica, step);
 }

@@ -11,9 +11,9 @@ import type {
   VersionReference,
 } from "@redoubt/shared";
 import { put, send } from "../../core.ts";
+import type { Replica, Step } from "../context.ts";
+import { type AbortedChange, writesOf } from "../storage/aborted-changes.ts";
 import { type ChangeEntry, requestIdOf } from "../storage/change-entry.ts";
-import type { Replica, Turn } from "../context.ts";
-import { type EndedChange, writesOf } from "../storage/aborted-changes.ts";
 import { withRecords } from "../storage/record-reads.ts";
 
 /** Of each kind in one answer. */
@@ -38,14 +38,17 @@ const ofEntry = (entry: ChangeEntry, status: ChangeDescription["status"]): Chang
   };
 };
 
-const ofEnded = ({ record: _record, ...change }: EndedChange): ChangeDescription => ({ ...change, status: "invalid" });
+const ofEnded = ({ record: _record, ...change }: AbortedChange): ChangeDescription => ({
+  ...change,
+  status: "invalid",
+});
 
-export function describeChanges(replica: Replica, turn: Turn, to: ServerName, message: DescribeChangesMessage): void {
+export function describeChanges(replica: Replica, step: Step, to: ServerName, message: DescribeChangesMessage): void {
   const { query, reads } = message;
   const known = select(replica, message);
   withRecords(
     replica,
-    turn,
+    step,
     (later, needs) => {
       const verified = message.verified
         .slice(0, VERIFIED_MAX)

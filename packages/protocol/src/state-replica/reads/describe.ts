@@ -13,8 +13,8 @@ import {
 } from "@redoubt/shared";
 import { type Hasher, put, type RecordNumber, send } from "../../core.ts";
 import { computeC1 } from "../../digests.ts";
-import type { Replica, Turn } from "../context.ts";
-import type { EndedChange } from "../storage/aborted-changes.ts";
+import type { Replica, Step } from "../context.ts";
+import type { AbortedChange } from "../storage/aborted-changes.ts";
 import type { ObjectVersion } from "../storage/object-store.ts";
 import { withRecords } from "../storage/record-reads.ts";
 import { findVersion } from "../storage/versions.ts";
@@ -43,7 +43,7 @@ const describe = (
  * C1 is computed again from the bytes on the disk: the point is to show what is really there. The chain is read from its
  * newest version back; it ends early where a record is damaged.
  */
-export function describeObject(replica: Replica, turn: Turn, to: ServerName, message: DescribeObjectMessage): void {
+export function describeObject(replica: Replica, step: Step, to: ServerName, message: DescribeObjectMessage): void {
   const { query, object, numbers } = message;
   const bytesOf = hasSecretValue(object) ? undefined : message.bytesOf;
   const isAsked = ({ number }: { readonly number: number }): boolean =>
@@ -57,7 +57,7 @@ export function describeObject(replica: Replica, turn: Turn, to: ServerName, mes
     .filter(({ writes }) => writes.some((write) => write.object === object && isAsked(write)));
   walkChain(
     replica,
-    turn,
+    step,
     { object, bytesOf },
     {
       visit(version) {
@@ -84,17 +84,17 @@ interface Wanted {
 /** One record after the other; one that cannot be read is left out. */
 function readEnded(
   replica: Replica,
-  turn: Turn,
+  step: Step,
   wanted: Wanted,
-  [change, ...others]: readonly EndedChange[],
-  ended: (turn: Turn, versions: readonly Description[]) => void,
+  [change, ...others]: readonly AbortedChange[],
+  ended: (step: Step, versions: readonly Description[]) => void,
   found: readonly Description[] = [],
 ): void {
   if (!change) {
-    ended(turn, found);
+    ended(step, found);
     return;
   }
-  replica.reads.readFresh(turn, change.record, (later, durable) => {
+  replica.reads.readFresh(step, change.record, (later, durable) => {
     const record = durable && "parents" in durable ? durable.record : undefined;
     const written = record?.writes.find((write) => write.object === wanted.object);
     const { requestId, executionServer, end } = change;
@@ -118,14 +118,14 @@ function readEnded(
 interface ChainVisitor {
   /** Newest first. False: enough. */
   readonly visit: (version: Description) => boolean;
-  readonly ended: (turn: Turn) => void;
+  readonly ended: (step: Step) => void;
 }
 
 /** Reads one record of the chain after the other, each from the disk; nothing but the visitor's notes stays in memory. */
-function walkChain(replica: Replica, turn: Turn, { object, bytesOf }: Wanted, { visit, ended }: ChainVisitor): void {
+function walkChain(replica: Replica, step: Step, { object, bytesOf }: Wanted, { visit, ended }: ChainVisitor): void {
   let read = 0;
   /** `candidates`: records one of which wrote the version sought, in the request `sought` where that is known. */
-  const step = (now: Turn, candidates: readonly RecordNumber[], sought: RequestId | undefined): void => {
+  const readNext = (now: Step, candidates: readonly RecordNumber[], sought: RequestId | undefined): void => {
     const [number, ...others] = candidates;
     if (number === undefined || ++read > WALK_MAX) {
       ended(now);
@@ -137,7 +137,7 @@ function walkChain(replica: Replica, turn: Turn, { object, bytesOf }: Wanted, { 
       const index = change?.record.writes.findIndex((write) => write.object === object) ?? -1;
       const write = change?.record.writes[index];
       if (!body || !write || (sought !== undefined && body.requestId !== sought)) {
-        step(later, others, sought);
+        readNext(later, others, sought);
         return;
       }
       const { requestId, executionServer } = body;
@@ -145,19 +145,19 @@ function walkChain(replica: Replica, turn: Turn, { object, bytesOf }: Wanted, { 
       const version: ObjectVersion = { stored, change: ZERO_DIGEST, executionServer, status: "verified" };
       const parent = change?.parents[index];
       if (visit({ ...describe(replica.hasher, version, bytesOf), record: number }) && parent)
-        step(later, replica.store.recordsOf(parent), parent);
+        readNext(later, replica.store.recordsOf(parent), parent);
       else ended(later);
     });
   };
   const newest = replica.store.objects.verifiedC2(object);
-  step(turn, newest ? [newest.record] : [], undefined);
+  readNext(step, newest ? [newest.record] : [], undefined);
 }
 
 /** Basic profile: the record of a change and the versions it starts from. */
-export function sendRecord(replica: Replica, turn: Turn, to: ServerName, message: FetchRecordMessage): void {
+export function sendRecord(replica: Replica, step: Step, to: ServerName, message: FetchRecordMessage): void {
   const { digest, versions } = message;
   const { store, confirmations } = replica;
-  withRecords(replica, turn, (later, needs) => {
+  withRecords(replica, step, (later, needs) => {
     const record = (store.get(digest) ?? confirmations.get(digest))?.record ?? null;
     const wanted = record
       ? [...record.reads, ...record.writes.map(({ object, parent }) => ({ object, ...parent }))]

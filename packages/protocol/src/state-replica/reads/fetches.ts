@@ -6,12 +6,12 @@ import { type Digest, type FetchedMessage, type FetchMessage, LIMITS, type Serve
 import { put, send } from "../../core.ts";
 import { DeclaredScope } from "../../declared-scope.ts";
 import { hasRightInput } from "../../well-formed.ts";
-import { tipOf } from "../storage/clusters.ts";
-import type { Replica, Turn } from "../context.ts";
 import { examineTicket, type Refusal, refuse } from "../admission/examination.ts";
+import { sendRefusal } from "../admission/refusals.ts";
+import type { Replica, Step } from "../context.ts";
+import { tipOf } from "../storage/clusters.ts";
 import type { Needs } from "../storage/object-store.ts";
 import { withRecords } from "../storage/record-reads.ts";
-import { sendRefusal } from "../admission/refusals.ts";
 import { bytesOfVersion, findVersion } from "../storage/versions.ts";
 
 const WAIT_MS = 1_000;
@@ -57,23 +57,23 @@ export class WaitingFetches {
 }
 
 /** After an epoch was installed or a key arrived. */
-export function retryFetches(replica: Replica, turn: Turn): void {
+export function retryFetches(replica: Replica, step: Step): void {
   for (const { from, message, until } of replica.fetches.takeAll())
-    if (until > turn.now) answerWithRecords(replica, turn, from, message, until);
+    if (until > step.now) answerWithRecords(replica, step, from, message, until);
 }
 
-export const receiveFetch = (replica: Replica, turn: Turn, from: ServerName, message: FetchMessage): void =>
-  answerWithRecords(replica, turn, from, message, turn.now + WAIT_MS);
+export const receiveFetch = (replica: Replica, step: Step, from: ServerName, message: FetchMessage): void =>
+  answerWithRecords(replica, step, from, message, step.now + WAIT_MS);
 
 /** Judged again from the beginning when the objects have been read: an epoch may have ended meanwhile. */
-function answerWithRecords(replica: Replica, turn: Turn, from: ServerName, message: FetchMessage, until: number): void {
-  const answer = (later: Turn, needs: Needs) => answerFetch(replica, later, from, message, until, needs);
-  withRecords(replica, turn, answer, { sender: from });
+function answerWithRecords(replica: Replica, step: Step, from: ServerName, message: FetchMessage, until: number): void {
+  const answer = (later: Step, needs: Needs) => answerFetch(replica, later, from, message, until, needs);
+  withRecords(replica, step, answer, { sender: from });
 }
 
 function answerFetch(
   replica: Replica,
-  turn: Turn,
+  step: Step,
   from: ServerName,
   message: FetchMessage,
   until: number,
@@ -83,31 +83,31 @@ function answerFetch(
   if (objects.length > LIMITS.versionsPerChangeMax || at.length > LIMITS.versionsPerChangeMax) return;
   const examined = examineTicket(replica.examiner, from, ticket);
   if (examined.kind === "refuse") {
-    sendRefusal(replica, turn, from, ticket.body, examined);
+    sendRefusal(replica, step, from, ticket.body, examined);
     return;
   }
   if (examined.kind === "keyMissing" || !replica.applications.of(ticket.body.applicationVersion)) {
-    replica.budgets.giveBack(from, turn);
+    replica.budgets.giveBack(from, step);
     replica.fetches.add({ from, message, until });
     return;
   }
-  replica.budgets.grant(from, ticket.body, turn);
+  replica.budgets.grant(from, ticket.body, step);
   if (!hasRightInput(replica.hasher, message)) {
     const refusal = refuse("malformed", "the input is not the ticket's", "malformed");
-    sendRefusal(replica, turn, from, ticket.body, refusal, () => ({ ticketDigest: examined.ticketDigest }));
+    sendRefusal(replica, step, from, ticket.body, refusal, () => ({ ticketDigest: examined.ticketDigest }));
     return;
   }
   const scope = declaredScope(replica, message);
   const denied = logAccesses(replica, message, scope, examined.ticketDigest);
   if (denied) {
-    sendRefusal(replica, turn, from, ticket.body, denied, () => ({ ticketDigest: examined.ticketDigest }));
+    sendRefusal(replica, step, from, ticket.body, denied, () => ({ ticketDigest: examined.ticketDigest }));
     return;
   }
   for (const { cluster, epoch } of ticket.body.clusters) {
     const { installed, opened } = replica.store.clusters.get(cluster);
     if (!replica.store.clusters.isMine(cluster)) continue;
     if (epoch < installed.epoch || epoch < opened.epoch) {
-      sendRefusal(replica, turn, from, ticket.body, refuse("stale-epoch", `cluster ${cluster} has a newer epoch`));
+      sendRefusal(replica, step, from, ticket.body, refuse("stale-epoch", `cluster ${cluster} has a newer epoch`));
       return;
     }
     if (epoch > installed.epoch) {
@@ -116,7 +116,7 @@ function answerFetch(
     }
   }
   const fetched = composeFetched(replica, message, inScope(replica, message, scope, needs), needs);
-  if (needs.size === 0) put(turn, send("execution-server", from, fetched));
+  if (needs.size === 0) put(step, send("execution-server", from, fetched));
 }
 
 function declaredScope({ applications }: Replica, { ticket: { body }, input }: FetchMessage): DeclaredScope {

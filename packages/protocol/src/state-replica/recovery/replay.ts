@@ -9,10 +9,10 @@
  */
 import { assert, unreachable } from "@redoubt/shared";
 import type { DamagedRecord, RecordNumber } from "../../core.ts";
-import { entryOf } from "../storage/change-entry.ts";
-import { journal, type Replica, type Turn } from "../context.ts";
-import { takePromise } from "../decisions/promises.ts";
+import { journal, type Replica, type Step } from "../context.ts";
+import { applyPromise } from "../decisions/promises.ts";
 import { replaySlot } from "../decisions/stream.ts";
+import { entryOf } from "../storage/change-entry.ts";
 import type { StateReplicaDurable } from "../types.ts";
 
 export class Replaying {
@@ -30,7 +30,7 @@ export class Replaying {
   }
 
   /** Whatever is sent later waits until the new name is durable. */
-  ended(replica: Replica, turn: Turn): void {
+  ended(replica: Replica, step: Step): void {
     const from = this.#damagedAt;
     if (from === undefined) return;
     const identity = replica.configuration.journalIdentity;
@@ -39,9 +39,9 @@ export class Replaying {
       `record ${from} of the journal is damaged and cannot be replayed; start this replica without its journal`,
     );
     const record = { kind: "identity", identity, abandoned: { from, through: replica.journal.next } } as const;
-    replica.transfer.begin(turn.now);
+    replica.transfer.begin(step.now);
     rename(replica, record);
-    journal(replica, turn, record, "synced");
+    journal(replica, step, record, "synced");
   }
 }
 
@@ -66,7 +66,7 @@ function replay(replica: Replica, durable: StateReplicaDurable | DamagedRecord, 
       replaySlot(replica, durable.slot, durable.superseded ?? [], number);
       return;
     case "promise":
-      takePromise(replica, durable);
+      applyPromise(replica, durable);
       return;
     // Where records were given up that can be read after all, or that a checkpoint stands for, so much the better.
     case "identity":

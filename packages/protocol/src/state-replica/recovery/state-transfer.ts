@@ -4,8 +4,9 @@
  * and what is on its disk already is not fetched again after a restart. This file keeps the pace, so that members go on
  * serving clients meanwhile, and counts what it cost. When it is a member again the masters decide.
  */
+
+import { journal, type Replica, type Step } from "../context.ts";
 import type { ClusterTable } from "../storage/clusters.ts";
-import { journal, type Replica, type Turn } from "../context.ts";
 
 /** Bytes fetched from other members per second, where nothing else is configured. */
 export const TRANSFER_BYTES_PER_SECOND = 32 * 1024 * 1024;
@@ -72,14 +73,14 @@ export class Transfer {
 }
 
 /** What tells the masters which journal this is. */
-export const saysIdentity = ({ journal: { identity } }: Replica): { readonly identity?: string } =>
+export const reportsIdentity = ({ journal: { identity } }: Replica): { readonly identity?: string } =>
   identity === "" ? {} : { identity };
 
 /** A journal without a name is empty (or older than names are): whatever is sent waits until the name is durable. */
-export function nameJournal(replica: Replica, turn: Turn): void {
+export function nameJournal(replica: Replica, step: Step): void {
   const { journalIdentity } = replica.configuration;
   if (replica.journal.identity !== "" || journalIdentity === undefined) return;
-  if (replica.journal.next === 0) replica.transfer.begin(turn.now);
+  if (replica.journal.next === 0) replica.transfer.begin(step.now);
   replica.journal.identity = journalIdentity;
-  journal(replica, turn, { kind: "identity", identity: journalIdentity }, "synced");
+  journal(replica, step, { kind: "identity", identity: journalIdentity }, "synced");
 }

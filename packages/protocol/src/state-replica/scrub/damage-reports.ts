@@ -4,7 +4,7 @@
  */
 import type { DamageEvent } from "@redoubt/shared";
 import { put, send } from "../../core.ts";
-import type { Replica, Turn } from "../context.ts";
+import type { Replica, Step } from "../context.ts";
 
 const REPEAT_MS = 1_000;
 const EVENTS_MAX = 256;
@@ -31,11 +31,11 @@ export class DamageReports {
     if (this.#events.length === 0) this.#sendAt = undefined;
   }
 
-  run(replica: Replica, turn: Turn): void {
-    if (this.#sendAt === undefined || turn.now < this.#sendAt) return;
-    this.#sendAt = turn.now + REPEAT_MS;
+  run(replica: Replica, step: Step): void {
+    if (this.#sendAt === undefined || step.now < this.#sendAt) return;
+    this.#sendAt = step.now + REPEAT_MS;
     const message = { kind: "damage", events: [...this.#events] } as const;
-    for (const master of replica.masters) put(turn, send("state-master", master, message));
+    for (const master of replica.masters) put(step, send("state-master", master, message));
   }
 
   get wakeAt(): number {

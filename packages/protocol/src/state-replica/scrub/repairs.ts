@@ -10,11 +10,11 @@
  */
 import type { ChangeName, ChangeRecord, Digest, RequestId } from "@redoubt/shared";
 import { put, type RecordNumber, send } from "../../core.ts";
-import type { Replica, Turn } from "../context.ts";
+import type { Replica, Step } from "../context.ts";
 import type { StateReplicaDurable } from "../types.ts";
 
 const ASK_AGAIN_MS = 100;
-const PATIENCE_MS = 3_000;
+const TIMEOUT_MS = 3_000;
 /** Damaged places remembered; beyond, the disk is not worth repairing. */
 const DAMAGED_MAX = 4_096;
 
@@ -84,10 +84,10 @@ export class Repairs {
     this.#missing.clear();
   }
 
-  note(replica: Replica, turn: Turn, number: RecordNumber): void {
+  note(replica: Replica, step: Step, number: RecordNumber): void {
     if (this.#damaged.has(number) || this.#damaged.size >= DAMAGED_MAX) return;
     this.#damaged.add(number);
-    report(replica, turn, "found", number, knownChange(replica, number)?.record);
+    report(replica, step, "found", number, knownChange(replica, number)?.record);
   }
 
   /** Some records were read without a fault. */
@@ -96,7 +96,7 @@ export class Repairs {
   }
 
   /** Tries the place with what this process has in memory, once. */
-  tryKnown(replica: Replica, turn: Turn, number: RecordNumber): void {
+  tryKnown(replica: Replica, step: Step, number: RecordNumber): void {
     if (this.#tried.has(number)) return;
     this.#tried.add(number);
     this.#supplied = undefined;
@@ -106,28 +106,28 @@ export class Repairs {
     else if (other && "kind" in other) this.#trials = [{ number, record: other }];
     else if (number === 0)
       this.#trials = [{ number, record: { kind: "identity", identity: replica.journal.identity } }];
-    this.#tryNext(turn);
+    this.#tryNext(step);
   }
 
-  want(replica: Replica, turn: Turn, change: ChangeName): void {
-    this.#wanted = { change, until: turn.now + PATIENCE_MS, askAt: turn.now };
-    this.run(replica, turn);
+  want(replica: Replica, step: Step, change: ChangeName): void {
+    this.#wanted = { change, until: step.now + TIMEOUT_MS, askAt: step.now };
+    this.run(replica, step);
   }
 
-  run(replica: Replica, turn: Turn): void {
+  run(replica: Replica, step: Step): void {
     const wanted = this.#wanted;
-    if (!wanted || turn.now < wanted.askAt) return;
+    if (!wanted || step.now < wanted.askAt) return;
     const { digest, requestId } = wanted.change;
-    if (turn.now >= wanted.until) {
+    if (step.now >= wanted.until) {
       this.hasGivenUp = true;
       this.#wanted = undefined;
       return;
     }
-    wanted.askAt = turn.now + ASK_AGAIN_MS;
+    wanted.askAt = step.now + ASK_AGAIN_MS;
     const peers = [...replica.stream.peers];
     const peer = peers[this.#peerTurn++ % Math.max(1, peers.length)];
     const message = { kind: "fetchChanges", digests: [digest], requestIds: [requestId] } as const;
-    if (peer !== undefined) put(turn, send("state-replica", peer, message));
+    if (peer !== undefined) put(step, send("state-replica", peer, message));
   }
 
   /** The wanted change is here. */
@@ -137,22 +137,22 @@ export class Repairs {
   }
 
   /** The change that was found, with `parents` as they were journalled with it here: tries it in every damaged place. */
-  supplied(replica: Replica, turn: Turn, record: ChangeRecord, parents: readonly (RequestId | null)[]): void {
+  supplied(replica: Replica, step: Step, record: ChangeRecord, parents: readonly (RequestId | null)[]): void {
     if (this.#supplied) this.#missing.add(this.#supplied);
     this.#trials = [...this.#damaged].flatMap((number) => trialsOf(number, record, parents));
-    this.#tryNext(turn);
+    this.#tryNext(step);
     // Nothing is damaged, and yet the change is not there: other bytes are in its place, with a right checksum.
-    if (!this.#isTrying) report(replica, turn, "found", -1, record);
+    if (!this.#isTrying) report(replica, step, "found", -1, record);
   }
 
-  #tryNext(turn: Turn): void {
+  #tryNext(step: Step): void {
     const trial = this.#trials[0];
     this.#isTrying = trial !== undefined;
-    if (trial) put(turn, { kind: "repairRecord", number: trial.number, record: trial.record });
+    if (trial) put(step, { kind: "repairRecord", number: trial.number, record: trial.record });
   }
 
   /** False: it was not asked for, or not any more. */
-  answered(replica: Replica, turn: Turn, number: RecordNumber, ok: boolean): boolean {
+  answered(replica: Replica, step: Step, number: RecordNumber, ok: boolean): boolean {
     const trial = this.#trials[0];
     if (!this.#isTrying || trial?.number !== number) return false;
     this.#trials.shift();
@@ -160,9 +160,9 @@ export class Repairs {
       this.#trials = [];
       this.#damaged.delete(number);
       if (this.#supplied) this.#missing.delete(this.#supplied);
-      report(replica, turn, "repaired", number, "record" in trial.record ? trial.record.record : undefined);
+      report(replica, step, "repaired", number, "record" in trial.record ? trial.record.record : undefined);
     }
-    this.#tryNext(turn);
+    this.#tryNext(step);
     return true;
   }
 }
@@ -183,7 +183,7 @@ function knownChange({ store }: Replica, number: RecordNumber) {
 /** The event names the first version of the change, where it is known. */
 function report(
   replica: Replica,
-  turn: Turn,
+  step: Step,
   state: "found" | "repaired",
   number: RecordNumber,
   change?: ChangeRecord,
@@ -191,5 +191,5 @@ function report(
   const write = change?.writes[0];
   const { identity } = replica.journal;
   const event = { state, identity, record: number, object: write?.object ?? "", version: write?.number ?? 0 };
-  replica.damage.add(event, turn.now, turn.wall);
+  replica.damage.add(event, step.now, step.wall);
 }

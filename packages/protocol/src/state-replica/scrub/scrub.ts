@@ -11,10 +11,10 @@ import type { ChangeRecord } from "@redoubt/shared";
 import { put, type RecordNumber, send } from "../../core.ts";
 import { digestChange, summarize } from "../../digests.ts";
 import { findRecordFlaw, hasRightInput } from "../../well-formed.ts";
-import type { Replica, Turn } from "../context.ts";
+import type { Replica, Step } from "../context.ts";
+import type { StateReplicaConfiguration } from "../types.ts";
 import { Repairs } from "./repairs.ts";
 import type { SweepNews, SweepOrder, SweepPlan } from "./sweep-reader.ts";
-import type { StateReplicaConfiguration } from "../types.ts";
 
 /** A sweep ends near the end of the journal, or when it has followed its growth for so long. */
 const GROWTH_FACTOR = 1.25;
@@ -22,11 +22,11 @@ const GROWTH_RECORDS = 8_192;
 const TAIL_RECORDS = 1_024;
 const REPORT_PAUSE_MS = 2;
 /** A reader that says nothing for so long (its disk hangs) is given up. */
-const READER_PATIENCE_MS = 10 * 60_000;
+const READER_TIMEOUT_MS = 10 * 60_000;
 export const SCRUB_BYTES_PER_SECOND = 4 * 1024 * 1024;
 /** Rate of a replica that serves nobody yet, and its pause between passes. */
-const GATHERING_BYTES_PER_SECOND = 64 * 1024 * 1024;
-const GATHERING_PAUSE_MS = 300;
+const CATCH_UP_BYTES_PER_SECOND = 64 * 1024 * 1024;
+const CATCH_UP_PAUSE_MS = 300;
 /** One that has just started has others waiting for it: no pass for so long, or half a period. */
 const SETTLING_MS = 10 * 60_000;
 const SPREAD_STEPS = 8;
@@ -40,7 +40,7 @@ interface Pass {
   readonly since: number;
   readonly startedAt: number;
   /** Somebody needs what it finds, or its end. */
-  readonly isHurried: boolean;
+  readonly isExpedited: boolean;
   share: number;
   readonly shares: number;
   /** Names the present sweep in orders and news. */
@@ -70,16 +70,16 @@ export class Scrub {
   #passes = 0;
   #sweeps = 0;
   #dueAt = Number.POSITIVE_INFINITY;
-  #isHurried = false;
+  #isExpedited = false;
   #lastPassMs = 0;
   #lastPassBytes = 0;
   #shares = 1;
   #found: ChangeRecord | undefined;
 
-  start(replica: Replica, { now, wall }: Turn): void {
+  start(replica: Replica, { now, wall }: Step): void {
     const { scrubPeriodMs } = replica.configuration;
     if (scrubPeriodMs === undefined) return;
-    if (replica.store.clusters.isWanted()) this.#dueAt = now + Math.min(GATHERING_PAUSE_MS, scrubPeriodMs);
+    if (replica.store.clusters.isWanted()) this.#dueAt = now + Math.min(CATCH_UP_PAUSE_MS, scrubPeriodMs);
     else
       this.#dueAt =
         now + Math.max(untilNext(replica.configuration, scrubPeriodMs, wall), Math.min(SETTLING_MS, scrubPeriodMs / 2));
@@ -88,16 +88,16 @@ export class Scrub {
   /** After an epoch was installed: who is wanted as a member does not wait for the period. */
   hasten({ store, configuration }: Replica, now: number): void {
     if (configuration.scrubPeriodMs !== undefined && store.clusters.isWanted())
-      this.#dueAt = Math.min(this.#dueAt, now + GATHERING_PAUSE_MS);
+      this.#dueAt = Math.min(this.#dueAt, now + CATCH_UP_PAUSE_MS);
   }
 
   /** Somebody needed this record and could not have it: look soon instead of at the next period. */
-  suspect(replica: Replica, turn: Turn, number: RecordNumber): void {
+  suspect(replica: Replica, step: Step, number: RecordNumber): void {
     if (replica.configuration.scrubPeriodMs === undefined || this.repairs.knows(number)) return;
-    this.#isHurried = true;
+    this.#isExpedited = true;
     // A pass that nobody waits for may take days.
-    if (this.#pass && !this.#pass.isHurried) this.#end(replica, turn);
-    this.#dueAt = Math.min(this.#dueAt, turn.now + SUSPECT_PAUSE_MS);
+    if (this.#pass && !this.#pass.isExpedited) this.#end(replica, step);
+    this.#dueAt = Math.min(this.#dueAt, step.now + SUSPECT_PAUSE_MS);
   }
 
   view({ damage }: Replica): ScrubView {
@@ -112,151 +112,151 @@ export class Scrub {
 
   get wakeAt(): number {
     const pass = this.#pass;
-    return pass ? Math.min(pass.heardAt + READER_PATIENCE_MS, this.repairs.wakeAt, pass.reportAt) : this.#dueAt;
+    return pass ? Math.min(pass.heardAt + READER_TIMEOUT_MS, this.repairs.wakeAt, pass.reportAt) : this.#dueAt;
   }
 
-  run(replica: Replica, turn: Turn): void {
-    if (!this.#pass && turn.now >= this.#dueAt) this.#begin(replica, turn);
+  run(replica: Replica, step: Step): void {
+    if (!this.#pass && step.now >= this.#dueAt) this.#begin(replica, step);
     const pass = this.#pass;
     if (!pass) return;
-    this.repairs.run(replica, turn);
-    if (this.repairs.hasGivenUp || turn.now >= pass.heardAt + READER_PATIENCE_MS) this.#end(replica, turn, true);
-    else if (turn.now >= pass.reportAt) {
+    this.repairs.run(replica, step);
+    if (this.repairs.hasGivenUp || step.now >= pass.heardAt + READER_TIMEOUT_MS) this.#end(replica, step, true);
+    else if (step.now >= pass.reportAt) {
       pass.reportAt = Number.POSITIVE_INFINITY;
-      this.#order(turn, pass, { kind: "report" });
+      this.#order(step, pass, { kind: "report" });
     }
   }
 
-  #begin(replica: Replica, turn: Turn): void {
+  #begin(replica: Replica, step: Step): void {
     const isWanted = replica.store.clusters.isWanted();
     if (replica.stream.slots.size > 0 && isWanted) {
       // Still gathering: what is not here yet cannot be compared.
-      this.#dueAt = turn.now + GATHERING_PAUSE_MS;
+      this.#dueAt = step.now + CATCH_UP_PAUSE_MS;
       return;
     }
     this.#passes += 1;
     this.#pass = {
       number: this.#passes,
       since: replica.stream.appliedThrough,
-      startedAt: turn.now,
-      isHurried: this.#isHurried || isWanted,
+      startedAt: step.now,
+      isExpedited: this.#isExpedited || isWanted,
       share: 0,
       shares: this.#shares,
       sweep: 0,
       limit: 0,
-      heardAt: turn.now,
+      heardAt: step.now,
       bytes: 0,
       untried: [],
       isMended: false,
       reportAt: Number.POSITIVE_INFINITY,
       sent: 0,
     };
-    this.#isHurried = false;
-    this.#beginSweep(replica, turn, this.#pass);
+    this.#isExpedited = false;
+    this.#beginSweep(replica, step, this.#pass);
   }
 
-  #beginSweep(replica: Replica, turn: Turn, pass: Pass): void {
+  #beginSweep(replica: Replica, step: Step, pass: Pass): void {
     pass.sweep = ++this.#sweeps;
     pass.limit = Math.floor(replica.journal.next * GROWTH_FACTOR) + GROWTH_RECORDS;
-    this.#order(turn, pass, { kind: "begin", plan: planOf(replica, pass) });
+    this.#order(step, pass, { kind: "begin", plan: planOf(replica, pass) });
   }
 
-  #order(turn: Turn, { sweep }: Pass, order: SweepOrder): void {
-    put(turn, { kind: "sweep", sweep, order });
+  #order(step: Step, { sweep }: Pass, order: SweepOrder): void {
+    put(step, { kind: "sweep", sweep, order });
   }
 
-  #end(replica: Replica, turn: Turn, isCutShort = false): void {
+  #end(replica: Replica, step: Step, isCutShort = false): void {
     const isUnfinished = isCutShort || this.repairs.hasDamage;
     const pass = this.#pass;
     this.#pass = undefined;
     this.#found = undefined;
     this.repairs.clear();
     if (pass) {
-      this.#order(turn, pass, { kind: "end" });
-      this.#lastPassMs = turn.now - pass.startedAt;
+      this.#order(step, pass, { kind: "end" });
+      this.#lastPassMs = step.now - pass.startedAt;
       this.#lastPassBytes = pass.bytes;
     }
-    this.#dueAt = turn.now + this.#pauseMs(replica, turn, isUnfinished);
+    this.#dueAt = step.now + this.#pauseMs(replica, step, isUnfinished);
   }
 
-  #pauseMs({ store, configuration }: Replica, { wall }: Turn, isUnfinished: boolean): number {
+  #pauseMs({ store, configuration }: Replica, { wall }: Step, isUnfinished: boolean): number {
     const { scrubPeriodMs = 0 } = configuration;
-    const leastMs = Math.min(GATHERING_PAUSE_MS, scrubPeriodMs);
-    if (this.#isHurried || store.clusters.isWanted()) return leastMs;
+    const leastMs = Math.min(CATCH_UP_PAUSE_MS, scrubPeriodMs);
+    if (this.#isExpedited || store.clusters.isWanted()) return leastMs;
     const retryMs = isUnfinished ? Math.max(RETRY_MS, RETRY_PASSES * this.#lastPassMs) : Number.POSITIVE_INFINITY;
     return Math.max(leastMs, Math.min(retryMs, untilNext(configuration, scrubPeriodMs, wall)));
   }
 
   /** What the reader has to say. */
-  heard(replica: Replica, turn: Turn, sweep: number, news: SweepNews): void {
+  heard(replica: Replica, step: Step, sweep: number, news: SweepNews): void {
     const pass = this.#pass;
     if (!pass || pass.sweep !== sweep) return;
-    pass.heardAt = turn.now;
+    pass.heardAt = step.now;
     switch (news.kind) {
       case "stretch":
-        this.#read(replica, turn, pass, news);
+        this.#read(replica, step, pass, news);
         return;
       case "lacks":
-        this.repairs.want(replica, turn, news.change);
+        this.repairs.want(replica, step, news.change);
         return;
       case "supplied":
-        if (this.#found) this.repairs.supplied(replica, turn, this.#found, news.parents);
+        if (this.#found) this.repairs.supplied(replica, step, this.#found, news.parents);
         this.#found = undefined;
-        this.#goOn(replica, turn, pass);
+        this.#goOn(replica, step, pass);
         return;
       case "reached":
-        this.#reached(replica, turn, pass, news.next);
+        this.#reached(replica, step, pass, news.next);
         return;
       case "objects":
-        this.#report(replica, turn, pass, news);
+        this.#report(replica, step, pass, news);
         return;
       case "overfull":
         // More objects than there is memory for: begin again, with smaller shares.
         this.#shares *= 2;
-        this.#isHurried = pass.isHurried;
-        this.#end(replica, turn);
-        this.#dueAt = turn.now;
+        this.#isExpedited = pass.isExpedited;
+        this.#end(replica, step);
+        this.#dueAt = step.now;
         return;
       case "resting":
         return;
       case "failed":
-        this.#end(replica, turn, true);
+        this.#end(replica, step, true);
     }
   }
 
-  #read(replica: Replica, turn: Turn, pass: Pass, news: Extract<SweepNews, { kind: "stretch" }>): void {
+  #read(replica: Replica, step: Step, pass: Pass, news: Extract<SweepNews, { kind: "stretch" }>): void {
     const { first, next, bytes, damaged } = news;
     pass.bytes += bytes;
     const known = new Set(damaged);
     const isIntact = (number: RecordNumber): boolean => number >= first && number < next && !known.has(number);
     this.repairs.read(isIntact);
-    for (const number of damaged) this.repairs.note(replica, turn, number);
+    for (const number of damaged) this.repairs.note(replica, step, number);
     pass.untried = [...damaged];
     pass.isMended = false;
-    this.#goOn(replica, turn, pass);
+    this.#goOn(replica, step, pass);
   }
 
   /** Tries damaged records with what is in memory; when nothing is left to wait for, the stretch is taken. */
-  #goOn(replica: Replica, turn: Turn, pass: Pass): void {
+  #goOn(replica: Replica, step: Step, pass: Pass): void {
     while (!this.repairs.isBusy && pass.untried.length > 0)
-      this.repairs.tryKnown(replica, turn, pass.untried.shift() as RecordNumber);
+      this.repairs.tryKnown(replica, step, pass.untried.shift() as RecordNumber);
     if (this.repairs.isBusy) return;
     const again = pass.isMended;
     pass.isMended = false;
-    this.#order(turn, pass, { kind: "take", again });
+    this.#order(step, pass, { kind: "take", again });
   }
 
-  repaired(replica: Replica, turn: Turn, number: RecordNumber, ok: boolean): void {
+  repaired(replica: Replica, step: Step, number: RecordNumber, ok: boolean): void {
     const pass = this.#pass;
-    if (!this.repairs.answered(replica, turn, number, ok) || !pass) return;
-    pass.heardAt = turn.now;
+    if (!this.repairs.answered(replica, step, number, ok) || !pass) return;
+    pass.heardAt = step.now;
     // What another member supplied is with the reader already; only what was in memory has to be read.
     pass.isMended ||= ok && !this.repairs.isSupplied;
-    this.#goOn(replica, turn, pass);
+    this.#goOn(replica, step, pass);
   }
 
   /** Another member's changes: the one that is wanted is proved by its digest. */
-  offer(replica: Replica, turn: Turn, records: readonly ChangeRecord[]): void {
+  offer(replica: Replica, step: Step, records: readonly ChangeRecord[]): void {
     const { wanted } = this.repairs;
     if (!this.#pass || !wanted) return;
     const found = records.find(({ ticket, links }) => ticket.body.requestId === wanted.requestId && links.length > 0);
@@ -264,16 +264,16 @@ export class Scrub {
     if (digestChange(replica.hasher, summarize(replica.hasher, found)) !== wanted.digest) return;
     this.#found = found;
     this.repairs.found();
-    this.#order(turn, this.#pass, { kind: "supply", record: found });
+    this.#order(step, this.#pass, { kind: "supply", record: found });
   }
 
-  #reached(replica: Replica, turn: Turn, pass: Pass, next: RecordNumber): void {
+  #reached(replica: Replica, step: Step, pass: Pass, next: RecordNumber): void {
     const through = Math.min(replica.journal.next, pass.limit);
     const isNear = through - next < TAIL_RECORDS;
-    this.#order(turn, pass, isNear ? { kind: "report" } : { kind: "read", through });
+    this.#order(step, pass, isNear ? { kind: "report" } : { kind: "read", through });
   }
 
-  #report(replica: Replica, turn: Turn, pass: Pass, news: Extract<SweepNews, { kind: "objects" }>): void {
+  #report(replica: Replica, step: Step, pass: Pass, news: Extract<SweepNews, { kind: "objects" }>): void {
     const { entries, isLast: isSwept, isBroken } = news;
     pass.sent += entries.length;
     const isLast = isSwept && pass.share + 1 === pass.shares;
@@ -282,18 +282,18 @@ export class Scrub {
     const { identity } = replica.journal;
     const content = { identity, pass: pass.number, since: pass.since, entries, ...(isWhole ? { end } : {}) };
     if (entries.length > 0 || isWhole)
-      for (const master of replica.masters) put(turn, send("state-master", master, { kind: "checksums", ...content }));
-    if (!isSwept) pass.reportAt = turn.now + REPORT_PAUSE_MS;
-    else if (isLast) this.#end(replica, turn);
+      for (const master of replica.masters) put(step, send("state-master", master, { kind: "checksums", ...content }));
+    if (!isSwept) pass.reportAt = step.now + REPORT_PAUSE_MS;
+    else if (isLast) this.#end(replica, step);
     else {
       pass.share += 1;
-      this.#order(turn, pass, { kind: "end" });
-      this.#beginSweep(replica, turn, pass);
+      this.#order(step, pass, { kind: "end" });
+      this.#beginSweep(replica, step, pass);
     }
   }
 }
 
-function planOf({ journal, store, configuration }: Replica, { share, shares, isHurried }: Pass): SweepPlan {
+function planOf({ journal, store, configuration }: Replica, { share, shares, isExpedited }: Pass): SweepPlan {
   const { scrubPeriodMs, scrubBytesPerSecond = SCRUB_BYTES_PER_SECOND } = configuration;
   const keeps = store.clusters.kept();
   return {
@@ -302,8 +302,8 @@ function planOf({ journal, store, configuration }: Replica, { share, shares, isH
     shares,
     abandoned: journal.abandoned,
     ...(keeps && { keeps }),
-    ...(!isHurried && scrubPeriodMs !== undefined && { withinMs: scrubPeriodMs / shares }),
-    bytesPerSecondMax: store.clusters.isWanted() ? GATHERING_BYTES_PER_SECOND : scrubBytesPerSecond,
+    ...(!isExpedited && scrubPeriodMs !== undefined && { withinMs: scrubPeriodMs / shares }),
+    bytesPerSecondMax: store.clusters.isWanted() ? CATCH_UP_BYTES_PER_SECOND : scrubBytesPerSecond,
   };
 }
 

@@ -13,8 +13,8 @@ import {
   ToyHolder,
   verified,
 } from "../../testing/toy.test-support.ts";
-import { EndedChanges } from "./aborted-changes.ts";
 import { type Member, readyMember } from "../member.test-support.ts";
+import { AbortedChanges } from "./aborted-changes.ts";
 
 const deposit = (to: number, key: string) => order({ to, amount: 1 }, { operation: "deposit", key });
 const condemned = (epoch: number, record: ChangeRecord) => ({
@@ -141,7 +141,7 @@ it("a checkpoint made before ended changes were kept is read", () => {
 it("however many changes fall with a poisoned one, it stays on record, within a bound", () => {
   const { member, poison } = afterAttack();
   const [, failed] = member.core.endedChanges;
-  const ended = new EndedChanges();
+  const ended = new AbortedChanges();
   ended.condemn([{ digest: digestOf(poison), requestId: requestIdOf(poison), attempt: 1 }]);
   const entry = (digest: string, follows: string) => ({
     digest,

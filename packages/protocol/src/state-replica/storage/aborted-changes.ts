@@ -21,7 +21,7 @@ import type { RecordNumber } from "../../core.ts";
 import { RecentKeys } from "../../recent.ts";
 import { type ChangeEntry, requestIdOf } from "./change-entry.ts";
 
-export interface EndedChange {
+export interface AbortedChange {
   readonly digest: Digest;
   readonly requestId: RequestId;
   readonly attempt: number;
@@ -43,7 +43,7 @@ const REFERENCE_BYTES = 120;
 const FAILED_MAX = 1_024;
 const LIST_MAX = 1_000_000;
 
-function bytesOf({ writes, reads }: EndedChange): number {
+function bytesOf({ writes, reads }: AbortedChange): number {
   let bytes = CHANGE_BYTES;
   for (const { object } of [...writes, ...reads]) bytes += REFERENCE_BYTES + object.length;
   return bytes;
@@ -51,18 +51,18 @@ function bytesOf({ writes, reads }: EndedChange): number {
 
 /** The newest ones within the bounds. */
 class BoundedList {
-  readonly items: EndedChange[] = [];
+  readonly items: AbortedChange[] = [];
   #bytes = 0;
 
-  add(change: EndedChange): void {
+  add(change: AbortedChange): void {
     this.items.push(change);
     this.#bytes += bytesOf(change);
     while (this.items.length > CHANGES_MAX || this.#bytes > BYTES_MAX)
-      this.#bytes -= bytesOf(this.items.shift() as EndedChange);
+      this.#bytes -= bytesOf(this.items.shift() as AbortedChange);
   }
 }
 
-export class EndedChanges {
+export class AbortedChanges {
   readonly #failed = new BoundedList();
   readonly #others = new BoundedList();
   /** Changes that an epoch was opened to end, because acceptance tests found them wrong. */
@@ -83,18 +83,18 @@ export class EndedChanges {
     }
   }
 
-  #keep(change: EndedChange): void {
+  #keep(change: AbortedChange): void {
     (change.end.cause === "failed" ? this.#failed : this.#others).add(change);
   }
 
   /** Newest first. */
-  newestFirst(): EndedChange[] {
+  newestFirst(): AbortedChange[] {
     const all = [...this.#failed.items, ...this.#others.items].reverse();
     return all.sort((one, other) => other.end.slot - one.end.slot);
   }
 
   /** Those that wrote this object, oldest first. */
-  of(object: string): EndedChange[] {
+  of(object: string): AbortedChange[] {
     return this.newestFirst()
       .reverse()
       .filter(({ writes }) => writes.some((write) => write.object === object));
@@ -112,7 +112,7 @@ export class EndedChanges {
   }
 }
 
-function describe(entry: ChangeEntry, end: ChangeEnd): EndedChange {
+function describe(entry: ChangeEntry, end: ChangeEnd): AbortedChange {
   const { record, c1s, place } = entry;
   const { attempt, operation, executionServer, now } = record.ticket.body;
   return {
@@ -132,7 +132,7 @@ function describe(entry: ChangeEntry, end: ChangeEnd): EndedChange {
 export const writesOf = ({ writes }: ChangeEntry["record"], c1s: readonly Digest[]): VersionReference[] =>
   writes.map(({ object, number, epoch }, index) => ({ object, number, epoch, c1: c1s[index] as Digest }));
 
-function write(writer: ByteWriter, change: EndedChange): void {
+function write(writer: ByteWriter, change: AbortedChange): void {
   const { end, writes, reads } = change;
   writer.digest(change.digest).digest(change.requestId).integer(change.attempt).integer(change.record);
   writer.text(change.operation).text(change.executionServer).integer(Math.floor(change.admittedAt));
@@ -143,7 +143,7 @@ function write(writer: ByteWriter, change: EndedChange): void {
     );
 }
 
-function read(reader: ByteReader): EndedChange {
+function read(reader: ByteReader): AbortedChange {
   const [digest, requestId] = [reader.digest() as Digest, reader.digest() as string as RequestId];
   const [attempt, record, operation, executionServer] = [
     reader.integer(),

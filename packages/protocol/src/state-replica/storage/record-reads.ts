@@ -7,10 +7,10 @@
 import type { ServerName } from "@redoubt/shared";
 import { put, type RecordNumber } from "../../core.ts";
 import { Queue } from "../../queue.ts";
-import type { Replica, Turn } from "../context.ts";
+import type { Replica, Step } from "../context.ts";
+import type { StateReplicaDurable } from "../types.ts";
 import type { Needs } from "./object-store.ts";
 import type { KnownRecord } from "./store.ts";
-import type { StateReplicaDurable } from "../types.ts";
 
 /** Work whose records are being read at the same time. */
 const ACTIVE_MAX = 256;
@@ -25,8 +25,8 @@ const OTHER_RECORD_BYTES = 4_096;
 interface Work {
   readonly numbers: readonly RecordNumber[];
   readonly sender: ServerName | undefined;
-  readonly resume: (turn: Turn) => void;
-  readonly failed: (turn: Turn) => void;
+  readonly resume: (step: Step) => void;
+  readonly failed: (step: Step) => void;
   missing: number;
   readonly held: RecordNumber[];
   isOver: boolean;
@@ -36,10 +36,10 @@ export interface ReadOptions {
   /** Whose work this is, if it is to be limited. */
   readonly sender?: ServerName;
   /** A record could not be read, or there is too much waiting. */
-  readonly failed?: (turn: Turn) => void;
+  readonly failed?: (step: Step) => void;
 }
 
-type Reading = (turn: Turn, record: StateReplicaDurable | undefined) => void;
+type Reading = (step: Step, record: StateReplicaDurable | undefined) => void;
 
 const bytesOf = (record: KnownRecord): number => ("bytes" in record ? record.bytes : OTHER_RECORD_BYTES);
 
@@ -58,40 +58,40 @@ export class RecordReads {
   }
 
   /** Reads from the disk, whatever is in memory; `reading` is called with the record, or undefined if it is damaged. */
-  readFresh(turn: Turn, number: RecordNumber, reading: Reading): void {
+  readFresh(step: Step, number: RecordNumber, reading: Reading): void {
     const token = `fresh ${++this.#tokens}`;
     this.#fresh.set(token, reading);
-    put(turn, { kind: "readRecord", number, token, fresh: true });
+    put(step, { kind: "readRecord", number, token, fresh: true });
   }
 
   /** False: too much is waiting, or too much is needed; nothing will happen. */
   wait(
     replica: Replica,
-    turn: Turn,
+    step: Step,
     numbers: readonly RecordNumber[],
-    resume: (turn: Turn) => void,
+    resume: (step: Step) => void,
     { sender, failed = () => undefined }: ReadOptions = {},
   ): boolean {
     const count = sender === undefined ? 0 : (this.#perSender.get(sender) ?? 0);
     if (numbers.length > NEEDS_MAX || this.waitingCount >= WAITING_MAX || count >= WAITING_PER_SENDER_MAX) return false;
     if (sender !== undefined) this.#perSender.set(sender, count + 1);
     this.#queue.push({ numbers, sender, resume, failed, missing: 0, held: [], isOver: false });
-    this.#begin(replica, turn);
+    this.#begin(replica, step);
     return true;
   }
 
-  #begin(replica: Replica, turn: Turn): void {
+  #begin(replica: Replica, step: Step): void {
     while (this.#queue.size > 0) {
       const isFull = this.#active >= ACTIVE_MAX || this.#pinnedBytes >= PINNED_BYTES_MAX;
       if (isFull && this.#active > 0) return;
       const work = this.#queue.shift() as Work;
       this.#active++;
-      for (const number of work.numbers) this.#ask(replica, turn, work, number);
-      if (work.missing === 0) this.#end(replica, turn, work, work.resume);
+      for (const number of work.numbers) this.#ask(replica, step, work, number);
+      if (work.missing === 0) this.#end(replica, step, work, work.resume);
     }
   }
 
-  #ask(replica: Replica, turn: Turn, work: Work, number: RecordNumber): void {
+  #ask(replica: Replica, step: Step, work: Work, number: RecordNumber): void {
     const known = replica.store.known(number);
     if (known) {
       this.#pin(replica, work, number, known);
@@ -102,7 +102,7 @@ export class RecordReads {
     if (others) others.push(work);
     else {
       this.#byNumber.set(number, [work]);
-      put(turn, { kind: "readRecord", number, token: "", fresh: false });
+      put(step, { kind: "readRecord", number, token: "", fresh: false });
     }
   }
 
@@ -116,10 +116,10 @@ export class RecordReads {
     work.held.push(number);
   }
 
-  #end(replica: Replica, turn: Turn, work: Work, how: (turn: Turn) => void): void {
+  #end(replica: Replica, step: Step, work: Work, how: (step: Step) => void): void {
     if (work.isOver) return;
     work.isOver = true;
-    how(turn);
+    how(step);
     for (const number of work.held) this.#unpin(replica, number);
     this.#active--;
     if (work.sender === undefined) return;
@@ -143,14 +143,14 @@ export class RecordReads {
   /** Answer to a `readRecord`. */
   arrived(
     replica: Replica,
-    turn: Turn,
+    step: Step,
     { number, token, record }: { number: RecordNumber; token: string; record: StateReplicaDurable | undefined },
   ): void {
     const reading = this.#fresh.get(token);
-    if (!record) replica.scrub.suspect(replica, turn, number);
+    if (!record) replica.scrub.suspect(replica, step, number);
     if (reading) {
       this.#fresh.delete(token);
-      reading(turn, record);
+      reading(step, record);
       return;
     }
     const waiting = this.#byNumber.get(number);
@@ -158,12 +158,12 @@ export class RecordReads {
     this.#byNumber.delete(number);
     const known = record && replica.store.adopt(number, record);
     for (const work of waiting) {
-      if (!known) this.#end(replica, turn, work, work.failed);
+      if (!known) this.#end(replica, step, work, work.failed);
       else if (!work.isOver) this.#pin(replica, work, number, known);
       work.missing--;
     }
-    for (const work of waiting) if (work.missing === 0) this.#end(replica, turn, work, work.resume);
-    this.#begin(replica, turn);
+    for (const work of waiting) if (work.missing === 0) this.#end(replica, step, work, work.resume);
+    this.#begin(replica, step);
   }
 }
 
@@ -173,15 +173,15 @@ export class RecordReads {
  */
 export function withRecords(
   replica: Replica,
-  turn: Turn,
-  work: (turn: Turn, needs: Needs) => void,
+  step: Step,
+  work: (step: Step, needs: Needs) => void,
   options: ReadOptions = {},
   earlier: readonly RecordNumber[] = [],
 ): void {
   const needs: Needs = new Set();
-  work(turn, needs);
+  work(step, needs);
   if (needs.size === 0) return;
   const numbers = [...new Set([...earlier, ...needs])];
-  const again = (later: Turn): void => withRecords(replica, later, work, options, numbers);
-  if (!replica.reads.wait(replica, turn, numbers, again, options)) options.failed?.(turn);
+  const again = (later: Step): void => withRecords(replica, later, work, options, numbers);
+  if (!replica.reads.wait(replica, step, numbers, again, options)) options.failed?.(step);
 }

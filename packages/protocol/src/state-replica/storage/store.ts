@@ -20,13 +20,13 @@ import type { ApplicationPort } from "../../application-port.ts";
 import type { Hasher, RecordNumber } from "../../core.ts";
 import { passDigest, summarize } from "../../digests.ts";
 import { RecentKeys } from "../../recent.ts";
+import type { ReplicaMemory, StateReplicaDurable } from "../types.ts";
+import { AbortedChanges } from "./aborted-changes.ts";
 import { type ChangeEntry, requestIdOf, verifiedEntry } from "./change-entry.ts";
 import { type ClusterTable, tipOf } from "./clusters.ts";
-import { EndedChanges } from "./aborted-changes.ts";
 import { FingerprintTable, hashOfDigest } from "./fingerprint-table.ts";
 import { type Needs, ObjectStore } from "./object-store.ts";
 import { RecentlyUsed } from "./recently-used.ts";
-import type { ReplicaMemory, StateReplicaDurable } from "../types.ts";
 
 /** What the masters decide about undecided changes in a settlement must fit into one message among them. */
 const UNDECIDED_SETTLED_BYTES_MAX = 3_600_000;
@@ -68,7 +68,7 @@ interface Insertion {
 export class ReplicaStore {
   readonly clusters: ClusterTable;
   readonly objects: ObjectStore;
-  readonly ended = new EndedChanges();
+  readonly ended = new AbortedChanges();
   /** Records that somebody's work in hand needs (`record-reads.ts`). */
   readonly pinned = new Map<RecordNumber, KnownRecord>();
   readonly #hasher: Hasher;
@@ -185,7 +185,7 @@ export class ReplicaStore {
     for (const number of this.#requests.candidates(hashOfDigest(requestId))) {
       const record = this.known(number);
       if (!record) needs.add(number);
-      else if (!isChange(record) && saysFenced(record, requestId)) return true;
+      else if (!isChange(record) && isFenceOf(record, requestId)) return true;
     }
     return false;
   }
@@ -322,7 +322,7 @@ export class ReplicaStore {
   }
 }
 
-function saysFenced(record: Exclude<KnownRecord, ChangeEntry>, requestId: RequestId): boolean {
+function isFenceOf(record: Exclude<KnownRecord, ChangeEntry>, requestId: RequestId): boolean {
   if (record.kind === "fence") return record.requestId === requestId;
   if (record.kind !== "applied") return false;
   return record.slot.decisions.some((decision) => decision.kind === "closed" && decision.requestId === requestId);

@@ -5,37 +5,24 @@
 import { isEndUser, type RequestId } from "@redoubt/shared";
 import { computeRequestId, digestInput } from "../../digests.ts";
 import { normaliseAddress } from "../addresses.ts";
-import { answerWithheld, type MalformedSignature, noteAdmitted } from "../attribution/index.ts";
+import type { MalformedSignature } from "../attribution/index.ts";
 import { append, respond } from "../context.ts";
 import { findAccess } from "../leases/index.ts";
+import { heldResponse, isPastWindow, refuseBelowQuorum, replyResponse } from "../lifecycle/index.ts";
 import { note, noteById, type PendingRequest } from "../logs/index.ts";
 import { problemResponse, type Refusal } from "../problems.ts";
 import type { AdmitRequest, AdmittedRecord, Hold, QuarantinedRecord } from "../types.ts";
-import {
-  answerBelowQuorum,
-  heldResponse,
-  holdTerms,
-  isAdmitting,
-  isPastWindow,
-  makePending,
-  quarantineRequest,
-  quarantineResponse,
-  refuseBelowQuorum,
-  replyResponse,
-  schedule,
-  takeIn,
-} from "../lifecycle/index.ts";
 import { screenEndUserLoad } from "./end-users.ts";
-import type { Regulator } from "./state.ts";
 import { type Client, isKeyReused, screenContent, screenLoad, screenSender } from "./screening.ts";
+import type { AdmissionContext } from "./state.ts";
 
 /** Exchanges that may wait for one request. */
 const EXCHANGES_MAX = 16;
 const TEXT_KEPT_MAX = 200;
 
-export function admit(regulator: Regulator, request: AdmitRequest): void {
+export function admit(regulator: AdmissionContext, request: AdmitRequest): void {
   regulator.traffic.countEdge("client", "traffic-regulator");
-  if (!isAdmitting(regulator)) {
+  if (!regulator.admission.entry.isAdmitting()) {
     regulator.traffic.count("rejected.not-ready");
     respond(regulator, request.exchange, problemResponse("not-ready", { retryAfterSeconds: 1 }));
     return;
@@ -57,7 +44,7 @@ const BY_CONTRACT: ReadonlySet<string> = new Set(["input", "operation", "role"])
  * A repeated request that an earlier version admitted and the current one would refuse gets its answer all the same: that it
  * was taken in may not be forgotten because versions changed.
  */
-function isAnsweredBefore(regulator: Regulator, request: AdmitRequest, { counted, clientId }: Refusal): boolean {
+function isAnsweredBefore(regulator: AdmissionContext, request: AdmitRequest, { counted, clientId }: Refusal): boolean {
   const { exchange, key, operation, inputText, inputProblem } = request;
   if (clientId === undefined || key === undefined || inputProblem || !BY_CONTRACT.has(counted)) return false;
   const { hasher } = regulator.dependencies;
@@ -65,7 +52,7 @@ function isAnsweredBefore(regulator: Regulator, request: AdmitRequest, { counted
   return answerKnown(regulator, exchange, requestId);
 }
 
-function admitScreened(regulator: Regulator, request: AdmitRequest, client: Client, address: string): void {
+function admitScreened(regulator: AdmissionContext, request: AdmitRequest, client: Client, address: string): void {
   const { dependencies, logs } = regulator;
   const { exchange, operation, inputText } = request;
   const key = request.key ?? `made-${dependencies.makeKey()}`;
@@ -86,38 +73,42 @@ function admitScreened(regulator: Regulator, request: AdmitRequest, client: Clie
     applicationVersion: regulator.application.version,
     inputText,
     inputDigest,
-    admittedAt: Math.trunc(regulator.turn.wall),
+    admittedAt: Math.trunc(regulator.step.wall),
     seed: dependencies.makeKey() as AdmittedRecord["seed"],
   };
   // The same input means something else for each end user: one of them must not get it refused for all.
-  const signature = isEndUser(client.id) ? undefined : screenContent(regulator.blame.quarantine, record);
-  const condemnedAs = signature && isOfEarlierVersion(regulator, signature) ? signature.requestId : undefined;
-  if (signature && condemnedAs === undefined) {
+  const signature = isEndUser(client.id) ? undefined : screenContent(regulator.attribution.quarantine, record);
+  const malformedAs = signature && isOfEarlierVersion(regulator, signature) ? signature.requestId : undefined;
+  if (signature && malformedAs === undefined) {
     quarantineBySignature(regulator, exchange, record, signature);
     return;
   }
-  if (regulator.way.quorum.isMissing) {
+  if (regulator.lifecycle.quorum.isMissing) {
     refuseBelowQuorum(regulator, exchange);
     return;
   }
-  const refusal = screenRoom(regulator, client.id, address);
-  const used = regulator.way.quota.isUsedUp(client.id, regulator.turn.wall);
+  const refusal = screenCapacity(regulator, client.id, address);
+  const used = regulator.lifecycle.quota.isUsedUp(client.id, regulator.step.wall);
   const access =
     refusal ?? (used ? overQuota(regulator) : findAccess(regulator.application, operation, inputText, client.id));
   if ("problem" in access) {
     refuse(regulator, request, { ...access, clientId: client.id });
     return;
   }
-  const pending = makePending(regulator, record, access, undefined, noteAdmitted(regulator, record));
-  pending.condemnedAs = condemnedAs;
+  const pending = regulator.admission.entry.create(record, access);
+  pending.malformedAs = malformedAs;
   // A key of the client's choice may have been used before the logs reach back.
   pending.state = request.key !== undefined && logs.seen.mayHave(requestId) ? "checking" : "waiting";
   attach(regulator, pending, exchange, false);
-  takeIn(regulator, pending);
+  regulator.admission.entry.start(pending);
 }
 
-function screenRoom({ logs, settings, blame }: Regulator, principal: string, address: string): Refusal | undefined {
-  const pendingMax = Math.min(settings.pendingRequestsMax, blame.lateness.strain.room);
+function screenCapacity(
+  { logs, settings, attribution }: AdmissionContext,
+  principal: string,
+  address: string,
+): Refusal | undefined {
+  const pendingMax = Math.min(settings.pendingRequestsMax, attribution.lateness.admissionControl.capacity);
   const ofEndUser = isEndUser(principal) ? screenEndUserLoad(logs, principal, address, pendingMax) : undefined;
   return (
     ofEndUser ??
@@ -130,14 +121,14 @@ function screenRoom({ logs, settings, blame }: Regulator, principal: string, add
   );
 }
 
-const overQuota = ({ way: { quota }, turn: { wall } }: Regulator): Refusal => ({
+const overQuota = ({ lifecycle: { quota }, step: { wall } }: AdmissionContext): Refusal => ({
   problem: "quota-used-up",
   counted: "quota",
   retryAfterSeconds: quota.retryAfterSeconds(wall),
 });
 
 /** A request id that stands in a log already. True when it was answered or attached. */
-function answerKnown(regulator: Regulator, exchange: string, requestId: RequestId): boolean {
+function answerKnown(regulator: AdmissionContext, exchange: string, requestId: RequestId): boolean {
   const { logs, traffic } = regulator;
   const verified = logs.verified(requestId);
   if (verified && isPastWindow(regulator, verified.admittedAt)) {
@@ -159,29 +150,27 @@ function answerKnown(regulator: Regulator, exchange: string, requestId: RequestI
     } else {
       attach(regulator, pending, exchange, true);
       note(regulator, pending, { kind: "repeated" });
-      if (regulator.way.quorum.isMissing) answerBelowQuorum(regulator, pending);
-      else if (pending.withheldFor !== undefined) answerWithheld(regulator, pending);
-      else schedule(regulator, pending);
+      regulator.admission.entry.onRetry(pending);
     }
     return true;
   }
   const malformed = logs.malformed(requestId);
   if (!malformed) return false;
   traffic.count(malformed.hold ? "held" : "rejected.known-malformed");
-  const answer = quarantineResponse(regulator, malformed);
+  const answer = regulator.admission.entry.quarantineResponse(malformed);
   respond(regulator, exchange, answer);
   noteReplay(regulator, requestId, answer.status);
   return true;
 }
 
 /** Whoever repeats a request that has ended gets the logged answer. */
-function noteReplay(regulator: Regulator, requestId: RequestId, status: number): void {
+function noteReplay(regulator: AdmissionContext, requestId: RequestId, status: number): void {
   noteById(regulator, requestId, { kind: "repeated" });
   noteById(regulator, requestId, { kind: "answered", status, exchanges: 1, repeated: 1, because: "logged" });
 }
 
-function attach(regulator: Regulator, pending: PendingRequest, exchange: string, repeated: boolean): void {
-  const expiresAt = regulator.turn.now + regulator.settings.clientDeadlineMs;
+function attach(regulator: AdmissionContext, pending: PendingRequest, exchange: string, repeated: boolean): void {
+  const expiresAt = regulator.step.now + regulator.settings.clientDeadlineMs;
   pending.exchanges.push({ exchange, repeated, expiresAt });
   regulator.logs.exchanges.set(exchange, pending);
 }
@@ -191,14 +180,14 @@ function attach(regulator: Regulator, pending: PendingRequest, exchange: string,
  * first.
  */
 function quarantineBySignature(
-  regulator: Regulator,
+  regulator: AdmissionContext,
   exchange: string,
   record: AdmittedRecord,
   signature: MalformedSignature,
 ): void {
   const { requestId, clientId, key, address, operation, applicationVersion, inputText, inputDigest } = record;
   regulator.traffic.count("screen.signature");
-  const hold = holdAtDoor(regulator, record);
+  const hold = holdAtAdmission(regulator, record);
   const entry: QuarantinedRecord = {
     kind: "quarantined",
     requestId,
@@ -216,21 +205,21 @@ function quarantineBySignature(
     executionServer: "",
     signature: signature.signature,
     blamed: true,
-    at: Math.trunc(regulator.turn.wall),
+    at: Math.trunc(regulator.step.wall),
     ...(hold ? { hold } : {}),
   };
-  quarantineRequest(regulator, entry);
-  respond(regulator, exchange, quarantineResponse(regulator, entry));
+  regulator.admission.entry.quarantine(entry);
+  respond(regulator, exchange, regulator.admission.entry.quarantineResponse(entry));
 }
 
 /** Whether it was the input or that version is not known: it is tried alone before it is served (docs/PROTOCOL.md §6). */
-function isOfEarlierVersion({ logs, application }: Regulator, { requestId }: MalformedSignature): boolean {
+function isOfEarlierVersion({ logs, application }: AdmissionContext, { requestId }: MalformedSignature): boolean {
   const learnedUnder = logs.malformed(requestId)?.applicationVersion;
   return learnedUnder !== undefined && learnedUnder !== application.version;
 }
 
 /** Says no; what was wrong with the request itself is written to L1 as unqualified. */
-function refuse(regulator: Regulator, request: AdmitRequest, refusal: Refusal): void {
+function refuse(regulator: AdmissionContext, request: AdmitRequest, refusal: Refusal): void {
   const { problem, counted, detail, errors, clientId, retryAfterSeconds } = refusal;
   regulator.traffic.count(`rejected.${counted}`);
   const response = problemResponse(problem, {
@@ -240,21 +229,21 @@ function refuse(regulator: Regulator, request: AdmitRequest, refusal: Refusal): 
   });
   // What is wrong with an input can quote it, as the name of an unknown field does.
   const logged = regulator.application.operationOf(request.operation)?.hasSecrets ? "" : detail;
-  if (UNQUALIFIED.has(counted)) logUnqualified(regulator, request, clientId ?? "", response.status, counted, logged);
+  if (INVALID.has(counted)) logInvalid(regulator, request, clientId ?? "", response.status, counted, logged);
   respond(regulator, request.exchange, response);
 }
 
-const UNQUALIFIED: ReadonlySet<string> = new Set(["credential", "role", "operation", "input", "access"]);
+const INVALID: ReadonlySet<string> = new Set(["credential", "role", "operation", "input", "access"]);
 
-function logUnqualified(
-  regulator: Regulator,
+function logInvalid(
+  regulator: AdmissionContext,
   request: AdmitRequest,
   clientId: string,
   status: number,
   problem: string,
   detail = "",
 ): void {
-  const omitted = regulator.door.unqualified.take(regulator.turn.now);
+  const omitted = regulator.admission.unqualified.take(regulator.step.now);
   if (omitted === undefined) return;
   const record = {
     kind: "unqualified",
@@ -265,20 +254,20 @@ function logUnqualified(
     problem,
     detail: detail.slice(0, TEXT_KEPT_MAX),
     omitted,
-    at: Math.trunc(regulator.turn.wall),
+    at: Math.trunc(regulator.step.wall),
   } as const;
   append(regulator, record);
-  regulator.logs.addUnqualified(record);
+  regulator.logs.addInvalid(record);
 }
 
 /**
  * A blocked client that repeats what is held gets the answer it had before, and nothing else. True when it was answered:
  * holding blocks its sender, who could otherwise never learn that it is held.
  */
-export function answerHeld(regulator: Regulator, request: AdmitRequest): boolean {
+export function answerHeld(regulator: AdmissionContext, request: AdmitRequest): boolean {
   const { logs, dependencies } = regulator;
   const { exchange, key, operation, inputText, inputProblem } = request;
-  const client = regulator.door.clients.find(request);
+  const client = regulator.admission.clients.find(request);
   if (!client || key === undefined || inputProblem || !logs.held.isOwner(client.id)) return false;
   const { hasher } = dependencies;
   const entry = logs.held.get(computeRequestId(hasher, client.id, key, operation, digestInput(hasher, inputText)));
@@ -289,7 +278,9 @@ export function answerHeld(regulator: Regulator, request: AdmitRequest): boolean
 }
 
 /** Of one that a signature stops at the door. */
-export function holdAtDoor(regulator: Regulator, record: AdmittedRecord): Hold | undefined {
+export function holdAtAdmission(regulator: AdmissionContext, record: AdmittedRecord): Hold | undefined {
   const access = findAccess(regulator.application, record.operation, record.inputText, record.clientId);
-  return "problem" in access ? undefined : holdTerms(regulator, record, { home: access.home, attempts: 0 });
+  return "problem" in access
+    ? undefined
+    : regulator.admission.entry.holdTerms(record, { home: access.home, attempts: 0 });
 }

@@ -8,4 +8,4 @@
  */
 export { admit } from "./admission.ts";
 export { lookUp } from "./request-status.ts";
-export { openDoor, type Regulator } from "./state.ts";
+export { type AdmissionState, createAdmissionState } from "./state.ts";

@@ -6,7 +6,7 @@ import { TokenBucket } from "../../token-bucket.ts";
 
 const RULES = { capacity: 200, perSecond: 20 };
 
-export class UnqualifiedLimiter {
+export class InvalidRequestLimiter {
   #bucket: TokenBucket | undefined;
   #omitted = 0;
 

@@ -2,10 +2,10 @@
 import { isRequestId, type RequestId } from "@redoubt/shared";
 import { normaliseAddress } from "../addresses.ts";
 import { respond } from "../context.ts";
+import { heldView } from "../lifecycle/index.ts";
 import { type ProblemName, problemResponse } from "../problems.ts";
 import type { EndUser } from "../types.ts";
-import { heldView, isAdmitting } from "../lifecycle/index.ts";
-import type { Regulator } from "./state.ts";
+import type { AdmissionContext } from "./state.ts";
 
 export interface LookUp {
   readonly exchange: string;
@@ -16,7 +16,7 @@ export interface LookUp {
   readonly requestId: string;
 }
 
-export function lookUp(regulator: Regulator, question: LookUp): void {
+export function lookUp(regulator: AdmissionContext, question: LookUp): void {
   const { exchange } = question;
   const answer = findAnswer(regulator, question);
   if (typeof answer === "string") {
@@ -28,12 +28,12 @@ export function lookUp(regulator: Regulator, question: LookUp): void {
   respond(regulator, exchange, { status: 200, headers, bodyText: answer.bodyText });
 }
 
-function findAnswer(regulator: Regulator, question: LookUp): ProblemName | { readonly bodyText: string } {
-  const { quarantine } = regulator.blame;
-  const { wall } = regulator.turn;
-  if (!isAdmitting(regulator)) return "not-ready";
+function findAnswer(regulator: AdmissionContext, question: LookUp): ProblemName | { readonly bodyText: string } {
+  const { quarantine } = regulator.attribution;
+  const { wall } = regulator.step;
+  if (!regulator.admission.entry.isAdmitting()) return "not-ready";
   // Anonymous callers behind one address cannot be told apart, so none of them owns a request.
-  const client = question.endUser?.id === null ? undefined : regulator.door.clients.find(question);
+  const client = question.endUser?.id === null ? undefined : regulator.admission.clients.find(question);
   // Holding a request blocks its sender, who may still ask about it, and about nothing else.
   const held = client && isRequestId(question.requestId) ? regulator.logs.held.get(question.requestId) : undefined;
   if (held && held.clientId === client?.id) return { bodyText: JSON.stringify(heldView(held)) };
@@ -45,7 +45,7 @@ function findAnswer(regulator: Regulator, question: LookUp): ProblemName | { rea
 }
 
 function describeTo(
-  { logs }: Regulator,
+  { logs }: AdmissionContext,
   clientId: string,
   requestId: RequestId,
 ): { readonly bodyText: string } | undefined {

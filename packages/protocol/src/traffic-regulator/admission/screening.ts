@@ -18,7 +18,7 @@ import type { MalformedSignature, Quarantine } from "../attribution/index.ts";
 import { describeProblems, type Refusal } from "../problems.ts";
 import type { AdmitRequest, RegulatedApplication } from "../types.ts";
 import { endUserClient, hasRole } from "./end-users.ts";
-import type { Regulator } from "./state.ts";
+import type { AdmissionContext } from "./state.ts";
 import { systemClient } from "./system-senders.ts";
 
 export interface Client {
@@ -52,18 +52,21 @@ export type Screened =
 const refused = (refusal: Refusal): Screened => ({ kind: "refused", refusal });
 
 /** Who is it, is it blocked, may it call this, is the text of the request in order? */
-export function screenSender({ turn, application, blame, door }: Regulator, request: AdmitRequest): Screened {
+export function screenSender(
+  { step, application, attribution, admission }: AdmissionContext,
+  request: AdmitRequest,
+): Screened {
   if (!isSealedFor(application, request))
     return refused({ problem: "not-ready", counted: "not-ready", retryAfterSeconds: 1 });
   if (isSystemPrincipal(request.clientId)) return screenSystem(application, request);
   const address = normaliseAddress(request.address);
   // The driver checks a blocked user's token too, since that user may still ask about a held request.
   const mayBeBlocked = request.operation !== SESSION_OPERATION || !request.endUser;
-  if (mayBeBlocked && blame.quarantine.isAddressBlocked(address, turn.wall))
+  if (mayBeBlocked && attribution.quarantine.isAddressBlocked(address, step.wall))
     return refused({ problem: "rejected", counted: "blocked" });
-  const client = door.clients.find(request);
+  const client = admission.clients.find(request);
   if (!client) return refused({ problem: "unauthenticated", counted: "credential" });
-  if (mayBeBlocked && blame.quarantine.isPrincipalBlocked(client.id, turn.wall))
+  if (mayBeBlocked && attribution.quarantine.isPrincipalBlocked(client.id, step.wall))
     return refused({ problem: "rejected", counted: "blocked", clientId: client.id });
   const text = screenOperation(application, request, client) ?? screenText(application, request);
   return text ? refused({ ...text, clientId: client.id }) : { kind: "passed", client, address };

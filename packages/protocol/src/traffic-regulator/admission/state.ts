@@ -1,15 +1,29 @@
 /** What this room knows, and the regulator as far as it sees it: all of it but the manager's orders. */
-import type { Regulator as WithWay } from "../lifecycle/index.ts";
+
+import type { AttributionState } from "../attribution/index.ts";
+import type { BaseContext } from "../context.ts";
+import type { LifecycleEntry, LifecycleState } from "../lifecycle/index.ts";
+import type { RequestLogs } from "../logs/index.ts";
+import { InvalidRequestLimiter } from "./invalid-requests.ts";
 import { ClientDirectory } from "./screening.ts";
-import { UnqualifiedLimiter } from "./invalid-requests.ts";
 
-export interface Door {
+export interface AdmissionState {
+  readonly entry: LifecycleEntry;
   readonly clients: ClientDirectory;
-  readonly unqualified: UnqualifiedLimiter;
+  readonly unqualified: InvalidRequestLimiter;
 }
 
-export interface Regulator extends WithWay {
-  readonly door: Door;
+/** What this folder needs besides its own state. It cannot see leases, and starts requests only through `entry`. */
+export interface AdmissionContext
+  extends Pick<BaseContext, "step" | "records" | "traffic" | "dependencies" | "settings" | "application"> {
+  readonly admission: AdmissionState;
+  readonly logs: RequestLogs;
+  readonly attribution: Pick<AttributionState, "quarantine" | "lateness">;
+  readonly lifecycle: Pick<LifecycleState, "quorum" | "quota">;
 }
 
-export const openDoor = (): Door => ({ clients: new ClientDirectory(), unqualified: new UnqualifiedLimiter() });
+export const createAdmissionState = (entry: LifecycleEntry): AdmissionState => ({
+  entry,
+  clients: new ClientDirectory(),
+  unqualified: new InvalidRequestLimiter(),
+});

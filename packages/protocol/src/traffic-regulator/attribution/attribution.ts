@@ -3,7 +3,7 @@
  * and signatures say. None of them trusts an execution server; a server can at most accuse itself.
  */
 import type { Digest, ExecutionFailedMessage, ServerName, Verdict } from "@redoubt/shared";
-import { vouching } from "../../quorum.ts";
+import { weakQuorum } from "../../quorum.ts";
 import type { Detector, Vote } from "../logs/index.ts";
 import type { QuarantineReason } from "../types.ts";
 
@@ -94,7 +94,7 @@ export interface DeadlineQuestion {
  * too few members or no masters in hearing is a fault of the infrastructure.
  */
 export function judgeDeadline(question: DeadlineQuestion): "held" | "incomplete" | "delivered" | "infrastructure" {
-  const needed = vouching(question.faultsTolerated);
+  const needed = weakQuorum(question.faultsTolerated);
   const counts = new Map<Digest, number>();
   let most = 0;
   let heard = 0;
@@ -129,7 +129,7 @@ export function judgeDivergence(
   if (only !== undefined) {
     const holders = [...votes.values()].filter((vote) => vote.changeDigest === only).length;
     const others = [...votes].filter(([, vote]) => vote.changeDigest !== only).map(([member]) => member);
-    if (holders >= vouching(faultsTolerated) && others.length <= faultsTolerated)
+    if (holders >= weakQuorum(faultsTolerated) && others.length <= faultsTolerated)
       return { kind: "memberSuspected", members: others };
   }
   return { kind: "unexplained" };

@@ -8,17 +8,17 @@ import type { ExecutionServer } from "../leases/index.ts";
 import { note, type PendingRequest } from "../logs/index.ts";
 import { reasonOf } from "./attribution.ts";
 import type { Finding } from "./failures.ts";
-import type { Regulator } from "./state.ts";
+import type { AttributionContext } from "./state.ts";
 import { strikeKind } from "./strikes.ts";
 import { noteAttempt } from "./trail.ts";
 
 /** So many at most are screened alone at once: each takes a fresh worker. */
 const SCREENED_MAX = 16;
 /** Of a larger crowd so many run at a time. */
-export const SIFTED_MAX = 8;
+export const BATCHED_MAX = 8;
 
 /** Requests that may have ended the process: dispatched to it, and no member has heard of a change of theirs. */
-export function insideOf({ logs }: Regulator, { running }: ExecutionServer): PendingRequest[] {
+export function coResidentsOf({ logs }: AttributionContext, { running }: ExecutionServer): PendingRequest[] {
   const inside: PendingRequest[] = [];
   for (const requestId of running) {
     const request = logs.pending(requestId);
@@ -30,17 +30,21 @@ export function insideOf({ logs }: Regulator, { running }: ExecutionServer): Pen
 const isScreened = ({ state, internal }: PendingRequest): boolean => state === "running" && internal === undefined;
 
 /** They ended together with what they ran in, for the reason of `finding`. */
-export function screenCrowd(regulator: Regulator, crowd: readonly PendingRequest[], finding: Finding): void {
+export function screenCoResidents(
+  regulator: AttributionContext,
+  crowd: readonly PendingRequest[],
+  finding: Finding,
+): void {
   const inside = crowd.filter(isScreened);
   for (const request of inside) {
-    const isSifted = request.isSifted || inside.length <= SCREENED_MAX;
-    request.isSifted = true;
-    blameIndirectly(regulator, request, finding, isSifted && !regulator.wanted?.strictPaper ? "shadow" : "retry");
+    const isBatched = request.isBatched || inside.length <= SCREENED_MAX;
+    request.isBatched = true;
+    blameIndirectly(regulator, request, finding, isBatched && !regulator.wanted?.strictPaper ? "shadow" : "retry");
   }
 }
 
 function blameIndirectly(
-  regulator: Regulator,
+  regulator: AttributionContext,
   request: PendingRequest,
   finding: Finding,
   disposition: PendingRequest["disposition"],

@@ -6,23 +6,24 @@ import type {
   Digest,
   ExecutionFailedMessage,
   RefusalReportMessage,
-  RequestId,
   ServerGoneMessage,
   ServerName,
   VersionReference,
 } from "@redoubt/shared";
 import type { Sender } from "../../core.ts";
-import { vouching } from "../../quorum.ts";
+import { weakQuorum } from "../../quorum.ts";
 import { RecentKeys } from "../../recent.ts";
 import { publish } from "../context.ts";
-import { type ExecutionServer, ROOM_MAX, reviewPlacement, wishEpoch } from "../leases/index.ts";
-import { type Attempt, addFact, type Detector, note, type PendingRequest } from "../logs/index.ts";
+import { CAPACITY_MAX, type ExecutionServer, requestEpochChange } from "../leases/index.ts";
+import { type Attempt, type Detector, note, type PendingRequest } from "../logs/index.ts";
 import { isSeriousRefusal, reasonOf } from "./attribution.ts";
-import { insideOf, screenCrowd } from "./co-resident.ts";
+import { coResidentsOf, screenCoResidents } from "./co-resident.ts";
 import { noteRefusal } from "./misbehaviour/misbehaviour.ts";
-import type { Regulator } from "./state.ts";
-import { dropRunsAt, strikeLoneRun } from "./shadow-runs/shadow-runs.ts";
-import { detectorOf, STRIKES_MAX, strikeKind } from "./strikes.ts";
+import { discardServer, loseAttempt, loseAttempts } from "./rescheduling.ts";
+import { suspect } from "./sanctions/suspects.ts";
+import { strikeLoneRun } from "./shadow-runs/shadow-runs.ts";
+import type { AttributionContext } from "./state.ts";
+import { detectorOf, STRIKES_MAX, strikeKind, UNTESTABLE_MAX } from "./strikes.ts";
 import { noteAttempt } from "./trail.ts";
 
 export interface Finding {
@@ -43,13 +44,11 @@ export interface FailedAttempt extends Finding {
 const FAILURES_MAX = 8;
 /** Attempts that came to nothing by races; more are a failure of the server. */
 const SOFT_FAILURES_MAX = 3;
-/** Results of distinct processes on which the acceptance test itself ended. */
-export const UNTESTABLE_MAX = 2;
 
 const canFail = (request: PendingRequest): boolean =>
   request.state === "running" || request.state === "doomed" || request.state === "surviving";
 
-export function failAttempt(regulator: Regulator, request: PendingRequest, failed: FailedAttempt): void {
+export function failAttempt(regulator: AttributionContext, request: PendingRequest, failed: FailedAttempt): void {
   const attempt = request.current;
   if (!attempt || !canFail(request)) return;
   const { detector, check, detail, reads, change } = failed;
@@ -65,7 +64,7 @@ export function failAttempt(regulator: Regulator, request: PendingRequest, faile
     note(regulator, request, { kind: "failed", attempt: number, server, detector, check, detail });
     publish(regulator, { kind: "attemptFailed", requestId, attempt: number, server, cause: `${detector}: ${check}` });
   }
-  doom(regulator, request, attempt, change, `${check} of ${attempt.server}`);
+  abortAttempt(regulator, request, attempt, change, `${check} of ${attempt.server}`);
   // Honest servers report limits. One that lies about it is discarded when the shadow run passes.
   const isLimit = detector === "crash" && check === "oversize" && request.disposition === "shadow";
   if (!isLimit) discardServer(regulator, attempt, requestId, failed);
@@ -78,7 +77,7 @@ export function failAttempt(regulator: Regulator, request: PendingRequest, faile
  * could have every request closed.
  */
 export function failUntestable(
-  regulator: Regulator,
+  regulator: AttributionContext,
   request: PendingRequest,
   change: Digest | undefined,
   detail: string,
@@ -87,7 +86,7 @@ export function failUntestable(
   if (!attempt || !canFail(request) || request.disposition === "condemn") return;
   const { server, incarnation, number } = attempt;
   const finding = { detector: "acceptance-test", check: "acceptance-test-ended", detail } as const;
-  if (request.isRehearsed) {
+  if (request.hasPassedShadowRun) {
     failAttempt(regulator, request, { ...finding, reads: [], ...(change ? { change } : {}) });
     return;
   }
@@ -108,24 +107,24 @@ export function failUntestable(
   request.blamed = !condemned;
   if (condemned) request.disposition = "condemn";
   else request.disposition = request.internal === "genesis" ? "retry" : "shadow";
-  doom(regulator, request, attempt, change, "acceptance test ended");
+  abortAttempt(regulator, request, attempt, change, "acceptance test ended");
 }
 
 /** The attempt is over; the settlement of a newer epoch will say what became of its change. */
-function doom(
-  regulator: Regulator,
+function abortAttempt(
+  regulator: AttributionContext,
   request: PendingRequest,
   attempt: Attempt,
   change: Digest | undefined,
   reason: string,
 ): void {
   const domain = regulator.leases.placement.domainOf(request.home);
-  request.doomedAfter = request.state === "surviving" ? domain.epoch : attempt.epoch;
-  regulator.blame.onward.advance(request, "failed");
-  if (domain.epoch > request.doomedAfter) return;
+  request.abortedAfter = request.state === "surviving" ? domain.epoch : attempt.epoch;
+  regulator.attribution.callbacks.advance(request, "failed");
+  if (domain.epoch > request.abortedAfter) return;
   request.invalidated = change ?? request.invalidated;
   const invalid = change && { digest: change, requestId: request.requestId, attempt: attempt.number };
-  wishEpoch(regulator, domain, reason, invalid ? { invalid } : {});
+  requestEpochChange(regulator, domain, reason, invalid ? { invalid } : {});
 }
 
 /**
@@ -133,15 +132,15 @@ function doom(
  * another reason. The request may still be on its way, so the change cannot become right again by a test that ends
  * otherwise (a member that lost its access log finds less): it is asked for once more. False: nothing of the kind.
  */
-export function doomAgain(regulator: Regulator, request: PendingRequest): boolean {
+export function abortAgain(regulator: AttributionContext, request: PendingRequest): boolean {
   const { survivor, current, invalidated } = request;
   if (!current || invalidated === undefined || survivor?.digest !== invalidated) return false;
-  doom(regulator, request, current, invalidated, "a change that failed was kept");
+  abortAttempt(regulator, request, current, invalidated, "a change that failed was kept");
   return true;
 }
 
 function dispositionAfter(
-  regulator: Regulator,
+  regulator: AttributionContext,
   request: PendingRequest,
   { detector, check, proven }: FailedAttempt,
 ): PendingRequest["disposition"] {
@@ -157,57 +156,7 @@ function dispositionAfter(
   return request.strikes.size >= STRIKES_MAX ? "condemn" : "retry";
 }
 
-export function suspect(regulator: Regulator, request: PendingRequest): void {
-  if (request.suspect || request.internal) return;
-  request.suspect = true;
-  regulator.blame.suspects.open(request.record.clientId);
-}
-
-/** Ends the time in the suspect lane. */
-export function clearSuspicion(regulator: Regulator, request: PendingRequest): void {
-  if (!request.suspect) return;
-  request.suspect = false;
-  regulator.blame.suspects.close(request.record.clientId);
-  // What waits for a worker of its own may not need one any more.
-  if (!regulator.blame.suspects.has(request.record.clientId, regulator.turn.now))
-    regulator.blame.onward.dispatchWaiting();
-}
-
-/** Gives this process no more work, tells the manager, and moves its domain and its other requests. */
-export function discardServer(
-  regulator: Regulator,
-  who: Pick<ExecutionServer, "server" | "incarnation">,
-  requestId: RequestId,
-  { detector, check, detail }: Finding,
-): void {
-  const { server, incarnation } = who;
-  const process = regulator.leases.servers.remove(server, incarnation);
-  if (!process) return;
-  regulator.leases.servers.strike(server, regulator.turn.now);
-  addFact(regulator, { kind: "discardServer", server, incarnation, requestId, detector, check, detail });
-  loseAttempts(regulator, process);
-}
-
-/** The process is gone: its attempts are over, without strike; a settlement says what became of their changes. */
-export function loseAttempts(regulator: Regulator, process: ExecutionServer): void {
-  for (const requestId of [...process.running]) {
-    const request = regulator.logs.pending(requestId);
-    if (request) loseAttempt(regulator, request);
-  }
-  dropRunsAt(regulator, process.server, process.incarnation);
-  // A new process of the same name is not the holder of the old one's epochs: they end in any case.
-  for (const domain of regulator.leases.placement.domains)
-    if (domain.holder === process.server) wishEpoch(regulator, domain, `${process.server} is gone`);
-  reviewPlacement(regulator);
-}
-
-export function loseAttempt(regulator: Regulator, request: PendingRequest): void {
-  if (request.state !== "running" || !request.current) return;
-  request.doomedAfter = request.current.epoch;
-  regulator.blame.onward.advance(request, "lost");
-}
-
-export function onExecutionFailed(regulator: Regulator, from: Sender, message: ExecutionFailedMessage): void {
+export function onExecutionFailed(regulator: AttributionContext, from: Sender, message: ExecutionFailedMessage): void {
   const request = regulator.logs.pending(message.requestId);
   const attempt = request?.current;
   if (!request || attempt?.number !== message.attempt || request.state !== "running") return;
@@ -224,20 +173,20 @@ export function onExecutionFailed(regulator: Regulator, from: Sender, message: E
     return;
   }
   // The one that is named was only the oldest: what hangs or ends a worker hangs or ends everything inside.
-  screenCrowd(regulator, [request, ...others], finding);
+  screenCoResidents(regulator, [request, ...others], finding);
   discardServer(regulator, attempt, request.requestId, finding);
 }
 
 /** What the server says was inside too: believed of requests that it has, since that can harm none of them. */
 function othersInside(
-  { logs, leases: { servers } }: Regulator,
+  { logs, leases: { servers } }: AttributionContext,
   server: ServerName,
   request: PendingRequest,
   named: ExecutionFailedMessage["alsoInside"],
 ): PendingRequest[] {
   const process = servers.get(server);
   const others = new Set<PendingRequest>();
-  for (const requestId of named.slice(0, ROOM_MAX)) {
+  for (const requestId of named.slice(0, CAPACITY_MAX)) {
     const other = process?.running.has(requestId) ? logs.pending(requestId) : undefined;
     if (other && other !== request) others.add(other);
   }
@@ -246,7 +195,7 @@ function othersInside(
 
 /** Members refused the change, or the epoch has passed: nobody's fault at first. */
 function onRaceLost(
-  regulator: Regulator,
+  regulator: AttributionContext,
   request: PendingRequest,
   attempt: Attempt,
   reason: string,
@@ -259,20 +208,27 @@ function onRaceLost(
   }
   loseAttempt(regulator, request);
   const domain = regulator.leases.placement.domainOf(request.home);
-  if (domain.epoch <= attempt.epoch) wishEpoch(regulator, domain, `${reason} at ${attempt.server}`);
+  if (domain.epoch <= attempt.epoch) requestEpochChange(regulator, domain, `${reason} at ${attempt.server}`);
 }
 
 /** The manager says that this process has ended. Where it ordered that, whatever was inside is a bystander. */
-export function onServerGone(regulator: Regulator, { server, incarnation, cause, isOrdered }: ServerGoneMessage): void {
+export function onServerGone(
+  regulator: AttributionContext,
+  { server, incarnation, cause, isOrdered }: ServerGoneMessage,
+): void {
   const process = regulator.leases.servers.remove(server, incarnation);
   if (!process) return;
   if (isOrdered) loseAttempts(regulator, process);
   else onProcessGone(regulator, process, cause);
 }
 
-export function onProcessGone(regulator: Regulator, process: ExecutionServer, cause: string): void {
-  screenCrowd(regulator, insideOf(regulator, process), { detector: "crash", check: "process-gone", detail: cause });
-  regulator.leases.servers.strike(process.server, regulator.turn.now);
+export function onProcessGone(regulator: AttributionContext, process: ExecutionServer, cause: string): void {
+  screenCoResidents(regulator, coResidentsOf(regulator, process), {
+    detector: "crash",
+    check: "process-gone",
+    detail: cause,
+  });
+  regulator.leases.servers.strike(process.server, regulator.step.now);
   strikeLoneRun(regulator, process);
   loseAttempts(regulator, process);
 }
@@ -296,7 +252,7 @@ export class RefusalTally {
 
 /** t+1 members refuse what no honest server sends: the sender is discarded (drills A9–A11, A23). */
 export function onRefusalReport(
-  regulator: Regulator,
+  regulator: AttributionContext,
   tally: RefusalTally,
   from: Sender,
   message: RefusalReportMessage,
@@ -310,7 +266,7 @@ export function onRefusalReport(
   // What is still told about a process is not held against the next one of its name.
   const incarnation = regulator.leases.servers.get(executionServer)?.incarnation ?? "";
   const reporters = tally.add(`${executionServer} ${incarnation} ${about} ${reason}`, from.server);
-  if (reporters < vouching(regulator.wanted.faultsTolerated)) return;
+  if (reporters < weakQuorum(regulator.wanted.faultsTolerated)) return;
   const finding: Finding = { detector: "refusal", check: reason, detail };
   const request = regulator.logs.pending(requestId);
   if (request?.current?.server === executionServer && request.current.number === message.attempt) {

@@ -8,31 +8,40 @@
  * requests, and facts with their evidence for the manager.
  */
 export { judgeDeadline } from "./attribution.ts";
-export { considerAudit, continueAudits, noteContradicted, onAuditVerdict, testersOf } from "./misbehaviour/audits.ts";
 export { BREAKER_OPEN_MS, BREAKER_PRINCIPALS } from "./circuit-breaker/breaker.ts";
-export { SIFTED_MAX } from "./co-resident.ts";
-export { judgeDivergenceNow, onEvidence } from "./misbehaviour/divergence.ts";
-export { block, review, unblock } from "./sanctions/exoneration.ts";
-export { isFlooding, isInvented } from "./misbehaviour/fabrications.ts";
+export { faultResponse } from "./circuit-breaker/canary.ts";
+export { failureResponse } from "./circuit-breaker/handler-failures.ts";
+export { answerWithheld, needsShadowRunFirst, reviewBreaker } from "./circuit-breaker/open-circuit.ts";
 export {
-  clearSuspicion,
-  doomAgain,
+  applicationOf,
+  applyVersionChoice,
+  noteAdmitted,
+  noteRecovered,
+  onApplicationLoaded,
+  reportVersions,
+  restoreChoice,
+  restoreVersions,
+} from "./circuit-breaker/versions.ts";
+export { BATCHED_MAX } from "./co-resident.ts";
+export {
+  abortAgain,
   failAttempt,
   failUntestable,
-  loseAttempt,
-  loseAttempts,
   onExecutionFailed,
   onProcessGone,
   onRefusalReport,
   onServerGone,
   RefusalTally,
 } from "./failures.ts";
-export { failureResponse } from "./circuit-breaker/handler-failures.ts";
-export type { Lateness } from "./lateness/index.ts";
-export { judgeLate, keepLateness, lookAt, noteInTime, noteStarved } from "./lateness/index.ts";
+export { judgeLate, type Lateness, maintainLateness, noteInTime, noteStarved, probeCpu } from "./lateness/index.ts";
+export { considerAudit, continueAudits, noteContradicted, onAuditVerdict, testersOf } from "./misbehaviour/audits.ts";
+export { judgeDivergenceNow, onEvidence } from "./misbehaviour/divergence.ts";
+export { isFlooding, isInvented } from "./misbehaviour/fabrications.ts";
 export { noteMember, noteMisbehaviour } from "./misbehaviour/misbehaviour.ts";
+export { checkReplyText, compareVotes, noteWithheldVerdicts } from "./misbehaviour/testers.ts";
+export { loseAttempt, loseAttempts, startRuns } from "./rescheduling.ts";
+export { block, review, unblock } from "./sanctions/exoneration.ts";
 export type { Block, MalformedSignature, Quarantine, Unblock } from "./sanctions/quarantine.ts";
-export { openBlame, type Regulator } from "./state.ts";
 export {
   blockFor,
   earnsSignature,
@@ -41,26 +50,14 @@ export {
   learn,
   signatureFor,
 } from "./sanctions/sanctions.ts";
+export { clearSuspicion } from "./sanctions/suspects.ts";
 export { noteAttribution } from "./shadow-runs/outcomes.ts";
 export {
   enterShadowing,
   expireRuns,
-  onLooked,
+  onCpuReading,
   onShadowFailed,
   onShadowVerdict,
-  startRuns,
 } from "./shadow-runs/shadow-runs.ts";
+export { type AttributionState, createAttributionState } from "./state.ts";
 export { isByTimeAlone } from "./strikes.ts";
-export { checkReplyText, compareVotes, noteWithheldVerdicts } from "./misbehaviour/testers.ts";
-export { faultResponse } from "./circuit-breaker/canary.ts";
-export {
-  applicationOf,
-  noteAdmitted,
-  noteRecovered,
-  reportVersions,
-  restoreChoice,
-  restoreVersions,
-  takeChoice,
-  takeLoaded,
-} from "./circuit-breaker/versions.ts";
-export { answerWithheld, isToRehearse, reviewBreaker } from "./circuit-breaker/open-circuit.ts";

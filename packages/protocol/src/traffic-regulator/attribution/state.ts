@@ -1,19 +1,20 @@
 /** What this room knows, and the regulator as far as it sees it. */
-import type { Regulator as WithLeases } from "../leases/index.ts";
-import type { PendingRequest, RequestEvent } from "../logs/index.ts";
-import { Audits } from "./misbehaviour/audits.ts";
+import type { BaseContext } from "../context.ts";
+import type { LeasesState } from "../leases/index.ts";
+import type { PendingRequest, RequestEvent, RequestLogs } from "../logs/index.ts";
 import { Breaker } from "./circuit-breaker/breaker.ts";
-import { Equivocations } from "./misbehaviour/divergence.ts";
 import { RecentFailures } from "./circuit-breaker/handler-failures.ts";
+import { VersionProgress } from "./circuit-breaker/versions.ts";
 import { LatenessWatch } from "./lateness/index.ts";
+import { Audits } from "./misbehaviour/audits.ts";
+import { Equivocations } from "./misbehaviour/divergence.ts";
 import { MisbehaviourLedger } from "./misbehaviour/misbehaviour.ts";
 import { Quarantine } from "./sanctions/quarantine.ts";
-import { ShadowRuns } from "./shadow-runs/registry.ts";
 import { Suspects } from "./sanctions/suspects.ts";
-import { VersionProgress } from "./circuit-breaker/versions.ts";
+import { ShadowRuns } from "./shadow-runs/registry.ts";
 
 /** What becomes of requests once it is known who was at fault: the business of whoever opens this room. */
-export interface Onward {
+export interface LifecycleCallbacks {
   /** Tells a request what has happened to it. True when that changed its state. */
   advance(request: PendingRequest, event: RequestEvent): boolean;
   /** It may be dispatched again. */
@@ -22,8 +23,8 @@ export interface Onward {
   dispatchWaiting(): void;
 }
 
-export interface Findings {
-  readonly onward: Onward;
+export interface AttributionState {
+  readonly callbacks: LifecycleCallbacks;
   readonly versions: VersionProgress;
   readonly quarantine: Quarantine;
   readonly lateness: LatenessWatch;
@@ -42,12 +43,15 @@ export interface Findings {
   readonly withheld: Set<PendingRequest>;
 }
 
-export interface Regulator extends WithLeases {
-  readonly blame: Findings;
+/** What this folder needs besides its own state. It cannot see the lifecycle, and moves requests only through the callbacks. */
+export interface AttributionContext extends BaseContext {
+  readonly attribution: AttributionState;
+  readonly leases: LeasesState;
+  readonly logs: RequestLogs;
 }
 
-export const openBlame = (onward: Onward): Findings => ({
-  onward,
+export const createAttributionState = (callbacks: LifecycleCallbacks): AttributionState => ({
+  callbacks,
   versions: new VersionProgress(),
   quarantine: new Quarantine(),
   lateness: new LatenessWatch(),

@@ -9,6 +9,8 @@ import type { Detector } from "../logs/index.ts";
 /** Attempts on distinct processes without a guilty one, until the request is regarded as malformed. */
 export const STRIKES_MAX = 3;
 export const STRIKES_OF_ALL_KINDS_MAX = 5;
+/** Results of distinct processes on which the acceptance test itself ended. */
+export const UNTESTABLE_MAX = 2;
 
 /** Of what an execution server says: too long and too much computed are one way of failing, since either may come first. */
 export const detectorOf = (reason: ExecutionFailedMessage["reason"]): "deadline" | "crash" =>

@@ -6,8 +6,8 @@
 import type { AttributionEvidence, AttributionRun } from "@redoubt/shared";
 import { type Attempt, note, type PendingRequest } from "../logs/index.ts";
 import type { ShadowJudgement } from "./attribution.ts";
-import type { Regulator } from "./state.ts";
 import type { ShadowRun } from "./shadow-runs/registry.ts";
+import type { AttributionContext } from "./state.ts";
 
 const RUNS_MAX = 24;
 const DETAIL_MAX = 500;
@@ -16,7 +16,7 @@ const VOICES_MAX = 16;
 type ConcludedShadow = Exclude<ShadowJudgement, { readonly kind: "pending" }>;
 type Finding = Pick<AttributionRun, "outcome" | "check" | "detail">;
 
-type Clock = Pick<Regulator, "turn">;
+type Clock = Pick<AttributionContext, "step">;
 
 export function noteRun(request: PendingRequest, run: AttributionRun): void {
   request.trail.push({ ...run, detail: run.detail.slice(0, DETAIL_MAX) });
@@ -34,8 +34,8 @@ export function noteAttempt(regulator: Clock, request: PendingRequest, attempt: 
     server,
     incarnation,
     epoch,
-    at: Math.trunc(regulator.turn.wall),
-    lastedMs: Math.round(regulator.turn.now - startedAt),
+    at: Math.trunc(regulator.step.wall),
+    lastedMs: Math.round(regulator.step.now - startedAt),
     ...finding,
     members: [...votes].slice(0, VOICES_MAX).map(([member, { changeDigest, verdict }]) => ({
       server: member,
@@ -61,8 +61,8 @@ export function noteShadowRun(regulator: Clock, run: ShadowRun, judgement: Concl
     server,
     incarnation,
     epoch: clusters[0]?.epoch ?? 0,
-    at: Math.trunc(regulator.turn.wall),
-    lastedMs: Math.round(regulator.turn.now - run.startedAt),
+    at: Math.trunc(regulator.step.wall),
+    lastedMs: Math.round(regulator.step.now - run.startedAt),
     ...findingOf(judgement),
     members: [...votes].slice(0, VOICES_MAX).map(([tester, { verdict, resultDigest }]) => ({
       server: tester,
@@ -76,7 +76,7 @@ export function noteShadowRun(regulator: Clock, run: ShadowRun, judgement: Concl
 
 /** For administrators, at once. */
 export function noteJudgement(
-  regulator: Regulator,
+  regulator: AttributionContext,
   { request, server, order }: ShadowRun,
   judgement: ShadowJudgement,
 ): void {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { decideSuccession, PATIENCE_MS, type Standing } from "./failover.ts";
+import { decideFailover, type Standing, TIMEOUT_MS } from "./failover.ts";
 
 const BACKUP: Standing = {
   self: "traffic-regulator-2",
@@ -8,9 +8,9 @@ const BACKUP: Standing = {
   copied: 7,
   isPrimaryHeard: false,
   silentMs: 50,
-  hasDoor: false,
+  hasListener: false,
 };
-const decide = (changes: Partial<Standing>) => decideSuccession({ ...BACKUP, ...changes });
+const decide = (changes: Partial<Standing>) => decideFailover({ ...BACKUP, ...changes });
 
 describe("a backup", () => {
   test("does nothing while a primary answers, whatever else it knows", () => {
@@ -20,25 +20,25 @@ describe("a backup", () => {
 
   test("takes over only when the clients' address is its own, and names the lease that ends", () => {
     expect(decide({})).toEqual({ kind: "takeDoor" });
-    expect(decide({ hasDoor: true })).toEqual({ kind: "lead", logs: "copied", replaces: 7 });
+    expect(decide({ hasListener: true })).toEqual({ kind: "lead", logs: "copied", replaces: 7 });
   });
 
   test("with a copy of older logs waits for the former primary, but not for ever", () => {
     expect(decide({ copied: 6 })).toEqual({ kind: "wait" });
-    expect(decide({ copied: undefined, silentMs: PATIENCE_MS - 1 })).toEqual({ kind: "wait" });
-    const late = { copied: undefined, silentMs: PATIENCE_MS, hasDoor: true };
+    expect(decide({ copied: undefined, silentMs: TIMEOUT_MS - 1 })).toEqual({ kind: "wait" });
+    const late = { copied: undefined, silentMs: TIMEOUT_MS, hasListener: true };
     expect(decide(late)).toEqual({ kind: "lead", logs: "own", replaces: 7 });
   });
 
   test("decides nothing before the masters have said who holds the lease", () => {
-    expect(decide({ lease: undefined, silentMs: PATIENCE_MS })).toEqual({ kind: "wait" });
+    expect(decide({ lease: undefined, silentMs: TIMEOUT_MS })).toEqual({ kind: "wait" });
   });
 });
 
 describe("at a start of everything", () => {
   test("whoever held the lease last goes on with its own logs", () => {
     const lease = { server: BACKUP.self, epoch: 7 };
-    expect(decide({ lease, copied: undefined, hasDoor: true })).toEqual({
+    expect(decide({ lease, copied: undefined, hasListener: true })).toEqual({
       kind: "lead",
       logs: "own",
       replaces: undefined,
@@ -46,7 +46,7 @@ describe("at a start of everything", () => {
   });
 
   test("of a new cluster the first one leads", () => {
-    const fresh = { lease: { server: "", epoch: 0 }, copied: undefined, hasDoor: true };
+    const fresh = { lease: { server: "", epoch: 0 }, copied: undefined, hasListener: true };
     expect(decide(fresh)).toEqual({ kind: "wait" });
     expect(decide({ ...fresh, self: "traffic-regulator-1" })).toEqual({
       kind: "lead",

@@ -5,7 +5,7 @@
 import type { Epoch, ServerName } from "@redoubt/shared";
 
 /** Without a whole copy the former primary is given this long to come back with its own logs. */
-export const PATIENCE_MS = 10_000;
+export const TIMEOUT_MS = 10_000;
 
 export interface Standing {
   readonly self: ServerName;
@@ -20,20 +20,20 @@ export interface Standing {
   /** Since one did, or since the masters said who should. */
   readonly silentMs: number;
   /** The clients' address is this process's: whoever had it before serves nobody any more. */
-  readonly hasDoor: boolean;
+  readonly hasListener: boolean;
 }
 
-export type Succession =
+export type FailoverDecision =
   | { readonly kind: "wait" }
   /** The former primary is out of the way as soon as its address is free. */
   | { readonly kind: "takeDoor" }
   /** With the own journal, or with the copy; `replaces` is the lease that ends with it. */
   | { readonly kind: "lead"; readonly logs: "own" | "copied"; readonly replaces: Epoch | undefined };
 
-export function decideSuccession(standing: Standing): Succession {
+export function decideFailover(standing: Standing): FailoverDecision {
   const logs = logsToLeadWith(standing);
   if (!logs) return { kind: "wait" };
-  return standing.hasDoor ? { kind: "lead", ...logs } : { kind: "takeDoor" };
+  return standing.hasListener ? { kind: "lead", ...logs } : { kind: "takeDoor" };
 }
 
 function logsToLeadWith({
@@ -43,13 +43,13 @@ function logsToLeadWith({
   copied,
   isPrimaryHeard,
   silentMs,
-}: Standing): Omit<Extract<Succession, { kind: "lead" }>, "kind"> | undefined {
+}: Standing): Omit<Extract<FailoverDecision, { kind: "lead" }>, "kind"> | undefined {
   if (!lease || isPrimaryHeard) return undefined;
   // Its own logs are the newest there are.
   if (lease.server === self) return { logs: "own", replaces: undefined };
   const replaces = lease.epoch === 0 ? undefined : lease.epoch;
   const isFirst = regulators.every((name) => self <= name);
-  if (lease.epoch === 0) return isFirst || silentMs >= PATIENCE_MS ? { logs: "own", replaces } : undefined;
+  if (lease.epoch === 0) return isFirst || silentMs >= TIMEOUT_MS ? { logs: "own", replaces } : undefined;
   if (copied === lease.epoch) return { logs: "copied", replaces };
-  return silentMs >= PATIENCE_MS ? { logs: "own", replaces } : undefined;
+  return silentMs >= TIMEOUT_MS ? { logs: "own", replaces } : undefined;
 }

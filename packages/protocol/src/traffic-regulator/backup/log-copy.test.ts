@@ -55,7 +55,7 @@ class Pair {
   }
 
   catchUp(): void {
-    for (let turn = 0; turn < 100 && this.ask(); turn++);
+    for (let step = 0; step < 100 && this.ask(); step++);
   }
 }
 

@@ -34,5 +34,5 @@ export function findAccess(
 }
 
 /** The request touches what it touched before, under whichever version that was. */
-export const isSameWay = (before: Access, after: Access): boolean =>
+export const isSameRoute = (before: Access, after: Access): boolean =>
   before.home === after.home && before.clusters.join() === after.clusters.join();

@@ -6,17 +6,21 @@
  */
 import type { RequestId } from "@redoubt/shared";
 import type { Assignment, PendingRequest } from "../logs/index.ts";
-import type { Regulator } from "./state.ts";
+import type { LeasesContext } from "./state.ts";
 
 /** A record of the journal says that this attempt was made, now. */
-export function assign({ leases: { placement, servers } }: Regulator, request: PendingRequest, attempt: number): void {
+export function assign(
+  { leases: { placement, servers } }: LeasesContext,
+  request: PendingRequest,
+  attempt: number,
+): void {
   const { holder, epoch, settled } = placement.domainOf(request.home);
   const process = settled ? servers.get(holder) : undefined;
   request.assigned = process && { ...namesOf(process), attempt, epoch };
 }
 
 /** A record of the journal says that domains have changed. */
-export function forgetAmbiguous({ logs, leases: { placement } }: Regulator): void {
+export function forgetAmbiguous({ logs, leases: { placement } }: LeasesContext): void {
   for (const request of logs.allPending()) {
     const { assigned, home } = request;
     if (assigned?.attempt === 1 && placement.domainOf(home).epoch !== assigned.epoch) request.assigned = undefined;
@@ -24,7 +28,7 @@ export function forgetAmbiguous({ logs, leases: { placement } }: Regulator): voi
 }
 
 /** For the checkpoint: the attempts under way, and those known from before. */
-export function exportAssignments({ logs }: Regulator): [RequestId, Assignment][] {
+export function exportAssignments({ logs }: LeasesContext): [RequestId, Assignment][] {
   const assignments: [RequestId, Assignment][] = [];
   for (const { requestId, current, assigned } of logs.allPending()) {
     if (current && current.server !== "") {
@@ -35,7 +39,7 @@ export function exportAssignments({ logs }: Regulator): [RequestId, Assignment][
   return assignments;
 }
 
-export function restoreAssignments({ logs }: Regulator, assignments: readonly [RequestId, Assignment][]): void {
+export function restoreAssignments({ logs }: LeasesContext, assignments: readonly [RequestId, Assignment][]): void {
   for (const [requestId, assignment] of assignments) {
     const request = logs.pending(requestId);
     if (request) request.assigned = assignment;

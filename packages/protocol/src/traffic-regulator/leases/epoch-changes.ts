@@ -6,15 +6,16 @@ import type { ChangeName, ClusterRange, Epoch, ServerName } from "@redoubt/share
 import { replicationDegree } from "../../quorum.ts";
 import { eachCluster, toRanges } from "../../ranges.ts";
 import { isPrimary } from "../context.ts";
+import { sendToMasters } from "./messages.ts";
 import type { Domain } from "./placement.ts";
-import { type Regulator, sendToMasters } from "./state.ts";
+import type { LeasesContext } from "./state.ts";
 
 const REPEAT_MS = 300;
 const INVALID_MAX = 256;
 /** An opened epoch that is not settled by then is opened again. */
 const UNSETTLED_MS = 3_000;
 
-interface Wish {
+interface EpochChange {
   reason: string;
   /** Wanted by a failure; others are dropped as soon as the domain is in order again. */
   explicit: boolean;
@@ -24,17 +25,17 @@ interface Wish {
   sentAt: number;
 }
 
-export class EpochWishes {
-  readonly pending = new Map<Domain, Wish>();
+export class EpochChanges {
+  readonly pending = new Map<Domain, EpochChange>();
 
-  add(domain: Domain, reason: string, explicit: boolean): Wish {
-    let wish = this.pending.get(domain);
-    if (!wish) {
-      wish = { reason, explicit, invalid: new Map(), joined: new Set(), sentAt: Number.NEGATIVE_INFINITY };
-      this.pending.set(domain, wish);
+  add(domain: Domain, reason: string, explicit: boolean): EpochChange {
+    let epochChange = this.pending.get(domain);
+    if (!epochChange) {
+      epochChange = { reason, explicit, invalid: new Map(), joined: new Set(), sentAt: Number.NEGATIVE_INFINITY };
+      this.pending.set(domain, epochChange);
     }
-    wish.explicit ||= explicit;
-    return wish;
+    epochChange.explicit ||= explicit;
+    return epochChange;
   }
 
   /** These domains are no more. Returns why, where this regulator wanted it. */
@@ -49,42 +50,42 @@ export class EpochWishes {
 }
 
 /** Wants a new epoch of the domain; it is asked for at the end of the step. */
-export function wishEpoch(
-  regulator: Regulator,
+export function requestEpochChange(
+  regulator: LeasesContext,
   domain: Domain,
   reason: string,
   options: { readonly invalid?: ChangeName; readonly join?: readonly Domain[] } = {},
 ): void {
-  const wish = regulator.leases.wishes.add(domain, reason, true);
+  const epochChange = regulator.leases.epochChanges.add(domain, reason, true);
   const { invalid, join } = options;
-  if (invalid && !wish.invalid.has(invalid.digest) && wish.invalid.size < INVALID_MAX) {
-    wish.invalid.set(invalid.digest, invalid);
-    wish.sentAt = Number.NEGATIVE_INFINITY;
+  if (invalid && !epochChange.invalid.has(invalid.digest) && epochChange.invalid.size < INVALID_MAX) {
+    epochChange.invalid.set(invalid.digest, invalid);
+    epochChange.sentAt = Number.NEGATIVE_INFINITY;
   }
-  for (const other of join ?? []) if (other !== domain) wish.joined.add(other);
+  for (const other of join ?? []) if (other !== domain) epochChange.joined.add(other);
 }
 
 /** Wants new epochs for domains that cannot be used as they are. */
-export function reviewPlacement(regulator: Regulator): void {
+export function reviewPlacement(regulator: LeasesContext): void {
   if (!isPrimary(regulator) || !regulator.wanted) return;
   for (const domain of regulator.leases.placement.domains) {
     const problem = problemOf(regulator, domain);
-    if (problem !== undefined) regulator.leases.wishes.add(domain, problem, false);
+    if (problem !== undefined) regulator.leases.epochChanges.add(domain, problem, false);
   }
 }
 
-function problemOf(regulator: Regulator, domain: Domain): string | undefined {
+function problemOf(regulator: LeasesContext, domain: Domain): string | undefined {
   if (domain.epoch === 0) return "first epoch";
   if (domain.epoch <= regulator.epoch) return "regulator started";
   if (!regulator.leases.servers.isLive(domain.holder)) return `${domain.holder} is gone`;
   const members = wantedMembers(regulator);
   if (members && members.join() !== (domain.wanted ?? domain.members).join()) return "other members are wanted";
-  if (!domain.settled && regulator.turn.now - domain.since > UNSETTLED_MS) return "not settled";
+  if (!domain.settled && regulator.step.now - domain.since > UNSETTLED_MS) return "not settled";
   return undefined;
 }
 
 /** 2t+1 of the members the manager names; undefined while there are too few. */
-function wantedMembers({ wanted }: Regulator): readonly ServerName[] | undefined {
+function wantedMembers({ wanted }: LeasesContext): readonly ServerName[] | undefined {
   if (!wanted) return undefined;
   const degree = replicationDegree(wanted.faultsTolerated);
   return wanted.members.length >= degree ? wanted.members.slice(0, degree) : undefined;
@@ -94,39 +95,43 @@ function wantedMembers({ wanted }: Regulator): readonly ServerName[] | undefined
  * Sends what is wanted and was not asked for lately. Leases stay where they are until failure: `chooseHolder` is asked when
  * a holder is gone.
  */
-export function sendWishes<View extends Regulator>(
+export function sendEpochChanges<View extends LeasesContext>(
   regulator: View,
   chooseHolder: (regulator: View, domain: Domain) => ServerName | undefined,
 ): void {
-  const { now } = regulator.turn;
-  const { wishes, servers } = regulator.leases;
+  const { now } = regulator.step;
+  const { epochChanges, servers } = regulator.leases;
   const { wanted } = regulator;
   const members = wantedMembers(regulator);
   if (!isPrimary(regulator) || !wanted || !members) return;
-  for (const [domain, wish] of wishes.pending) {
-    if (now - wish.sentAt < REPEAT_MS) continue;
-    if (!wish.explicit && problemOf(regulator, domain) === undefined) {
-      wishes.pending.delete(domain);
+  for (const [domain, epochChange] of epochChanges.pending) {
+    if (now - epochChange.sentAt < REPEAT_MS) continue;
+    if (!epochChange.explicit && problemOf(regulator, domain) === undefined) {
+      epochChanges.pending.delete(domain);
       continue;
     }
     const holder = servers.isLive(domain.holder) ? domain.holder : chooseHolder(regulator, domain);
     if (holder === undefined) continue;
-    wish.sentAt = now;
+    epochChange.sentAt = now;
     sendToMasters(regulator, {
       kind: "requestEpoch",
-      clusters: clustersOf(regulator, domain, wish),
-      epochMax: Math.max(domain.epoch, ...[...wish.joined].map(({ epoch }) => epoch)) as Epoch,
+      clusters: clustersOf(regulator, domain, epochChange),
+      epochMax: Math.max(domain.epoch, ...[...epochChange.joined].map(({ epoch }) => epoch)) as Epoch,
       holder,
       members,
       faultsTolerated: wanted.faultsTolerated,
-      invalid: [...wish.invalid.values()],
+      invalid: [...epochChange.invalid.values()],
     });
   }
 }
 
-function clustersOf({ leases: { placement } }: Regulator, domain: Domain, wish: Wish): ClusterRange[] {
+function clustersOf(
+  { leases: { placement } }: LeasesContext,
+  domain: Domain,
+  epochChange: EpochChange,
+): ClusterRange[] {
   const ranges = placement.rangesOf(domain);
-  if (wish.joined.size === 0) return ranges;
-  const clusters = [domain, ...wish.joined].flatMap((each) => [...eachCluster(placement.rangesOf(each))]);
+  if (epochChange.joined.size === 0) return ranges;
+  const clusters = [domain, ...epochChange.joined].flatMap((each) => [...eachCluster(placement.rangesOf(each))]);
   return toRanges(clusters.sort((left, right) => left - right));
 }

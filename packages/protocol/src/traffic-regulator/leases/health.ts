@@ -1,13 +1,14 @@
 /** Is the rest of the cluster well enough that a silence can be held against an execution server? */
 import type { ServerName } from "@redoubt/shared";
 import type { Attempt } from "../logs/index.ts";
-import { askMember, type Regulator } from "./state.ts";
+import { askMember } from "./messages.ts";
+import type { LeasesContext } from "./state.ts";
 
 export const HEARD_WITHIN_MS = 1_500;
 const PING_AFTER_MS = 500;
 
 /** Before anything was released there is nothing to ask a silent member for: silence then says nothing. */
-export const isHeard = (regulator: Regulator, server: ServerName): boolean =>
+export const isHeard = (regulator: LeasesContext, server: ServerName): boolean =>
   regulator.leases.lastReleased === undefined || isHeardWithin(regulator, server, HEARD_WITHIN_MS);
 
 /** A member that answers its probes never pauses this long; one that restarts does. */
@@ -18,7 +19,7 @@ const STEADY_MS = 500;
 /** On a machine so busy that members never answer steadily, any recent answer has to do after this long. */
 const STEADY_WAIT_MAX_MS = 10_000;
 
-export function noteHeard({ leases: { heard, steadySince }, turn: { now } }: Regulator, member: ServerName): void {
+export function noteHeard({ leases: { heard, steadySince }, step: { now } }: LeasesContext, member: ServerName): void {
   if (now - (heard.get(member) ?? Number.NEGATIVE_INFINITY) > GAP_MS) steadySince.set(member, now);
   heard.set(member, now);
 }
@@ -28,7 +29,7 @@ export function noteHeard({ leases: { heard, steadySince }, turn: { now } }: Reg
  * before the work began or for long enough after its deadline, and it still does. A member that was restarting cannot testify.
  */
 export function isWitness(
-  regulator: Regulator,
+  regulator: LeasesContext,
   member: ServerName,
   { startedAt, limitMs }: Pick<Attempt, "startedAt" | "limitMs">,
 ): boolean {
@@ -36,16 +37,16 @@ export function isWitness(
   if (lastReleased === undefined) return true;
   const dueAt = startedAt + limitMs;
   const heardAt = heard.get(member) ?? Number.NEGATIVE_INFINITY;
-  if (regulator.turn.now - dueAt >= STEADY_WAIT_MAX_MS) return isHeard(regulator, member);
+  if (regulator.step.now - dueAt >= STEADY_WAIT_MAX_MS) return isHeard(regulator, member);
   if (heardAt < dueAt || !isHeardWithin(regulator, member, GAP_MS)) return false;
   const since = steadySince.get(member) ?? heardAt;
   return since <= startedAt - STEADY_MS || heardAt - Math.max(since, dueAt) >= STEADY_MS;
 }
 
 /** Asks members often enough that a gap in their answers means something. */
-export function probe(regulator: Regulator, members: readonly ServerName[]): void {
+export function probe(regulator: LeasesContext, members: readonly ServerName[]): void {
   const { lastReleased, probedAt } = regulator.leases;
-  const { now } = regulator.turn;
+  const { now } = regulator.step;
   for (const member of members) {
     if (!lastReleased || now - (probedAt.get(member) ?? Number.NEGATIVE_INFINITY) < PROBE_MS) continue;
     probedAt.set(member, now);
@@ -53,16 +54,16 @@ export function probe(regulator: Regulator, members: readonly ServerName[]): voi
   }
 }
 
-export const isHeardWithin = (regulator: Regulator, server: ServerName, ms: number): boolean =>
-  regulator.turn.now - (regulator.leases.heard.get(server) ?? Number.NEGATIVE_INFINITY) <= ms;
+export const isHeardWithin = (regulator: LeasesContext, server: ServerName, ms: number): boolean =>
+  regulator.step.now - (regulator.leases.heard.get(server) ?? Number.NEGATIVE_INFINITY) <= ms;
 
-export const isStateFarmHeard = (regulator: Regulator, servers: readonly ServerName[], needed: number): boolean =>
-  regulator.leases.link.isHeard(regulator.turn.now, HEARD_WITHIN_MS) &&
+export const isQuorumReachable = (regulator: LeasesContext, servers: readonly ServerName[], needed: number): boolean =>
+  regulator.leases.link.isHeard(regulator.step.now, HEARD_WITHIN_MS) &&
   servers.filter((server) => isHeard(regulator, server)).length >= Math.min(needed, servers.length);
 
 /** Asks a silent member about a request it must hold; its answer shows that it lives. */
-export function ping(regulator: Regulator, member: ServerName): void {
+export function ping(regulator: LeasesContext, member: ServerName): void {
   const { lastReleased, heard } = regulator.leases;
-  if (!lastReleased || regulator.turn.now - (heard.get(member) ?? Number.NEGATIVE_INFINITY) < PING_AFTER_MS) return;
+  if (!lastReleased || regulator.step.now - (heard.get(member) ?? Number.NEGATIVE_INFINITY) < PING_AFTER_MS) return;
   askMember(regulator, member, { ...lastReleased, test: false, reply: false, escalate: false });
 }

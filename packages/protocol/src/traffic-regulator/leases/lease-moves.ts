@@ -14,10 +14,11 @@ import type { ClusterRange, Epoch, ObjectClusterNumber, ServerName } from "@redo
 import { toRanges } from "../../ranges.ts";
 import { isPrimary } from "../context.ts";
 import type { OverloadRules } from "../types.ts";
-import { wishEpoch } from "./epoch-changes.ts";
+import { requestEpochChange } from "./epoch-changes.ts";
+import { sendToMasters } from "./messages.ts";
 import type { Domain, PlacementTable } from "./placement.ts";
-import { type Regulator, sendToMasters } from "./state.ts";
 import { planSplit, RecentTouches } from "./split-plan.ts";
+import type { LeasesContext } from "./state.ts";
 
 export const OVERLOAD: OverloadRules = { running: 128, sustainedMs: 3_000, requestsMin: 1_024 };
 
@@ -72,7 +73,7 @@ export class LeaseMoves {
  * Starts a move where one is due, and takes the one under way further. Called with the housekeeping and after decisions. True
  * when one has ended: what was held back for it may be dispatched.
  */
-export function moveLeases(regulator: Regulator): boolean {
+export function moveLeases(regulator: LeasesContext): boolean {
   const { moves } = regulator.leases;
   if (!isPrimary(regulator)) {
     moves.current = undefined;
@@ -86,9 +87,9 @@ export function moveLeases(regulator: Regulator): boolean {
   return moves.current === undefined;
 }
 
-function considerMove(regulator: Regulator): void {
+function considerMove(regulator: LeasesContext): void {
   const { moves, placement } = regulator.leases;
-  const { now } = regulator.turn;
+  const { now } = regulator.step;
   const overloaded = findOverloaded(regulator);
   if (!overloaded || now < moves.notBefore) return;
   const target = findIdle(regulator);
@@ -117,8 +118,8 @@ function considerMove(regulator: Regulator): void {
 function findOverloaded({
   epoch,
   leases: { moves, placement, servers },
-  turn: { now },
-}: Regulator): Domain | undefined {
+  step: { now },
+}: LeasesContext): Domain | undefined {
   const { running, sustainedMs } = moves.rules;
   let found: Domain | undefined;
   for (const domain of placement.domains) {
@@ -135,7 +136,7 @@ function findOverloaded({
 }
 
 /** A live server that holds nothing, runs nothing and has no strikes. */
-const findIdle = ({ leases: { servers, placement }, turn: { now } }: Regulator) =>
+const findIdle = ({ leases: { servers, placement }, step: { now } }: LeasesContext) =>
   servers.live.find(
     ({ server, running }) =>
       running.size === 0 &&
@@ -143,17 +144,17 @@ const findIdle = ({ leases: { servers, placement }, turn: { now } }: Regulator) 
       placement.domains.every((domain) => domain.holder !== server),
   );
 
-function proceed(regulator: Regulator, move: Move): void {
+function proceed(regulator: LeasesContext, move: Move): void {
   const domain = regulator.leases.placement.domainOf(move.cluster);
   switch (move.phase) {
     case "draining":
       if (domain.epoch !== move.epoch) end(regulator);
       else if (
-        regulator.turn.now - move.since >= DRAIN_MS ||
+        regulator.step.now - move.since >= DRAIN_MS ||
         regulator.leases.servers.get(move.holder)?.running.size === 0
       ) {
         move.phase = "closing";
-        wishEpoch(regulator, domain, `part of its object clusters goes to ${move.target.server}`);
+        requestEpochChange(regulator, domain, `part of its object clusters goes to ${move.target.server}`);
       }
       return;
     case "closing":
@@ -175,14 +176,14 @@ function proceed(regulator: Regulator, move: Move): void {
   }
 }
 
-function split(regulator: Regulator, move: Move, domain: Domain): void {
-  const { now } = regulator.turn;
+function split(regulator: LeasesContext, move: Move, domain: Domain): void {
+  const { now } = regulator.step;
   const { servers, placement } = regulator.leases;
   const { server, incarnation } = move.target;
   const isTaken = placement.domains.some(({ holder }) => holder === server);
   if (now - move.since >= MOVE_MS || isTaken || !servers.isLive(server, incarnation)) {
     move.phase = "burning";
-    wishEpoch(regulator, domain, "its part was not moved in time");
+    requestEpochChange(regulator, domain, "its part was not moved in time");
     return;
   }
   if (now - move.sentAt < REPEAT_MS) return;
@@ -199,7 +200,7 @@ function split(regulator: Regulator, move: Move, domain: Domain): void {
   });
 }
 
-function end(regulator: Regulator): void {
+function end(regulator: LeasesContext): void {
   regulator.leases.moves.current = undefined;
   regulator.leases.moves.touches.clear();
 }

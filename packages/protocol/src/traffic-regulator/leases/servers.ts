@@ -17,13 +17,13 @@ export interface ExecutionServer {
   /** Those of them that run in a worker of their own. */
   readonly alone: Set<RequestId>;
   /** Those of them that were inside something large that ended, and are being sifted. */
-  readonly sifted: Set<RequestId>;
+  readonly batched: Set<RequestId>;
   /** What it may still tell of failures; made when it tells the first. */
-  told: TokenBucket | undefined;
+  failureReports: TokenBucket | undefined;
   /** Testers that were shown results of its which nobody had ordered. */
   readonly inventedBy: Set<ServerName>;
-  /** Requests it may hold at a time: few at first, one more with each that ends well ({@link ROOM_FIRST}). */
-  room: number;
+  /** Requests it may hold at a time: few at first, one more with each that ends well ({@link CAPACITY_FIRST}). */
+  capacity: number;
   /** Requests it has answered. */
   served: number;
 }
@@ -32,12 +32,12 @@ export interface ExecutionServer {
  * What a process that has proved nothing yet is given at once. A new holder meets everything its predecessor left behind;
  * given all of it, on a busy machine it would miss every deadline, be discarded, and leave the same to the next, for ever.
  */
-const ROOM_FIRST = 16;
+const CAPACITY_FIRST = 16;
 /** More would only wait in its queue while their deadlines run. */
-export const ROOM_MAX = 512;
+export const CAPACITY_MAX = 512;
 
-export const growRoom = (server: ExecutionServer): void => {
-  server.room = Math.min(ROOM_MAX, server.room + 1);
+export const growCapacity = (server: ExecutionServer): void => {
+  server.capacity = Math.min(CAPACITY_MAX, server.capacity + 1);
   server.served += 1;
 };
 
@@ -75,10 +75,10 @@ export class ExecutionServers {
         since: wall,
         running: new Set(),
         alone: new Set(),
-        sifted: new Set(),
-        told: undefined,
+        batched: new Set(),
+        failureReports: undefined,
         inventedBy: new Set(),
-        room: ROOM_FIRST,
+        capacity: CAPACITY_FIRST,
         served: 0,
       });
     }

@@ -1,23 +1,24 @@
 /** What this room knows, the regulator as far as it sees it, and questions to members and masters. */
-import type { AnswerAgainMessage, MessagesTo, RequestId, ServerName } from "@redoubt/shared";
-import { sendTo } from "../context.ts";
-import type { PendingRequest, Regulator as WithLogs } from "../logs/index.ts";
+
+import type { AnswerAgainMessage, RequestId, ServerName } from "@redoubt/shared";
+import type { BaseContext } from "../context.ts";
+import type { RequestLogs } from "../logs/index.ts";
 import type { OverloadRules, RegulatorRecord, TrafficRegulatorDependencies } from "../types.ts";
-import { EpochWishes } from "./epoch-changes.ts";
+import { EpochChanges } from "./epoch-changes.ts";
 import { LeaseMoves } from "./lease-moves.ts";
 import { MastersLink } from "./masters-link.ts";
-import { type Domain, PlacementTable } from "./placement.ts";
+import { PlacementTable } from "./placement.ts";
 import { ExecutionServers } from "./servers.ts";
 import { TicketKeys } from "./tickets.ts";
 
 export type Ask = AnswerAgainMessage["requests"][number];
 
-export interface Leases {
+export interface LeasesState {
   readonly keys: TicketKeys;
   readonly link: MastersLink;
   readonly servers: ExecutionServers;
   readonly placement: PlacementTable;
-  readonly wishes: EpochWishes;
+  readonly epochChanges: EpochChanges;
   readonly moves: LeaseMoves;
   /** When each member was heard from last. */
   readonly heard: Map<ServerName, number>;
@@ -34,20 +35,23 @@ export interface Leases {
   savedPlacement: Extract<RegulatorRecord, { kind: "placement" }> | undefined;
 }
 
-export interface Regulator extends WithLogs {
-  readonly leases: Leases;
+/** What this folder needs besides its own state. It can look up a pending request, but cannot change the logs. */
+export interface LeasesContext
+  extends Pick<BaseContext, "step" | "records" | "traffic" | "dependencies" | "wanted" | "epoch" | "demoted"> {
+  readonly leases: LeasesState;
+  readonly logs: Pick<RequestLogs, "pending" | "allPending">;
 }
 
-export const openLeases = (
+export const createLeasesState = (
   { makeKey }: TrafficRegulatorDependencies,
   masters: readonly ServerName[],
   overload: OverloadRules | undefined,
-): Leases => ({
+): LeasesState => ({
   keys: new TicketKeys(makeKey),
   link: new MastersLink(masters, makeKey()),
   servers: new ExecutionServers(),
   placement: new PlacementTable(),
-  wishes: new EpochWishes(),
+  epochChanges: new EpochChanges(),
   moves: new LeaseMoves(overload),
   heard: new Map(),
   steadySince: new Map(),
@@ -58,43 +62,3 @@ export const openLeases = (
   placementSavedThrough: 0,
   savedPlacement: undefined,
 });
-
-export function sendToMasters(regulator: Regulator, message: MessagesTo["state-master"]): void {
-  for (const master of regulator.leases.link.addressees(regulator.turn.now))
-    sendTo(regulator, "state-master", master, message);
-}
-
-/** Asks a member about a request at the end of the step; several questions about one request become one. */
-export function askMember(regulator: Regulator, member: ServerName, ask: Ask): void {
-  let asks = regulator.leases.asks.get(member);
-  if (!asks) {
-    asks = new Map();
-    regulator.leases.asks.set(member, asks);
-  }
-  const other = asks.get(ask.requestId);
-  const pending = regulator.logs.pending(ask.requestId);
-  asks.set(ask.requestId, {
-    ...ask,
-    ...(pending === undefined ? {} : { admittedAt: pending.record.admittedAt }),
-    ...(pending?.current?.divergence === undefined ? { undisputed: true } : {}),
-    test: ask.test || other?.test === true,
-    reply: ask.reply || other?.reply === true,
-    escalate: ask.escalate || other?.escalate === true,
-  });
-}
-
-/** The domain all clusters of the request are in; undefined when they are in several. */
-export function domainOf(regulator: Regulator, request: PendingRequest): Domain | undefined {
-  const { placement } = regulator.leases;
-  const domain = placement.domainOf(request.home);
-  for (const cluster of request.clusters) if (placement.domainOf(cluster) !== domain) return undefined;
-  return domain;
-}
-
-/** Settled, and opened in this regulator's own time: no ticket of an earlier one is alive in it. */
-export const isUsable = (regulator: Regulator, domain: Domain | undefined): domain is Domain =>
-  domain?.settled === true &&
-  regulator.epoch > 0 &&
-  domain.epoch > regulator.epoch &&
-  !regulator.demoted &&
-  !regulator.leases.moves.holds(regulator.leases.placement, domain);

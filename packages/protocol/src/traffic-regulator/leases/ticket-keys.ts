@@ -1,32 +1,36 @@
 /** Making known to the members the keys with which they check this regulator's tickets (docs/PROTOCOL.md §3). */
 import type { AskTicketKeyMessage, ServerName } from "@redoubt/shared";
 import { isPrimary, sendTo } from "../context.ts";
-import type { Regulator } from "./state.ts";
+import type { LeasesContext } from "./state.ts";
 
 /** A member that asks more often than it needs to is not answered more often. */
 const KEY_SPACING_MS = 50;
 
 /** To every member there is or was: tickets of this regulator's epoch can be checked from now on. */
-export function sendTicketKeys(regulator: Regulator): void {
+export function sendTicketKeys(regulator: LeasesContext): void {
   if (!isPrimary(regulator)) return;
   for (const member of membersOf(regulator)) sendTicketKey(regulator, member);
 }
 
 /** A member that started again, or was away when the keys were sent. */
-export function onKeyAsked(regulator: Regulator, member: ServerName, { regulatorEpoch }: AskTicketKeyMessage): void {
+export function onKeyAsked(
+  regulator: LeasesContext,
+  member: ServerName,
+  { regulatorEpoch }: AskTicketKeyMessage,
+): void {
   if (!isPrimary(regulator) || regulatorEpoch !== regulator.epoch || !membersOf(regulator).has(member)) return;
   const sentAt = regulator.leases.keySentAt.get(member) ?? Number.NEGATIVE_INFINITY;
-  if (regulator.turn.now - sentAt >= KEY_SPACING_MS) sendTicketKey(regulator, member);
+  if (regulator.step.now - sentAt >= KEY_SPACING_MS) sendTicketKey(regulator, member);
 }
 
-function membersOf({ wanted, leases: { placement } }: Regulator): ReadonlySet<ServerName> {
+function membersOf({ wanted, leases: { placement } }: LeasesContext): ReadonlySet<ServerName> {
   const members = new Set(wanted?.members ?? []);
   for (const domain of placement.domains) for (const member of domain.members) members.add(member);
   return members;
 }
 
-export function sendTicketKey(regulator: Regulator, member: ServerName): void {
-  regulator.leases.keySentAt.set(member, regulator.turn.now);
+export function sendTicketKey(regulator: LeasesContext, member: ServerName): void {
+  regulator.leases.keySentAt.set(member, regulator.step.now);
   const key = regulator.leases.keys.of(member);
   sendTo(regulator, "state-replica", member, { kind: "ticketKey", regulatorEpoch: regulator.epoch, key });
 }

@@ -5,12 +5,12 @@
 import type { Epoch, ObjectClusterNumber, Profile, ServerName, Ticket } from "@redoubt/shared";
 import type { Hasher } from "../../core.ts";
 import { issueTicket } from "../../digests.ts";
-import { faultsToleratedBy, replicationDegree, vouching } from "../../quorum.ts";
+import { faultsToleratedBy, replicationDegree, weakQuorum } from "../../quorum.ts";
 import { append } from "../context.ts";
 import type { PendingRequest } from "../logs/index.ts";
 import type { AdmittedRecord } from "../types.ts";
 import type { Domain } from "./placement.ts";
-import type { Regulator } from "./state.ts";
+import type { LeasesContext } from "./state.ts";
 
 export class TicketKeys {
   readonly #makeKey: () => string;
@@ -103,7 +103,7 @@ export function chooseTesters(question: TesterQuestion): ServerName[] {
       ? basicDegree(question, candidates.length)
       : everybody
         ? candidates.length
-        : vouching(domain.faultsTolerated);
+        : weakQuorum(domain.faultsTolerated);
   const start = rotationOf(requestId, attempt);
   const testers: ServerName[] = [];
   for (let index = 0; index < Math.min(count, candidates.length); index++)
@@ -125,10 +125,10 @@ function trustedTestServers({
 }
 
 /** How many equal verdicts of a ticket's testers decide in the basic profile: a+1 of 2a+1. */
-export const verdictsNeeded = (testers: readonly ServerName[]): number => vouching(faultsToleratedBy(testers.length));
+export const verdictsNeeded = (testers: readonly ServerName[]): number => weakQuorum(faultsToleratedBy(testers.length));
 
 /** Numbers an attempt; from the second on the number is journalled first, so that none is ever used twice. */
-export function nextAttempt(regulator: Regulator, request: PendingRequest): number {
+export function nextAttempt(regulator: LeasesContext, request: PendingRequest): number {
   request.attempt++;
   if (request.attempt > 1)
     append(regulator, { kind: "attempt", requestId: request.requestId, attempt: request.attempt });

@@ -1,43 +1,28 @@
 /** The one place where a request changes its state: looks up the transition table, tidies up, and enters the new state. */
-import { unreachable } from "@redoubt/shared";
-import { enterShadowing } from "../attribution/index.ts";
-import { growRoom } from "../leases/index.ts";
-import { note, type PendingRequest, type RequestEvent } from "../logs/index.ts";
-import { enterFetching } from "./release/answers.ts";
-import { nextState } from "./transitions.ts";
-import { enterRunning, enterWaiting } from "./dispatch.ts";
-import { enterEnded } from "./completion.ts";
-import { askOutcome, enterClosing, enterSurviving } from "./outcomes.ts";
-import { type Regulator, schedule } from "./state.ts";
 
-/** True when the event changed the state. */
-export function advance(regulator: Regulator, request: PendingRequest, event: RequestEvent): boolean {
-  const from = request.state;
-  const next = nextState(from, event);
-  if (next === from) return false;
-  if (from === "waiting") regulator.way.waiting.delete(request);
-  if (from === "running" && request.current) {
-    const { server, incarnation } = request.current;
-    const process = regulator.leases.servers.get(server);
-    if (process?.incarnation === incarnation) {
-      process.running.delete(request.requestId);
-      process.alone.delete(request.requestId);
-      process.sifted.delete(request.requestId);
-      if (event === "released") growRoom(process);
-    }
-  }
-  if ((event === "released" || event === "replied") && request.current?.disposable)
-    regulator.blame.suspects.passed(request.record.clientId);
-  request.state = next;
-  note(regulator, request, { kind: "entered", state: next, because: event });
-  request.retryAt = undefined;
-  request.retryDelayMs = 0;
+import { unreachable } from "@redoubt/shared";
+import { abortAgain, enterShadowing } from "../attribution/index.ts";
+import type { PendingRequest, RequestEvent } from "../logs/index.ts";
+import { enterEnded } from "./completion.ts";
+import { enterRunning, enterWaiting, makeAttempt } from "./dispatch.ts";
+import { holdOf } from "./holding.ts";
+import { askOutcome, askToClose } from "./master-queries.ts";
+import { askForReply, findReply } from "./release/reply-texts.ts";
+import type { LifecycleContext } from "./state.ts";
+import { FIRST_RETRY_MS, retryAdaptively, retryAfter, schedule } from "./timeouts/timers.ts";
+import { transition } from "./transitions.ts";
+
+const UNKNOWN = { server: "", incarnation: "", publicKey: "" };
+
+/** Returns whether the event changed the state. */
+export function advance(regulator: LifecycleContext, request: PendingRequest, event: RequestEvent): boolean {
+  if (!transition(regulator, request, event)) return false;
   enter(regulator, request);
   return true;
 }
 
-/** What happens when a request enters its state. */
-export function enter(regulator: Regulator, request: PendingRequest): void {
+/** Runs the entry action of the request's current state. */
+export function enter(regulator: LifecycleContext, request: PendingRequest): void {
   switch (request.state) {
     case "checking":
       // Only once its clusters are settled in this regulator's time: before, "unknown" would mean nothing.
@@ -70,4 +55,53 @@ export function enter(regulator: Regulator, request: PendingRequest): void {
     default:
       unreachable(request.state);
   }
+}
+
+/** A change of it outlived its epoch; in which regulator's time it was made does not matter any more. */
+function enterSurviving(regulator: LifecycleContext, request: PendingRequest): void {
+  const { survivor, assigned } = request;
+  const domain = regulator.leases.placement.domainOf(request.home);
+  if (survivor && request.current?.number !== survivor.attempt) {
+    const server = assigned?.attempt === survivor.attempt ? assigned : UNKNOWN;
+    const deadlineAt = Number.POSITIVE_INFINITY;
+    request.attempt = Math.max(request.attempt, survivor.attempt);
+    request.current = makeAttempt({
+      number: survivor.attempt,
+      domain,
+      testers: [],
+      server,
+      disposable: false,
+      startedAt: regulator.step.now,
+      limitMs: request.deadlineMs,
+      overtakenAt: Number.POSITIVE_INFINITY,
+      deadlineAt,
+    });
+  }
+  if (abortAgain(regulator, request)) return;
+  regulator.lifecycle.toJudge.add(request);
+  request.retryDelayMs = FIRST_RETRY_MS;
+  retryAdaptively(regulator, request, FIRST_RETRY_MS);
+}
+
+function enterClosing(regulator: LifecycleContext, request: PendingRequest): void {
+  regulator.attribution.shadows.drop(request);
+  const hold = holdOf(regulator, request);
+  if (hold) {
+    request.ending = { kind: "held", hold };
+    advance(regulator, request, "held");
+  } else askToClose(regulator, request);
+}
+
+function enterFetching(regulator: LifecycleContext, request: PendingRequest): void {
+  if (finishFetching(regulator, request)) return;
+  askForReply(regulator, request);
+  retryAfter(regulator, request, 100);
+}
+
+export function finishFetching(regulator: LifecycleContext, request: PendingRequest): boolean {
+  const { verified } = request;
+  const reply = verified && findReply(request, verified.replyDigest);
+  if (!verified || reply === undefined) return false;
+  request.ending = { kind: "reply", reply, changeDigest: verified.change.digest, by: "masters" };
+  return advance(regulator, request, "replied");
 }

@@ -2,7 +2,13 @@
  * Out of L3: with a reply into L2, or, closed by the masters, into L1 with everything that follows from blame:
  * blocks, the learned signature, facts for the manager. The record is journalled before the answer leaves.
  */
-import { isEndUser, isSystemPrincipal, type RequestTraceSeen } from "@redoubt/shared";
+import {
+  type Digest,
+  isEndUser,
+  isSystemPrincipal,
+  type ObjectClusterNumber,
+  type RequestTraceSeen,
+} from "@redoubt/shared";
 import {
   block,
   blockFor,
@@ -19,24 +25,24 @@ import {
   signatureFor,
 } from "../attribution/index.ts";
 import { append, isPrimary, publish, respond } from "../context.ts";
-import { addFact, type Ending, note, type PendingRequest, type VerifiedEntry } from "../logs/index.ts";
+import { type Ending, note, type PendingRequest, reportEvent, type VerifiedEntry } from "../logs/index.ts";
 import { problemResponse } from "../problems.ts";
 import type { Hold, QuarantinedRecord, RespondEffect, VerifiedRecord } from "../types.ts";
-import { settleChange } from "./release/answers.ts";
 import { dispatchOldest } from "./dispatch.ts";
 import { advanceGenesis } from "./genesis.ts";
 import { heldResponse } from "./holding.ts";
-import { noteRelease } from "./timeouts/quorum.ts";
+import { vouchedFollows } from "./release/release.ts";
 import { contentTypeOf, splitReply } from "./release/reply-content.ts";
-import type { Regulator } from "./state.ts";
+import type { LifecycleContext } from "./state.ts";
+import { noteRelease } from "./timeouts/quorum.ts";
 
 const UNREADABLE = { status: 500, bodyText: "" };
 
-export function enterEnded(regulator: Regulator, request: PendingRequest): void {
+export function enterEnded(regulator: LifecycleContext, request: PendingRequest): void {
   const { ending, current } = request;
-  for (const digest of request.awaited) regulator.way.ancestors.forget(digest, request);
+  for (const digest of request.awaited) regulator.lifecycle.ancestors.forget(digest, request);
   request.awaited = [];
-  regulator.blame.shadows.drop(request);
+  regulator.attribution.shadows.drop(request);
   regulator.logs.traces.keep(request.requestId, request.trace);
   clearSuspicion(regulator, request);
   if (ending?.kind === "reply") endVerified(regulator, request, ending);
@@ -49,7 +55,11 @@ export function enterEnded(regulator: Regulator, request: PendingRequest): void 
   if (request.internal === "genesis") advanceGenesis(regulator, request.requestId);
 }
 
-function endVerified(regulator: Regulator, request: PendingRequest, ending: Extract<Ending, { kind: "reply" }>): void {
+function endVerified(
+  regulator: LifecycleContext,
+  request: PendingRequest,
+  ending: Extract<Ending, { kind: "reply" }>,
+): void {
   const { requestId, record } = request;
   const { status, bodyText } = splitReply(ending.reply) ?? UNREADABLE;
   const verified: VerifiedRecord = {
@@ -57,17 +67,17 @@ function endVerified(regulator: Regulator, request: PendingRequest, ending: Extr
     requestId,
     status,
     bodyText,
-    at: Math.trunc(regulator.turn.wall),
+    at: Math.trunc(regulator.step.wall),
   };
   append(regulator, verified);
   regulator.logs.verify(verified);
-  if (!request.internal && !isEndUser(record.clientId)) regulator.blame.inGoodStanding.add(record.clientId);
-  regulator.blame.versions.done.add(record, status);
+  if (!request.internal && !isEndUser(record.clientId)) regulator.attribution.inGoodStanding.add(record.clientId);
+  regulator.attribution.versions.done.add(record, status);
   regulator.traffic.count("released");
   considerAudit(regulator, request, ending.changeDigest);
   noteRelease(regulator);
-  if (!request.internal) regulator.traffic.answered(regulator.turn.now - request.arrivedAt);
-  if (request.current) regulator.way.pace.took(regulator.turn.now - request.current.startedAt);
+  if (!request.internal) regulator.traffic.answered(regulator.step.now - request.arrivedAt);
+  if (request.current) regulator.lifecycle.adaptiveTimeout.took(regulator.step.now - request.current.startedAt);
   noteInTime(regulator, request);
   publish(regulator, {
     kind: "released",
@@ -87,7 +97,7 @@ function endVerified(regulator: Regulator, request: PendingRequest, ending: Extr
 }
 
 function noteAnswered(
-  regulator: Regulator,
+  regulator: LifecycleContext,
   request: PendingRequest,
   status: number,
   because: "all-members" | "masters" | "closed" | "expired" | "held",
@@ -97,7 +107,7 @@ function noteAnswered(
   note(regulator, request, { kind: "answered", status, exchanges, repeated, because });
 }
 
-function endExpired(regulator: Regulator, request: PendingRequest): void {
+function endExpired(regulator: LifecycleContext, request: PendingRequest): void {
   const { requestId, exchanges } = request;
   append(regulator, { kind: "withdrawn", requestId });
   regulator.logs.withdraw(requestId);
@@ -118,7 +128,7 @@ export function replyResponse(
 }
 
 /** Closed by the masters, or held for a person. */
-function endQuarantined(regulator: Regulator, request: PendingRequest, hold: Hold | undefined): void {
+function endQuarantined(regulator: LifecycleContext, request: PendingRequest, hold: Hold | undefined): void {
   const { record, blame, requestId, attempt } = request;
   const blamed = request.blamed && blame !== undefined && request.internal === undefined;
   const { clientId, key, address, operation, applicationVersion, inputText, inputDigest } = record;
@@ -141,7 +151,7 @@ function endQuarantined(regulator: Regulator, request: PendingRequest, hold: Hol
     blamed,
     ...(spared ? { spared } : {}),
     ...(blame?.failure ? { failure: blame.failure } : {}),
-    at: Math.trunc(regulator.turn.wall),
+    at: Math.trunc(regulator.step.wall),
     ...(hold ? { hold } : {}),
   };
   if (blame) {
@@ -161,7 +171,7 @@ function endQuarantined(regulator: Regulator, request: PendingRequest, hold: Hol
  * word about the rule.
  */
 export function quarantineResponse(
-  regulator: Regulator,
+  regulator: LifecycleContext,
   entry: Pick<QuarantinedRecord, "requestId" | "operation" | "blamed" | "check" | "detail" | "hold" | "failure">,
 ): Omit<RespondEffect, "kind" | "exchange"> {
   const { requestId, operation, blamed, check, hold } = entry;
@@ -175,13 +185,17 @@ const NEVER_UNDER_THIS_KEY =
   "It was not carried out, and will not be under this Idempotency-Key; another one may be used.";
 
 /** Into L1 with its fact; with blame also the blocks of principal and address. */
-export function quarantineRequest(regulator: Regulator, entry: QuarantinedRecord, trace?: RequestTraceSeen): void {
+export function quarantineRequest(
+  regulator: LifecycleContext,
+  entry: QuarantinedRecord,
+  trace?: RequestTraceSeen,
+): void {
   append(regulator, entry);
-  if (entry.signature !== undefined) regulator.blame.recognised.add(entry.clientId);
+  if (entry.signature !== undefined) regulator.attribution.recognised.add(entry.clientId);
   regulator.logs.quarantine(entry);
   regulator.traffic.count(`quarantined.${entry.reason}`);
   const { requestId, attempt, operation, clientId, address, reason, check, detail, executionServer, blamed } = entry;
-  addFact(regulator, {
+  reportEvent(regulator, {
     kind: "quarantined",
     requestId,
     attempt,
@@ -211,26 +225,46 @@ export function quarantineRequest(regulator: Regulator, entry: QuarantinedRecord
  * No failure by time alone blocks anybody or becomes a signature (docs/PROTOCOL.md §6). Whoever sends such requests again and
  * again gets workers of their own for them.
  */
-function isSpared(regulator: Regulator, { blame, strikes, computedAlone, record, requestId }: PendingRequest): boolean {
+function isSpared(
+  regulator: LifecycleContext,
+  { blame, strikes, computedAlone, record, requestId }: PendingRequest,
+): boolean {
   if (blame?.detector !== "deadline" || !isByTimeAlone({ strikes, computedAlone })) return false;
-  regulator.blame.suspects.convicted(record.clientId, `nobody's ${requestId}`, regulator.turn.now);
+  regulator.attribution.suspects.convicted(record.clientId, `nobody's ${requestId}`, regulator.step.now);
   return true;
 }
 
-function blockSender(regulator: Regulator, entry: QuarantinedRecord): void {
+function blockSender(regulator: LifecycleContext, entry: QuarantinedRecord): void {
   const { clientId: principal, address, requestId, reason } = entry;
   if (isSystemPrincipal(principal)) return;
   const what = blockFor(regulator, entry);
   if (what.principal !== undefined || what.address !== undefined) block(regulator, what);
   if (what.address === undefined && !isEndUser(principal))
-    addFact(regulator, { kind: "blockWithheld", address, requestId, reason });
+    reportEvent(regulator, { kind: "blockWithheld", address, requestId, reason });
   if (what.principal === undefined)
-    addFact(regulator, { kind: "blockWithheld", address, principal, requestId, reason });
+    reportEvent(regulator, { kind: "blockWithheld", address, principal, requestId, reason });
 }
 
-function learnExactSignature(regulator: Regulator, entry: QuarantinedRecord): void {
-  if (earnsSignature(entry) && !regulator.blame.quarantine.match(entry))
+function learnExactSignature(regulator: LifecycleContext, entry: QuarantinedRecord): void {
+  if (earnsSignature(entry) && !regulator.attribution.quarantine.match(entry))
     learn(regulator, signatureFor(regulator, entry));
 }
 
-export const isAdmitting = (regulator: Regulator): boolean => isPrimary(regulator) && regulator.way.genesis.done;
+export const isAdmitting = (regulator: LifecycleContext): boolean =>
+  isPrimary(regulator) && regulator.lifecycle.genesis.done;
+
+/** The change is beyond doubt, and with it what it follows: nothing is released or verified before its ancestors. */
+export function settleChange(
+  regulator: LifecycleContext,
+  request: PendingRequest | undefined,
+  digest: Digest,
+  clusters: readonly ObjectClusterNumber[],
+): void {
+  const { ancestors, toJudge } = regulator.lifecycle;
+  for (const waiter of ancestors.settle(digest, clusters)) toJudge.add(waiter);
+  const attempt = request?.current;
+  if (!attempt) return;
+  const faultsTolerated = Math.floor((attempt.homeMembers.length - 1) / 2);
+  for (const follows of vouchedFollows(attempt.votes, digest, faultsTolerated))
+    for (const waiter of ancestors.settle(follows, [])) toJudge.add(waiter);
+}

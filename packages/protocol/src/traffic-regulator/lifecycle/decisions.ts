@@ -14,31 +14,33 @@ import { inRanges } from "../../ranges.ts";
 import { judgeDivergenceNow, loseAttempt, startRuns } from "../attribution/index.ts";
 import { append, isPrimary, sendTo } from "../context.ts";
 import { domainOf, moveLeases, reviewPlacement, sendTicketKey, sendTicketKeys } from "../leases/index.ts";
-import { addFact, noteById, type PendingRequest } from "../logs/index.ts";
-import { settleChange, takeVerified } from "./release/answers.ts";
+import { noteById, type PendingRequest, reportEvent } from "../logs/index.ts";
+import { advance } from "./advance.ts";
+import { settleChange } from "./completion.ts";
 import { dispatchWaiting } from "./dispatch.ts";
 import { startGenesis } from "./genesis.ts";
-import { advance } from "./advance.ts";
-import { askOutcome, closedByMasters, settleDead } from "./outcomes.ts";
-import type { Regulator } from "./state.ts";
 import { readmit } from "./intake.ts";
+import { askOutcome } from "./master-queries.ts";
+import { closedByMasters, resolveAborted } from "./outcomes.ts";
+import { applyVerified } from "./release/answers.ts";
+import type { LifecycleContext } from "./state.ts";
 
 /** The position in the stream is journalled at least this often. */
 const SLOTS_PER_CHECKPOINT = 2_000;
 
-export function onStream(regulator: Regulator, message: StreamMessage): void {
+export function onStream(regulator: LifecycleContext, message: StreamMessage): void {
   const { link } = regulator.leases;
-  const { now } = regulator.turn;
+  const { now } = regulator.step;
   const { slots, hole } = link.receive(message, now);
   if (hole && link.mayFollowForHole(now)) follow(regulator);
   let moved = false;
   for (const { decisions } of slots)
-    for (const decision of decisions) moved = takeDecision(regulator, decision) || moved;
+    for (const decision of decisions) moved = applyDecision(regulator, decision) || moved;
   if (moved || link.through - regulator.leases.placementSavedThrough >= SLOTS_PER_CHECKPOINT) savePlacement(regulator);
 }
 
 /** Told to all of them: whoever is primary next must know its followers. */
-export function follow(regulator: Regulator): void {
+export function follow(regulator: LifecycleContext): void {
   for (const master of regulator.leases.link.masters)
     sendTo(regulator, "state-master", master, {
       kind: "follow",
@@ -47,16 +49,21 @@ export function follow(regulator: Regulator): void {
     });
 }
 
-function savePlacement(regulator: Regulator): void {
+function savePlacement(regulator: LifecycleContext): void {
   const through = regulator.leases.link.through;
   regulator.leases.placementSavedThrough = through;
   const domains = regulator.leases.placement.export();
-  regulator.leases.savedPlacement = { kind: "placement", through, domains, heads: regulator.way.ancestors.export() };
+  regulator.leases.savedPlacement = {
+    kind: "placement",
+    through,
+    domains,
+    heads: regulator.lifecycle.ancestors.export(),
+  };
   append(regulator, regulator.leases.savedPlacement);
 }
 
 /** True when the placement changed. */
-function takeDecision(regulator: Regulator, decision: Decision): boolean {
+function applyDecision(regulator: LifecycleContext, decision: Decision): boolean {
   switch (decision.kind) {
     case "epochOpened":
       onEpochOpened(regulator, decision);
@@ -79,13 +86,13 @@ function takeDecision(regulator: Regulator, decision: Decision): boolean {
   }
 }
 
-function onPrimary(regulator: Regulator, decision: Extract<Decision, { kind: "primary" }>): void {
+function onPrimary(regulator: LifecycleContext, decision: Extract<Decision, { kind: "primary" }>): void {
   const { settings } = regulator;
   const { link } = regulator.leases;
   if (decision.component !== "traffic-regulator" || decision.epoch <= regulator.epoch) return;
   if (decision.server === settings.self && decision.nonce === link.nonce) {
     if (regulator.epoch > 0) return;
-    link.granted(regulator.turn.now);
+    link.granted(regulator.step.now);
     regulator.epoch = decision.epoch;
     sendTicketKeys(regulator);
     reviewPlacement(regulator);
@@ -94,7 +101,7 @@ function onPrimary(regulator: Regulator, decision: Extract<Decision, { kind: "pr
   if (!isPrimary(regulator)) return;
   if (decision.server !== settings.self) {
     regulator.demoted = true;
-    put(regulator.turn, { kind: "passedOver", server: decision.server, epoch: decision.epoch });
+    put(regulator.step, { kind: "passedOver", server: decision.server, epoch: decision.epoch });
     return;
   }
   // A claim of this server's earlier process was decided late. Everything starts again under a new epoch.
@@ -103,18 +110,18 @@ function onPrimary(regulator: Regulator, decision: Extract<Decision, { kind: "pr
 }
 
 /** A claim that was refused is answered so. */
-export function onPrimaryIs(regulator: Regulator, { server, epoch }: PrimaryIsMessage): void {
+export function onPrimaryIs(regulator: LifecycleContext, { server, epoch }: PrimaryIsMessage): void {
   const { link } = regulator.leases;
   if (link.claimed || server === "" || server === regulator.settings.self || epoch === link.replaces) return;
-  put(regulator.turn, { kind: "passedOver", server, epoch });
+  put(regulator.step, { kind: "passedOver", server, epoch });
 }
 
-function onEpochOpened(regulator: Regulator, decision: Extract<Decision, { kind: "epochOpened" }>): void {
-  const replaced = regulator.leases.placement.open(decision, regulator.turn.now);
+function onEpochOpened(regulator: LifecycleContext, decision: Extract<Decision, { kind: "epochOpened" }>): void {
+  const replaced = regulator.leases.placement.open(decision, regulator.step.now);
   // A domain that lost only a part of its clusters is still there, with what is wished for it.
   const gone = replaced.filter((domain) => !regulator.leases.placement.domains.includes(domain));
   const reason =
-    regulator.leases.wishes.fulfilled(gone) ?? (gone.length > 0 ? "state masters" : "lease of a part moved");
+    regulator.leases.epochChanges.fulfilled(gone) ?? (gone.length > 0 ? "state masters" : "lease of a part moved");
   for (const request of [...regulator.logs.allPending()]) {
     const { current } = request;
     if (request.state !== "running" || !current || current.epoch >= decision.epoch) continue;
@@ -125,7 +132,7 @@ function onEpochOpened(regulator: Regulator, decision: Extract<Decision, { kind:
   for (const member of decision.members) if (isPrimary(regulator)) sendTicketKey(regulator, member);
   // Told once by the primary of the time, not again by one that replays the stream.
   if (isPrimary(regulator))
-    addFact(regulator, {
+    reportEvent(regulator, {
       kind: "epochOpened",
       epoch: decision.epoch,
       objectClusters: decision.clusters.reduce((sum, { from, to }) => sum + to - from + 1, 0),
@@ -136,7 +143,7 @@ function onEpochOpened(regulator: Regulator, decision: Extract<Decision, { kind:
   reviewPlacement(regulator);
 }
 
-function onSettled(regulator: Regulator, decision: Extract<Decision, { kind: "settled" }>): void {
+function onSettled(regulator: LifecycleContext, decision: Extract<Decision, { kind: "settled" }>): void {
   const { clusters, epoch, survivors } = decision;
   regulator.leases.placement.settle(epoch, clusters);
   const kept = new Map(survivors.map((change) => [change.requestId, change]));
@@ -150,7 +157,7 @@ function onSettled(regulator: Regulator, decision: Extract<Decision, { kind: "se
 }
 
 function settleRequest(
-  regulator: Regulator,
+  regulator: LifecycleContext,
   request: PendingRequest,
   epoch: number,
   kept: ReadonlyMap<RequestId, ChangeName>,
@@ -159,14 +166,14 @@ function settleRequest(
   if (survivor) {
     request.survivor = survivor;
     forgetRivals(request, survivor.digest);
-    if (!advance(regulator, request, "survived")) regulator.way.toJudge.add(request);
+    if (!advance(regulator, request, "survived")) regulator.lifecycle.toJudge.add(request);
     return;
   }
   const isOver =
     (request.state === "running" && (request.current?.epoch ?? epoch) < epoch) ||
-    (request.state === "doomed" && request.doomedAfter < epoch) ||
+    (request.state === "doomed" && request.abortedAfter < epoch) ||
     request.state === "surviving";
-  if (isOver) settleDead(regulator, request);
+  if (isOver) resolveAborted(regulator, request);
 }
 
 /** All members hold the survivor now: what they said of another content is out of date, and they have to be asked again. */
@@ -176,18 +183,18 @@ function forgetRivals({ current }: PendingRequest, survivor: Digest): void {
 }
 
 /** Questions that had to wait for the settlement. */
-function checkAgain(regulator: Regulator, clusters: readonly ClusterRange[]): void {
+function checkAgain(regulator: LifecycleContext, clusters: readonly ClusterRange[]): void {
   for (const request of [...regulator.logs.allPending()])
     if (request.state === "checking" && inRanges(clusters, request.home) && domainOf(regulator, request))
       askOutcome(regulator, request);
 }
 
-function onVerified(regulator: Regulator, decision: Extract<Decision, { kind: "verified" }>): void {
+function onVerified(regulator: LifecycleContext, decision: Extract<Decision, { kind: "verified" }>): void {
   const { change, replyDigest, clusters } = decision;
   const held = regulator.logs.held.get(change.requestId);
   const request = held ? readmit(regulator, held) : regulator.logs.pending(change.requestId);
   noteById(regulator, change.requestId, { kind: "decided", decision: "verified", attempt: change.attempt });
   if (!decision.readOnly) settleChange(regulator, request, change.digest, clusters);
-  if (request) takeVerified(regulator, request, { kind: "verified", change, replyDigest });
+  if (request) applyVerified(regulator, request, { kind: "verified", change, replyDigest });
   else if (regulator.logs.which(change.requestId) === undefined) regulator.logs.seen.add(change.requestId);
 }

@@ -2,8 +2,9 @@
  * Sending requests to execution servers (docs/PROTOCOL.md §3.1): a request goes out when all its object clusters are in
  * one settled domain whose holder is live and has room. Everything that changes one of these calls {@link dispatchWaiting}.
  */
+
 import type { DispatchMessage, ServerName } from "@redoubt/shared";
-import { applicationOf, isToRehearse, SIFTED_MAX, testersOf } from "../attribution/index.ts";
+import { applicationOf, BATCHED_MAX, enterShadowing, needsShadowRunFirst, testersOf } from "../attribution/index.ts";
 import { publish, sendTo } from "../context.ts";
 import {
   type Domain,
@@ -12,91 +13,92 @@ import {
   isUsable,
   makeTicket,
   nextAttempt,
+  requestEpochChange,
   verdictsNeeded,
-  wishEpoch,
 } from "../leases/index.ts";
 import { type Attempt, note, type PendingRequest } from "../logs/index.ts";
-import { advance } from "./advance.ts";
-import { FIRST_RETRY_MS, type Regulator, retryAtPace, schedule } from "./state.ts";
+import type { LifecycleContext } from "./state.ts";
+import { FIRST_RETRY_MS, retryAdaptively, schedule } from "./timeouts/timers.ts";
+import { transition } from "./transitions.ts";
 
 /** Of them in a worker of their own: each starts a process, and many that start at once would all miss their deadlines. */
 const ALONE_MAX = 2;
 /** What starting that worker may take beyond the deadline. */
 const ALONE_START_MS = 2_000;
 /** Waiting requests looked at when one has ended. */
-const LOOKED_AT_MAX = 64;
+const SCANNED_MAX = 64;
 /** What the regulator grants beyond the operation's own deadline, which the server enforces itself. */
 const DEADLINE_GRACE_MS = 50;
 const DEADLINE_GRACE_SHARE = 0.05;
 /** So many answers to later requests are no chance. */
 const OVERTAKEN_BY = 16;
 
-export function enterWaiting(regulator: Regulator, request: PendingRequest): void {
+export function enterWaiting(regulator: LifecycleContext, request: PendingRequest): void {
   request.current = undefined;
   request.survivor = undefined;
   if (request.withheldFor !== undefined) return;
-  regulator.way.waiting.add(request);
+  regulator.lifecycle.waiting.add(request);
   tryDispatch(regulator, request);
   schedule(regulator, request);
 }
 
 /** True when it left the queue. */
-export function tryDispatch(regulator: Regulator, request: PendingRequest): boolean {
+export function tryDispatch(regulator: LifecycleContext, request: PendingRequest): boolean {
   const domain = domainOf(regulator, request);
   if (!domain) {
     joinDomains(regulator, request);
     return false;
   }
   if (!isUsable(regulator, domain)) return false;
-  if (isToRehearse(regulator, request)) {
-    advance(regulator, request, "suspended");
+  if (needsShadowRunFirst(regulator, request)) {
+    if (transition(regulator, request, "suspended")) enterShadowing(regulator, request);
     return true;
   }
   const server = regulator.leases.servers.get(domain.holder);
-  if (!server || server.running.size >= server.room) return false;
+  if (!server || server.running.size >= server.capacity) return false;
   const disposable = isForItsOwnWorker(regulator, request);
   if (disposable && server.alone.size >= ALONE_MAX) return false;
-  if (request.isSifted && server.sifted.size >= SIFTED_MAX) return false;
+  if (request.isBatched && server.batched.size >= BATCHED_MAX) return false;
   dispatch(regulator, request, domain, server, disposable);
   return true;
 }
 
 const isForItsOwnWorker = (
-  { blame: { suspects }, turn: { now } }: Regulator,
+  { attribution: { suspects }, step: { now } }: LifecycleContext,
   { suspect, internal, record }: PendingRequest,
 ): boolean => suspect || internal === "rerun" || record.released === true || suspects.has(record.clientId, now);
 
-export function dispatchWaiting(regulator: Regulator): void {
-  for (const request of [...regulator.way.waiting]) tryDispatch(regulator, request);
+export function dispatchWaiting(regulator: LifecycleContext): void {
+  for (const request of [...regulator.lifecycle.waiting]) tryDispatch(regulator, request);
 }
 
 /** One request has ended: there may be room for the oldest that wait and can go, one in its place and one more. */
-export function dispatchOldest(regulator: Regulator): void {
+export function dispatchOldest(regulator: LifecycleContext): void {
   let looked = 0;
   let dispatched = 0;
-  for (const request of regulator.way.waiting) {
+  for (const request of regulator.lifecycle.waiting) {
     if (tryDispatch(regulator, request)) dispatched++;
-    if (dispatched === 2 || ++looked >= LOOKED_AT_MAX) return;
+    if (dispatched === 2 || ++looked >= SCANNED_MAX) return;
   }
 }
 
 /** Clusters of one request held by different servers: both domains go to one holder (docs/PROTOCOL.md §3.1). */
-function joinDomains(regulator: Regulator, request: PendingRequest): void {
+function joinDomains(regulator: LifecycleContext, request: PendingRequest): void {
   const domains = new Set(request.clusters.map((cluster) => regulator.leases.placement.domainOf(cluster)));
   const newest = [...domains].reduce((best, each) => (each.epoch > best.epoch ? each : best));
-  regulator.leases.moves.joined(regulator.turn.now);
-  if (newest.epoch > 0) wishEpoch(regulator, newest, "clusters of one request", { join: [...domains] });
+  regulator.leases.moves.joined(regulator.step.now);
+  if (newest.epoch > 0) requestEpochChange(regulator, newest, "clusters of one request", { join: [...domains] });
 }
 
 function dispatch(
-  regulator: Regulator,
+  regulator: LifecycleContext,
   request: PendingRequest,
   domain: Domain,
   server: ExecutionServer,
   disposable: boolean,
 ): void {
   const { dependencies, wanted } = regulator;
-  const { now } = regulator.turn;
+  const { now } = regulator.step;
   const { record, requestId } = request;
   if (!wanted) return;
   const number = nextAttempt(regulator, request);
@@ -104,8 +106,12 @@ function dispatch(
   const testers = testersOf(regulator, wanted, { domain, requestId, attempt: number, everybody: disposable });
   const graceMs = DEADLINE_GRACE_MS + (disposable ? ALONE_START_MS : 0);
   const { applicationVersion, operation } = record;
-  const limitMs = regulator.blame.lateness.paces.limitMs(applicationVersion, operation, request.deadlineMs);
-  const patienceMs = Math.ceil(limitMs * (1 + DEADLINE_GRACE_SHARE)) + graceMs;
+  const limitMs = regulator.attribution.lateness.attemptTimeouts.limitMs(
+    applicationVersion,
+    operation,
+    request.deadlineMs,
+  );
+  const timeoutMs = Math.ceil(limitMs * (1 + DEADLINE_GRACE_SHARE)) + graceMs;
   const ticket = makeTicket(dependencies.hasher, regulator.leases.keys, {
     record,
     attempt: number,
@@ -118,7 +124,7 @@ function dispatch(
     regulatorEpoch: regulator.epoch,
     profile,
     testers,
-    expiresAt: Math.trunc(regulator.turn.wall) + patienceMs,
+    expiresAt: Math.trunc(regulator.step.wall) + timeoutMs,
   });
   const message = { kind: "dispatch", ticket, input: record.inputText, disposable } as const;
   request.current = makeAttempt({
@@ -131,17 +137,17 @@ function dispatch(
     startedAt: now,
     limitMs,
     overtakenAt: server.served + server.running.size + OVERTAKEN_BY,
-    deadlineAt: now + patienceMs,
+    deadlineAt: now + timeoutMs,
   });
   if (number === 1) request.cameSuspect = disposable;
   request.disposition = "retry";
   request.blamed = true;
   request.blame = undefined;
-  request.doomedAfter = domain.epoch;
+  request.abortedAfter = domain.epoch;
   server.running.add(requestId);
   regulator.leases.moves.touches.add(request.clusters);
   if (disposable) server.alone.add(requestId);
-  if (request.isSifted) server.sifted.add(requestId);
+  if (request.isBatched) server.batched.add(requestId);
   note(regulator, request, {
     kind: "dispatched",
     attempt: number,
@@ -151,21 +157,24 @@ function dispatch(
     members: domain.members,
     alone: disposable,
   });
-  advance(regulator, request, "dispatched");
+  if (transition(regulator, request, "dispatched")) enterRunning(regulator, request);
   regulator.traffic.count("dispatched");
   publish(regulator, { kind: "dispatched", requestId, attempt: number, server: server.server, disposable });
   sendTo(regulator, "execution-server", server.server, message);
 }
 
 /** No member has heard of the attempt yet: the message may be lost. A server that has it does nothing twice. */
-export function dispatchAgain(regulator: Regulator, { server, incarnation, dispatch: message, votes }: Attempt): void {
+export function dispatchAgain(
+  regulator: LifecycleContext,
+  { server, incarnation, dispatch: message, votes }: Attempt,
+): void {
   if (message && votes.size === 0 && regulator.leases.servers.isLive(server, incarnation))
     sendTo(regulator, "execution-server", server, message);
 }
 
-export function enterRunning(regulator: Regulator, request: PendingRequest): void {
+export function enterRunning(regulator: LifecycleContext, request: PendingRequest): void {
   request.retryDelayMs = FIRST_RETRY_MS;
-  retryAtPace(regulator, request, FIRST_RETRY_MS);
+  retryAdaptively(regulator, request, FIRST_RETRY_MS);
 }
 
 export function makeAttempt(options: {

@@ -8,8 +8,8 @@ import { computeRequestId, digestInput } from "../../digests.ts";
 import { append, publish } from "../context.ts";
 import { findAccess } from "../leases/index.ts";
 import type { AdmittedRecord, RegulatedApplication } from "../types.ts";
-import type { Regulator } from "./state.ts";
-import { makePending, takeIn } from "./intake.ts";
+import { makePending, startRequest } from "./intake.ts";
+import type { LifecycleContext } from "./state.ts";
 
 /** Principal of the internal requests; no client can have it, because clients' ids are given by the manager. */
 export const GENESIS_PRINCIPAL = "genesis";
@@ -78,8 +78,8 @@ export class GenesisProgress {
 }
 
 /** Called whenever dispatching may have become possible. */
-export function startGenesis(regulator: Regulator): void {
-  const { genesis } = regulator.way;
+export function startGenesis(regulator: LifecycleContext): void {
+  const { genesis } = regulator.lifecycle;
   if (genesis.started) return;
   genesis.started = true;
   if (genesis.done) {
@@ -92,13 +92,13 @@ export function startGenesis(regulator: Regulator): void {
   pump(regulator);
 }
 
-export function advanceGenesis(regulator: Regulator, requestId: RequestId): void {
-  if (!regulator.way.genesis.underWay.delete(requestId)) return;
+export function advanceGenesis(regulator: LifecycleContext, requestId: RequestId): void {
+  if (!regulator.lifecycle.genesis.underWay.delete(requestId)) return;
   pump(regulator);
 }
 
-function pump(regulator: Regulator): void {
-  const { genesis } = regulator.way;
+function pump(regulator: LifecycleContext): void {
+  const { genesis } = regulator.lifecycle;
   while (genesis.underWay.size < UNDER_WAY_MAX) {
     const next = genesis.todo.shift();
     if (!next) break;
@@ -111,10 +111,10 @@ function pump(regulator: Regulator): void {
   publish(regulator, { kind: "ready", epoch: regulator.epoch });
 }
 
-function begin(regulator: Regulator, { key, inputText }: GenesisRequest): void {
+function begin(regulator: LifecycleContext, { key, inputText }: GenesisRequest): void {
   const { hasher, makeKey } = regulator.dependencies;
   const { logs } = regulator;
-  const { genesis } = regulator.way;
+  const { genesis } = regulator.lifecycle;
   const inputDigest = digestInput(hasher, inputText);
   const requestId = computeRequestId(hasher, GENESIS_PRINCIPAL, key, GENESIS_OPERATION, inputDigest);
   if (logs.which(requestId) !== undefined) return;
@@ -130,11 +130,11 @@ function begin(regulator: Regulator, { key, inputText }: GenesisRequest): void {
     applicationVersion: regulator.applications.first.version,
     inputText,
     inputDigest,
-    admittedAt: Math.trunc(regulator.turn.wall),
+    admittedAt: Math.trunc(regulator.step.wall),
     seed: makeKey() as AdmittedRecord["seed"],
   };
   const pending = makePending(regulator, record, access, "genesis");
   pending.state = logs.seen.mayHave(requestId) ? "checking" : "waiting";
   genesis.underWay.add(requestId);
-  takeIn(regulator, pending);
+  startRequest(regulator, pending);
 }

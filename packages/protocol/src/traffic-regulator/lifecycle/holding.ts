@@ -10,9 +10,9 @@ import type { RequestId } from "@redoubt/shared";
 import { applicationOf } from "../attribution/index.ts";
 import { append, isPrimary } from "../context.ts";
 import { sendToMasters } from "../leases/index.ts";
-import { addFact, type HeldEntry, type PendingRequest } from "../logs/index.ts";
+import { type HeldEntry, type PendingRequest, reportEvent } from "../logs/index.ts";
 import type { AdmittedRecord, Hold, QuarantinedRecord, RespondEffect } from "../types.ts";
-import type { Regulator } from "./state.ts";
+import type { LifecycleContext } from "./state.ts";
 
 const CLOSE_REPEAT_MS = 300;
 /** Nobody gave this order. */
@@ -23,11 +23,11 @@ const EXPIRY_ORDER = "expiry/nobody";
  * reply, which is remembered for a window from its admission: hence no longer than half of it.
  */
 export function holdTerms(
-  regulator: Regulator,
+  regulator: LifecycleContext,
   record: AdmittedRecord,
   { home, attempts }: Pick<Hold, "home" | "attempts">,
 ): Hold | undefined {
-  const { wall } = regulator.turn;
+  const { wall } = regulator.step;
   const { settings, logs } = regulator;
   const { admittedAt, seed } = record;
   const holdMs = applicationOf(regulator, record).operationOf(record.operation)?.holdMs;
@@ -38,25 +38,25 @@ export function holdTerms(
 }
 
 /** Of a request about to be closed: only what would be rejected with blame is held (otherwise its client is told 503). */
-export function holdOf(regulator: Regulator, request: PendingRequest): Hold | undefined {
+export function holdOf(regulator: LifecycleContext, request: PendingRequest): Hold | undefined {
   const { record, blame, blamed, internal, home, attempt } = request;
   if (!blame || !blamed || internal !== undefined) return undefined;
   return holdTerms(regulator, record, { home, attempts: attempt });
 }
 
 /** Decided: it will be rejected. Journalled before the masters are asked, so that nobody releases what they may be closing. */
-export function endHold(regulator: Regulator, entry: HeldEntry): void {
+export function endHold(regulator: LifecycleContext, entry: HeldEntry): void {
   if (entry.isEnding) return;
   const { requestId } = entry;
   append(regulator, { kind: "holdEnding", requestId });
   regulator.logs.held.end(requestId);
   regulator.logs.held.askedAt = Number.NEGATIVE_INFINITY;
-  keepHeld(regulator);
+  maintainHeld(regulator);
 }
 
 /** Housekeeping: what is held for too long is rejected, and the masters are asked until they have closed it. */
-export function keepHeld(regulator: Regulator): void {
-  const { now, wall } = regulator.turn;
+export function maintainHeld(regulator: LifecycleContext): void {
+  const { now, wall } = regulator.step;
   const { held } = regulator.logs;
   if (held.size === 0 || !isPrimary(regulator)) return;
   for (const { requestId, isEnding, hold } of held.all()) {
@@ -71,11 +71,11 @@ export function keepHeld(regulator: Regulator): void {
     if (isEnding) sendToMasters(regulator, { kind: "close", requestId, home: hold.home });
 }
 
-const noteExpired = (regulator: Regulator, requestId: RequestId): void =>
-  addFact(regulator, { kind: "quarantineChanged", requestId, state: "expired", order: EXPIRY_ORDER });
+const noteExpired = (regulator: LifecycleContext, requestId: RequestId): void =>
+  reportEvent(regulator, { kind: "quarantineChanged", requestId, state: "expired", order: EXPIRY_ORDER });
 
 /** The masters have closed it: the rejection is definite. */
-export function endedByMasters(regulator: Regulator, entry: HeldEntry): void {
+export function endedByMasters(regulator: LifecycleContext, entry: HeldEntry): void {
   const { requestId, isEnding } = entry;
   append(regulator, { kind: "holdEnded", requestId });
   // Asked for by a process of this regulator whose journal a power cut has shortened.

@@ -8,17 +8,21 @@
  * In: requests that the door has let in, answers of members and testers, decisions of the masters. Out: dispatches, questions
  * to whoever is silent, and the reply once the release rule holds.
  */
-export { judgeAndAct, onAcceptance, onAnswer } from "./release/answers.ts";
-export { onPrimaryIs, onStream } from "./decisions.ts";
-export { onTesterAsked } from "./release/designations.ts";
-export { dispatchWaiting, enterWaiting } from "./dispatch.ts";
-export { isAdmitting, quarantineRequest, quarantineResponse, replyResponse } from "./completion.ts";
-export { endHold, heldResponse, heldView, holdTerms } from "./holding.ts";
-export { KeyQuota } from "./key-quota.ts";
+
 export { advance, enter } from "./advance.ts";
+export { isAdmitting, quarantineRequest, quarantineResponse, replyResponse } from "./completion.ts";
+export { onPrimaryIs, onStream } from "./decisions.ts";
+export { dispatchWaiting, enterWaiting } from "./dispatch.ts";
+export { createLifecycleEntry, type LifecycleEntry } from "./entry.ts";
+export { endHold, heldResponse, heldView, holdTerms } from "./holding.ts";
+export { isPastWindow, makePending, readmit, startRequest } from "./intake.ts";
+export { KeyQuota } from "./key-quota.ts";
 export { chooseHolder } from "./loads.ts";
-export { onOutcomes, sendOutcomeQuestions } from "./outcomes.ts";
+export { sendOutcomeQuestions } from "./master-queries.ts";
+export { onOutcomes } from "./outcomes.ts";
+export { judgeAndAct, onAcceptance, onAnswer } from "./release/answers.ts";
+export { onTesterAsked } from "./release/designations.ts";
+export { createLifecycleState, type LifecycleState } from "./state.ts";
 export { answerBelowQuorum, overdueMs, refuseBelowQuorum } from "./timeouts/quorum.ts";
-export { keepHouse, stir, takeDue } from "./timeouts/retries.ts";
-export { openWay, type Regulator, schedule } from "./state.ts";
-export { isPastWindow, makePending, readmit, takeIn } from "./intake.ts";
+export { markActivity, runDueTimers, runMaintenance } from "./timeouts/retries.ts";
+export { schedule } from "./timeouts/timers.ts";

@@ -2,33 +2,39 @@
  * Into L3: a request that the door has let in, one that the regulator makes itself, or a held one that is admitted once more
  * under its id. What the journal brings back is made here too, and taken in by recovery.ts.
  */
+
 import { applicationOf } from "../attribution/index.ts";
-import { append } from "../context.ts";
+import { append, type BaseContext } from "../context.ts";
 import { type Access, findAccess } from "../leases/index.ts";
 import { type HeldEntry, note, type PendingRequest, RequestTrace } from "../logs/index.ts";
 import type { AdmittedRecord } from "../types.ts";
-import { enter } from "./advance.ts";
-import { type Regulator, schedule } from "./state.ts";
+import { enterWaiting } from "./dispatch.ts";
+import { askOutcome } from "./master-queries.ts";
+import type { LifecycleContext } from "./state.ts";
+import { schedule } from "./timeouts/timers.ts";
 
 /** Older than the window: whoever repeats it now has waited too long for its reply (docs/PROTOCOL.md §7). */
-export const isPastWindow = ({ settings, turn: { wall } }: Regulator, admittedAt: number): boolean =>
-  wall - admittedAt > settings.windowMs;
+export const isPastWindow = (
+  { settings, step: { wall } }: Pick<BaseContext, "settings" | "step">,
+  admittedAt: number,
+): boolean => wall - admittedAt > settings.windowMs;
 
-/** → L3, journalled, and on its way. */
-export function takeIn(regulator: Regulator, pending: PendingRequest): void {
+/** Journals a new request, which is either `checking` or `waiting`, adds it to L3 and starts processing it. */
+export function startRequest(regulator: LifecycleContext, pending: PendingRequest): void {
   append(regulator, pending.record);
   regulator.logs.admit(pending);
   // A released one was counted when it came.
   if (!pending.internal && !pending.record.released)
-    regulator.way.quota.add(pending.record.clientId, pending.record.admittedAt);
+    regulator.lifecycle.quota.add(pending.record.clientId, pending.record.admittedAt);
   regulator.traffic.count("admitted");
   note(regulator, pending, { kind: "entered", state: pending.state, because: "admitted" });
-  enter(regulator, pending);
+  if (pending.state === "checking") askOutcome(regulator, pending);
+  else enterWaiting(regulator, pending);
   schedule(regulator, pending);
 }
 
 export function makePending(
-  regulator: Regulator,
+  regulator: LifecycleContext,
   record: AdmittedRecord,
   access: Access,
   internal: PendingRequest["internal"],
@@ -43,8 +49,8 @@ export function makePending(
     clusters: access.clusters,
     home: access.home,
     deadlineMs: application.deadlineMsOf(record.operation),
-    arrivedAt: regulator.turn.now,
-    trace: new RequestTrace(record.address, regulator.turn.wall, regulator.turn.now),
+    arrivedAt: regulator.step.now,
+    trace: new RequestTrace(record.address, regulator.step.wall, regulator.step.now),
     exchanges: [],
     replies: new Map(),
     strikes: new Map(),
@@ -55,9 +61,9 @@ export function makePending(
     disposition: "retry",
     blame: undefined,
     blamed: true,
-    doomedAfter: 0,
+    abortedAfter: 0,
     suspect: false,
-    isSifted: false,
+    isBatched: false,
     hasFailedAlone: false,
     computedAlone: 0,
     failures: 0,
@@ -66,10 +72,10 @@ export function makePending(
     invalidated: undefined,
     onTrial,
     cameSuspect: false,
-    isRehearsed: false,
+    hasPassedShadowRun: false,
     withheldFor: undefined,
     fault: undefined,
-    condemnedAs: undefined,
+    malformedAs: undefined,
     verified: undefined,
     survivor: undefined,
     assigned: undefined,
@@ -86,7 +92,7 @@ export function makePending(
  * L1 → L3: an administrator released a held request, or the masters already have an outcome of it. It is dispatched only when
  * the masters know none, alone in a worker, with an attempt number of its own; if it fails again it is rejected.
  */
-export function readmit(regulator: Regulator, entry: HeldEntry): PendingRequest {
+export function readmit(regulator: LifecycleContext, entry: HeldEntry): PendingRequest {
   const { requestId, clientId, key, address, operation, applicationVersion, inputText, inputDigest, hold } = entry;
   const { admittedAt, seed, attempts } = hold;
   const record: AdmittedRecord = {
@@ -112,7 +118,7 @@ export function readmit(regulator: Regulator, entry: HeldEntry): PendingRequest 
     attempt: attempts,
   };
   regulator.logs.release(requestId);
-  takeIn(regulator, pending);
+  startRequest(regulator, pending);
   if (attempts > 0) append(regulator, { kind: "attempt", requestId, attempt: attempts });
   regulator.traffic.count("released-from-quarantine");
   return pending;

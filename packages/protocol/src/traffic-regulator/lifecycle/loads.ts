@@ -4,27 +4,27 @@
  */
 import type { ServerName } from "@redoubt/shared";
 import type { Domain, ExecutionServer } from "../leases/index.ts";
-import type { Regulator } from "./state.ts";
+import type { LifecycleContext } from "./state.ts";
 
 /** 1: as much as it may hold; more where requests wait. */
 export function loadsOf({
   leases: { placement },
-  blame: { shadows },
-  way: { waiting },
-}: Regulator): (server: ExecutionServer) => number {
+  attribution: { shadows },
+  lifecycle: { waiting },
+}: LifecycleContext): (server: ExecutionServer) => number {
   const waitingFor = new Map<ServerName, number>();
   for (const { home } of waiting) {
     const { holder } = placement.domainOf(home);
     waitingFor.set(holder, (waitingFor.get(holder) ?? 0) + 1);
   }
-  return ({ server, running, room }) =>
-    (running.size + shadows.at(server) + (waitingFor.get(server) ?? 0)) / Math.max(1, room);
+  return ({ server, running, capacity }) =>
+    (running.size + shadows.at(server) + (waitingFor.get(server) ?? 0)) / Math.max(1, capacity);
 }
 
 /** Another holder for a domain: not beside a shadow run that needs its process alone, where that can be helped. */
-export function chooseHolder(regulator: Regulator, domain: Domain): ServerName | undefined {
-  const avoid = new Set([domain.holder, ...regulator.blame.shadows.processesAlone]);
-  return regulator.leases.servers.choose(regulator.turn.now, regulator.dependencies.random, avoid, {
+export function chooseHolder(regulator: LifecycleContext, domain: Domain): ServerName | undefined {
+  const avoid = new Set([domain.holder, ...regulator.attribution.shadows.processesAlone]);
+  return regulator.leases.servers.choose(regulator.step.now, regulator.dependencies.random, avoid, {
     loadOf: loadsOf(regulator),
   })?.server;
 }

@@ -37,16 +37,16 @@ interface Load {
   readonly share: number;
 }
 
-const ROOM_FIRST = 16;
+const CAPACITY_FIRST = 16;
 
 function load(stage: Stage, part: number, { served, share }: Load): void {
   let number = 0;
   for (; number < served; number++) stage.answerAll(stage.dispatch("bob", { object: objectIn(part, number) }));
-  const room = ROOM_FIRST + served;
-  for (let count = 0; count < Math.round(room * share); count++)
+  const capacity = CAPACITY_FIRST + served;
+  for (let count = 0; count < Math.round(capacity * share); count++)
     stage.admit(["carol", "dave"][count % 2] as string, { object: objectIn(part, number + count) });
   const here = stage.dispatches.filter(({ server }) => server === `execution-server-${part + 1}`);
-  expect(here).toHaveLength(served + Math.min(room, Math.round(room * share)));
+  expect(here).toHaveLength(served + Math.min(capacity, Math.round(capacity * share)));
 }
 
 /** Whom the domain of a server that fails is given to. */
@@ -61,8 +61,8 @@ function rerouted(heavy: Load, light: Load, isLightFirst: boolean, tie: number):
   const request = stage.dispatch("alice", { object: objectIn(0, 0) });
   expect(request.server).toBe(FAILING);
   stage.executionFailed(request, "timeout");
-  const wish = stage.sentOf("requestEpoch").at(-1)?.message;
-  const holder = wish?.kind === "requestEpoch" ? wish.holder : "";
+  const epochChange = stage.sentOf("requestEpoch").at(-1)?.message;
+  const holder = epochChange?.kind === "requestEpoch" ? epochChange.holder : "";
   if (holder === `execution-server-${lightPart + 1}`) return "light";
   return holder === `execution-server-${heavyPart + 1}` ? "heavy" : "another";
 }

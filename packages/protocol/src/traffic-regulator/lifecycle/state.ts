@@ -1,19 +1,20 @@
 /** What this room knows, the regulator as far as it sees it, and the timers of single requests. */
+
 import type { RequestId } from "@redoubt/shared";
-import { Pace } from "../../adaptive-timeout.ts";
-import type { Regulator as WithBlame } from "../attribution/index.ts";
-import type { PendingRequest } from "../logs/index.ts";
-import { Ancestors } from "./release/ancestors.ts";
-import { Deadlines } from "./timeouts/deadlines.ts";
-import { Retests } from "./release/designations.ts";
+import { AdaptiveTimeout } from "../../adaptive-timeout.ts";
+import type { AttributionState } from "../attribution/index.ts";
+import type { BaseContext } from "../context.ts";
+import type { LeasesState } from "../leases/index.ts";
+import type { PendingRequest, RequestLogs } from "../logs/index.ts";
 import { GenesisProgress } from "./genesis.ts";
 import type { KeyQuota } from "./key-quota.ts";
+import { Ancestors } from "./release/ancestors.ts";
+import { Retests } from "./release/designations.ts";
+import { Deadlines } from "./timeouts/deadlines.ts";
 import { QuorumWatch } from "./timeouts/quorum.ts";
+import { FIRST_RETRY_MS } from "./timeouts/timers.ts";
 
-/** Members are asked again when answers are missing for this long. */
-export const FIRST_RETRY_MS = 100;
-
-export interface Way {
+export interface LifecycleState {
   readonly genesis: GenesisProgress;
   readonly quota: KeyQuota;
   readonly quorum: QuorumWatch;
@@ -21,57 +22,41 @@ export interface Way {
   readonly ancestors: Ancestors<PendingRequest>;
   readonly deadlines: Deadlines<PendingRequest>;
   /** From a dispatch to its reply, as of late. */
-  readonly pace: Pace;
+  readonly adaptiveTimeout: AdaptiveTimeout;
   /** Requests in state `waiting`, oldest first. */
   readonly waiting: Set<PendingRequest>;
   /** To be judged again before the step ends. */
   readonly toJudge: Set<PendingRequest>;
   readonly outcomeQuestions: Set<RequestId>;
   /** When members were last told that a client waits for the masters. */
-  hurriedAt: number;
-  housekeepingAt: number;
+  expeditedAt: number;
+  maintenanceAt: number;
   /** When something last came in that was no mere sign of life. */
-  stirredAt: number;
+  lastActivityAt: number;
   trafficAt: number;
 }
 
-export interface Regulator extends WithBlame {
-  readonly way: Way;
+/** What this folder needs besides its own state. It coordinates leases, logs and fault attribution, and cannot see admission. */
+export interface LifecycleContext extends BaseContext {
+  readonly lifecycle: LifecycleState;
+  readonly attribution: AttributionState;
+  readonly leases: LeasesState;
+  readonly logs: RequestLogs;
 }
 
-export const openWay = (quota: KeyQuota): Way => ({
+export const createLifecycleState = (quota: KeyQuota): LifecycleState => ({
   genesis: new GenesisProgress(),
   quota,
   quorum: new QuorumWatch(),
   retests: new Retests(),
   ancestors: new Ancestors(),
   deadlines: new Deadlines(),
-  pace: new Pace(FIRST_RETRY_MS),
+  adaptiveTimeout: new AdaptiveTimeout(FIRST_RETRY_MS),
   waiting: new Set(),
   toJudge: new Set(),
   outcomeQuestions: new Set(),
-  hurriedAt: Number.NEGATIVE_INFINITY,
-  housekeepingAt: 0,
-  stirredAt: 0,
+  expeditedAt: Number.NEGATIVE_INFINITY,
+  maintenanceAt: 0,
+  lastActivityAt: 0,
   trafficAt: 0,
 });
-
-/** Arms the request's own timer: the earliest of retry, attempt deadline and clients' patience. */
-export function schedule(regulator: Regulator, request: PendingRequest): void {
-  let due = request.retryAt ?? Number.POSITIVE_INFINITY;
-  if (request.state === "running" && request.current) due = Math.min(due, request.current.deadlineAt);
-  for (const { expiresAt } of request.exchanges) due = Math.min(due, expiresAt);
-  if (due === Number.POSITIVE_INFINITY) return;
-  if (request.scheduledAt !== undefined && request.scheduledAt <= due) return;
-  request.scheduledAt = due;
-  regulator.way.deadlines.add(due, request);
-}
-
-/** Asks again after so long, or longer while everything takes longer than it does in an idle cluster. */
-export const retryAtPace = (regulator: Regulator, request: PendingRequest, delayMs: number): void =>
-  retryAfter(regulator, request, delayMs * regulator.way.pace.stretch(regulator.logs.counts.L3));
-
-export function retryAfter(regulator: Regulator, request: PendingRequest, delayMs: number): void {
-  request.retryAt = regulator.turn.now + delayMs;
-  schedule(regulator, request);
-}

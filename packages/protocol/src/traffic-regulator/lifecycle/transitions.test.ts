@@ -3,9 +3,19 @@ import { REQUEST_EVENTS, REQUEST_STATES, type RequestState } from "../logs/reque
 import { nextState, TRANSITIONS } from "./transitions.ts";
 
 describe("the state machine of a request", () => {
-  test("says of every state only what changes it", () => {
+  test("has a cell for every state and event, and no transition from a state to itself", () => {
     expect(Object.keys(TRANSITIONS).sort()).toEqual([...REQUEST_STATES].sort());
-    for (const state of REQUEST_STATES) expect(Object.values(TRANSITIONS[state])).not.toContain(state);
+    for (const state of REQUEST_STATES) {
+      expect(Object.keys(TRANSITIONS[state]).sort()).toEqual([...REQUEST_EVENTS].sort());
+      expect(Object.values(TRANSITIONS[state])).not.toContain(state);
+    }
+  });
+
+  test("gives the events of dispatch.ts one target each, since it runs their entry actions itself", () => {
+    for (const state of REQUEST_STATES) {
+      expect(["running", null]).toContain(TRANSITIONS[state].dispatched);
+      expect(["shadowing", null]).toContain(TRANSITIONS[state].suspended);
+    }
   });
 
   test("never leaves the end", () => {

@@ -14,15 +14,36 @@
  * from `fetching`), and a definite rejection leaves only after
  * the masters closed the id. Masters' decisions (`verified`, `closed`) win in every state.
  */
-import type { RequestEvent, RequestState } from "../logs/index.ts";
 
-/** What each event makes of a state; where nothing is said, nothing happens. */
-export const TRANSITIONS: Readonly<Record<RequestState, Readonly<Partial<Record<RequestEvent, RequestState>>>>> = {
+import { growCapacity } from "../leases/index.ts";
+import { note, type PendingRequest, type RequestEvent, type RequestState } from "../logs/index.ts";
+import type { LifecycleContext } from "./state.ts";
+
+/** The event leaves the state unchanged: it is late, a duplicate, or does not apply there. */
+const IGNORED = null;
+
+/** Total, so that the compiler demands a decision for every cell when a state or an event is added. */
+export const TRANSITIONS: Readonly<
+  Record<RequestState, Readonly<Record<RequestEvent, RequestState | typeof IGNORED>>>
+> = {
   checking: {
     unknown: "waiting",
     survived: "surviving",
     verified: "fetching",
     closed: "ended",
+    dispatched: IGNORED,
+    released: IGNORED,
+    failed: IGNORED,
+    lost: IGNORED,
+    superseded: IGNORED,
+    deadInnocent: IGNORED,
+    deadBlamed: IGNORED,
+    deadCondemned: IGNORED,
+    innocent: IGNORED,
+    malformed: IGNORED,
+    suspended: IGNORED,
+    held: IGNORED,
+    replied: IGNORED,
   },
   waiting: {
     dispatched: "running",
@@ -31,6 +52,17 @@ export const TRANSITIONS: Readonly<Record<RequestState, Readonly<Partial<Record<
     suspended: "shadowing",
     verified: "fetching",
     closed: "ended",
+    unknown: IGNORED,
+    released: IGNORED,
+    failed: IGNORED,
+    lost: IGNORED,
+    superseded: IGNORED,
+    deadInnocent: IGNORED,
+    deadBlamed: IGNORED,
+    deadCondemned: IGNORED,
+    innocent: IGNORED,
+    held: IGNORED,
+    replied: IGNORED,
   },
   running: {
     released: "ended",
@@ -43,6 +75,13 @@ export const TRANSITIONS: Readonly<Record<RequestState, Readonly<Partial<Record<
     survived: "surviving",
     verified: "fetching",
     closed: "ended",
+    unknown: IGNORED,
+    dispatched: IGNORED,
+    innocent: IGNORED,
+    malformed: IGNORED,
+    suspended: IGNORED,
+    held: IGNORED,
+    replied: IGNORED,
   },
   doomed: {
     released: "ended",
@@ -52,6 +91,16 @@ export const TRANSITIONS: Readonly<Record<RequestState, Readonly<Partial<Record<
     survived: "surviving",
     verified: "fetching",
     closed: "ended",
+    unknown: IGNORED,
+    dispatched: IGNORED,
+    failed: IGNORED,
+    lost: IGNORED,
+    superseded: IGNORED,
+    innocent: IGNORED,
+    malformed: IGNORED,
+    suspended: IGNORED,
+    held: IGNORED,
+    replied: IGNORED,
   },
   surviving: {
     released: "ended",
@@ -61,6 +110,16 @@ export const TRANSITIONS: Readonly<Record<RequestState, Readonly<Partial<Record<
     deadCondemned: "closing",
     verified: "fetching",
     closed: "ended",
+    unknown: IGNORED,
+    dispatched: IGNORED,
+    lost: IGNORED,
+    superseded: IGNORED,
+    survived: IGNORED,
+    innocent: IGNORED,
+    malformed: IGNORED,
+    suspended: IGNORED,
+    held: IGNORED,
+    replied: IGNORED,
   },
   shadowing: {
     survived: "surviving",
@@ -68,17 +127,104 @@ export const TRANSITIONS: Readonly<Record<RequestState, Readonly<Partial<Record<
     malformed: "closing",
     verified: "fetching",
     closed: "ended",
+    unknown: IGNORED,
+    dispatched: IGNORED,
+    released: IGNORED,
+    failed: IGNORED,
+    lost: IGNORED,
+    superseded: IGNORED,
+    deadInnocent: IGNORED,
+    deadBlamed: IGNORED,
+    deadCondemned: IGNORED,
+    suspended: IGNORED,
+    held: IGNORED,
+    replied: IGNORED,
   },
   closing: {
     verified: "fetching",
     closed: "ended",
     held: "ended",
+    unknown: IGNORED,
+    dispatched: IGNORED,
+    released: IGNORED,
+    failed: IGNORED,
+    lost: IGNORED,
+    superseded: IGNORED,
+    deadInnocent: IGNORED,
+    deadBlamed: IGNORED,
+    deadCondemned: IGNORED,
+    survived: IGNORED,
+    innocent: IGNORED,
+    malformed: IGNORED,
+    suspended: IGNORED,
+    replied: IGNORED,
   },
   fetching: {
     superseded: "waiting",
     replied: "ended",
+    unknown: IGNORED,
+    dispatched: IGNORED,
+    released: IGNORED,
+    failed: IGNORED,
+    lost: IGNORED,
+    deadInnocent: IGNORED,
+    deadBlamed: IGNORED,
+    deadCondemned: IGNORED,
+    survived: IGNORED,
+    innocent: IGNORED,
+    malformed: IGNORED,
+    suspended: IGNORED,
+    verified: IGNORED,
+    closed: IGNORED,
+    held: IGNORED,
   },
-  ended: {},
+  ended: {
+    unknown: IGNORED,
+    dispatched: IGNORED,
+    released: IGNORED,
+    failed: IGNORED,
+    lost: IGNORED,
+    superseded: IGNORED,
+    deadInnocent: IGNORED,
+    deadBlamed: IGNORED,
+    deadCondemned: IGNORED,
+    survived: IGNORED,
+    innocent: IGNORED,
+    malformed: IGNORED,
+    suspended: IGNORED,
+    verified: IGNORED,
+    closed: IGNORED,
+    held: IGNORED,
+    replied: IGNORED,
+  },
 };
 
 export const nextState = (state: RequestState, event: RequestEvent): RequestState => TRANSITIONS[state][event] ?? state;
+
+/**
+ * The only function that changes the state of an admitted request. It frees what the old state held, and returns whether the state
+ * changed. The caller then runs the entry action of the new state; `advance` does both.
+ */
+export function transition(regulator: LifecycleContext, request: PendingRequest, event: RequestEvent): boolean {
+  const from = request.state;
+  const next = nextState(from, event);
+  if (next === from) return false;
+  if (from === "waiting") regulator.lifecycle.waiting.delete(request);
+  if (from === "running" && request.current) {
+    const { server, incarnation } = request.current;
+    const process = regulator.leases.servers.get(server);
+    if (process?.incarnation === incarnation) {
+      process.running.delete(request.requestId);
+      process.alone.delete(request.requestId);
+      process.batched.delete(request.requestId);
+      if (event === "released") growCapacity(process);
+    }
+  }
+  if ((event === "released" || event === "replied") && request.current?.disposable)
+    regulator.attribution.suspects.passed(request.record.clientId);
+  request.state = next;
+  note(regulator, request, { kind: "entered", state: next, because: event });
+  request.retryAt = undefined;
+  request.retryDelayMs = 0;
+  return true;
+}

@@ -14,7 +14,7 @@ const REPEAT_MS = 500;
 /** More than a backup's copy can lack: the manager takes a number it knows for a fact it knows. */
 const SKIPPED_BY_SUCCESSOR = 10_000;
 
-export class FactLedger {
+export class EventOutbox {
   #last = 0;
   #unread: NumberedFact[] = [];
   #sentThrough = 0;
@@ -42,7 +42,7 @@ export class FactLedger {
     return { last: this.#last, unread: [...this.#unread] };
   }
 
-  restoreAll({ last, unread }: ReturnType<FactLedger["export"]>): void {
+  restoreAll({ last, unread }: ReturnType<EventOutbox["export"]>): void {
     for (const fact of unread) this.restore(fact);
     this.#last = Math.max(this.#last, last);
   }

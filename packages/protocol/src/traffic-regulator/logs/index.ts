@@ -20,6 +20,6 @@ export type {
   Vote,
 } from "./request.ts";
 export { type HeldEntry, type MalformedEntry, RequestLogs } from "./request-logs.ts";
-export { addFact, note, noteById, type Regulator } from "./state.ts";
+export { note, noteById, reportEvent } from "./state.ts";
 export { RequestTrace } from "./traces.ts";
 export type { VerifiedEntry } from "./verified-log.ts";

@@ -5,8 +5,8 @@
  */
 import { assert, type ByteReader, type ByteWriter, isEndUser, type RequestId } from "@redoubt/shared";
 import type { Hasher } from "../../core.ts";
-import type { Hold, LogName, QuarantinedRecord, UnqualifiedRecord, VerifiedRecord } from "../types.ts";
-import { FactLedger } from "./event-outbox.ts";
+import type { Hold, InvalidRequestRecord, LogName, QuarantinedRecord, VerifiedRecord } from "../types.ts";
+import { EventOutbox } from "./event-outbox.ts";
 import type { PendingRequest } from "./request.ts";
 import { SeenFilter } from "./seen-filter.ts";
 import { Traces } from "./traces.ts";
@@ -14,7 +14,7 @@ import { nameOfKey, type VerifiedEntry, VerifiedLog } from "./verified-log.ts";
 
 const MALFORMED_MAX = 10_000;
 const MALFORMED_BYTES_MAX = 64 * 1024 * 1024;
-const UNQUALIFIED_MAX = 1_000;
+const INVALID_MAX = 1_000;
 const VERIFIED_BYTES_MAX = 128 * 1024 * 1024;
 
 export interface MalformedEntry extends QuarantinedRecord {
@@ -104,14 +104,14 @@ export class RequestLogs {
   readonly exchanges = new Map<string, PendingRequest>();
   /** Of requests that have left L3. */
   readonly traces = new Traces();
-  readonly facts = new FactLedger();
+  readonly facts = new EventOutbox();
   /** The part of L1 that waits for a person. */
   readonly held = new HeldRequests();
   readonly #verifiedMax: number;
   readonly #pending = new Map<RequestId, PendingRequest>();
   readonly #verified: VerifiedLog;
   readonly #malformed = new Map<RequestId, MalformedEntry>();
-  readonly #unqualified: UnqualifiedRecord[] = [];
+  readonly #unqualified: InvalidRequestRecord[] = [];
   /** Client and idempotency key → request id, of L1 and L3: the same key with another body is told apart from a repeat. */
   readonly #keys = new Map<string, RequestId>();
   readonly #pendingOfClient = new Map<string, number>();
@@ -232,10 +232,10 @@ export class RequestLogs {
   }
 
   /** L1, class `unqualified`. */
-  addUnqualified(record: UnqualifiedRecord): void {
+  addInvalid(record: InvalidRequestRecord): void {
     this.#unqualifiedCount += 1 + record.omitted;
     this.#unqualified.push(record);
-    if (this.#unqualified.length > UNQUALIFIED_MAX) this.#unqualified.shift();
+    if (this.#unqualified.length > INVALID_MAX) this.#unqualified.shift();
   }
 
   review(requestId: RequestId, state: MalformedEntry["review"]): void {
@@ -311,11 +311,11 @@ export class RequestLogs {
     this.#malformedBytes += entry.inputText.length;
   }
 
-  exportUnqualified(): { readonly count: number; readonly entries: readonly UnqualifiedRecord[] } {
+  exportInvalid(): { readonly count: number; readonly entries: readonly InvalidRequestRecord[] } {
     return { count: this.#unqualifiedCount, entries: [...this.#unqualified] };
   }
 
-  restoreUnqualified({ count, entries }: ReturnType<RequestLogs["exportUnqualified"]>): void {
+  restoreInvalid({ count, entries }: ReturnType<RequestLogs["exportInvalid"]>): void {
     this.#unqualifiedCount = count;
     this.#unqualified.push(...entries);
   }
@@ -362,7 +362,7 @@ export class RequestLogs {
     );
   }
 
-  newestUnqualified(limit: number, clientId?: string): UnqualifiedRecord[] {
+  newestInvalid(limit: number, clientId?: string): InvalidRequestRecord[] {
     return ofClient(this.#unqualified, clientId).slice(-limit).reverse();
   }
 

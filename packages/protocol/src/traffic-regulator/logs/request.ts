@@ -214,11 +214,11 @@ export interface PendingRequest {
   /** The change that this regulator has asked the masters to make invalid: only they can release it from then on. */
   invalidated: Digest | undefined;
   /** A settlement of an epoch after this one says what became of the attempt. */
-  doomedAfter: number;
+  abortedAfter: number;
   /** In the suspect lane because of its own failures. */
   suspect: boolean;
   /** It was inside something that ended, among others; not yet shown to be harmless. */
-  isSifted: boolean;
+  isBatched: boolean;
   /** It failed with nothing else around it: only then can it be condemned by the times it was inside something that ended. */
   hasFailedAlone: boolean;
   /** Processes that ran nothing but this and used up the CPU time it may have. */
@@ -230,11 +230,11 @@ export interface PendingRequest {
   /** Its principal was in the suspect lane, for other reasons, when it was dispatched first. */
   cameSuspect: boolean;
   /** A shadow run has shown it harmless: it need not be tried again before its attempt. */
-  isRehearsed: boolean;
+  hasPassedShadowRun: boolean;
   /** The suspect check for which it waits without an attempt. */
   withheldFor: string | undefined;
   /** A request with the same input that an earlier version of the application condemned. */
-  condemnedAs: RequestId | undefined;
+  malformedAs: RequestId | undefined;
   /** Why it waits, where the application is at fault. */
   fault: ApplicationFault | undefined;
   /** Times the acceptance test ended on it, or could not judge it, since a result of it could be tested. */

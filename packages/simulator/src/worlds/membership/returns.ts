@@ -5,8 +5,8 @@
  */
 import type { ServerName } from "@redoubt/shared";
 import type { Stage } from "../../faults/faults.ts";
-import { CALM } from "../../runtime/network.ts";
 import { type SeededRandom, seededRandom } from "../../random.ts";
+import { CALM } from "../../runtime/network.ts";
 import type { WorldPlan } from "../../world-plan.ts";
 import { isSeated, isSettled, placementOf, when } from "../placement-watch.ts";
 
@@ -15,7 +15,7 @@ const RETURNING: readonly ServerName[] = ["state-replica-1", "state-replica-2"];
 const PRESENT: readonly ServerName[] = ["state-replica-3", "state-replica-4", "state-replica-5"];
 const FIRST_MS = 400;
 /** They miss what is decided in it. */
-const AWAY_MS = 150;
+const DOWN_MS = 150;
 /** So much longer they hear nobody, although they are wanted again. */
 const UNHEARD_MS = 250;
 /** For what survived the change of members, and is on its way to the new ones. */
@@ -46,8 +46,8 @@ function leaveAndReturn(stage: Stage, random: SeededRandom): void {
       const links = RETURNING.flatMap((one) =>
         PRESENT.flatMap((other) => [[one, other] as const, [other, one] as const]),
       );
-      stage.later(AWAY_MS + UNHEARD_MS, stage.cut(links));
-      stage.later(AWAY_MS, bringBack);
+      stage.later(DOWN_MS + UNHEARD_MS, stage.cut(links));
+      stage.later(DOWN_MS, bringBack);
     },
   );
 }

@@ -3,10 +3,10 @@ import { nodeHasher } from "../../hasher.test-support.ts";
 import { planWorld, runSeed } from "../../scenario.ts";
 import { World } from "../../world.ts";
 import type { WorldPlan } from "../../world-plan.ts";
-import { type Absent, AWAY_MS, type Failure, oneAway } from "./one-down.ts";
+import { type Absent, DOWN_MS, type Failure, oneDown } from "./one-down.ts";
 
 const TIMEOUT_MS = 60_000;
-const LOOK_MS = 50;
+const CPU_PROBE_MS = 50;
 /** What was kept waiting by the absence is made up for within this time. */
 const AFTER_RETURN_MS = 5_000;
 const AT_ONCE_MS = 1_000;
@@ -28,7 +28,7 @@ function watch(absent: Absent, seed: number): Effects {
   let failedAt = 0;
   const told = new Map<string, number>();
   const seen = { quarantined: Number.POSITIVE_INFINITY, ended: Number.POSITIVE_INFINITY };
-  const plan = oneAway(absent, (found) => {
+  const plan = oneDown(absent, (found) => {
     failure = found;
     failedAt = world.time.now;
   })(planWorld(seed, nodeHasher));
@@ -39,9 +39,9 @@ function watch(absent: Absent, seed: number): Effects {
     if (attacker?.history[0]?.status === 403) seen.quarantined = Math.min(seen.quarantined, now);
     const host = failure && world.host(failure.server);
     if (host && (!host.running || host.life > 1)) seen.ended = Math.min(seen.ended, now);
-    world.time.later(LOOK_MS, look);
+    world.time.later(CPU_PROBE_MS, look);
   };
-  world.time.later(LOOK_MS, look);
+  world.time.later(CPU_PROBE_MS, look);
   world.run();
   if (!failure || told.size < 3) throw new Error("not everybody heard of the failure");
   return {
@@ -96,8 +96,8 @@ describe("one failure ends its server, quarantines the request and makes the cha
     (seed) => {
       const { quarantinedAfter, endedAfter, invalidAfter } = watch("configuration manager", seed);
       expect(Math.max(quarantinedAfter, invalidAfter)).toBeLessThan(AT_ONCE_MS);
-      expect(endedAfter).toBeGreaterThanOrEqual(AWAY_MS);
-      expect(endedAfter).toBeLessThan(AWAY_MS + AFTER_RETURN_MS);
+      expect(endedAfter).toBeGreaterThanOrEqual(DOWN_MS);
+      expect(endedAfter).toBeLessThan(DOWN_MS + AFTER_RETURN_MS);
     },
     TIMEOUT_MS,
   );
@@ -112,8 +112,8 @@ describe("one failure ends its server, quarantines the request and makes the cha
     (absent, seed) => {
       const { quarantinedAfter, endedAfter, invalidAfter } = watch(absent, seed);
       expect(endedAfter).toBeLessThan(AT_ONCE_MS);
-      expect(Math.min(quarantinedAfter, invalidAfter)).toBeGreaterThanOrEqual(AWAY_MS);
-      expect(Math.max(quarantinedAfter, invalidAfter)).toBeLessThan(AWAY_MS + AFTER_RETURN_MS);
+      expect(Math.min(quarantinedAfter, invalidAfter)).toBeGreaterThanOrEqual(DOWN_MS);
+      expect(Math.max(quarantinedAfter, invalidAfter)).toBeLessThan(DOWN_MS + AFTER_RETURN_MS);
     },
     TIMEOUT_MS,
   );
@@ -122,8 +122,8 @@ describe("one failure ends its server, quarantines the request and makes the cha
     "all of it when the regulator is back after 30 s, having told nobody, seed %i",
     (seed) => {
       const { quarantinedAfter, endedAfter, invalidAfter } = watch("regulator", seed);
-      expect(Math.min(quarantinedAfter, endedAfter, invalidAfter)).toBeGreaterThanOrEqual(AWAY_MS);
-      expect(Math.max(quarantinedAfter, endedAfter, invalidAfter)).toBeLessThan(AWAY_MS + AFTER_RETURN_MS);
+      expect(Math.min(quarantinedAfter, endedAfter, invalidAfter)).toBeGreaterThanOrEqual(DOWN_MS);
+      expect(Math.max(quarantinedAfter, endedAfter, invalidAfter)).toBeLessThan(DOWN_MS + AFTER_RETURN_MS);
     },
     TIMEOUT_MS,
   );
@@ -131,7 +131,7 @@ describe("one failure ends its server, quarantines the request and makes the cha
   test.each(["configuration manager", "masters", "replicas", "regulator"] as const)(
     "and nothing else is violated while the %s are away",
     (absent) => {
-      const { violations, faults } = runSeed(4, nodeHasher, { alter: oneAway(absent) });
+      const { violations, faults } = runSeed(4, nodeHasher, { alter: oneDown(absent) });
       expect(violations).toEqual([]);
       expect(faults["fact:discardServer"]).toBe(1);
       expect(faults["fact:quarantined"]).toBe(1);

@@ -7,7 +7,7 @@ import type { Stage } from "../../faults/faults.ts";
 import { CALM } from "../../runtime/network.ts";
 import type { WorldPlan } from "../../world-plan.ts";
 
-export const AWAY_MS = 30_000;
+export const DOWN_MS = 30_000;
 const AFTERWARDS_MS = 8_000;
 
 export type Absent = "configuration manager" | "masters" | "replicas" | "regulator";
@@ -22,7 +22,7 @@ export interface Failure {
 }
 
 /** `failed` is called at that moment. */
-export const oneAway =
+export const oneDown =
   (absent: Absent, failed: (failure: Failure) => void = () => undefined) =>
   (plan: WorldPlan): WorldPlan => ({
     ...plan,
@@ -39,7 +39,7 @@ export const oneAway =
       { name: "honest-1", operations: 40, attacks: [], thinkMs: 1_500 },
       { name: "attacker-1", operations: 1, attacks: ["plunder"] },
     ],
-    safetyPhaseMs: AWAY_MS + AFTERWARDS_MS,
+    safetyPhaseMs: DOWN_MS + AFTERWARDS_MS,
     faults: {
       network: CALM,
       events: [{ kind: "script", atMs: 1, lastsMs: 0, run: (stage) => armAbsence(stage, absent, failed) }],
@@ -56,8 +56,8 @@ function armAbsence(stage: Stage, absent: Absent, failed: (failure: Failure) => 
   };
   stage.hosts.get(REGULATOR)?.crashAfter(0, notice, () => {
     if (failure) failed(failure);
-    if (absent === "regulator") stage.crash(REGULATOR, AWAY_MS, "killed");
-    else stage.later(AWAY_MS, stage.cut(linksOf(stage, absent)));
+    if (absent === "regulator") stage.crash(REGULATOR, DOWN_MS, "killed");
+    else stage.later(DOWN_MS, stage.cut(linksOf(stage, absent)));
   });
 }
 
@@ -71,10 +71,10 @@ function failureIn(effect: { readonly kind: string }): Failure | undefined {
 function linksOf({ hosts }: Stage, absent: Exclude<Absent, "regulator">): [ServerName, ServerName][] {
   const everybody = [...hosts.keys(), MANAGER];
   const prefix = { "configuration manager": MANAGER, masters: "state-master-", replicas: "state-replica-" }[absent];
-  const isAway = (server: ServerName): boolean => server.startsWith(prefix);
-  return everybody.filter(isAway).flatMap((away) =>
+  const isDown = (server: ServerName): boolean => server.startsWith(prefix);
+  return everybody.filter(isDown).flatMap((away) =>
     everybody
-      .filter((other) => !isAway(other))
+      .filter((other) => !isDown(other))
       .flatMap((other): [ServerName, ServerName][] => [
         [away, other],
         [other, away],

@@ -1,5 +1,5 @@
 /** Object values for the state explorer. A replica may lie, so a value is shown only when t+1 replicas return the same bytes. */
-import { vouching } from "@redoubt/protocol";
+import { weakQuorum } from "@redoubt/protocol";
 import { type Digest, hasSecretValue, parseStored } from "@redoubt/shared";
 import { AdministrationError, type ObjectValue } from "../../administration/index.ts";
 import type { ApplicationVersions } from "../../applications/application-versions.ts";
@@ -44,7 +44,7 @@ export class ObjectValues {
 
   async #read(object: string, number: number, c1: Digest): Promise<{ bytes: string; servers: string[] }> {
     const { state, degrees } = this.#parts;
-    const needed = vouching(degrees.statusOf("state-replica").faultsToleratedByDesign);
+    const needed = weakQuorum(degrees.statusOf("state-replica").faultsToleratedByDesign);
     const answers = await state.describe(object, { from: number, to: number }, c1);
     const holders = new Map<string, string[]>();
     for (const { server, versions } of answers) {

@@ -1,6 +1,6 @@
 /** The state explorer: objects and their versions from a master's database, what replicas store, where it is kept. */
 import { correlationOf } from "@redoubt/application";
-import { objectClusterOf, replicationDegree, vouching } from "@redoubt/protocol";
+import { objectClusterOf, replicationDegree, weakQuorum } from "@redoubt/protocol";
 import { createHasher } from "../../../runtime/hasher.ts";
 import {
   AdministrationError,
@@ -140,7 +140,7 @@ export function toPlacementGroups(answer: PlacementAnswer, stateOf: (server: str
         ...of(struckOff, "struck off"),
       ].sort((left, right) => left.server.localeCompare(right.server, "en", { numeric: true })),
       // t+1 copies must remain, of which one is honest.
-      faultsToleratedNow: Math.max(0, Math.min(faultsTolerated, up - vouching(faultsTolerated))),
+      faultsToleratedNow: Math.max(0, Math.min(faultsTolerated, up - weakQuorum(faultsTolerated))),
       fullyReplicatedAt: isWhole && openedAt !== null ? isoOf(openedAt) : null,
     };
   });

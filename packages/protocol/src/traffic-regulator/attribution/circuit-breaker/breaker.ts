@@ -99,13 +99,13 @@ export class Breaker {
   }
 
   /** Those of operations that are still on trial stay open: what they withhold waits for a version that is right. */
-  renew(isOnTrial: (circuit: CircuitName) => boolean, wall: number): void {
+  renew(isInCanaryPeriod: (circuit: CircuitName) => boolean, wall: number): void {
     for (const circuit of this.#circuits.values())
       if (
         circuit.isOfTrial &&
         wall < circuit.openUntil &&
         wall > circuit.openUntil - BREAKER_OPEN_MS / 2 &&
-        isOnTrial(circuit)
+        isInCanaryPeriod(circuit)
       )
         circuit.openUntil = wall + BREAKER_OPEN_MS;
   }

@@ -10,7 +10,7 @@ import type { RequestId } from "@redoubt/shared";
 import type { ApplicationFault, PendingRequest } from "../../logs/index.ts";
 import { type ProblemOptions, problemResponse } from "../../problems.ts";
 import type { AdmittedRecord, RespondEffect } from "../../types.ts";
-import type { Regulator } from "../state.ts";
+import type { AttributionContext } from "../state.ts";
 
 /** Distinct processes at which a request must have failed before the application is said to be at fault: one may be captured. */
 export const PROCESSES_OF_A_FAULT = 2;
@@ -20,7 +20,7 @@ const nameOf = ({ applicationVersion, operation }: Pick<AdmittedRecord, "applica
   `${applicationVersion} ${operation}`;
 
 /** Requests carried out, by version and operation; refusals say little about what an operation does. */
-export class TrialCounts {
+export class CanaryCounts {
   readonly #done = new Map<string, number>();
 
   add(record: AdmittedRecord, status: number): void {
@@ -43,14 +43,14 @@ export class TrialCounts {
     return [...this.#done];
   }
 
-  restore(counts: ReturnType<TrialCounts["export"]>): void {
+  restore(counts: ReturnType<CanaryCounts["export"]>): void {
     for (const [name, count] of counts) this.#done.set(name, count);
   }
 }
 
 /** Whether a failure of this operation is still the application's; `isNew`: the version is one that may be on trial. */
-export function isOnTrial(
-  { wanted, blame: { versions } }: Regulator,
+export function isInCanaryPeriod(
+  { wanted, attribution: { versions } }: AttributionContext,
   record: Pick<AdmittedRecord, "applicationVersion" | "operation">,
   isNew: boolean,
 ): boolean {
@@ -59,12 +59,12 @@ export function isOnTrial(
   return versions.done.of(record) < trial.answers;
 }
 
-export const isUnproven = (regulator: Regulator, { record, onTrial, internal }: PendingRequest): boolean =>
-  !internal && isOnTrial(regulator, record, onTrial);
+export const isUnproven = (regulator: AttributionContext, { record, onTrial, internal }: PendingRequest): boolean =>
+  !internal && isInCanaryPeriod(regulator, record, onTrial);
 
 /** In development the client is told everything; elsewhere that would teach an attacker what the checks are. */
 export function faultResponse(
-  regulator: Regulator,
+  regulator: AttributionContext,
   fault: ApplicationFault,
   then: string,
   options: ProblemOptions,
@@ -75,7 +75,7 @@ export function faultResponse(
 
 /** 500; what failed is in it only in development. */
 export function errorResponse(
-  { wanted }: Regulator,
+  { wanted }: AttributionContext,
   { operation, check, detail }: ApplicationFault,
   then: string,
   requestId: RequestId | undefined,

@@ -7,14 +7,14 @@ import { limitSentenceOf, trimOldest } from "@redoubt/shared";
 import type { PendingRequest } from "../../logs/index.ts";
 import { problemResponse } from "../../problems.ts";
 import type { AdmittedRecord, QuarantinedRecord, RespondEffect } from "../../types.ts";
-import type { Regulator } from "../state.ts";
+import type { AttributionContext } from "../state.ts";
 import { STRIKES_MAX } from "../strikes.ts";
 import { errorResponse, isUnproven, PROCESSES_OF_A_FAULT } from "./canary.ts";
 
 /** The request that throws for this time within the window blocks its principal. */
 export const THROWN_MAX = 5;
 export const THROWN_WINDOW_MS = 10 * 60_000;
-const REHEARSE_MS = 60_000;
+const SHADOW_FIRST_MS = 60_000;
 const REMEMBERED_MAX = 10_000;
 
 type Caller = Pick<AdmittedRecord, "clientId" | "operation" | "applicationVersion">;
@@ -31,7 +31,7 @@ export class RecentFailures {
   add(caller: Caller, now: number): void {
     const key = keyOf(caller);
     this.#until.delete(key);
-    this.#until.set(key, now + REHEARSE_MS);
+    this.#until.set(key, now + SHADOW_FIRST_MS);
     trimOldest(this.#until, REMEMBERED_MAX);
   }
 
@@ -50,7 +50,10 @@ export class RecentFailures {
 }
 
 /** The failure that enough distinct processes agree on, where it is a limit or a thrown error. */
-export function confirmedFailureOf(regulator: Regulator, request: PendingRequest): QuarantinedRecord["failure"] {
+export function confirmedFailureOf(
+  regulator: AttributionContext,
+  request: PendingRequest,
+): QuarantinedRecord["failure"] {
   if (regulator.wanted?.strictPaper) return undefined;
   const needed = isUnproven(regulator, request) ? PROCESSES_OF_A_FAULT : STRIKES_MAX;
   const kinds = [...request.strikes.values()];
@@ -58,7 +61,7 @@ export function confirmedFailureOf(regulator: Regulator, request: PendingRequest
 }
 
 /** Counted in L1, so that a restart forgets nothing and a request that an administrator released does not count. */
-export function keepsThrowing({ logs, turn: { wall } }: Regulator, { record }: PendingRequest): boolean {
+export function keepsThrowing({ logs, step: { wall } }: AttributionContext, { record }: PendingRequest): boolean {
   let count = 1;
   for (const { clientId, failure, at, review } of logs.allMalformed())
     if (clientId === record.clientId && failure === "thrown" && review !== "released" && wall - at < THROWN_WINDOW_MS)
@@ -68,7 +71,7 @@ export function keepsThrowing({ logs, turn: { wall } }: Regulator, { record }: P
 
 /** No acceptance test has seen the server's own text, so clients get it only in development. */
 export function failureResponse(
-  regulator: Regulator,
+  regulator: AttributionContext,
   entry: Pick<QuarantinedRecord, "requestId" | "operation" | "check" | "detail" | "failure">,
 ): Pick<RespondEffect, "status" | "headers" | "bodyText"> {
   const { requestId } = entry;

@@ -5,14 +5,14 @@
  * no epoch, so that other operations do not suffer from a test that is wrong.
  */
 import { append, respond } from "../../context.ts";
-import { findAccess, isSameWay } from "../../leases/index.ts";
-import { type ApplicationFault, addFact, note, type PendingRequest } from "../../logs/index.ts";
+import { findAccess, isSameRoute } from "../../leases/index.ts";
+import { type ApplicationFault, note, type PendingRequest, reportEvent } from "../../logs/index.ts";
 import { problemResponse } from "../../problems.ts";
 import type { CircuitName } from "../../types.ts";
-import { exonerate, takeBack } from "../sanctions/exoneration.ts";
-import { clearSuspicion } from "../failures.ts";
-import type { Regulator } from "../state.ts";
-import { errorResponse, faultResponse, isOnTrial, isUnproven } from "./canary.ts";
+import { exonerate, revokeSanctions } from "../sanctions/exoneration.ts";
+import { clearSuspicion } from "../sanctions/suspects.ts";
+import type { AttributionContext } from "../state.ts";
+import { errorResponse, faultResponse, isInCanaryPeriod, isUnproven } from "./canary.ts";
 
 /** Withheld requests kept in L3; beyond, and beyond each client's share, they are closed without blame. */
 const WITHHELD_MAX = 1_000;
@@ -26,8 +26,8 @@ const circuitOf = ({ record }: PendingRequest, check: string): CircuitName => ({
 });
 
 /** A confirmed failure: true when nobody is blamed for it because the acceptance test is the suspect. */
-export function isWithheld(regulator: Regulator, request: PendingRequest, fault: ApplicationFault): boolean {
-  const { breaker, inGoodStanding, recognised } = regulator.blame;
+export function isWithheld(regulator: AttributionContext, request: PendingRequest, fault: ApplicationFault): boolean {
+  const { breaker, inGoodStanding, recognised } = regulator.attribution;
   const { clientId } = request.record;
   const circuit = circuitOf(request, fault.check);
   const standing = inGoodStanding.has(clientId) && !recognised.has(clientId) && !request.cameSuspect;
@@ -40,7 +40,7 @@ export function isWithheld(regulator: Regulator, request: PendingRequest, fault:
       onTrial: request.onTrial,
       isUnproven: unproven,
     },
-    regulator.turn.wall,
+    regulator.step.wall,
   );
   if (unproven) request.fault = fault;
   if (tripped) trip(regulator, circuit, since, request);
@@ -52,20 +52,25 @@ export function isWithheld(regulator: Regulator, request: PendingRequest, fault:
   return withhold;
 }
 
-function trip(regulator: Regulator, circuit: CircuitName, since: number, { requestId, fault }: PendingRequest): void {
+function trip(
+  regulator: AttributionContext,
+  circuit: CircuitName,
+  since: number,
+  { requestId, fault }: PendingRequest,
+): void {
   const suspects = regulator.logs
     .malformedByCheck(circuit)
     .filter(({ at, blamed, review }) => blamed && review === "new" && at >= since);
   for (const entry of suspects) {
     // What is held goes on waiting for a person: the breaker takes blame back, and releases nothing.
-    if (entry.hold) takeBack(regulator, entry, `breaker/${entry.requestId}`);
+    if (entry.hold) revokeSanctions(regulator, entry, `breaker/${entry.requestId}`);
     else exonerate(regulator, entry, `breaker/${entry.requestId}`);
   }
   // Condemned, but the masters have not closed it yet: it ends without blame.
   for (const request of regulator.logs.inProgress())
     if (request.state === "closing" && isOf(request, circuit)) request.blamed = false;
-  const previousVersion = regulator.blame.versions.choice?.replaces;
-  addFact(regulator, {
+  const previousVersion = regulator.attribution.versions.choice?.replaces;
+  reportEvent(regulator, {
     kind: "breakerTripped",
     ...circuit,
     ...(previousVersion === undefined ? {} : { previousVersion }),
@@ -80,8 +85,8 @@ const isOf = ({ record, blame }: PendingRequest, circuit: CircuitName): boolean 
   blame?.check === circuit.check;
 
 /** Answers 503 and keeps the request without an attempt. False when there is no room: it is to be closed instead. */
-export function withhold(regulator: Regulator, request: PendingRequest, check: string): boolean {
-  const { withheld } = regulator.blame;
+export function withhold(regulator: AttributionContext, request: PendingRequest, check: string): boolean {
+  const { withheld } = regulator.attribution;
   const { clientId } = request.record;
   let ofClient = 0;
   for (const other of withheld) if (other.record.clientId === clientId) ofClient++;
@@ -90,10 +95,10 @@ export function withhold(regulator: Regulator, request: PendingRequest, check: s
   request.withheldFor = check;
   request.blame = undefined;
   request.strikes.clear();
-  regulator.blame.shadows.drop(request);
+  regulator.attribution.shadows.drop(request);
   clearSuspicion(regulator, request);
   answerWithheld(regulator, request);
-  regulator.blame.onward.advance(request, "innocent");
+  regulator.attribution.callbacks.advance(request, "innocent");
   return true;
 }
 
@@ -101,7 +106,7 @@ const WAITS_FOR_VERSION =
   "The application is at fault, not the request. It was not carried out; once the application is corrected, the same Idempotency-Key carries it out.";
 
 function withheldResponse(
-  regulator: Regulator,
+  regulator: AttributionContext,
   { requestId, fault, withheldFor }: PendingRequest,
 ): ReturnType<typeof problemResponse> {
   const options = { requestId, retryAfterSeconds: RETRY_AFTER_SECONDS };
@@ -112,7 +117,7 @@ function withheldResponse(
 }
 
 /** Not definite: the same key is served when the version is rolled back. */
-export function answerWithheld(regulator: Regulator, request: PendingRequest): void {
+export function answerWithheld(regulator: AttributionContext, request: PendingRequest): void {
   const { exchanges } = request;
   if (exchanges.length === 0) return;
   const answer = withheldResponse(regulator, request);
@@ -131,66 +136,66 @@ export function answerWithheld(regulator: Regulator, request: PendingRequest): v
 }
 
 /** Another version admits requests: what the old one's test withheld is run under the new one, or ends without blame. */
-export function endVersion(regulator: Regulator, applicationVersion: string): void {
-  const closed = regulator.blame.breaker.closeAll(applicationVersion, regulator.turn.wall);
+export function retireVersion(regulator: AttributionContext, applicationVersion: string): void {
+  const closed = regulator.attribution.breaker.closeAll(applicationVersion, regulator.step.wall);
   // Before it is primary the regulator only reads again what it journalled then.
   if (regulator.epoch === 0) return;
   for (const circuit of closed) {
-    append(regulator, { kind: "breaker", circuit: { ...circuit, openUntil: regulator.turn.wall } });
+    append(regulator, { kind: "breaker", circuit: { ...circuit, openUntil: regulator.step.wall } });
     const { operation, check } = circuit;
     const cause = "another version admits requests now";
-    addFact(regulator, { kind: "breakerClosed", applicationVersion, operation, check, cause });
+    reportEvent(regulator, { kind: "breakerClosed", applicationVersion, operation, check, cause });
   }
-  for (const request of [...regulator.blame.withheld])
+  for (const request of [...regulator.attribution.withheld])
     if (request.record.applicationVersion === applicationVersion) passOn(regulator, request);
 }
 
-function passOn(regulator: Regulator, request: PendingRequest): void {
+function passOn(regulator: AttributionContext, request: PendingRequest): void {
   const { application } = regulator;
   const { record, requestId } = request;
   const { operation, inputText } = record;
   const isKnown = application.operationOf(operation) !== undefined;
   const isValid = isKnown && application.validate(operation, inputText).length === 0;
   const access = isValid ? findAccess(application, operation, inputText, record.clientId) : undefined;
-  const isSame = access && !("problem" in access) && isSameWay(request, access);
+  const isSame = access && !("problem" in access) && isSameRoute(request, access);
   if (!isSame || application.isReadOnly(operation) !== request.readOnly) {
     giveUp(regulator, request);
     return;
   }
   append(regulator, { kind: "passedOn", requestId, applicationVersion: application.version });
-  request.onTrial = regulator.blame.versions.isOnTrial;
+  request.onTrial = regulator.attribution.versions.isInCanaryPeriod;
   request.record = { ...record, applicationVersion: application.version };
   serve(regulator, request);
 }
 
-function serve(regulator: Regulator, request: PendingRequest): void {
-  regulator.blame.withheld.delete(request);
+function serve(regulator: AttributionContext, request: PendingRequest): void {
+  regulator.attribution.withheld.delete(request);
   request.withheldFor = undefined;
   request.fault = undefined;
-  request.isRehearsed = false;
+  request.hasPassedShadowRun = false;
   request.failures = 0;
   request.blamed = true;
-  regulator.blame.onward.wait(request);
+  regulator.attribution.callbacks.wait(request);
 }
 
 /** Closed by the masters, and nobody blamed. */
-function giveUp(regulator: Regulator, request: PendingRequest): void {
-  regulator.blame.withheld.delete(request);
+function giveUp(regulator: AttributionContext, request: PendingRequest): void {
+  regulator.attribution.withheld.delete(request);
   request.withheldFor = undefined;
   request.blamed = false;
-  regulator.blame.onward.advance(request, "malformed");
+  regulator.attribution.callbacks.advance(request, "malformed");
 }
 
 /** Circuits that were quiet for long enough close: what they withheld ends, and the check condemns again. */
-export function reviewBreaker(regulator: Regulator): void {
+export function reviewBreaker(regulator: AttributionContext): void {
   // Of the first version in development, and of one that replaced another, while it admits requests.
-  const isNew = regulator.blame.versions.choice?.replaces !== undefined;
-  regulator.blame.breaker.renew((circuit) => isOnTrial(regulator, circuit, isNew), regulator.turn.wall);
-  for (const circuit of regulator.blame.breaker.takeClosed(regulator.turn.wall)) {
+  const isNew = regulator.attribution.versions.choice?.replaces !== undefined;
+  regulator.attribution.breaker.renew((circuit) => isInCanaryPeriod(regulator, circuit, isNew), regulator.step.wall);
+  for (const circuit of regulator.attribution.breaker.takeClosed(regulator.step.wall)) {
     const { applicationVersion, operation, check } = circuit;
     const cause = "no further request failed it";
-    addFact(regulator, { kind: "breakerClosed", applicationVersion, operation, check, cause });
-    for (const request of [...regulator.blame.withheld])
+    reportEvent(regulator, { kind: "breakerClosed", applicationVersion, operation, check, cause });
+    for (const request of [...regulator.attribution.withheld])
       if (request.withheldFor === check && isOfOperation(request, circuit)) giveUp(regulator, request);
   }
 }
@@ -202,22 +207,22 @@ const isOfOperation = ({ record }: PendingRequest, { applicationVersion, operati
  * True when a shadow run comes before the attempt: a check of its operation is suspect, another version condemned the input,
  * or its principal's last call of the operation exceeded a limit or threw.
  */
-export const isToRehearse = (
-  { blame: { breaker, recentFailures }, turn: { now, wall } }: Regulator,
-  { record, isRehearsed, internal, condemnedAs }: PendingRequest,
+export const needsShadowRunFirst = (
+  { attribution: { breaker, recentFailures }, step: { now, wall } }: AttributionContext,
+  { record, hasPassedShadowRun, internal, malformedAs }: PendingRequest,
 ): boolean =>
-  !isRehearsed &&
+  !hasPassedShadowRun &&
   !internal &&
-  (condemnedAs !== undefined ||
+  (malformedAs !== undefined ||
     recentFailures.has(record, now) ||
     breaker.isSuspect(record.applicationVersion, record.operation, wall));
 
 /** A rehearsal failed the very check that is suspect: no further run is needed to withhold it. */
-export const failsSuspectCheck = (regulator: Regulator, request: PendingRequest, check: string): boolean =>
-  regulator.blame.breaker.isOpen(circuitOf(request, check), regulator.turn.wall);
+export const failsSuspectCheck = (regulator: AttributionContext, request: PendingRequest, check: string): boolean =>
+  regulator.attribution.breaker.isOpen(circuitOf(request, check), regulator.step.wall);
 
-function remember(regulator: Regulator, circuit: CircuitName): void {
-  const state = regulator.blame.breaker.view(circuit);
+function remember(regulator: AttributionContext, circuit: CircuitName): void {
+  const state = regulator.attribution.breaker.view(circuit);
   // The first failures, and then now and then: a restart may forget how many there were, not that it is open.
   if (state && (state.withheld === 1 || state.withheld % 16 === 0))
     append(regulator, { kind: "breaker", circuit: state });

@@ -6,9 +6,9 @@
 import type { ApplicationChoice, ToConfigurationManager } from "@redoubt/shared";
 import { append, sendTo } from "../../context.ts";
 import type { AdmittedRecord, RegulatedApplication, RegulatorRecord } from "../../types.ts";
-import type { Regulator } from "../state.ts";
-import { TrialCounts } from "./canary.ts";
-import { endVersion } from "./open-circuit.ts";
+import type { AttributionContext } from "../state.ts";
+import { CanaryCounts } from "./canary.ts";
+import { retireVersion } from "./open-circuit.ts";
 
 type ApplicationStatusMessage = Extract<ToConfigurationManager, { kind: "applicationStatus" }>;
 
@@ -26,7 +26,7 @@ export class VersionProgress {
   statusText = "";
   /** When each operation was admitted last, milliseconds since 1970. */
   readonly lastUsed = new Map<string, number>();
-  readonly done = new TrialCounts();
+  readonly done = new CanaryCounts();
 
   choose(choice: ApplicationChoice): void {
     this.choice = choice;
@@ -34,7 +34,7 @@ export class VersionProgress {
   }
 
   /** The next request admitted is one of the first of a version that replaced another. */
-  get isOnTrial(): boolean {
+  get isInCanaryPeriod(): boolean {
     const { choice, counted } = this;
     return choice?.replaces !== undefined && counted.admitted < choice.trialRequests;
   }
@@ -43,7 +43,7 @@ export class VersionProgress {
     readonly counted: VersionProgress["counted"];
     readonly lastUsed: readonly (readonly [string, number])[];
     /** Absent in checkpoints of earlier versions. */
-    readonly done?: ReturnType<TrialCounts["export"]>;
+    readonly done?: ReturnType<CanaryCounts["export"]>;
   } {
     return { counted: { ...this.counted }, lastUsed: [...this.lastUsed], done: this.done.export() };
   }
@@ -58,13 +58,13 @@ export class VersionProgress {
 
 /** The version that judges this request; the current one where the bundle of its own is gone. */
 export const applicationOf = (
-  { applications, application }: Regulator,
+  { applications, application }: AttributionContext,
   { applicationVersion }: Pick<AdmittedRecord, "applicationVersion">,
 ): RegulatedApplication => applications.of(applicationVersion) ?? application;
 
 /** The manager's choice holds from now on if its bundle is here; else from when it is. */
-export function takeChoice(regulator: Regulator, choice: ApplicationChoice | undefined): void {
-  const { versions } = regulator.blame;
+export function applyVersionChoice(regulator: AttributionContext, choice: ApplicationChoice | undefined): void {
+  const { versions } = regulator.attribution;
   if (!choice || choice.order === versions.choice?.order) return;
   const next = regulator.applications.of(choice.current);
   if (!next) return;
@@ -74,46 +74,46 @@ export function takeChoice(regulator: Regulator, choice: ApplicationChoice | und
   if (next === before) return;
   regulator.application = next;
   versions.done.keep(before.version, next.version);
-  endVersion(regulator, before.version);
+  retireVersion(regulator, before.version);
 }
 
 /** The journal's last word about it; where its bundle is not here, the version before serves until it is. */
-export function restoreChoice(regulator: Regulator, choice: ApplicationChoice | undefined): void {
+export function restoreChoice(regulator: AttributionContext, choice: ApplicationChoice | undefined): void {
   const next = choice && regulator.applications.of(choice.current);
   if (!choice || !next) return;
-  regulator.blame.versions.choose(choice);
+  regulator.attribution.versions.choose(choice);
   regulator.application = next;
 }
 
 /** A bundle has come: requests it admitted can go on, and it may be the one that the manager has chosen. */
-export function takeLoaded(regulator: Regulator, application: RegulatedApplication): void {
+export function onApplicationLoaded(regulator: AttributionContext, application: RegulatedApplication): void {
   regulator.applications.add(application);
-  takeChoice(regulator, regulator.wanted?.application);
+  applyVersionChoice(regulator, regulator.wanted?.application);
 }
 
 /** Called for every request that is taken into L3. True when it is one of a trial. */
-export function noteAdmitted(regulator: Regulator, { operation, admittedAt }: AdmittedRecord): boolean {
-  const { versions } = regulator.blame;
+export function noteAdmitted(regulator: AttributionContext, { operation, admittedAt }: AdmittedRecord): boolean {
+  const { versions } = regulator.attribution;
   versions.lastUsed.set(operation, admittedAt);
-  const isTrial = versions.isOnTrial;
+  const isTrial = versions.isInCanaryPeriod;
   if (!isTrial) return false;
   const admitted = ++versions.counted.admitted;
-  if (admitted % TRIAL_RECORD_EVERY === 0 || !versions.isOnTrial)
+  if (admitted % TRIAL_RECORD_EVERY === 0 || !versions.isInCanaryPeriod)
     append(regulator, { kind: "trial", order: versions.counted.order, admitted });
   return true;
 }
 
 /** The same for one that the journal brings back. */
-export function noteRecovered({ blame: { versions } }: Regulator, record: AdmittedRecord): boolean {
+export function noteRecovered({ attribution: { versions } }: AttributionContext, record: AdmittedRecord): boolean {
   const { operation, admittedAt, applicationVersion } = record;
   versions.lastUsed.set(operation, Math.max(admittedAt, versions.lastUsed.get(operation) ?? 0));
-  if (!versions.isOnTrial || applicationVersion !== versions.choice?.current) return false;
+  if (!versions.isInCanaryPeriod || applicationVersion !== versions.choice?.current) return false;
   versions.counted.admitted++;
   return true;
 }
 
 export function restoreVersions(
-  { logs, blame: { versions, breaker } }: Regulator,
+  { logs, attribution: { versions, breaker } }: AttributionContext,
   record: Extract<RegulatorRecord, { kind: "passedOn" | "trial" | "breaker" }>,
 ): void {
   if (record.kind === "breaker") breaker.restore(record.circuit);
@@ -128,9 +128,9 @@ export function restoreVersions(
 }
 
 /** Tells the manager how the versions stand, when that is news or after a while. */
-export function reportVersions(regulator: Regulator): void {
-  const { versions } = regulator.blame;
-  const { now } = regulator.turn;
+export function reportVersions(regulator: AttributionContext): void {
+  const { versions } = regulator.attribution;
+  const { now } = regulator.step;
   if (now < versions.statusAt) return;
   const message = statusOf(regulator);
   const text = JSON.stringify(message);
@@ -139,8 +139,8 @@ export function reportVersions(regulator: Regulator): void {
   for (const manager of regulator.settings.managers) sendTo(regulator, "configuration-manager", manager, message);
 }
 
-function statusOf(regulator: Regulator): ApplicationStatusMessage {
-  const { versions, breaker } = regulator.blame;
+function statusOf(regulator: AttributionContext): ApplicationStatusMessage {
+  const { versions, breaker } = regulator.attribution;
   const { application, logs } = regulator;
   const inProgress: Record<string, number> = {};
   for (const { record } of logs.inProgress())
@@ -153,6 +153,6 @@ function statusOf(regulator: Regulator): ApplicationStatusMessage {
     trial: choice?.replaces === undefined ? null : { requests: counted.admitted, of: choice.trialRequests },
     inProgress,
     lastUsed: Object.fromEntries(versions.lastUsed),
-    breakers: breaker.views(regulator.turn.wall),
+    breakers: breaker.views(regulator.step.wall),
   };
 }

@@ -9,16 +9,16 @@ const LATE_MIN = 3;
 const WINDOW_MS = 10_000;
 const RECOVERED_MS = 30_000;
 /** Undecided requests that are admitted however slow the machine is. */
-const ROOM_MIN = 16;
+const CAPACITY_MIN = 16;
 /** Room is cut once in this time at most: the first cut has to have its effect. */
 const CUT_EVERY_MS = 1_000;
 const PAUSE_FIRST_MS = 2_000;
 const PAUSE_MAX_MS = 60_000;
 const OPERATIONS_MAX = 8;
 
-export class Strain {
+export class AdmissionControl {
   /** Undecided requests at a time; infinite while all is well. */
-  room = Number.POSITIVE_INFINITY;
+  capacity = Number.POSITIVE_INFINITY;
   /** Operations that were late, while it is a finding. */
   readonly operations = new Set<string>();
   isFound = false;
@@ -40,7 +40,7 @@ export class Strain {
     if (this.#late.length < LATE_MIN) return false;
     if (now - this.#cutAt >= CUT_EVERY_MS) {
       this.#cutAt = now;
-      this.room = Math.max(ROOM_MIN, Math.floor(Math.min(this.room, pending) / 2));
+      this.capacity = Math.max(CAPACITY_MIN, Math.floor(Math.min(this.capacity, pending) / 2));
     }
     const isNews = !this.isFound;
     this.isFound = true;
@@ -50,14 +50,14 @@ export class Strain {
   /** A request was answered: there is room for one more. */
   served(): void {
     this.#hasServedSince = true;
-    if (this.room !== Number.POSITIVE_INFINITY) this.room += 1;
+    if (this.capacity !== Number.POSITIVE_INFINITY) this.capacity += 1;
   }
 
   /** True when it has just ended. */
   isOver(now: number): boolean {
     this.#quietSince ??= now;
     if (now - this.#quietSince < RECOVERED_MS) return false;
-    this.room = Number.POSITIVE_INFINITY;
+    this.capacity = Number.POSITIVE_INFINITY;
     const wasFound = this.isFound || this.#isHeritage;
     this.isFound = false;
     this.#isHeritage = false;

@@ -9,39 +9,42 @@ const LIMIT_FACTOR_MAX = 10;
 const LIMIT_CEILING_MIN_MS = 20_000;
 /** Part of the deadline below which an attempt is no news to an operation that is not slow. */
 const QUICK_SHARE = 0.25;
-const PACES_MAX = 1_024;
+const OPERATIONS_MAX = 1_024;
 
-interface Pace {
+interface AdaptiveTimeout {
   smoothedMs: number;
   deviationMs: number;
 }
 
 export const ceilingOf = (deadlineMs: number): number => Math.max(LIMIT_CEILING_MIN_MS, LIMIT_FACTOR_MAX * deadlineMs);
 
-export class Paces {
+export class AttemptTimeouts {
   /** Only of operations that are slower than they should be. */
-  readonly #paces = new Map<string, Pace>();
+  readonly #attemptTimeouts = new Map<string, AdaptiveTimeout>();
 
   /** An attempt took so long. */
   took(version: string, operation: string, deadlineMs: number, tookMs: number): void {
-    if (this.#paces.size === 0 && tookMs < QUICK_SHARE * deadlineMs) return;
+    if (this.#attemptTimeouts.size === 0 && tookMs < QUICK_SHARE * deadlineMs) return;
     const name = `${version} ${operation}`;
-    const pace = this.#paces.get(name);
-    if (!pace) {
-      if (tookMs < QUICK_SHARE * deadlineMs || this.#paces.size >= PACES_MAX) return;
-      this.#paces.set(name, { smoothedMs: tookMs, deviationMs: tookMs / 2 });
+    const adaptiveTimeout = this.#attemptTimeouts.get(name);
+    if (!adaptiveTimeout) {
+      if (tookMs < QUICK_SHARE * deadlineMs || this.#attemptTimeouts.size >= OPERATIONS_MAX) return;
+      this.#attemptTimeouts.set(name, { smoothedMs: tookMs, deviationMs: tookMs / 2 });
       return;
     }
-    pace.deviationMs = 0.75 * pace.deviationMs + 0.25 * Math.abs(pace.smoothedMs - tookMs);
-    pace.smoothedMs = 0.875 * pace.smoothedMs + 0.125 * tookMs;
-    if (estimate(pace) < QUICK_SHARE * deadlineMs) this.#paces.delete(name);
+    adaptiveTimeout.deviationMs =
+      0.75 * adaptiveTimeout.deviationMs + 0.25 * Math.abs(adaptiveTimeout.smoothedMs - tookMs);
+    adaptiveTimeout.smoothedMs = 0.875 * adaptiveTimeout.smoothedMs + 0.125 * tookMs;
+    if (estimate(adaptiveTimeout) < QUICK_SHARE * deadlineMs) this.#attemptTimeouts.delete(name);
   }
 
   limitMs(version: string, operation: string, deadlineMs: number): number {
-    if (this.#paces.size === 0) return deadlineMs;
-    const pace = this.#paces.get(`${version} ${operation}`);
-    return pace ? Math.min(ceilingOf(deadlineMs), Math.max(deadlineMs, estimate(pace))) : deadlineMs;
+    if (this.#attemptTimeouts.size === 0) return deadlineMs;
+    const adaptiveTimeout = this.#attemptTimeouts.get(`${version} ${operation}`);
+    return adaptiveTimeout
+      ? Math.min(ceilingOf(deadlineMs), Math.max(deadlineMs, estimate(adaptiveTimeout)))
+      : deadlineMs;
   }
 }
 
-const estimate = ({ smoothedMs, deviationMs }: Pace): number => smoothedMs + 4 * deviationMs;
+const estimate = ({ smoothedMs, deviationMs }: AdaptiveTimeout): number => smoothedMs + 4 * deviationMs;

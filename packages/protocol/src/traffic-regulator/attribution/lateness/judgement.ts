@@ -47,19 +47,19 @@ const OWN_LAG_MAX_MS = 100;
  * However busy the machine is, nobody waits for longer than so many limits, or this, for a process that does nothing, serves
  * others instead, or has had the processor for so many limits.
  */
-const PATIENCE_FACTOR = 10;
-const PATIENCE_MIN_MS = 20_000;
+const TIMEOUT_FACTOR = 10;
+const TIMEOUT_MIN_MS = 20_000;
 
 export function judgeLateness({ use, ownLagMs, elapsedMs, limitMs, isOvertaken }: LatenessQuestion): Lateness {
-  const isPatient = elapsedMs < Math.max(PATIENCE_MIN_MS, PATIENCE_FACTOR * limitMs);
-  if (!use || use.spanMs <= 0) return ownLagMs > OWN_LAG_MAX_MS && isPatient ? "starved" : "stood-still";
+  const isWithinTimeout = elapsedMs < Math.max(TIMEOUT_MIN_MS, TIMEOUT_FACTOR * limitMs);
+  if (!use || use.spanMs <= 0) return ownLagMs > OWN_LAG_MAX_MS && isWithinTimeout ? "starved" : "stood-still";
   if (use.stoppedMs >= STOPPED_MS) return "frozen";
-  if (isWithRoom(use) && ownLagMs <= OWN_LAG_MAX_MS) return "stood-still";
-  if (isPatient) return "starved";
+  if (hasSpareCpu(use) && ownLagMs <= OWN_LAG_MAX_MS) return "stood-still";
+  if (isWithinTimeout) return "starved";
   const isIdle = use.usedMs + use.waitedMs < IDLE_SHARE * use.spanMs;
-  const hasHadItsTime = use.usedMs >= PATIENCE_FACTOR * limitMs;
+  const hasHadItsTime = use.usedMs >= TIMEOUT_FACTOR * limitMs;
   return isIdle || isOvertaken || hasHadItsTime ? "stood-still" : "starved";
 }
 
-export const isWithRoom = ({ spanMs, waitedMs, crowdedShare }: ProcessorUse): boolean =>
+export const hasSpareCpu = ({ spanMs, waitedMs, crowdedShare }: ProcessorUse): boolean =>
   waitedMs <= WAITED_SHARE_MAX * spanMs && crowdedShare <= CROWDED_SHARE_MAX;

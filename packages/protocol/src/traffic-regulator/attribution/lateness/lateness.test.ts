@@ -1,8 +1,8 @@
 /** The regulator's ways with what is late: scripted agents say what processes could do. */
 import { expect, test } from "vitest";
 import { computing, crowded, type Dispatched, idling, Stage, starving, stopped } from "../../stage.test-support.ts";
-import { Paces } from "./attempt-timeouts.ts";
-import { Strain } from "./admission-control.ts";
+import { AdmissionControl } from "./admission-control.ts";
+import { AttemptTimeouts } from "./attempt-timeouts.ts";
 
 function passAlive(stage: Stage, ms: number): void {
   for (let passed = 0; passed < ms; passed += 200) {
@@ -114,30 +114,30 @@ test.each([
 });
 
 test("limits follow what an operation takes, between its deadline and a ceiling, and come back", () => {
-  const paces = new Paces();
-  const limit = () => paces.limitMs("v1", "put", 2_000);
+  const attemptTimeouts = new AttemptTimeouts();
+  const limit = () => attemptTimeouts.limitMs("v1", "put", 2_000);
   expect(limit()).toBe(2_000);
-  for (let times = 0; times < 20; times++) paces.took("v1", "put", 2_000, 3_000);
+  for (let times = 0; times < 20; times++) attemptTimeouts.took("v1", "put", 2_000, 3_000);
   expect(limit()).toBeGreaterThan(3_000);
-  expect(paces.limitMs("v2", "put", 2_000)).toBe(2_000);
-  for (let times = 0; times < 40; times++) paces.took("v1", "put", 2_000, 60_000);
+  expect(attemptTimeouts.limitMs("v2", "put", 2_000)).toBe(2_000);
+  for (let times = 0; times < 40; times++) attemptTimeouts.took("v1", "put", 2_000, 60_000);
   expect(limit()).toBe(20_000);
-  for (let times = 0; times < 100; times++) paces.took("v1", "put", 2_000, 10);
+  for (let times = 0; times < 100; times++) attemptTimeouts.took("v1", "put", 2_000, 10);
   expect(limit()).toBe(2_000);
 });
 
 test("servers that are late in turn are replaced after growing pauses, unless somebody was served", () => {
-  const strain = new Strain();
+  const admissionControl = new AdmissionControl();
   const replacedAt: number[] = [];
-  for (let now = 0; now <= 120_000; now += 1_000) if (strain.mayReplace(now)) replacedAt.push(now);
+  for (let now = 0; now <= 120_000; now += 1_000) if (admissionControl.mayReplace(now)) replacedAt.push(now);
   expect(replacedAt.length).toBeLessThanOrEqual(7);
-  strain.served();
-  expect(strain.mayReplace(121_000)).toBe(true);
+  admissionControl.served();
+  expect(admissionControl.mayReplace(121_000)).toBe(true);
 });
 
 test("what another regulator found before this one is over once no request has been late for half a minute", () => {
-  const strain = new Strain();
+  const admissionControl = new AdmissionControl();
   const overAt: number[] = [];
-  for (let now = 0; now <= 120_000; now += 1_000) if (strain.isOver(now)) overAt.push(now);
+  for (let now = 0; now <= 120_000; now += 1_000) if (admissionControl.isOver(now)) overAt.push(now);
   expect(overAt).toEqual([30_000]);
 });

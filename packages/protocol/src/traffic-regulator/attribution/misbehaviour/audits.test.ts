@@ -49,7 +49,7 @@ describe("a change the masters do not decide although its reply has left", () =>
     say(testers[0] as string, PASS);
     expect(stage.status(request.exchange)).toBe(200);
     const named: string[] = [];
-    for (let turn = 0; turn < SERVERS.length; turn++) {
+    for (let step = 0; step < SERVERS.length; step++) {
       const before = stage.sentOf("redesignate").length;
       for (const member of MEMBERS)
         stage.message(member, { kind: "askTester", requestId: request.requestId, attempt: request.attempt });

@@ -15,8 +15,8 @@ import type {
 import { sendTo } from "../../context.ts";
 import { chooseTesters, type TesterQuestion } from "../../leases/index.ts";
 import type { PendingRequest } from "../../logs/index.ts";
+import type { AttributionContext } from "../state.ts";
 import { noteMisbehaviour } from "./misbehaviour.ts";
-import type { Regulator } from "../state.ts";
 
 const DEFAULT_PERCENT = 2;
 /** Under way at a time; beyond, nothing more is chosen. */
@@ -52,10 +52,10 @@ export class Audits {
 }
 
 /** A reply is released: perhaps it is to be tested again, and surely when a designated server contradicted. */
-export function considerAudit(regulator: Regulator, request: PendingRequest, changeDigest: Digest): void {
-  const { audits } = regulator.blame;
+export function considerAudit(regulator: AttributionContext, request: PendingRequest, changeDigest: Digest): void {
+  const { audits } = regulator.attribution;
   const { dependencies, wanted } = regulator;
-  const { now } = regulator.turn;
+  const { now } = regulator.step;
   const { current, requestId } = request;
   if (wanted?.profile !== "basic" || !current?.acceptance || audits.open.size >= OPEN_MAX) return;
   const votes = [...current.acceptance].filter(([, vote]) => vote.changeDigest === changeDigest);
@@ -85,7 +85,7 @@ export function considerAudit(regulator: Regulator, request: PendingRequest, cha
   if (isContested) conclude(regulator, audit);
 }
 
-function ask(regulator: Regulator, audit: Audit, servers: readonly ServerName[]): void {
+function ask(regulator: AttributionContext, audit: Audit, servers: readonly ServerName[]): void {
   const { requestId, attempt, members } = audit;
   for (const server of servers) {
     audit.asked.add(server);
@@ -101,8 +101,8 @@ function ask(regulator: Regulator, audit: Audit, servers: readonly ServerName[])
 }
 
 /** A verdict about a request that has left L3. False when no audit asked for it. */
-export function onAuditVerdict(regulator: Regulator, from: ServerName, message: AcceptanceMessage): boolean {
-  const { audits } = regulator.blame;
+export function onAuditVerdict(regulator: AttributionContext, from: ServerName, message: AcceptanceMessage): boolean {
+  const { audits } = regulator.attribution;
   const { wanted } = regulator;
   const audit = audits.open.get(message.requestId);
   if (!audit?.asked.has(from) || audit.attempt !== message.attempt) return false;
@@ -123,12 +123,12 @@ export function onAuditVerdict(regulator: Regulator, from: ServerName, message: 
 }
 
 /** Ends a contested audit once all who were asked have spoken. */
-function conclude(regulator: Regulator, audit: Audit): void {
+function conclude(regulator: AttributionContext, audit: Audit): void {
   if ([...audit.asked].every((server) => audit.verdicts.has(server))) attribute(regulator, audit);
 }
 
-function attribute(regulator: Regulator, audit: Audit): void {
-  const { audits } = regulator.blame;
+function attribute(regulator: AttributionContext, audit: Audit): void {
+  const { audits } = regulator.attribution;
   audits.open.delete(audit.requestId);
   const of = (kind: Verdict["kind"]) => [...audit.verdicts].filter(([, verdict]) => verdict.kind === kind);
   const [passed, failed] = [of("pass"), of("fail")];
@@ -150,7 +150,7 @@ function attribute(regulator: Regulator, audit: Audit): void {
 }
 
 function noteWrongVerdict(
-  regulator: Regulator,
+  regulator: AttributionContext,
   { requestId, attempt, changeDigest }: Pick<Audit, "requestId" | "attempt" | "changeDigest">,
   { server, proven, detail }: { readonly server: ServerName; readonly proven: boolean; readonly detail: string },
 ): void {
@@ -168,7 +168,7 @@ function noteWrongVerdict(
 }
 
 /** A change that a+1 of 2a+1 fail: who passed it contradicts them (a ≥ 1; with a = 0 one is believed). */
-export function noteContradicted(regulator: Regulator, request: PendingRequest, changeDigest: Digest): void {
+export function noteContradicted(regulator: AttributionContext, request: PendingRequest, changeDigest: Digest): void {
   const { current, requestId } = request;
   const votes = [...(current?.acceptance ?? [])].filter(([, vote]) => vote.changeDigest === changeDigest);
   const failed = votes.filter(([, { verdict }]) => verdict.kind === "fail");
@@ -176,7 +176,7 @@ export function noteContradicted(regulator: Regulator, request: PendingRequest, 
   for (const [server, { verdict }] of votes) {
     if (verdict.kind !== "pass" || !current) continue;
     const isProven = failed.length > 1 && !isKnowledge;
-    if (isProven) regulator.blame.audits.distrusted.add(server);
+    if (isProven) regulator.attribution.audits.distrusted.add(server);
     const detail = `passed what ${failed.length} others fail`;
     noteWrongVerdict(
       regulator,
@@ -187,14 +187,14 @@ export function noteContradicted(regulator: Regulator, request: PendingRequest, 
 }
 
 /** Messages get lost; and what nobody answers in time ends by what is known. */
-export function continueAudits(regulator: Regulator): void {
-  for (const audit of [...regulator.blame.audits.open.values()]) {
-    if (regulator.turn.now >= audit.expiresAt) {
+export function continueAudits(regulator: AttributionContext): void {
+  for (const audit of [...regulator.attribution.audits.open.values()]) {
+    if (regulator.step.now >= audit.expiresAt) {
       regulator.traffic.count("audits.unanswered");
       attribute(regulator, audit);
-      regulator.blame.audits.open.delete(audit.requestId);
-    } else if (regulator.turn.now >= audit.askAgainAt) {
-      audit.askAgainAt = regulator.turn.now + ASK_AGAIN_MS;
+      regulator.attribution.audits.open.delete(audit.requestId);
+    } else if (regulator.step.now >= audit.askAgainAt) {
+      audit.askAgainAt = regulator.step.now + ASK_AGAIN_MS;
       ask(
         regulator,
         audit,
@@ -206,7 +206,7 @@ export function continueAudits(regulator: Regulator): void {
 
 /** Who tests an attempt, by what the manager wants and whom audits have convicted. */
 export const testersOf = (
-  { blame: { audits } }: Regulator,
+  { attribution: { audits } }: AttributionContext,
   { profile, acceptanceTestServers, acceptanceFaultsTolerated = 0 }: RegulatorConfigurationMessage,
   { domain, requestId, attempt, everybody }: Pick<TesterQuestion, "domain" | "requestId" | "attempt" | "everybody">,
 ): ServerName[] =>

@@ -7,12 +7,13 @@ import { type Digest, type EvidenceReportMessage, type ServerName, type TicketBo
 import type { Sender } from "../../../core.ts";
 import { digestChange, digestEvidence, digestTicket } from "../../../digests.ts";
 import { findSummaryFlaw } from "../../../well-formed.ts";
-import { type Attempt, addFact, type PendingRequest } from "../../logs/index.ts";
+import { type Attempt, type PendingRequest, reportEvent } from "../../logs/index.ts";
 import { judgeDivergence } from "../attribution.ts";
-import { discardServer, failAttempt } from "../failures.ts";
-import { noteMisbehaviour } from "./misbehaviour.ts";
-import type { Regulator } from "../state.ts";
+import { failAttempt } from "../failures.ts";
+import { discardServer } from "../rescheduling.ts";
+import type { AttributionContext } from "../state.ts";
 import { evidenceOf, NO_EVIDENCE, noteAttempt } from "../trail.ts";
+import { noteMisbehaviour } from "./misbehaviour.ts";
 
 const EVIDENCE_DIGESTS_MAX = 256;
 const TICKETS_MAX = 1_024;
@@ -51,11 +52,11 @@ export class Equivocations {
 }
 
 /** A member shows what an execution server signed. */
-export function onEvidence(regulator: Regulator, from: Sender, message: EvidenceReportMessage): void {
+export function onEvidence(regulator: AttributionContext, from: Sender, message: EvidenceReportMessage): void {
   const { dependencies } = regulator;
-  const { equivocations } = regulator.blame;
+  const { equivocations } = regulator.attribution;
   const { changeDigest, summary, evidence } = message;
-  if (!regulator.wanted?.members.includes(from.server) || !equivocations.mayCheck(from.server, regulator.turn.now))
+  if (!regulator.wanted?.members.includes(from.server) || !equivocations.mayCheck(from.server, regulator.step.now))
     return;
   if (evidence.digests.length > EVIDENCE_DIGESTS_MAX || !evidence.digests.includes(changeDigest)) return;
   if (findSummaryFlaw(summary)) return;
@@ -77,7 +78,7 @@ export function onEvidence(regulator: Regulator, from: Sender, message: Evidence
 }
 
 function convict(
-  regulator: Regulator,
+  regulator: AttributionContext,
   reporter: ServerName,
   request: PendingRequest | undefined,
   attempt: Attempt | undefined,
@@ -98,12 +99,12 @@ function convict(
     attempt: number,
   } as const;
   noteMisbehaviour(regulator, { ...seen, ticketDigest, changeDigests, detail: evidence, proven: true });
-  addFact(regulator, { kind: "serverConvicted", server, incarnation, requestId, evidence });
+  reportEvent(regulator, { kind: "serverConvicted", server, incarnation, requestId, evidence });
   const finding = { detector: "checksum-vote", check: "equal-changes", detail: evidence } as const;
   if (attempt?.divergence) attempt.divergence.judged = true;
   if (request && attempt) failAttempt(regulator, request, { ...finding, reads: [], proven: true });
   discardServer(regulator, { server, incarnation }, requestId, finding);
-  addFact(regulator, {
+  reportEvent(regulator, {
     kind: "attributed",
     guilty: "execution-server",
     servers: [{ server, incarnation }],
@@ -115,7 +116,7 @@ function convict(
 }
 
 /** Called when the time for evidence is over. Also for a request whose reply has left meanwhile. */
-export function judgeDivergenceNow(regulator: Regulator, request: PendingRequest, attempt: Attempt): void {
+export function judgeDivergenceNow(regulator: AttributionContext, request: PendingRequest, attempt: Attempt): void {
   const { divergence } = attempt;
   if (!divergence || divergence.judged) return;
   divergence.judged = true;
@@ -136,7 +137,7 @@ export function judgeDivergenceNow(regulator: Regulator, request: PendingRequest
         detail,
       });
     noteAttempt(regulator, request, attempt, { outcome: "passed", check: "equal-changes", detail });
-    addFact(regulator, {
+    reportEvent(regulator, {
       kind: "attributed",
       guilty: "state-replica",
       servers: judgement.members.map((member) => ({ server: member, incarnation: "" })),

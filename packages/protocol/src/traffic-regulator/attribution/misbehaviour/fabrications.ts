@@ -12,48 +12,48 @@ import {
   ZERO_DIGEST,
 } from "@redoubt/shared";
 import type { Sender } from "../../../core.ts";
-import { vouching } from "../../../quorum.ts";
+import { weakQuorum } from "../../../quorum.ts";
 import { TokenBucket } from "../../../token-bucket.ts";
-import { discardServer } from "../failures.ts";
+import { discardServer } from "../rescheduling.ts";
+import type { AttributionContext } from "../state.ts";
 import { noteMisbehaviour } from "./misbehaviour.ts";
-import type { Regulator } from "../state.ts";
 
 /** Failures one process may tell: everything it may hold at once, and more than it could run. */
-const TOLD = { capacity: 1_024, perSecond: 256 };
+const FAILURE_REPORTS = { capacity: 1_024, perSecond: 256 };
 const RUN_NAME = /^([0-9a-f]{64})\/([0-9]{1,9})$/;
 
 /** True when it is to be dropped. */
 export function isFlooding(
-  regulator: Regulator,
+  regulator: AttributionContext,
   from: Sender,
   { requestId, attempt }: ExecutionFailedMessage,
 ): boolean {
   const process = regulator.leases.servers.get(from.server);
   if (!process) return true;
-  process.told ??= new TokenBucket(TOLD, regulator.turn.now);
-  if (process.told.take(regulator.turn.now)) return false;
-  convictByHearing(regulator, from.server, "flood", { requestId, attempt }, "more failures than it can have");
+  process.failureReports ??= new TokenBucket(FAILURE_REPORTS, regulator.step.now);
+  if (process.failureReports.take(regulator.step.now)) return false;
+  discardAsFaulty(regulator, from.server, "flood", { requestId, attempt }, "more failures than it can have");
   return true;
 }
 
-const isUnheardOf = ({ logs }: Regulator, requestId: RequestId): boolean =>
+const isUnheardOf = ({ logs }: AttributionContext, requestId: RequestId): boolean =>
   logs.which(requestId) === undefined && !logs.seen.mayHave(requestId);
 
 /** A failure of a request that was never admitted. True when it was one. */
 export function isInvented(
-  regulator: Regulator,
+  regulator: AttributionContext,
   from: Sender,
   { requestId, attempt }: ExecutionFailedMessage,
 ): boolean {
   if (!isUnheardOf(regulator, requestId)) return false;
-  if (regulator.leases.link.mayBeOfFormer(regulator.turn.now)) return true;
+  if (regulator.leases.link.mayBeOfFormer(regulator.step.now)) return true;
   const detail = "it tells of a request that was never dispatched";
-  convictByHearing(regulator, from.server, "fabricated-reply", { requestId, attempt }, detail);
+  discardAsFaulty(regulator, from.server, "fabricated-reply", { requestId, attempt }, detail);
   return true;
 }
 
-function convictByHearing(
-  regulator: Regulator,
+function discardAsFaulty(
+  regulator: AttributionContext,
   server: ServerName,
   act: "flood" | "fabricated-reply",
   about: { readonly requestId: RequestId; readonly attempt: number },
@@ -68,7 +68,7 @@ function convictByHearing(
 
 /** A tester was shown the result of a shadow run that is not under way: late, or nobody ever ordered it. */
 export function onUnknownRun(
-  regulator: Regulator,
+  regulator: AttributionContext,
   from: Sender,
   { run, executionServer: server }: ShadowVerdictMessage,
 ): void {
@@ -96,6 +96,6 @@ function isVouchedFor(
   witnesses: ReadonlySet<ServerName>,
 ): boolean {
   const among = (servers: readonly ServerName[]) => servers.filter((server) => witnesses.has(server)).length;
-  const testersNeeded = vouching(Math.max(faultsTolerated, acceptanceFaultsTolerated));
-  return among(members) >= vouching(faultsTolerated) || among(acceptanceTestServers) >= testersNeeded;
+  const testersNeeded = weakQuorum(Math.max(faultsTolerated, acceptanceFaultsTolerated));
+  return among(members) >= weakQuorum(faultsTolerated) || among(acceptanceTestServers) >= testersNeeded;
 }

@@ -14,9 +14,9 @@ import {
   type ShadowVerdictMessage,
   trimOldest,
 } from "@redoubt/shared";
-import { vouching } from "../../../quorum.ts";
-import { addFact } from "../../logs/index.ts";
-import type { Regulator } from "../state.ts";
+import { weakQuorum } from "../../../quorum.ts";
+import { reportEvent } from "../../logs/index.ts";
+import type { AttributionContext } from "../state.ts";
 
 export interface Misbehaviour {
   readonly server: ServerName;
@@ -46,7 +46,7 @@ interface Entry {
 /** Server processes × acts; beyond, the oldest are forgotten and told anew. */
 const ENTRIES_MAX = 2_048;
 /** Told again when there is so many times more of it. */
-const TOLD_AGAIN_FACTOR = 10;
+const REPORT_AGAIN_FACTOR = 10;
 /** What members report of these is explained by a race or by lost messages while it is little. */
 const TOLERATED: Partial<Record<MisbehaviourAct, number>> = { "replayed-request": 16, "partial-multicast": 2 };
 
@@ -69,7 +69,7 @@ export class MisbehaviourLedger {
     const wasConfirmed = entry.confirmed;
     entry.confirmed ||= seen.proven === true || entry.reporters.size >= confirming;
     const isNews =
-      entry.told === 0 || entry.confirmed !== wasConfirmed || entry.count >= entry.told * TOLD_AGAIN_FACTOR;
+      entry.told === 0 || entry.confirmed !== wasConfirmed || entry.count >= entry.told * REPORT_AGAIN_FACTOR;
     if (!isNews || entry.count <= (seen.tolerated ?? 0)) return undefined;
     entry.told = entry.count;
     return entry;
@@ -77,16 +77,16 @@ export class MisbehaviourLedger {
 }
 
 /** Counts it; a fact for the manager when it is the first, is confirmed now, or has become much more. */
-export function noteMisbehaviour(regulator: Regulator, seen: Misbehaviour): void {
+export function noteMisbehaviour(regulator: AttributionContext, seen: Misbehaviour): void {
   const { server, component, act, requestId, attempt, ticketDigest, changeDigests, detail } = seen;
   const process = regulator.leases.servers.get(server);
   // Whoever was discarded is known for what it is.
   if (component === "execution-server" && !process) return;
   const incarnation = process?.incarnation ?? "";
-  const confirming = vouching(regulator.wanted?.faultsTolerated ?? 0);
-  const entry = regulator.blame.misbehaviour.count(`${server} ${incarnation}`, seen, confirming);
+  const confirming = weakQuorum(regulator.wanted?.faultsTolerated ?? 0);
+  const entry = regulator.attribution.misbehaviour.count(`${server} ${incarnation}`, seen, confirming);
   if (!entry) return;
-  addFact(regulator, {
+  reportEvent(regulator, {
     kind: "misbehaviour",
     server,
     component,
@@ -107,7 +107,7 @@ export function noteMisbehaviour(regulator: Regulator, seen: Misbehaviour): void
 const LATE_MS = 1_000;
 
 /** A member has refused something of an execution server. */
-export function noteRefusal(regulator: Regulator, reporter: ServerName, message: RefusalReportMessage): void {
+export function noteRefusal(regulator: AttributionContext, reporter: ServerName, message: RefusalReportMessage): void {
   const { executionServer, requestId, attempt, ticketDigest, changeDigest, reason } = message;
   const act = message.act ?? (isLateWrite(regulator, message) ? "foreign-lease" : undefined);
   if (act === undefined || (act === "equivocation" && isOfPredecessor(regulator, message))) return;
@@ -131,7 +131,7 @@ export function noteRefusal(regulator: Regulator, reporter: ServerName, message:
  * this one, too: it was on its way, or was sent again, while the one took the other's place.
  */
 function isOfPredecessor(
-  { leases, logs }: Regulator,
+  { leases, logs }: AttributionContext,
   { executionServer, requestId, attempt }: RefusalReportMessage,
 ): boolean {
   const process = leases.servers.get(executionServer);
@@ -144,7 +144,7 @@ function isOfPredecessor(
 
 /** It held the lease once, and still writes: frozen for a while, or captured (drills A25, A35). */
 function isLateWrite(
-  { leases: { placement }, turn: { now } }: Regulator,
+  { leases: { placement }, step: { now } }: AttributionContext,
   { reason, executionServer }: RefusalReportMessage,
 ): boolean {
   if (reason !== "stale-epoch") return false;
@@ -153,7 +153,7 @@ function isLateWrite(
 
 /** Masters are believed: the list, or the checksum, itself is the proof. */
 export function noteMember(
-  regulator: Regulator,
+  regulator: AttributionContext,
   reporter: ServerName,
   { member, epoch, reason, act = "impossible-list" }: MemberMisbehavedMessage,
 ): void {
@@ -172,7 +172,7 @@ export function noteMember(
 
 /** A word about something this server was never asked for (drill A23): a tester's, who may lie. */
 export function noteFabrication(
-  regulator: Regulator,
+  regulator: AttributionContext,
   { server, reporter }: Pick<Misbehaviour, "server" | "reporter">,
   { requestId, attempt }: { readonly requestId: RequestId | null; readonly attempt: number },
   detail: string,
@@ -189,7 +189,7 @@ const LATE_VERDICTS_TOLERATED = 32;
  * nobody ordered (drill A22). The member's word for it, so it counts as that member's report.
  */
 export function noteUnorderedResult(
-  regulator: Regulator,
+  regulator: AttributionContext,
   reporter: ServerName,
   { run, executionServer, ticketDigest }: ShadowVerdictMessage,
 ): void {

@@ -5,10 +5,10 @@
  */
 import type { AnswerMessage, Digest, MisbehaviourAct, ServerName } from "@redoubt/shared";
 import { digestReply } from "../../../digests.ts";
-import { vouching } from "../../../quorum.ts";
+import { weakQuorum } from "../../../quorum.ts";
 import type { Attempt, PendingRequest, Vote } from "../../logs/index.ts";
+import type { AttributionContext } from "../state.ts";
 import { noteMisbehaviour } from "./misbehaviour.ts";
-import type { Regulator } from "../state.ts";
 
 /** Checks that judge by what each member saw for itself: right testers may differ now and then. */
 const ACCESS_LOG_CHECK = "access-log";
@@ -19,10 +19,10 @@ const WITHHELD_TOLERATED = 4;
 /** Of the repeated questions about an attempt the one after so long a pause, so that each attempt counts once. */
 const OVERDUE_AFTER_MS = { above: 100, through: 200 };
 
-const thresholdOf = ({ homeMembers }: Attempt): number => vouching(Math.floor((homeMembers.length - 1) / 2));
+const thresholdOf = ({ homeMembers }: Attempt): number => weakQuorum(Math.floor((homeMembers.length - 1) / 2));
 
 /** To be called with each vote of a home member: compares it with the others of the attempt. */
-export function compareVotes(regulator: Regulator, request: PendingRequest, attempt: Attempt): void {
+export function compareVotes(regulator: AttributionContext, request: PendingRequest, attempt: Attempt): void {
   const threshold = thresholdOf(attempt);
   if (attempt.votes.size <= threshold || isUnanimous(attempt.votes)) return;
   for (const [member, vote] of attempt.votes) {
@@ -50,7 +50,7 @@ function isUnanimous(votes: ReadonlyMap<ServerName, Vote>): boolean {
 }
 
 function compareVerdict(
-  regulator: Regulator,
+  regulator: AttributionContext,
   request: PendingRequest,
   attempt: Attempt,
   threshold: number,
@@ -81,7 +81,7 @@ const isOfOneMind = (votes: readonly [ServerName, Vote][]): boolean =>
 
 /** A text that does not have the digest beside it: whoever sent it knows. */
 export function checkReplyText(
-  regulator: Regulator,
+  regulator: AttributionContext,
   request: PendingRequest,
   from: ServerName,
   { reply, replyDigest, changeDigest }: Pick<AnswerMessage, "reply" | "replyDigest" | "changeDigest">,
@@ -98,7 +98,7 @@ export function checkReplyText(
 }
 
 /** To be called when verdicts are overdue: those who have the change and say nothing while another tester has spoken. */
-export function noteWithheldVerdicts(regulator: Regulator, request: PendingRequest, attempt: Attempt): void {
+export function noteWithheldVerdicts(regulator: AttributionContext, request: PendingRequest, attempt: Attempt): void {
   const { above, through } = OVERDUE_AFTER_MS;
   if (request.retryDelayMs <= above || request.retryDelayMs > through) return;
   const hasSpoken = [...attempt.votes.values()].some(({ verdict }) => verdict !== undefined);
@@ -114,7 +114,7 @@ export function noteWithheldVerdicts(regulator: Regulator, request: PendingReque
 }
 
 function tell(
-  regulator: Regulator,
+  regulator: AttributionContext,
   { requestId }: PendingRequest,
   { number }: Attempt,
   server: ServerName,

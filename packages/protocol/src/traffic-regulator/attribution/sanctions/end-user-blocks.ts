@@ -2,8 +2,8 @@
 import { anonymousAddressOf } from "@redoubt/shared";
 import { isExempt } from "../../addresses.ts";
 import type { QuarantinedRecord } from "../../types.ts";
+import type { AttributionContext } from "../state.ts";
 import type { Block } from "./quarantine.ts";
-import type { Regulator } from "../state.ts";
 
 /** An anonymous principal is everybody at its address who has not logged in yet, so its block is short. */
 const ANONYMOUS_BLOCK_MS_MAX = 60 * 60 * 1000;
@@ -12,7 +12,7 @@ const ANONYMOUS_BLOCK_MS_MAX = 60 * 60 * 1000;
  * The block names no principal when that is exempt.
  * @param blockMs 0: until it is lifted
  */
-export function endUserBlock({ wanted, turn }: Regulator, entry: QuarantinedRecord, blockMs: number): Block {
+export function endUserBlock({ wanted, step }: AttributionContext, entry: QuarantinedRecord, blockMs: number): Block {
   const { clientId: principal, requestId, reason } = entry;
   const address = anonymousAddressOf(principal);
   const exemptAddresses = [...(wanted?.exemptAddresses ?? []), ...(wanted?.allowed?.addresses ?? [])];
@@ -23,6 +23,6 @@ export function endUserBlock({ wanted, turn }: Regulator, entry: QuarantinedReco
     ...(isAllowed ? {} : { principal }),
     requestId,
     reason,
-    ...(lengthMs === 0 ? {} : { until: Math.trunc(turn.wall) + lengthMs }),
+    ...(lengthMs === 0 ? {} : { until: Math.trunc(step.wall) + lengthMs }),
   };
 }

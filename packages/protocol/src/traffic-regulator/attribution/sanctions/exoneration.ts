@@ -4,54 +4,54 @@
  */
 import type { RequestId } from "@redoubt/shared";
 import { append } from "../../context.ts";
-import { addFact, type MalformedEntry, type PendingRequest } from "../../logs/index.ts";
+import { type MalformedEntry, type PendingRequest, reportEvent } from "../../logs/index.ts";
+import type { AttributionContext } from "../state.ts";
 import type { Block, Unblock } from "./quarantine.ts";
-import type { Regulator } from "../state.ts";
 
 export function review(
-  regulator: Regulator,
+  regulator: AttributionContext,
   requestId: RequestId,
   state: MalformedEntry["review"],
   order: string,
 ): void {
   append(regulator, { kind: "reviewed", requestId, state, order });
   regulator.logs.review(requestId, state);
-  addFact(regulator, { kind: "quarantineChanged", requestId, state, order });
+  reportEvent(regulator, { kind: "quarantineChanged", requestId, state, order });
 }
 
 /** `by`: the order of a person, or what else lifted it. */
-export function unblock(regulator: Regulator, what: Unblock, by: string): void {
+export function unblock(regulator: AttributionContext, what: Unblock, by: string): void {
   append(regulator, { kind: "unblocked", ...what });
-  regulator.blame.quarantine.unblock(what);
-  addFact(regulator, { kind: "hostUnblocked", ...what, by });
+  regulator.attribution.quarantine.unblock(what);
+  reportEvent(regulator, { kind: "hostUnblocked", ...what, by });
 }
 
 /** `by`: the order of a person; absent for a block that follows from a request. */
-export function block(regulator: Regulator, what: Block, by?: string): void {
-  append(regulator, { kind: "blocked", ...what, at: Math.trunc(regulator.turn.wall) });
-  regulator.blame.quarantine.block(what);
-  addFact(regulator, { kind: "hostBlocked", ...what, ...(by === undefined ? {} : { by }) });
+export function block(regulator: AttributionContext, what: Block, by?: string): void {
+  append(regulator, { kind: "blocked", ...what, at: Math.trunc(regulator.step.wall) });
+  regulator.attribution.quarantine.block(what);
+  reportEvent(regulator, { kind: "hostBlocked", ...what, ...(by === undefined ? {} : { by }) });
 }
 
 /** Takes back what followed from this entry, as somebody has reviewed it. */
-export function exonerate(regulator: Regulator, entry: MalformedEntry, order: string): void {
-  takeBack(regulator, entry, order);
+export function exonerate(regulator: AttributionContext, entry: MalformedEntry, order: string): void {
+  revokeSanctions(regulator, entry, order);
   review(regulator, entry.requestId, "released", order);
 }
 
 /** An input that an earlier version condemned passes under this one: the fault was that version's, and ends with it. */
-export function forgiveEarlier(regulator: Regulator, request: PendingRequest): void {
-  const entry = request.condemnedAs === undefined ? undefined : regulator.logs.malformed(request.condemnedAs);
-  request.condemnedAs = undefined;
+export function forgiveEarlier(regulator: AttributionContext, request: PendingRequest): void {
+  const entry = request.malformedAs === undefined ? undefined : regulator.logs.malformed(request.malformedAs);
+  request.malformedAs = undefined;
   if (!entry) return;
   const by = `version/${entry.requestId}`;
-  if (entry.hold) takeBack(regulator, entry, by);
+  if (entry.hold) revokeSanctions(regulator, entry, by);
   else exonerate(regulator, entry, by);
 }
 
 /** Its signatures, its blocks, and those of requests its signatures matched; what others caused stays. */
-export function takeBack(regulator: Regulator, entry: MalformedEntry, by: string): void {
-  const { quarantine } = regulator.blame;
+export function revokeSanctions(regulator: AttributionContext, entry: MalformedEntry, by: string): void {
+  const { quarantine } = regulator.attribution;
   const blocks = [quarantine.blocksOf(entry.requestId)];
   for (const { signature } of quarantine.signaturesOf(entry.requestId)) {
     append(regulator, { kind: "signatureRevoked", signature });
@@ -60,5 +60,5 @@ export function takeBack(regulator: Regulator, entry: MalformedEntry, by: string
       blocks.push(quarantine.blocksOf(matched.requestId));
   }
   for (const what of blocks) if (what) unblock(regulator, what, by);
-  addFact(regulator, { kind: "requestExonerated", requestId: entry.requestId, clientId: entry.clientId });
+  reportEvent(regulator, { kind: "requestExonerated", requestId: entry.requestId, clientId: entry.clientId });
 }

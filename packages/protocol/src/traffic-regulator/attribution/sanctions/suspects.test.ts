@@ -46,8 +46,8 @@ test("a client whose requests missed deadlines on a slow machine leaves the susp
   }
   expect(stage.factsOf("serverConvicted")).toHaveLength(3);
   let alone = 0;
-  for (let turn = 0; turn < 40; turn++) {
-    const request = stage.dispatch("alice", { object: `x${turn}` });
+  for (let step = 0; step < 40; step++) {
+    const request = stage.dispatch("alice", { object: `x${step}` });
     if (request.disposable) alone += 1;
     stage.answerAll(request);
     expect(stage.status(request.exchange)).toBe(200);

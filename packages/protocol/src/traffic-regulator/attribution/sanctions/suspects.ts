@@ -10,7 +10,10 @@
  * nothing, and each return takes twice as many, without forgetting while convictions go on. After few rounds no principal can
  * make so many requests there before ten minutes without a conviction are over, which end the suspicion of anybody.
  */
+
 import { trimOldest } from "@redoubt/shared";
+import type { PendingRequest } from "../../logs/index.ts";
+import type { AttributionContext } from "../state.ts";
 
 /** There may be any number of end users. */
 const PRINCIPALS_MAX = 10_000;
@@ -94,4 +97,20 @@ export class Suspects {
   #recent(principal: string, now: number): readonly Conviction[] {
     return (this.#convictions.get(principal) ?? []).filter(({ at }) => now - at < WINDOW_MS);
   }
+}
+
+export function suspect(regulator: AttributionContext, request: PendingRequest): void {
+  if (request.suspect || request.internal) return;
+  request.suspect = true;
+  regulator.attribution.suspects.open(request.record.clientId);
+}
+
+/** Ends the time in the suspect lane. */
+export function clearSuspicion(regulator: AttributionContext, request: PendingRequest): void {
+  if (!request.suspect) return;
+  request.suspect = false;
+  regulator.attribution.suspects.close(request.record.clientId);
+  // What waits for a worker of its own may not need one any more.
+  if (!regulator.attribution.suspects.has(request.record.clientId, regulator.step.now))
+    regulator.attribution.callbacks.dispatchWaiting();
 }

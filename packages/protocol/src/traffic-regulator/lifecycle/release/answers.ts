@@ -7,15 +7,13 @@ import type {
   AnswerMessage,
   Digest,
   Draft,
-  ObjectClusterNumber,
   RequestEventSeen,
   RequestOutcome,
   ServerName,
 } from "@redoubt/shared";
 import type { Sender } from "../../../core.ts";
-import { faultsToleratedBy, vouching } from "../../../quorum.ts";
+import { faultsToleratedBy, weakQuorum } from "../../../quorum.ts";
 import {
-  checkReplyText,
   compareVotes,
   failAttempt,
   failUntestable,
@@ -26,10 +24,12 @@ import {
 import { append } from "../../context.ts";
 import { askMember, isHeardWithin, verdictsNeeded } from "../../leases/index.ts";
 import { type AcceptanceVote, type Attempt, note, type PendingRequest, type Vote } from "../../logs/index.ts";
+import { advance, finishFetching } from "../advance.ts";
+import type { LifecycleContext } from "../state.ts";
+import { retryAfter } from "../timeouts/timers.ts";
 import { designate } from "./designations.ts";
-import { advance } from "../advance.ts";
-import { isDiverged, judgeRelease, type ReleaseJudgement, vouchedFollows } from "./release.ts";
-import { type Regulator, retryAfter } from "../state.ts";
+import { isDiverged, judgeRelease, type ReleaseJudgement } from "./release.ts";
+import { askForReply, findReply, keepReply } from "./reply-texts.ts";
 
 /** Evidence arrives within 20 ms of a change; this long answers may diverge before the server is judged. */
 export const DIVERGENCE_MS = 150;
@@ -39,7 +39,7 @@ const READS_MAX = 2_048;
 /** A member that has said nothing for this long, while others have, is taken for silent. */
 const SILENT_MS = 200;
 /** Members that are told once that a client waits for the masters report all changes at once for a second. */
-const HURRY_REPEAT_MS = 500;
+const EXPEDITE_REPEAT_MS = 500;
 
 /** Digits of a change that tell it from others for eyes. */
 const CHANGE_DIGITS = 16;
@@ -49,13 +49,13 @@ const NO_ACCEPTANCE: ReadonlyMap<ServerName, AcceptanceVote> = new Map();
 const isVotedOn = (request: PendingRequest): boolean =>
   request.state === "running" || request.state === "doomed" || request.state === "surviving";
 
-export function onAnswer(regulator: Regulator, from: Sender, message: AnswerMessage): void {
+export function onAnswer(regulator: LifecycleContext, from: Sender, message: AnswerMessage): void {
   const request = regulator.logs.pending(message.requestId);
   if (!request) {
     if (!message.known)
       regulator.logs.traces
         .of(message.requestId)
-        ?.addLate(regulator.turn.now, acknowledged(from.server, message.attempt, message));
+        ?.addLate(regulator.step.now, acknowledged(from.server, message.attempt, message));
     return;
   }
   const attempt = request.current;
@@ -75,7 +75,7 @@ export function onAnswer(regulator: Regulator, from: Sender, message: AnswerMess
   noteVote(regulator, request, from.server, vote, before);
   if (!attempt.divergence && isDiverged(attempt.votes)) noteDivergence(regulator, request, attempt);
   compareVotes(regulator, request, attempt);
-  regulator.way.toJudge.add(request);
+  regulator.lifecycle.toJudge.add(request);
 }
 
 function voteOf(message: AnswerMessage, before: Vote | undefined): Vote {
@@ -91,7 +91,7 @@ function voteOf(message: AnswerMessage, before: Vote | undefined): Vote {
 
 /** Members repeat themselves: only what says something new is remembered. */
 function noteVote(
-  regulator: Regulator,
+  regulator: LifecycleContext,
   request: PendingRequest,
   server: ServerName,
   vote: Vote,
@@ -114,35 +114,14 @@ function acknowledged(
     : { kind: "acknowledged", attempt, server, change, durable };
 }
 
-/** Keeps one checked text per member. */
-function keepReply(
-  regulator: Regulator,
-  request: PendingRequest,
-  from: ServerName,
-  message: Pick<AnswerMessage, "reply" | "replyDigest" | "changeDigest">,
-): void {
-  const { reply, replyDigest } = message;
-  if (reply === undefined || request.replies.get(from)?.digest === replyDigest) return;
-  if (findReply(request, replyDigest) !== undefined) return;
-  const isMember = request.current?.members.includes(from) || regulator.wanted?.members.includes(from);
-  if (!isMember && !request.current?.designated.includes(from)) return;
-  if (!checkReplyText(regulator, request, from, message)) return;
-  request.replies.set(from, { digest: replyDigest, text: reply });
-}
-
-export function findReply(request: PendingRequest, digest: Digest): string | undefined {
-  for (const reply of request.replies.values()) if (reply.digest === digest) return reply.text;
-  return undefined;
-}
-
 /** A member knows the id from another attempt: perhaps it was verified. Only the masters can say. */
-function hintOfOutcome(regulator: Regulator, request: PendingRequest): void {
-  if (request.state === "ended" || regulator.turn.now - request.hintAt < HINT_REPEAT_MS) return;
-  request.hintAt = regulator.turn.now;
-  regulator.way.outcomeQuestions.add(request.requestId);
+function hintOfOutcome(regulator: LifecycleContext, request: PendingRequest): void {
+  if (request.state === "ended" || regulator.step.now - request.hintAt < HINT_REPEAT_MS) return;
+  request.hintAt = regulator.step.now;
+  regulator.lifecycle.outcomeQuestions.add(request.requestId);
 }
 
-export function onAcceptance(regulator: Regulator, from: Sender, message: AcceptanceMessage): void {
+export function onAcceptance(regulator: LifecycleContext, from: Sender, message: AcceptanceMessage): void {
   const request = regulator.logs.pending(message.requestId);
   const attempt = request?.current;
   if (!request && onAuditVerdict(regulator, from.server, message)) return;
@@ -172,11 +151,11 @@ export function onAcceptance(regulator: Regulator, from: Sender, message: Accept
   attempt.acceptance ??= new Map();
   attempt.acceptance.set(from.server, { changeDigest, replyDigest, verdict, ...(reads ? { reads } : {}) });
   if (verdict.kind !== "pass") designateRest(regulator, request, attempt);
-  regulator.way.toJudge.add(request);
+  regulator.lifecycle.toJudge.add(request);
 }
 
 /** With a ≥ 1 those that test at once disagree, or one could not test: all of the 2a+1 test. */
-function designateRest(regulator: Regulator, request: PendingRequest, attempt: Attempt): void {
+function designateRest(regulator: LifecycleContext, request: PendingRequest, attempt: Attempt): void {
   if (!attempt.dispatch || regulator.wanted?.profile !== "basic") return;
   const rest = attempt.testers.filter((server) => !attempt.designated.includes(server));
   if (rest.length > 0) designate(regulator, request, attempt, rest);
@@ -191,12 +170,12 @@ function spareServer(request: PendingRequest, changeDigest: Digest): void {
   const votes = [...(attempt?.votes.values() ?? [])].filter((vote) => vote.changeDigest === changeDigest);
   const ofThisTime = votes.filter(({ isEarlier }) => !isEarlier).length;
   if (!attempt || (votes.length > 0 && ofThisTime === votes.length)) return;
-  if (ofThisTime >= vouching(faultsToleratedBy(attempt.homeMembers.length))) return;
+  if (ofThisTime >= weakQuorum(faultsToleratedBy(attempt.homeMembers.length))) return;
   request.current = { ...attempt, server: "", incarnation: "" };
 }
 
 /** May the reply leave, did the attempt fail, or what is missing? */
-export function judge(regulator: Regulator, request: PendingRequest): ReleaseJudgement | undefined {
+export function judge(regulator: LifecycleContext, request: PendingRequest): ReleaseJudgement | undefined {
   const attempt = request.current;
   if (!attempt || !isVotedOn(request)) return undefined;
   const { verified } = request;
@@ -214,10 +193,10 @@ export function judge(regulator: Regulator, request: PendingRequest): ReleaseJud
     verdictsNeeded:
       attempt.testers.length > 0
         ? verdictsNeeded(attempt.testers)
-        : vouching(regulator.wanted?.acceptanceFaultsTolerated ?? 0),
+        : weakQuorum(regulator.wanted?.acceptanceFaultsTolerated ?? 0),
     verified: verified && { digest: verified.change.digest, replyDigest: verified.replyDigest },
     isSettled: (digest) =>
-      regulator.way.ancestors.has(digest) || regulator.way.ancestors.isHead(digest, request.clusters),
+      regulator.lifecycle.ancestors.has(digest) || regulator.lifecycle.ancestors.isHead(digest, request.clusters),
   });
   // It may be void by now: what the masters were asked to make invalid is released by their decision alone.
   const isHeldBack = judgement.kind === "release" && judgement.by === "all-members";
@@ -225,7 +204,7 @@ export function judge(regulator: Regulator, request: PendingRequest): ReleaseJud
 }
 
 /** Acts on the judgement. */
-export function judgeAndAct(regulator: Regulator, request: PendingRequest): void {
+export function judgeAndAct(regulator: LifecycleContext, request: PendingRequest): void {
   const judgement = judge(regulator, request);
   switch (judgement?.kind) {
     case "release":
@@ -249,7 +228,7 @@ export function judgeAndAct(regulator: Regulator, request: PendingRequest): void
       awaitAncestors(regulator, request, judgement.ancestors);
       return;
     case "needMembers":
-      if (request.readOnly || regulator.turn.now >= regulator.way.hurriedAt + HURRY_REPEAT_MS)
+      if (request.readOnly || regulator.step.now >= regulator.lifecycle.expeditedAt + EXPEDITE_REPEAT_MS)
         escalateIfSilent(regulator, request, judgement.missing);
       return;
     default:
@@ -257,7 +236,7 @@ export function judgeAndAct(regulator: Regulator, request: PendingRequest): void
 }
 
 function release(
-  regulator: Regulator,
+  regulator: LifecycleContext,
   request: PendingRequest,
   judgement: Extract<ReleaseJudgement, { kind: "release" }>,
 ): void {
@@ -279,54 +258,24 @@ function release(
  * needs that, whose decision is only possible while nothing newer is verified (docs/PROTOCOL.md §3.4); others are in the next report
  * anyhow, and one of them has all that follow reported without delay.
  */
-function escalateIfSilent(regulator: Regulator, request: PendingRequest, missing: readonly ServerName[]): void {
+function escalateIfSilent(regulator: LifecycleContext, request: PendingRequest, missing: readonly ServerName[]): void {
   const { current, requestId } = request;
   if (!current || current.escalated || missing.some((member) => isHeardWithin(regulator, member, SILENT_MS))) return;
   current.escalated = true;
-  regulator.way.hurriedAt = regulator.turn.now;
+  regulator.lifecycle.expeditedAt = regulator.step.now;
   for (const member of current.votes.keys())
     askMember(regulator, member, { requestId, attempt: current.number, test: false, reply: false, escalate: true });
 }
 
-function awaitAncestors(regulator: Regulator, request: PendingRequest, ancestors: readonly Digest[]): void {
-  for (const digest of request.awaited) regulator.way.ancestors.forget(digest, request);
-  for (const digest of ancestors) regulator.way.ancestors.waitFor(digest, request);
+function awaitAncestors(regulator: LifecycleContext, request: PendingRequest, ancestors: readonly Digest[]): void {
+  for (const digest of request.awaited) regulator.lifecycle.ancestors.forget(digest, request);
+  for (const digest of ancestors) regulator.lifecycle.ancestors.waitFor(digest, request);
   request.awaited = ancestors;
 }
 
-/** The change is beyond doubt, and with it what it follows: nothing is released or verified before its ancestors. */
-export function settleChange(
-  regulator: Regulator,
-  request: PendingRequest | undefined,
-  digest: Digest,
-  clusters: readonly ObjectClusterNumber[],
-): void {
-  const { ancestors, toJudge } = regulator.way;
-  for (const waiter of ancestors.settle(digest, clusters)) toJudge.add(waiter);
-  const attempt = request?.current;
-  if (!attempt) return;
-  const faultsTolerated = Math.floor((attempt.homeMembers.length - 1) / 2);
-  for (const follows of vouchedFollows(attempt.votes, digest, faultsTolerated))
-    for (const waiter of ancestors.settle(follows, [])) toJudge.add(waiter);
-}
-
-/** Everybody who may hold the reply is asked for its text. */
-export function askForReply(regulator: Regulator, request: PendingRequest): void {
-  const members = request.current?.members ?? regulator.leases.placement.domainOf(request.home).members;
-  for (const member of members) {
-    askMember(regulator, member, {
-      requestId: request.requestId,
-      attempt: request.verified?.change.attempt ?? request.current?.number ?? request.attempt,
-      test: false,
-      reply: true,
-      escalate: false,
-    });
-  }
-}
-
 /** The masters decided for this request id: the reply is final, whatever was being found out about it. */
-export function takeVerified(
-  regulator: Regulator,
+export function applyVerified(
+  regulator: LifecycleContext,
   request: PendingRequest,
   outcome: Extract<RequestOutcome, { kind: "verified" }>,
 ): void {
@@ -338,22 +287,8 @@ export function takeVerified(
   advance(regulator, request, "verified");
 }
 
-export function enterFetching(regulator: Regulator, request: PendingRequest): void {
-  if (finishFetching(regulator, request)) return;
-  askForReply(regulator, request);
-  retryAfter(regulator, request, 100);
-}
-
-function finishFetching(regulator: Regulator, request: PendingRequest): boolean {
-  const { verified } = request;
-  const reply = verified && findReply(request, verified.replyDigest);
-  if (!verified || reply === undefined) return false;
-  request.ending = { kind: "reply", reply, changeDigest: verified.change.digest, by: "masters" };
-  return advance(regulator, request, "replied");
-}
-
-function noteDivergence(regulator: Regulator, request: PendingRequest, attempt: Attempt): void {
-  attempt.divergence = { since: regulator.turn.now, judged: false, signed: new Set() };
+function noteDivergence(regulator: LifecycleContext, request: PendingRequest, attempt: Attempt): void {
+  attempt.divergence = { since: regulator.step.now, judged: false, signed: new Set() };
   for (const member of attempt.members) {
     askMember(regulator, member, {
       requestId: request.requestId,

@@ -1,13 +1,13 @@
 /** Basic profile: has members send their votes about an attempt to acceptance test servers, and expects the verdicts of these. */
 import { type AskTesterMessage, isRequestId, type ServerName, trimOldest } from "@redoubt/shared";
-import { vouching } from "../../../quorum.ts";
+import { weakQuorum } from "../../../quorum.ts";
 import { sendTo } from "../../context.ts";
 import { rotationOf } from "../../leases/index.ts";
 import type { Attempt, PendingRequest } from "../../logs/index.ts";
-import type { Regulator } from "../state.ts";
+import type { LifecycleContext } from "../state.ts";
 
 export function designate(
-  regulator: Regulator,
+  regulator: LifecycleContext,
   { requestId }: PendingRequest,
   attempt: Attempt,
   servers: readonly ServerName[],
@@ -83,16 +83,16 @@ function isFull(asked: Map<string, Retest>, share: number, now: number): boolean
  * To all members, since the server tests only what t+1 of them name. Each turn names the next server, beginning with the first that was
  * not asked when the request came: those that were have said what they have to say, and may be at fault.
  */
-export function onTesterAsked(regulator: Regulator, from: ServerName, asked: AskTesterMessage): void {
+export function onTesterAsked(regulator: LifecycleContext, from: ServerName, asked: AskTesterMessage): void {
   const { wanted, logs } = regulator;
-  const { retests } = regulator.way;
+  const { retests } = regulator.lifecycle;
   const { requestId, attempt } = asked;
   if (wanted?.profile !== "basic" || !wanted.members.includes(from)) return;
   if (!isRequestId(requestId) || !Number.isSafeInteger(attempt)) return;
-  const turn = retests.next(from, asked, wanted.members.length, regulator.turn.now);
-  if (turn === undefined) return;
-  const askedAtOnce = vouching(wanted.acceptanceFaultsTolerated ?? 0);
-  const place = rotationOf(requestId, attempt) + askedAtOnce + turn;
+  const round = retests.next(from, asked, wanted.members.length, regulator.step.now);
+  if (round === undefined) return;
+  const askedAtOnce = weakQuorum(wanted.acceptanceFaultsTolerated ?? 0);
+  const place = rotationOf(requestId, attempt) + askedAtOnce + round;
   const server = wanted.acceptanceTestServers[place % wanted.acceptanceTestServers.length];
   if (server === undefined) return;
   regulator.traffic.count("retests");

@@ -5,7 +5,7 @@
  * only then does each later settlement find an honest holder of the change (I3).
  */
 import type { Digest, Profile, ServerName, VersionReference } from "@redoubt/shared";
-import { vouching } from "../../../quorum.ts";
+import { weakQuorum } from "../../../quorum.ts";
 import type { AcceptanceVote, Vote } from "../../logs/index.ts";
 
 export interface ReleaseQuestion {
@@ -56,7 +56,7 @@ export function judgeRelease(question: ReleaseQuestion): ReleaseJudgement {
   if (verified) {
     return { kind: "release", changeDigest: verified.digest, replyDigest: verified.replyDigest, by: MASTERS_SUFFICE };
   }
-  const needed = vouching(faultsTolerated);
+  const needed = weakQuorum(faultsTolerated);
   const groups = groupVotes(question);
   const failed = findFailure(question, groups, needed);
   if (failed) return failed;
@@ -190,7 +190,7 @@ export function vouchedFollows(
   for (const { changeDigest: digest, follows } of votes.values()) {
     if (digest !== changeDigest) continue;
     said.push(follows);
-    if (said.filter((other) => areSame(other, follows)).length >= vouching(faultsTolerated)) return follows;
+    if (said.filter((other) => areSame(other, follows)).length >= weakQuorum(faultsTolerated)) return follows;
   }
   return [];
 }

@@ -1,5 +1,5 @@
 /** What follows when an attempt misses its deadline. A failure of replicas or masters never counts against the execution server. */
-import { vouching } from "../../../quorum.ts";
+import { weakQuorum } from "../../../quorum.ts";
 import {
   failAttempt,
   judgeDeadline,
@@ -10,13 +10,20 @@ import {
   noteStarved,
 } from "../../attribution/index.ts";
 import { sendTo } from "../../context.ts";
-import { HEARD_WITHIN_MS, isHeard, isStateFarmHeard, isWitness, probe, wishEpoch } from "../../leases/index.ts";
+import {
+  HEARD_WITHIN_MS,
+  isHeard,
+  isQuorumReachable,
+  isWitness,
+  probe,
+  requestEpochChange,
+} from "../../leases/index.ts";
 import type { Attempt, PendingRequest } from "../../logs/index.ts";
-import type { Regulator } from "../state.ts";
+import type { LifecycleContext } from "../state.ts";
 
 const DEADLINE_EXTENSION_MS = 500;
 /** Until a look that was asked for has come. */
-const LOOK_MS = 20;
+const CPU_PROBE_MS = 20;
 /** What is late and nobody's fault is judged again after half the time it has taken so far, within these bounds. */
 const POSTPONED_MIN_MS = 250;
 const POSTPONED_MAX_MS = 5_000;
@@ -24,18 +31,18 @@ const POSTPONED_MAX_MS = 5_000;
 const STUCK_CHANGE_MS = 5_000;
 const PROBE_AGAIN_MS = 100;
 
-export function onDeadline(regulator: Regulator, request: PendingRequest, attempt: Attempt): void {
+export function onDeadline(regulator: LifecycleContext, request: PendingRequest, attempt: Attempt): void {
   const faultsTolerated = Math.floor((attempt.homeMembers.length - 1) / 2);
-  const isFarmHeard = isStateFarmHeard(regulator, attempt.homeMembers, vouching(faultsTolerated));
+  const isReachable = isQuorumReachable(regulator, attempt.homeMembers, weakQuorum(faultsTolerated));
   const judgement = judgeDeadline({
     faultsTolerated,
     homeMembers: attempt.homeMembers,
     votes: attempt.votes,
     isHeard: (member) => isWitness(regulator, member, attempt),
-    mastersHeard: regulator.leases.link.isHeard(regulator.turn.now, HEARD_WITHIN_MS),
+    mastersHeard: regulator.leases.link.isHeard(regulator.step.now, HEARD_WITHIN_MS),
   });
   if (judgement !== "delivered") {
-    if (attempt.sawOutage && isFarmHeard) {
+    if (attempt.sawOutage && isReachable) {
       retryAfterOutage(regulator, request, attempt);
       return;
     }
@@ -44,7 +51,7 @@ export function onDeadline(regulator: Regulator, request: PendingRequest, attemp
   const isServers = judgement === "held" || judgement === "incomplete";
   const lateness = isServers ? judgeAttempt(regulator, attempt) : undefined;
   if (isServers && (lateness === undefined || lateness === "starved")) {
-    attempt.deadlineAt = regulator.turn.now + (lateness ? postpone(regulator, request, attempt) : LOOK_MS);
+    attempt.deadlineAt = regulator.step.now + (lateness ? postpone(regulator, request, attempt) : CPU_PROBE_MS);
     return;
   }
   switch (judgement) {
@@ -66,16 +73,16 @@ export function onDeadline(regulator: Regulator, request: PendingRequest, attemp
       });
       return;
     case "delivered":
-      attempt.deadlineAt = regulator.turn.now + request.deadlineMs;
-      if (regulator.turn.now - attempt.startedAt >= STUCK_CHANGE_MS)
-        wishEpoch(
+      attempt.deadlineAt = regulator.step.now + request.deadlineMs;
+      if (regulator.step.now - attempt.startedAt >= STUCK_CHANGE_MS)
+        requestEpochChange(
           regulator,
           regulator.leases.placement.domainOf(request.home),
           `a change of ${attempt.server} is stuck`,
         );
       return;
     case "infrastructure":
-      awaitWitnesses(regulator, attempt, isFarmHeard);
+      awaitWitnesses(regulator, attempt, isReachable);
       return;
   }
 }
@@ -86,7 +93,7 @@ const DID: Readonly<Record<Lateness, string>> = {
   starved: "waited for a processor",
 };
 
-const judgeAttempt = (regulator: Regulator, attempt: Attempt): Lateness | undefined =>
+const judgeAttempt = (regulator: LifecycleContext, attempt: Attempt): Lateness | undefined =>
   judgeLate(regulator, attempt, {
     startedAt: attempt.startedAt,
     limitMs: attempt.limitMs,
@@ -94,13 +101,13 @@ const judgeAttempt = (regulator: Regulator, attempt: Attempt): Lateness | undefi
   });
 
 /** Late, and nobody is at fault: the attempt goes on. Returns for how long before it is judged again. */
-function postpone(regulator: Regulator, request: PendingRequest, { startedAt }: Attempt): number {
+function postpone(regulator: LifecycleContext, request: PendingRequest, { startedAt }: Attempt): number {
   noteStarved(regulator, request);
-  return Math.min(POSTPONED_MAX_MS, Math.max(POSTPONED_MIN_MS, (regulator.turn.now - startedAt) / 2));
+  return Math.min(POSTPONED_MAX_MS, Math.max(POSTPONED_MIN_MS, (regulator.step.now - startedAt) / 2));
 }
 
 /** Fewer than t+1 members hold the change, and those in hearing that lack it did not get it within the deadline. */
-function notePartialMulticast(regulator: Regulator, { requestId }: PendingRequest, attempt: Attempt): void {
+function notePartialMulticast(regulator: LifecycleContext, { requestId }: PendingRequest, attempt: Attempt): void {
   const lacking = attempt.homeMembers.filter((member) => !attempt.votes.has(member) && isHeard(regulator, member));
   noteMisbehaviour(regulator, {
     server: attempt.server,
@@ -115,19 +122,19 @@ function notePartialMulticast(regulator: Regulator, { requestId }: PendingReques
 }
 
 /** Too few witnesses so far. They are probed, and the server is asked to send again what a restarted member has lost. */
-function awaitWitnesses(regulator: Regulator, attempt: Attempt, isFarmHeard: boolean): void {
-  const { now } = regulator.turn;
+function awaitWitnesses(regulator: LifecycleContext, attempt: Attempt, isReachable: boolean): void {
+  const { now } = regulator.step;
   const { server, incarnation, dispatch, startedAt } = attempt;
   // Members of an idle cluster are silent until they are asked.
-  attempt.sawOutage ||= !isFarmHeard && now - startedAt > HEARD_WITHIN_MS;
+  attempt.sawOutage ||= !isReachable && now - startedAt > HEARD_WITHIN_MS;
   attempt.deadlineAt = now + (attempt.sawOutage ? DEADLINE_EXTENSION_MS : PROBE_AGAIN_MS);
   if (dispatch && !attempt.sawOutage && regulator.leases.servers.isLive(server, incarnation))
     sendTo(regulator, "execution-server", server, dispatch);
 }
 
 /** The server may have given up on its change during the outage, so the request runs again in a new epoch. Nobody is blamed. */
-function retryAfterOutage(regulator: Regulator, request: PendingRequest, attempt: Attempt): void {
+function retryAfterOutage(regulator: LifecycleContext, request: PendingRequest, attempt: Attempt): void {
   loseAttempt(regulator, request);
   const domain = regulator.leases.placement.domainOf(request.home);
-  if (domain.epoch <= attempt.epoch) wishEpoch(regulator, domain, "replicas or masters were unavailable");
+  if (domain.epoch <= attempt.epoch) requestEpochChange(regulator, domain, "replicas or masters were unavailable");
 }

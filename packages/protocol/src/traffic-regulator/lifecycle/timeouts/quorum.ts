@@ -4,11 +4,11 @@
  * does it ask why, and only silent members, an epoch that is not settled, or masters that decide nothing count as an answer. Slow is not missing. It
  * decides nothing about requests: those taken in stay in L3 and go on when the servers are back.
  */
-import { respond } from "../../context.ts";
+import { type BaseContext, respond } from "../../context.ts";
 import { askMember, isHeard } from "../../leases/index.ts";
 import type { PendingRequest } from "../../logs/index.ts";
 import { problemResponse } from "../../problems.ts";
-import type { Regulator } from "../state.ts";
+import type { LifecycleContext } from "../state.ts";
 
 /** Longer than an election and a settlement with a member missing take. */
 export const STALLED_MS = 2_500;
@@ -28,10 +28,10 @@ export class QuorumWatch {
 }
 
 /** Part of the housekeeping. */
-export function watchQuorum(regulator: Regulator): void {
-  const { quorum } = regulator.way;
+export function watchQuorum(regulator: LifecycleContext): void {
+  const { quorum } = regulator.lifecycle;
   const { logs } = regulator;
-  const { now } = regulator.turn;
+  const { now } = regulator.step;
   const { link, placement } = regulator.leases;
   if (link.through !== quorum.decidedThrough) {
     quorum.decidedThrough = link.through;
@@ -50,7 +50,7 @@ export function watchQuorum(regulator: Regulator): void {
  * How long the oldest ordinary request has been past its deadline with nothing released since. Requests under attribution are left out:
  * one that hangs its workers takes long by itself, and an attacker must not be able to fake an outage with it.
  */
-export function overdueMs({ logs, way: { quorum }, turn: { now } }: Regulator): number {
+export function overdueMs({ logs, lifecycle: { quorum }, step: { now } }: LifecycleContext): number {
   for (const { suspect, internal, withheldFor, state, arrivedAt, deadlineMs } of logs.inProgress()) {
     if (suspect || internal || withheldFor !== undefined || state === "shadowing") continue;
     return Math.max(0, Math.round(now - Math.max(quorum.progressAt, arrivedAt) - deadlineMs));
@@ -59,15 +59,15 @@ export function overdueMs({ logs, way: { quorum }, turn: { now } }: Regulator): 
 }
 
 /** A change was released: whatever is missing, it is no quorum. */
-export function noteRelease({ way: { quorum }, turn: { now } }: Regulator): void {
+export function noteRelease({ lifecycle: { quorum }, step: { now } }: LifecycleContext): void {
   quorum.progressAt = now;
   quorum.isMissing = false;
 }
 
-function isQuorumMissing(regulator: Regulator): boolean {
+function isQuorumMissing(regulator: LifecycleContext): boolean {
   const { wanted } = regulator;
-  const { now } = regulator.turn;
-  const { quorum } = regulator.way;
+  const { now } = regulator.step;
+  const { quorum } = regulator.lifecycle;
   if (!wanted) return false;
   const heard = wanted.members.filter((member) => isHeard(regulator, member)).length;
   if (heard < Math.min(wanted.faultsTolerated + 1, wanted.members.length)) return true;
@@ -77,9 +77,9 @@ function isQuorumMissing(regulator: Regulator): boolean {
 }
 
 /** All members, since a request that waits for an epoch asks none. What is asked about does not matter. */
-function pingAll(regulator: Regulator): void {
-  const { quorum } = regulator.way;
-  const { now } = regulator.turn;
+function pingAll(regulator: LifecycleContext): void {
+  const { quorum } = regulator.lifecycle;
+  const { now } = regulator.step;
   const { lastReleased } = regulator.leases;
   const { wanted } = regulator;
   if (!lastReleased || now < quorum.pingedAt + PING_MS) return;
@@ -89,7 +89,7 @@ function pingAll(regulator: Regulator): void {
 }
 
 /** Everybody who waits for it is told; it stays in L3. */
-export function answerBelowQuorum(regulator: Regulator, { exchanges, requestId }: PendingRequest): void {
+export function answerBelowQuorum(regulator: LifecycleContext, { exchanges, requestId }: PendingRequest): void {
   for (const { exchange } of exchanges.splice(0)) {
     regulator.logs.exchanges.delete(exchange);
     refuseBelowQuorum(regulator, exchange, requestId);
@@ -98,7 +98,7 @@ export function answerBelowQuorum(regulator: Regulator, { exchanges, requestId }
 
 /** @param requestId of a request that was taken in; without one, nothing was. */
 export function refuseBelowQuorum(
-  regulator: Regulator,
+  regulator: Pick<BaseContext, "step" | "traffic">,
   exchange: string,
   requestId?: PendingRequest["requestId"],
 ): void {

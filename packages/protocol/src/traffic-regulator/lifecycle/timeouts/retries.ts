@@ -9,9 +9,9 @@ import { put } from "../../../core.ts";
 import {
   expireRuns,
   judgeDivergenceNow,
-  keepLateness,
-  lookAt,
+  maintainLateness,
   noteWithheldVerdicts,
+  probeCpu,
   reportVersions,
   reviewBreaker,
   startRuns,
@@ -28,18 +28,20 @@ import {
 } from "../../leases/index.ts";
 import { type Attempt, note, type PendingRequest } from "../../logs/index.ts";
 import { problemResponse } from "../../problems.ts";
-import { askForReply, DIVERGENCE_MS, judge } from "../release/answers.ts";
+import { advance } from "../advance.ts";
 import { follow } from "../decisions.ts";
-import { designate } from "../release/designations.ts";
 import { dispatchAgain, dispatchWaiting } from "../dispatch.ts";
 import { startGenesis } from "../genesis.ts";
-import { keepHeld } from "../holding.ts";
-import { advance } from "../advance.ts";
-import { onDeadline } from "./missed-deadlines.ts";
-import { askOutcome, askToClose } from "../outcomes.ts";
-import { watchQuorum } from "./quorum.ts";
+import { maintainHeld } from "../holding.ts";
+import { askOutcome, askToClose } from "../master-queries.ts";
+import { DIVERGENCE_MS, judge } from "../release/answers.ts";
+import { designate } from "../release/designations.ts";
 import type { ReleaseJudgement } from "../release/release.ts";
-import { type Regulator, retryAfter, retryAtPace, schedule } from "../state.ts";
+import { askForReply } from "../release/reply-texts.ts";
+import type { LifecycleContext } from "../state.ts";
+import { onDeadline } from "./missed-deadlines.ts";
+import { watchQuorum } from "./quorum.ts";
+import { retryAdaptively, retryAfter, schedule } from "./timers.ts";
 
 const RETRY_MAX_MS = 500;
 /** Part of its limit after which a request gives reason to look at its server. */
@@ -56,40 +58,40 @@ const TRAFFIC_MS = 1_000;
 const FORGOTTEN_PER_ROUND_MAX = 4_096;
 /** Windows for which an id is known to have had an outcome, at least (docs/PROTOCOL.md §7). */
 const SEEN_WINDOWS = 7;
-export const HOUSEKEEPING_MS = 100;
+export const MAINTENANCE_MS = 100;
 export const IDLE_MS = 300;
 const REST_AFTER_MS = 10_000;
 const RESTING_MS = 1_000;
 
-export function takeDue(regulator: Regulator): void {
-  for (const request of regulator.way.deadlines.take(regulator.turn.now)) {
+export function runDueTimers(regulator: LifecycleContext): void {
+  for (const request of regulator.lifecycle.deadlines.take(regulator.step.now)) {
     const { scheduledAt } = request;
-    if (request.state === "ended" || scheduledAt === undefined || scheduledAt > regulator.turn.now) continue;
+    if (request.state === "ended" || scheduledAt === undefined || scheduledAt > regulator.step.now) continue;
     request.scheduledAt = undefined;
     onDue(regulator, request);
     if ((request.state as string) !== "ended") schedule(regulator, request);
   }
 }
 
-function onDue(regulator: Regulator, request: PendingRequest): void {
+function onDue(regulator: LifecycleContext, request: PendingRequest): void {
   giveUpWaiting(regulator, request);
   const { current, retryAt } = request;
-  if (current?.divergence && regulator.turn.now >= current.divergence.since + DIVERGENCE_MS)
+  if (current?.divergence && regulator.step.now >= current.divergence.since + DIVERGENCE_MS)
     judgeDivergenceNow(regulator, request, current);
-  if (retryAt !== undefined && regulator.turn.now >= retryAt) {
+  if (retryAt !== undefined && regulator.step.now >= retryAt) {
     request.retryAt = undefined;
     retry(regulator, request);
   }
-  if (request.state === "running" && request.current && regulator.turn.now >= request.current.deadlineAt)
+  if (request.state === "running" && request.current && regulator.step.now >= request.current.deadlineAt)
     onDeadline(regulator, request, request.current);
 }
 
 /** The client has waited long enough; its request goes on. */
-function giveUpWaiting(regulator: Regulator, request: PendingRequest): void {
+function giveUpWaiting(regulator: LifecycleContext, request: PendingRequest): void {
   const { exchanges, requestId } = request;
   for (let index = exchanges.length - 1; index >= 0; index--) {
     const waiting = exchanges[index];
-    if (!waiting || waiting.expiresAt > regulator.turn.now) continue;
+    if (!waiting || waiting.expiresAt > regulator.step.now) continue;
     exchanges.splice(index, 1);
     regulator.logs.exchanges.delete(waiting.exchange);
     regulator.traffic.count("outcome-unknown");
@@ -102,7 +104,7 @@ function giveUpWaiting(regulator: Regulator, request: PendingRequest): void {
   }
 }
 
-function retry(regulator: Regulator, request: PendingRequest): void {
+function retry(regulator: LifecycleContext, request: PendingRequest): void {
   switch (request.state) {
     case "checking":
       askOutcome(regulator, request);
@@ -121,7 +123,7 @@ function retry(regulator: Regulator, request: PendingRequest): void {
   }
 }
 
-function fetchAgain(regulator: Regulator, request: PendingRequest): void {
+function fetchAgain(regulator: LifecycleContext, request: PendingRequest): void {
   request.retryDelayMs += REPLY_REPEAT_MS;
   if (request.readOnly && request.retryDelayMs >= LOST_REPLY_MS) {
     request.verified = undefined;
@@ -133,7 +135,7 @@ function fetchAgain(regulator: Regulator, request: PendingRequest): void {
 }
 
 /** Asks for what is missing to the release, a little more insistently each time. */
-function askAgain(regulator: Regulator, request: PendingRequest): void {
+function askAgain(regulator: LifecycleContext, request: PendingRequest): void {
   const { current } = request;
   const judgement = judge(regulator, request);
   if (!current || !judgement) return;
@@ -143,13 +145,13 @@ function askAgain(regulator: Regulator, request: PendingRequest): void {
   }
   if (request.state === "running") {
     dispatchAgain(regulator, current);
-    if (regulator.turn.now - current.startedAt >= SUSPICIOUS_SHARE * current.limitMs) lookAt(regulator, current);
+    if (regulator.step.now - current.startedAt >= SUSPICIOUS_SHARE * current.limitMs) probeCpu(regulator, current);
   }
   const insist = request.retryDelayMs > 100 || request.state === "surviving";
   for (const member of current.members) {
     const vote = current.votes.get(member);
     if (!vote) {
-      if (regulator.turn.now - (regulator.leases.keySentAt.get(member) ?? Number.NEGATIVE_INFINITY) >= KEY_REPEAT_MS)
+      if (regulator.step.now - (regulator.leases.keySentAt.get(member) ?? Number.NEGATIVE_INFINITY) >= KEY_REPEAT_MS)
         sendTicketKey(regulator, member);
       ping(regulator, member);
     }
@@ -161,7 +163,7 @@ function askAgain(regulator: Regulator, request: PendingRequest): void {
     designateNext(regulator, request, current);
   }
   request.retryDelayMs = Math.min(RETRY_MAX_MS, request.retryDelayMs * 2);
-  retryAtPace(regulator, request, request.retryDelayMs);
+  retryAdaptively(regulator, request, request.retryDelayMs);
 }
 
 /**
@@ -169,7 +171,7 @@ function askAgain(regulator: Regulator, request: PendingRequest): void {
  * verify it any more, or a member that would have tested it refused it. A read has no effects; it is simply made again.
  */
 function isStuckRead(
-  { turn: { now } }: Regulator,
+  { step: { now } }: LifecycleContext,
   { readOnly, state }: PendingRequest,
   { startedAt, votes }: Attempt,
   { kind }: ReleaseJudgement,
@@ -214,7 +216,7 @@ function questionTo(
 }
 
 /** Basic profile: the acceptance test server is silent, so the next one is designated too (docs/PROTOCOL.md §3). */
-function designateNext(regulator: Regulator, request: PendingRequest, attempt: Attempt): void {
+function designateNext(regulator: LifecycleContext, request: PendingRequest, attempt: Attempt): void {
   const { wanted } = regulator;
   if (wanted?.profile !== "basic" || attempt.votes.size === 0) return;
   const candidates = [...attempt.testers, ...wanted.acceptanceTestServers];
@@ -224,12 +226,12 @@ function designateNext(regulator: Regulator, request: PendingRequest, attempt: A
 }
 
 /** Everything that does not belong to one request. */
-export function keepHouse(regulator: Regulator): void {
-  const { now } = regulator.turn;
+export function runMaintenance(regulator: LifecycleContext): void {
+  const { now } = regulator.step;
   const { link } = regulator.leases;
   const { settings } = regulator;
-  if (now < regulator.way.housekeepingAt) return;
-  keepLateness(regulator, regulator.way.housekeepingAt);
+  if (now < regulator.lifecycle.maintenanceAt) return;
+  maintainLateness(regulator, regulator.lifecycle.maintenanceAt);
   if (link.claimDue(now)) {
     const { nonce, replaces } = link;
     const { mastersKey } = regulator.leases.keys;
@@ -244,49 +246,50 @@ export function keepHouse(regulator: Regulator): void {
   expireRuns(regulator);
   if (moveLeases(regulator)) dispatchWaiting(regulator);
   startRuns(regulator);
-  regulator.logs.seen.age(regulator.turn.wall, SEEN_WINDOWS * settings.windowMs);
+  regulator.logs.seen.age(regulator.step.wall, SEEN_WINDOWS * settings.windowMs);
   reviewBreaker(regulator);
-  keepHeld(regulator);
+  maintainHeld(regulator);
   reportVersions(regulator);
-  regulator.logs.forgetBefore(regulator.turn.wall - settings.windowMs, FORGOTTEN_PER_ROUND_MAX);
+  regulator.logs.forgetBefore(regulator.step.wall - settings.windowMs, FORGOTTEN_PER_ROUND_MAX);
   dispatchWaiting(regulator);
-  if (now >= regulator.way.trafficAt && regulator.traffic.changed) {
-    regulator.way.trafficAt = now + TRAFFIC_MS;
+  if (now >= regulator.lifecycle.trafficAt && regulator.traffic.changed) {
+    regulator.lifecycle.trafficAt = now + TRAFFIC_MS;
     const counters = regulator.traffic.report(gauges(regulator));
     for (const manager of settings.managers)
-      put(regulator.turn, {
+      put(regulator.step, {
         kind: "send",
         component: "configuration-manager",
         to: manager,
         message: { kind: "traffic", counters },
       });
   }
-  regulator.way.housekeepingAt = nextHousekeeping(regulator);
+  regulator.lifecycle.maintenanceAt = nextMaintenance(regulator);
 }
 
-function nextHousekeeping(regulator: Regulator): number {
-  const { turn, way, logs } = regulator;
-  if (!isIdle(regulator)) return turn.now + HOUSEKEEPING_MS;
-  const isResting = turn.now >= way.stirredAt + REST_AFTER_MS && logs.held.size === 0 && !way.quorum.isMissing;
-  return isResting ? nextBeat(turn, RESTING_MS) : turn.now + IDLE_MS;
+function nextMaintenance(regulator: LifecycleContext): number {
+  const { step, lifecycle, logs } = regulator;
+  if (!isIdle(regulator)) return step.now + MAINTENANCE_MS;
+  const isResting =
+    step.now >= lifecycle.lastActivityAt + REST_AFTER_MS && logs.held.size === 0 && !lifecycle.quorum.isMissing;
+  return isResting ? nextBeat(step, RESTING_MS) : step.now + IDLE_MS;
 }
 
 /** Something has come in: a rest is over. */
-export function stir({ way, turn: { now } }: Regulator): void {
-  way.stirredAt = now;
-  way.housekeepingAt = Math.min(way.housekeepingAt, now + IDLE_MS);
+export function markActivity({ lifecycle, step: { now } }: LifecycleContext): void {
+  lifecycle.lastActivityAt = now;
+  lifecycle.maintenanceAt = Math.min(lifecycle.maintenanceAt, now + IDLE_MS);
 }
 
-const isIdle = (regulator: Regulator): boolean =>
-  regulator.logs.counts.L3 === 0 && isPrimary(regulator) && regulator.leases.wishes.pending.size === 0;
+const isIdle = (regulator: LifecycleContext): boolean =>
+  regulator.logs.counts.L3 === 0 && isPrimary(regulator) && regulator.leases.epochChanges.pending.size === 0;
 
-function gauges(regulator: Regulator): Record<string, number> {
+function gauges(regulator: LifecycleContext): Record<string, number> {
   const { L1, L2, L3 } = regulator.logs.counts;
   const oldest = regulator.logs.oldestPending;
   return {
     "log.L1": L1,
     "log.L2": L2,
     "log.L3": L3,
-    ...(oldest ? { oldestPendingMs: Math.max(0, Math.round(regulator.turn.now - oldest.arrivedAt)) } : {}),
+    ...(oldest ? { oldestPendingMs: Math.max(0, Math.round(regulator.step.now - oldest.arrivedAt)) } : {}),
   };
 }

@@ -1,0 +1,113 @@
+/**
+ * Handles the replicas' answers to fetches and their refusals of tickets or changes, and retries fetches that got no
+ * answer.
+ */
+
+import {
+  type FetchedMessage,
+  LIMITS,
+  type ObjectClusterNumber,
+  type RefusedMessage,
+  type ServerName,
+} from "@redoubt/shared";
+import { attemptKey } from "../attempt-key.ts";
+import { put, send } from "../core.ts";
+import type { Engine, Execution, Step } from "./engine.ts";
+import { isBackingOff, isStillWaiting } from "./fetch-backoff.ts";
+import { adoptForShadow, adoptIntoCache, checkAgainLater, clustersOfMembers, NOTHING } from "./fetching.ts";
+import { failExecution, PROMPT_FETCHES_MAX, proceed } from "./scheduler.ts";
+
+/** Longer than a worker of its own takes to start. */
+const FETCH_TIMEOUT_MS = 5_000;
+
+export function receiveFetched(engine: Engine, step: Step, from: ServerName, message: FetchedMessage): void {
+  const execution = engine.fetching.get(message.fetch);
+  const clusters = execution && clustersOfMembers(execution).get(from);
+  if (!execution?.fetch || !clusters) return;
+  if (message.objects.length > 2 * LIMITS.versionsPerChangeMax) return;
+  const { applications } = engine;
+  const at = execution.shadow?.at ?? NOTHING;
+  const wanted = new Set(
+    execution.objects.filter((object) => {
+      const cluster = applications.clusterOf(object);
+      return cluster !== undefined && clusters.has(cluster) && !at.has(object);
+    }),
+  );
+  execution.fetch.tally.add(from, message, wanted, at, clusters);
+  if (execution.shadow && execution.fetch.tally.isHopeless) {
+    failExecution(engine, step, execution, "stale", "the versions to start from are no longer there");
+    return;
+  }
+  if (execution.shadow) adoptForShadow(execution);
+  else adoptIntoCache(engine, execution);
+  const isComplete = message.objects.length > 0 || message.tips.length > 0;
+  if (isComplete && !isStillWaiting(engine, execution)) proceed(engine, step, execution, true);
+}
+
+/** A member refuses to serve the ticket: hopeless once t+1 do. */
+export function fetchRefused(engine: Engine, step: Step, from: ServerName, message: RefusedMessage): void {
+  for (const execution of [...engine.fetching.values()]) {
+    const { body } = execution.ticket;
+    if (body.requestId !== message.requestId || body.attempt !== message.attempt || !execution.fetch) continue;
+    if (!clustersOfMembers(execution).has(from)) continue;
+    execution.fetch.refusals.add(from);
+    if (execution.fetch.refusals.size <= body.faultsTolerated) continue;
+    const reason = message.reason === "stale-epoch" ? "stale" : "refused";
+    failExecution(engine, step, execution, reason, `members refuse the ticket: ${message.reason.slice(0, 64)}`);
+  }
+}
+
+/** The regulator waits less long; by the own clock alone, because those of two hosts may be far apart. */
+const timeoutMs = ({ dependencies }: Engine, { ticket }: Execution): number =>
+  2 * dependencies.application.deadlineMsOf(ticket.body.operation) + FETCH_TIMEOUT_MS;
+
+/** Beyond its prompt rounds, an execution asks for new objects only at these checks. */
+const mayWait = (engine: Engine, execution: Execution, now: number): boolean =>
+  isBackingOff(execution, now) && (execution.fetches < PROMPT_FETCHES_MAX || isStillWaiting(engine, execution));
+
+export function retryFetches(engine: Engine, step: Step): void {
+  for (const execution of engine.fetching.values()) {
+    if (!execution.fetch || execution.fetch.againAt > step.now) return;
+    if (step.now - execution.arrivedAt > timeoutMs(engine, execution))
+      failExecution(engine, step, execution, "stale", "the members did not answer while anybody waited for it");
+    else if (mayWait(engine, execution, step.now)) {
+      checkAgainLater(engine, step, execution, execution.fetch);
+      // Another request's fetch may have brought the objects.
+      if (!isStillWaiting(engine, execution)) proceed(engine, step, execution, true);
+    } else proceed(engine, step, execution);
+  }
+}
+
+/** What members said about these clusters until now counts no more: fetches that involve them begin again. */
+export function fetchAnew(engine: Engine, step: Step, clusters: ReadonlySet<ObjectClusterNumber>): void {
+  for (const execution of [...engine.fetching.values()]) {
+    const isConcerned = execution.ticket.body.clusters.some(({ cluster }) => clusters.has(cluster));
+    if (!isConcerned || execution.shadow || !execution.fetch) continue;
+    engine.fetching.delete(execution.fetch.name);
+    execution.fetch = undefined;
+    proceed(engine, step, execution);
+  }
+}
+
+/**
+ * Members refused a change this server sent: what it believed about those clusters was wrong. Once t+1 members refused, no honest majority can accept it any more: the regulator is told, and the clusters are
+ * fetched again. The request is not run again here: another change for the same ticket would be a conviction.
+ */
+export function refused(engine: Engine, step: Step, from: ServerName, message: RefusedMessage): void {
+  const { requestId, attempt, reason } = message;
+  const sent = engine.outgoing.refuse(from, requestId, attempt, reason);
+  if (!sent) return;
+  const failure = {
+    kind: "executionFailed",
+    requestId,
+    attempt,
+    reason: reason === "stale-epoch" ? "stale" : "refused",
+    detail: `members refuse the change: ${reason.slice(0, 64)}`,
+    alsoInside: [],
+  } as const;
+  engine.handled.set(attemptKey(failure), failure);
+  put(step, send("traffic-regulator", engine.regulator, failure));
+  const { body } = sent.record.ticket;
+  engine.cache.doubt(body);
+  fetchAnew(engine, step, new Set(body.clusters.map(({ cluster }) => cluster)));
+}

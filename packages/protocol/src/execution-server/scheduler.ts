@@ -1,0 +1,204 @@
+/**
+ * Moves an execution from one stage to the next. The other files do the work of each stage and never call back into
+ * this one.
+ *
+ *   wait in line ──▶ fetch ──▶ run in a worker ──▶ validate ──▶ commit ──▶ leave, and wake the next in line
+ *     ▲                                               │
+ *     └─────────────────── conflict ──────────────────┘
+ */
+import { type ExecutionFailedMessage, LIMITS, trimOldest } from "@redoubt/shared";
+import { composeReply, GENESIS_OPERATION } from "../application-port.ts";
+import { put, send } from "../core.ts";
+import { commit, excessWithIndexes, findFlaw, finishShadow, type Outcome, validate } from "./commit.ts";
+import { type Effects, type Engine, type Execution, handledKey, type Step } from "./engine.ts";
+import { cacheNeeds, fetch, shadowNeeds, takeSnapshot } from "./fetching.ts";
+import { resolveScope, withIndexWrites } from "./resolving.ts";
+
+const CONFLICTS_MAX = 16;
+const HANDLED_MAX = 32_768;
+const DETAIL_MAX = 2_000;
+/** Rounds of one execution that follow an answer at once. Later ones wait for the retry, within the replicas' message budget. */
+export const PROMPT_FETCHES_MAX = 48;
+
+/** Goes as far as possible: waits in line, fetches, runs, or concludes. `isAnswer`: a replica has just answered its fetch. */
+export function proceed(engine: Engine, step: Step, execution: Execution, isAnswer = false): void {
+  const { data, outcome } = execution;
+  if (execution.running !== undefined || !engine.active.has(execution)) return;
+  if (outcome) {
+    conclude(engine, step, execution, outcome, isAnswer);
+    return;
+  }
+  const isWaiting = execution.isLined && !engine.lines.isFirst(execution, execution.lineKeys);
+  // A request on linked objects fetches while it waits, so that it holds the line briefly.
+  if (isWaiting && !data) return;
+  const failure = data && resolveScope(engine, execution, data);
+  if (failure) failExecution(engine, step, execution, failure.reason, failure.detail);
+  else if (!fetchMissing(engine, step, execution, isAnswer) && !isWaiting) run(engine, step, execution);
+}
+
+/** False when nothing is missing. After an answer it asks only if there is something new to ask for. */
+export function fetchMissing(engine: Engine, step: Step, execution: Execution, isAnswer: boolean): boolean {
+  const needs = execution.shadow ? shadowNeeds(execution) : cacheNeeds(engine, execution);
+  if (needs === "stale") {
+    failExecution(engine, step, execution, "stale", "a newer epoch has begun");
+    return true;
+  }
+  if (needs.objects.size + needs.at.size + needs.clusters.size === 0) {
+    if (execution.fetch) engine.fetching.delete(execution.fetch.name);
+    execution.fetch = undefined;
+    return false;
+  }
+  const isNew = (object: string): boolean => !execution.fetch?.asked.has(object);
+  const isDue =
+    execution.data && execution.fetches < PROMPT_FETCHES_MAX && [...needs.objects, ...needs.at.keys()].some(isNew);
+  if (!isAnswer || isDue) fetch(engine, step, execution, needs);
+  return true;
+}
+
+function run(engine: Engine, step: Step, execution: Execution): void {
+  if (!execution.shadow) execution.snapshot = takeSnapshot(engine, execution);
+  const name = `execution-${engine.names++}`;
+  execution.running = name;
+  engine.running.set(name, execution);
+  const { body } = execution.ticket;
+  if (body.operation === GENESIS_OPERATION) {
+    finishGenesis(engine, step, execution);
+    return;
+  }
+  put(step, {
+    kind: "execute",
+    execution: name,
+    applicationVersion: body.applicationVersion,
+    operation: body.operation,
+    input: execution.input,
+    principal: body.principal,
+    now: body.now,
+    seed: body.seed,
+    requestId: body.requestId,
+    provided: execution.objects.map((object) => ({ object, bytes: execution.snapshot.get(object)?.bytes ?? null })),
+    disposable: execution.disposable,
+    deadlineMs:
+      engine.applications.of(body.applicationVersion)?.deadlineMsOf(body.operation) ?? LIMITS.defaultDeadlineMs,
+  });
+}
+
+/**
+ * The internal request that creates the first objects: no application code, so no worker. Writes the first value of every
+ * declared object that does not exist. Its reply is `GENESIS_REPLY`.
+ */
+export function finishGenesis(engine: Engine, step: Step, execution: Execution): void {
+  const writes: { object: string; value: string }[] = [];
+  for (const object of execution.objects) {
+    const value = engine.applications.of(execution.ticket.body.applicationVersion)?.genesisValue(object);
+    if (value !== undefined && !execution.snapshot.get(object)) writes.push({ object, value });
+  }
+  finish(engine, step, execution, { reply: { status: 200, body: "null" }, reads: execution.objects, writes });
+}
+
+export function finish(engine: Engine, step: Step, execution: Execution, outcome: Outcome): void {
+  const { status, body } = outcome.reply;
+  const reply = composeReply(status, body);
+  // A refusal changes nothing, whatever the transaction wrote before it gave up.
+  const kept = status >= 400 ? { ...outcome, writes: [] } : outcome;
+  const flaw = findFlaw(execution, kept, reply);
+  if (flaw) {
+    failExecution(engine, step, execution, flaw[1], flaw[0]);
+    return;
+  }
+  const effects = { reply, reads: [...new Set(kept.reads)], writes: kept.writes };
+  if (execution.running !== undefined) engine.running.delete(execution.running);
+  execution.running = undefined;
+  conclude(engine, step, execution, effects);
+}
+
+/** Validates a finished run, adds its index writes and sends it. Called again when index objects have been fetched for it. */
+export function conclude(engine: Engine, step: Step, execution: Execution, own: Effects, isAnswer = false): void {
+  execution.outcome = undefined;
+  const validity = execution.shadow ? "valid" : validate(engine, execution, own);
+  if (validity === "stale") failExecution(engine, step, execution, "stale", "a newer epoch has begun");
+  if (validity === "conflict") runAgain(engine, step, execution);
+  if (validity !== "valid") return;
+  const { data } = execution;
+  const indexed = data && own.writes.length > 0 ? withIndexWrites(engine, execution, data, own) : undefined;
+  if (indexed?.kind === "failed") {
+    failExecution(engine, step, execution, indexed.reason, indexed.detail);
+    return;
+  }
+  if (indexed?.kind === "incomplete") {
+    execution.outcome = own;
+    fetchMissing(engine, step, execution, isAnswer);
+    return;
+  }
+  const effects = indexed?.effects ?? own;
+  const excess = data && excessWithIndexes(execution, effects);
+  if (excess !== undefined) {
+    failExecution(engine, step, execution, "oversize", excess);
+    return;
+  }
+  if (execution.shadow) finishShadow(engine, step, execution, effects);
+  else commit(engine, step, execution, effects);
+  setHandled(engine, execution, { kind: "sent" });
+  leave(engine, step, execution);
+}
+
+function runAgain(engine: Engine, step: Step, execution: Execution): void {
+  if (++execution.conflicts > CONFLICTS_MAX) {
+    failExecution(engine, step, execution, "stale", "the objects kept changing under the transaction");
+    return;
+  }
+  // One line holds up all requests on linked objects, so these get a second optimistic run first.
+  if (!execution.data || execution.conflicts > 1) lineUp(engine, execution);
+  proceed(engine, step, execution);
+}
+
+export function lineUp(engine: Engine, execution: Execution): void {
+  if (execution.isLined) return;
+  execution.isLined = true;
+  engine.lines.join(execution, execution.lineKeys);
+}
+
+export function setHandled(
+  engine: Engine,
+  execution: Execution,
+  handled: NonNullable<ReturnType<Engine["handled"]["get"]>>,
+): void {
+  engine.handled.set(handledKey(execution), handled);
+  trimOldest(engine.handled, HANDLED_MAX);
+}
+
+/** The execution is over: nothing of it is awaited any more; those behind it in line go on. */
+export function leave(engine: Engine, step: Step, execution: Execution): void {
+  engine.active.delete(execution);
+  if (execution.running !== undefined) engine.running.delete(execution.running);
+  execution.running = undefined;
+  if (execution.fetch) engine.fetching.delete(execution.fetch.name);
+  execution.fetch = undefined;
+  if (!execution.isLined) return;
+  execution.isLined = false;
+  for (const next of engine.lines.leave(execution, execution.lineKeys)) proceed(engine, step, next);
+}
+
+export function failExecution(
+  engine: Engine,
+  step: Step,
+  execution: Execution,
+  reason: FailureReason,
+  detail: string,
+  alsoInside: ExecutionFailedMessage["alsoInside"] = [],
+): void {
+  const { requestId, attempt } = execution.ticket.body;
+  const failure: ExecutionFailedMessage = {
+    kind: "executionFailed",
+    requestId,
+    attempt,
+    ...(execution.shadow ? { run: execution.shadow.run } : {}),
+    reason,
+    detail: detail.slice(0, DETAIL_MAX),
+    alsoInside,
+  };
+  setHandled(engine, execution, failure);
+  put(step, send("traffic-regulator", engine.regulator, failure));
+  leave(engine, step, execution);
+}
+
+export type FailureReason = ExecutionFailedMessage["reason"];

@@ -1,0 +1,138 @@
+/**
+ * Discards execution server processes and reschedules their work (docs/PROTOCOL.md §6).
+ *
+ * The two share a file because each can cause the other: discarding a process requeues its shadow runs, and a shadow
+ * run that has failed on every live process needs one of them to be replaced.
+ */
+import type { RequestId, ServerName } from "@redoubt/shared";
+import { type ExecutionServer, requestEpochChange, reviewPlacement } from "../leases/index.ts";
+import { type PendingRequest, reportEvent } from "../logs/index.ts";
+import type { Finding } from "./failures.ts";
+import { suspect } from "./sanctions/suspects.ts";
+import { classifyFailure, noteAttribution } from "./shadow-runs/outcomes.ts";
+import type { ShadowRun } from "./shadow-runs/registry.ts";
+import { FRESH_PROCESS_MS, startRun } from "./shadow-runs/start.ts";
+import type { AttributionContext } from "./state.ts";
+import { isStruckOut } from "./strikes.ts";
+
+/** Runs at a time, in all and for one principal: a client must not buy more computation by failing (docs/PROTOCOL.md §6). */
+const RUNS_MAX = 8;
+const RUNS_PER_PRINCIPAL_MAX = 2;
+const INCONCLUSIVE_MAX = 6;
+const PAUSE_MS = 100;
+
+/** Gives this process no more work, tells the manager, and moves its domain and its other requests. */
+export function discardServer(
+  regulator: AttributionContext,
+  who: Pick<ExecutionServer, "server" | "incarnation">,
+  requestId: RequestId,
+  { detector, check, detail }: Finding,
+): void {
+  const { server, incarnation } = who;
+  const process = regulator.leases.servers.remove(server, incarnation);
+  if (!process) return;
+  regulator.leases.servers.strike(server, regulator.step.now);
+  reportEvent(regulator, { kind: "discardServer", server, incarnation, requestId, detector, check, detail });
+  loseAttempts(regulator, process);
+}
+
+/** The process is gone: its attempts are over, without strike; a settlement says what became of their changes. */
+export function loseAttempts(regulator: AttributionContext, process: ExecutionServer): void {
+  for (const requestId of [...process.running]) {
+    const request = regulator.logs.pending(requestId);
+    if (request) loseAttempt(regulator, request);
+  }
+  dropRunsAt(regulator, process.server, process.incarnation);
+  // A new process of the same name is not the holder of the old one's epochs: they end in any case.
+  for (const domain of regulator.leases.placement.domains)
+    if (domain.holder === process.server) requestEpochChange(regulator, domain, `${process.server} is gone`);
+  reviewPlacement(regulator);
+}
+
+export function loseAttempt(regulator: AttributionContext, request: PendingRequest): void {
+  if (request.state !== "running" || !request.current) return;
+  request.abortedAfter = request.current.epoch;
+  regulator.attribution.callbacks.advance(request, "lost");
+}
+
+/** The server that ran them is gone: nothing is known. */
+export function dropRunsAt(regulator: AttributionContext, server: ServerName, incarnation: string): void {
+  for (const run of runsAt(regulator, server, incarnation)) repeat(regulator, run);
+}
+
+export const runsAt = (
+  { attribution: { shadows } }: AttributionContext,
+  server: ServerName,
+  incarnation: string,
+): ShadowRun[] =>
+  [...shadows.active.values()].filter((run) => run.server === server && run.incarnation === incarnation);
+
+/** Runs it again elsewhere; what fails on enough distinct processes is malformed. */
+export function repeat(regulator: AttributionContext, run: ShadowRun): void {
+  const { request } = run;
+  const { shadows } = regulator.attribution;
+  const times = (shadows.inconclusive.get(request)?.times ?? 0) + 1;
+  if (request.state === "shadowing" && request.hasFailedAlone && isStruckOut(request.strikes)) {
+    shadows.active.delete(run.run);
+    classifyFailure(regulator, request, {
+      kind: "malformed",
+      check: "strikes",
+      detail: "failed on distinct processes",
+    });
+  } else if (request.state === "shadowing" && times > INCONCLUSIVE_MAX) {
+    // Nobody can be found guilty: it is dispatched again, in a worker of its own.
+    noteAttribution(regulator, request, { guilty: "network", servers: [], check: "shadow-run", detail: "" });
+    suspect(regulator, request);
+    shadows.drop(request);
+    regulator.attribution.callbacks.advance(request, "innocent");
+  } else again(regulator, run, 1);
+}
+
+/** Members refuse what is void, or wait for it until the run's time is over. */
+const mayLackReads = ({ step: { now } }: AttributionContext, { failure, deadlineAt }: ShadowRun): boolean =>
+  failure === undefined ? now >= deadlineAt : failure === "stale" || failure === "refused";
+
+/** `counted` 0: the infrastructure was at fault, and the run says nothing at all. */
+export function again(regulator: AttributionContext, run: ShadowRun, counted: 0 | 1): void {
+  const { request } = run;
+  const { shadows } = regulator.attribution;
+  shadows.active.delete(run.run);
+  if (request.state !== "shadowing") return;
+  // The versions the failed attempt read have become void with it: from now on on the newest.
+  if (request.blame && request.blame.reads.length > 0 && mayLackReads(regulator, run))
+    request.blame = { ...request.blame, reads: [], areReadsVoid: true };
+  const times = (shadows.inconclusive.get(request)?.times ?? 0) + counted;
+  shadows.inconclusive.set(request, { times, notBefore: regulator.step.now + PAUSE_MS * times });
+  shadows.queue.add(request);
+  startRuns(regulator);
+}
+
+/** Starts what can be started: domain usable, a live server other than the failing process, budget left. */
+export function startRuns(regulator: AttributionContext): void {
+  const { shadows } = regulator.attribution;
+  for (const request of [...shadows.queue]) {
+    if (shadows.active.size >= RUNS_MAX) return;
+    // Who was only near something that ended does not buy computation by it.
+    const isAccused = request.blame?.direct !== false || request.hasFailedAlone;
+    if (isAccused && shadows.activeOf(request.record.clientId) >= RUNS_PER_PRINCIPAL_MAX) continue;
+    if (regulator.step.now < (shadows.inconclusive.get(request)?.notBefore ?? 0)) continue;
+    if (startRun(regulator, request) === "noFreshProcess") awaitFreshProcess(regulator, request);
+  }
+}
+
+/**
+ * Every live process has failed with the request already. Discarded ones come back as new processes; where none does in
+ * time (a single execution server), one is replaced so that there is somebody to ask.
+ */
+function awaitFreshProcess(regulator: AttributionContext, request: PendingRequest): void {
+  const { shadows } = regulator.attribution;
+  const { now } = regulator.step;
+  const since = shadows.stuckSince.get(request) ?? now;
+  shadows.stuckSince.set(request, since);
+  const [struck] = regulator.leases.servers.live;
+  if (!struck || now - since < FRESH_PROCESS_MS) return;
+  shadows.stuckSince.delete(request);
+  const detail = "no other process could confirm its shadow run";
+  const finding = { detector: "acceptance-test", check: "shadow-run", detail } as const;
+  discardServer(regulator, struck, request.requestId, finding);
+}

@@ -1,0 +1,66 @@
+/**
+ * Handles a shadow run that passed: the request is dispatched again, and the servers that failed with it are confirmed
+ * faulty.
+ */
+import { note, type PendingRequest, reportEvent } from "../../logs/index.ts";
+import { discardServer } from "../rescheduling.ts";
+import { forgiveEarlier } from "../sanctions/exoneration.ts";
+import { clearSuspicion } from "../sanctions/suspects.ts";
+import type { AttributionContext } from "../state.ts";
+import { noteAttribution } from "./outcomes.ts";
+
+export function acquit(regulator: AttributionContext, request: PendingRequest, resultDigest: string): void {
+  const { blame, requestId, record } = request;
+  if (blame?.areReadsVoid) {
+    const { check } = blame;
+    const detail = "it passes on newer versions; those it failed on cannot be read any more";
+    noteAttribution(regulator, request, { guilty: "network", servers: [], check, detail });
+  } else {
+    noteConviction(regulator, request);
+    convictAccusers(regulator, request, resultDigest);
+  }
+  regulator.attribution.shadows.drop(request);
+  if (blame?.direct && !blame.areReadsVoid) {
+    const { server, incarnation, detector } = blame;
+    const evidence = `failed ${blame.check}; the shadow run passed with result ${resultDigest}`;
+    // It is gone already, unless it had only reported a limit.
+    discardServer(regulator, blame, requestId, blame);
+    reportEvent(regulator, { kind: "serverConvicted", server, incarnation, requestId, evidence, detector });
+    note(regulator, request, { kind: "convicted", server, evidence });
+    regulator.attribution.suspects.convicted(record.clientId, `${server} ${incarnation}`, regulator.step.now);
+    // That attempt says nothing against the request any more; many servers may be captured.
+    request.failures = 0;
+  }
+  // Whoever failed with it has been found guilty: no strike against the request (docs/PROTOCOL.md §6).
+  request.strikes.clear();
+  request.isBatched = false;
+  request.hasFailedAlone = false;
+  request.computedAlone = 0;
+  request.hasPassedShadowRun = true;
+  request.untestable = 0;
+  clearSuspicion(regulator, request);
+  regulator.attribution.recentFailures.remove(record);
+  forgiveEarlier(regulator, request);
+  regulator.attribution.callbacks.advance(request, "innocent");
+}
+
+/** Whoever failed with it: the first attempt's server, and those whose shadow runs failed too. */
+function noteConviction(regulator: AttributionContext, request: PendingRequest): void {
+  const { blame } = request;
+  const accusers = regulator.attribution.shadows.accusers.get(request) ?? [];
+  const direct = blame?.direct ? [{ server: blame.server, incarnation: blame.incarnation }] : [];
+  const servers = [...direct, ...accusers];
+  if (servers.length === 0) return;
+  const check = blame?.check ?? "shadow-run";
+  noteAttribution(regulator, request, { guilty: "execution-server", servers, check, detail: blame?.detail ?? "" });
+}
+
+/** The request passes: whoever failed with it before lied. */
+function convictAccusers(regulator: AttributionContext, request: PendingRequest, resultDigest: string): void {
+  for (const accuser of regulator.attribution.shadows.accusers.get(request) ?? []) {
+    const detail = `its shadow run failed, another passed with result ${resultDigest}`;
+    discardServer(regulator, accuser, request.requestId, { detector: "acceptance-test", check: "shadow-run", detail });
+    reportEvent(regulator, { kind: "serverConvicted", ...accuser, requestId: request.requestId, evidence: detail });
+    note(regulator, request, { kind: "convicted", server: accuser.server, evidence: detail });
+  }
+}

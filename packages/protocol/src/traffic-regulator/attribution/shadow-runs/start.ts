@@ -1,0 +1,128 @@
+/** Chooses the execution server for one shadow run and sends it the run. */
+import { weakQuorum } from "../../../quorum.ts";
+import { shadowRunName } from "../../../shadow-run-name.ts";
+import { sendTo } from "../../context.ts";
+import {
+  type Domain,
+  domainOf,
+  type ExecutionServer,
+  isUsable,
+  makeTicket,
+  nextAttempt,
+  verdictsNeeded,
+} from "../../leases/index.ts";
+import { note, type PendingRequest } from "../../logs/index.ts";
+import { applicationOf } from "../circuit-breaker/versions.ts";
+import { probeCpu } from "../lateness/index.ts";
+import { testersOf } from "../misbehaviour/audits.ts";
+import type { AttributionContext } from "../state.ts";
+import { ORDER_AGAIN_MS } from "./witnesses.ts";
+
+export const FRESH_PROCESS_MS = 2_000;
+/** What starting a run's worker may take. */
+const WORKER_START_MS = 2_000;
+/** A whole process ended, not only a worker of it. */
+export const PROCESS_GONE = "process-gone";
+
+/** Returns `noFreshProcess` when the request has already failed on every live process. */
+export function startRun(
+  regulator: AttributionContext,
+  request: PendingRequest,
+): "started" | "waiting" | "noFreshProcess" {
+  const { dependencies, wanted } = regulator;
+  const { now } = regulator.step;
+  const { shadows } = regulator.attribution;
+  const domain = domainOf(regulator, request);
+  if (!wanted || !isUsable(regulator, domain)) return "waiting";
+  const fresh = regulator.leases.servers.live.filter(
+    ({ server, incarnation }) => !request.strikes.has(`${server} ${incarnation}`),
+  );
+  if (fresh.length === 0) return "noFreshProcess";
+  const isProcessAlone = request.blame?.check === PROCESS_GONE;
+  const server = chooseServer(regulator, request, domain, fresh, isProcessAlone);
+  if (!server) return "waiting";
+  shadows.stuckSince.delete(request);
+  const { profile } = wanted;
+  const { record, requestId } = request;
+  const attempt = nextAttempt(regulator, request);
+  const testers = testersOf(regulator, wanted, { domain, requestId, attempt, everybody: true });
+  const run = shadowRunName({ requestId, attempt });
+  const timeoutMs = Math.ceil(request.deadlineMs * 1.5) + WORKER_START_MS;
+  const ticket = makeTicket(dependencies.hasher, regulator.leases.keys, {
+    record,
+    attempt,
+    applicationVersion: applicationOf(regulator, record).version,
+    readOnly: request.readOnly,
+    clusters: request.clusters,
+    home: request.home,
+    domain,
+    executionServer: server.server,
+    regulatorEpoch: regulator.epoch,
+    profile,
+    testers,
+    expiresAt: Math.trunc(regulator.step.wall) + timeoutMs,
+  });
+  const reads = request.blame?.reads ?? [];
+  const order = { kind: "shadowRun", run, ticket, input: record.inputText, reads } as const;
+  shadows.queue.delete(request);
+  shadows.active.set(run, {
+    run,
+    request,
+    server: server.server,
+    incarnation: server.incarnation,
+    isProcessAlone,
+    startedAt: now,
+    testers,
+    needed: profile === "basic" ? verdictsNeeded(testers) : weakQuorum(domain.faultsTolerated),
+    votes: new Map(),
+    failure: undefined,
+    failureDetail: "",
+    order,
+    againAt: now + ORDER_AGAIN_MS,
+    limitMs: timeoutMs,
+    deadlineAt: now + timeoutMs,
+  });
+  // What its process has done before is not the run's.
+  probeCpu(regulator, server, 0);
+  note(regulator, request, { kind: "shadowStarted", attempt, server: server.server, testers });
+  regulator.traffic.count("shadowRuns");
+  sendTo(regulator, "execution-server", server.server, order);
+  return "started";
+}
+
+/**
+ * Where a run goes. What ends whole processes gets one of its own, so that its end says who did it; otherwise the least
+ * loaded one, but not beside such a run.
+ */
+function chooseServer(
+  regulator: AttributionContext,
+  request: PendingRequest,
+  domain: Domain,
+  fresh: readonly ExecutionServer[],
+  isProcessAlone: boolean,
+): ExecutionServer | undefined {
+  const { servers } = regulator.leases;
+  const { shadows } = regulator.attribution;
+  const { now } = regulator.step;
+  const loadOf = ({ server, running }: ExecutionServer): number => running.size + shadows.at(server);
+  const { processesAlone } = shadows;
+  const mayRunAt = (candidate: ExecutionServer): boolean =>
+    isProcessAlone
+      ? candidate.server !== domain.holder && loadOf(candidate) === 0
+      : !processesAlone.includes(candidate.server);
+  const since = shadows.stuckSince.get(request) ?? now;
+  // Where there is no server but the holder, it has to do.
+  const isLastResort = now - since >= FRESH_PROCESS_MS && shadows.active.size === 0;
+  const possible = new Set(fresh.filter((candidate) => isLastResort || mayRunAt(candidate)));
+  if (possible.size === 0) {
+    shadows.stuckSince.set(request, since);
+    return undefined;
+  }
+  // Not the holder where there is another: what crashes a server must not crash the one that serves everybody.
+  const accusers = (shadows.accusers.get(request) ?? []).map(({ server }) => server);
+  const avoid = new Set([domain.holder, request.blame?.server ?? "", ...accusers]);
+  return servers.choose(now, regulator.dependencies.random, avoid, {
+    isPossible: (each) => possible.has(each),
+    loadOf,
+  });
+}

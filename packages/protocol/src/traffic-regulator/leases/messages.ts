@@ -1,0 +1,28 @@
+/** Sends messages to the state masters, and batches questions to state replicas until the end of the step. */
+import type { MessagesTo, ServerName } from "@redoubt/shared";
+import { sendTo } from "../context.ts";
+import type { Ask, LeasesContext } from "./state.ts";
+
+export function sendToMasters(regulator: LeasesContext, message: MessagesTo["state-master"]): void {
+  for (const master of regulator.leases.link.addressees(regulator.step.now))
+    sendTo(regulator, "state-master", master, message);
+}
+
+/** Asks a member about a request at the end of the step; several questions about one request become one. */
+export function askMember(regulator: LeasesContext, member: ServerName, ask: Ask): void {
+  let asks = regulator.leases.asks.get(member);
+  if (!asks) {
+    asks = new Map();
+    regulator.leases.asks.set(member, asks);
+  }
+  const other = asks.get(ask.requestId);
+  const pending = regulator.logs.pending(ask.requestId);
+  asks.set(ask.requestId, {
+    ...ask,
+    ...(pending === undefined ? {} : { admittedAt: pending.record.admittedAt }),
+    ...(pending?.current?.divergence === undefined ? { undisputed: true } : {}),
+    test: ask.test || other?.test === true,
+    reply: ask.reply || other?.reply === true,
+    escalate: ask.escalate || other?.escalate === true,
+  });
+}

@@ -1,0 +1,44 @@
+/**
+ * Collects the text of a reply. Votes carry only its digest, so the text is fetched from one replica and checked
+ * against it.
+ */
+import type { AnswerMessage, Digest, ServerName } from "@redoubt/shared";
+import { checkReplyText } from "../../attribution/index.ts";
+import { askMember } from "../../leases/index.ts";
+import type { PendingRequest } from "../../logs/index.ts";
+import type { LifecycleContext } from "../state.ts";
+
+/** Keeps one checked text per member. */
+export function keepReply(
+  regulator: LifecycleContext,
+  request: PendingRequest,
+  from: ServerName,
+  message: Pick<AnswerMessage, "reply" | "replyDigest" | "changeDigest">,
+): void {
+  const { reply, replyDigest } = message;
+  if (reply === undefined || request.replies.get(from)?.digest === replyDigest) return;
+  if (findReply(request, replyDigest) !== undefined) return;
+  const isMember = request.current?.members.includes(from) || regulator.wanted?.members.includes(from);
+  if (!isMember && !request.current?.designated.includes(from)) return;
+  if (!checkReplyText(regulator, request, from, message)) return;
+  request.replies.set(from, { digest: replyDigest, text: reply });
+}
+
+export function findReply(request: PendingRequest, digest: Digest): string | undefined {
+  for (const reply of request.replies.values()) if (reply.digest === digest) return reply.text;
+  return undefined;
+}
+
+/** Everybody who may hold the reply is asked for its text. */
+export function askForReply(regulator: LifecycleContext, request: PendingRequest): void {
+  const members = request.current?.members ?? regulator.leases.placement.domainOf(request.home).members;
+  for (const member of members) {
+    askMember(regulator, member, {
+      requestId: request.requestId,
+      attempt: request.verified?.change.attempt ?? request.current?.number ?? request.attempt,
+      test: false,
+      reply: true,
+      escalate: false,
+    });
+  }
+}
