@@ -89,8 +89,14 @@ describe("a plan", () => {
     if (!placed.ok) throw new Error("two managers fit");
     const planWithout = (down: string) =>
       planDegreeChange({
-        ...{ component: "configuration-manager", target: 1, nodes, wanted: managers, placement: placed.value, live: 1 },
-        ...{ down: [down], collocated: true },
+        component: "configuration-manager",
+        target: 1,
+        nodes,
+        wanted: managers,
+        placement: placed.value,
+        live: 1,
+        down: [down],
+        collocated: true,
       });
     expect(planWithout("configuration-manager-2").blockers).toEqual([]);
     expect(planWithout("configuration-manager-2").steps.at(-1)).toMatchObject({ action: "stop", liveAfter: 1 });
@@ -108,8 +114,14 @@ describe("a plan", () => {
     if (!placed.ok) throw new Error("five servers fit");
     const planFor = (target: number, down: string[]) =>
       planDegreeChange({
-        ...{ component: "state-replica", target, nodes, wanted: replicas, placement: placed.value, collocated: true },
-        ...{ live: 5 - down.length, down },
+        component: "state-replica",
+        target,
+        nodes,
+        wanted: replicas,
+        placement: placed.value,
+        collocated: true,
+        live: 5 - down.length,
+        down,
       });
 
     test("takes no working member from a group with a dead one, and says who is dead", () => {

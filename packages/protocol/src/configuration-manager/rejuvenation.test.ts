@@ -5,7 +5,8 @@ import { type Leeway, nextRenewal, type RenewableServer } from "./rejuvenation.t
 const HOUR_MS = 3_600_000;
 const WALL = 100 * HOUR_MS;
 const of = (component: ServerComponent, number: number, ageHours: number | undefined): RenewableServer => ({
-  ...{ server: `${component}-${number}`, component },
+  server: `${component}-${number}`,
+  component,
   startedAt: ageHours === undefined ? undefined : WALL - ageHours * HOUR_MS,
 });
 const servers = [
@@ -54,7 +55,8 @@ describe("the next process to be replaced", () => {
     const single = { asked: ["configuration-manager-1", "traffic-regulator-1"], periodHours: 0 };
     expect(next(single)).toEqual({ kind: "standIn", component: "traffic-regulator" });
     expect(next({ ...single, asked: ["configuration-manager-1"] })).toEqual({
-      ...{ kind: "renew", server: "configuration-manager-1" },
+      kind: "renew",
+      server: "configuration-manager-1",
     });
   });
 
@@ -83,7 +85,8 @@ describe("the next process to be replaced", () => {
     expect(next({ leeway: full })).toEqual({ kind: "renew", server: "state-replica-2" });
     const short = { "state-replica": { now: 0, byDesign: 1, standIns } };
     expect(next({ leeway: short, without: "configuration-manager" })).toEqual({
-      ...{ kind: "postpone", server: "state-replica-2" },
+      kind: "postpone",
+      server: "state-replica-2",
       because: "no further state-replica may be missing at the moment",
     });
   });
@@ -94,7 +97,8 @@ describe("the next process to be replaced", () => {
     const regulator = [of("traffic-regulator", 1, 20)];
     const question = { servers: regulator, periodMs: HOUR_MS, wall: WALL, leewayOf: () => leeway["traffic-regulator"] };
     expect(nextRenewal({ ...question, asked: new Set() })).toEqual({
-      ...{ kind: "postpone", server: "traffic-regulator-1" },
+      kind: "postpone",
+      server: "traffic-regulator-1",
       because: "nobody can stand in for it: there is no free slot",
     });
     expect(next({ ...options, asked: ["traffic-regulator-1"] })).toMatchObject({ server: "traffic-regulator-1" });

@@ -109,8 +109,14 @@ export class MinuteFigures {
     const known = this.#known.get(subject);
     if (known || this.#known.size >= SUBJECTS_MAX) return known;
     const fresh: Known = {
-      ...{ subject, component, ratios: new Map(), highest: new Map(), requests: { sum: 0, count: 0 } },
-      ...{ process: undefined, restarts: 0, renewals: 0 },
+      subject,
+      component,
+      ratios: new Map(),
+      highest: new Map(),
+      requests: { sum: 0, count: 0 },
+      process: undefined,
+      restarts: 0,
+      renewals: 0,
     };
     this.#known.set(subject, fresh);
     return fresh;

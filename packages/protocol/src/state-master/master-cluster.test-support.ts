@@ -19,30 +19,12 @@ import type { Random, Sender } from "../core.ts";
 import { nodeHasher } from "../testing/hasher.test-support.ts";
 import { HOLDER, MEMBERS, type TestChange } from "./changes.test-support.ts";
 import { createStateMaster } from "./index.ts";
+import { emptyHost, type MasterHost } from "./master-host.test-support.ts";
 import { seededRandom } from "./paxos/paxos-network.test-support.ts";
-import type {
-  ApplyEffect,
-  StateMaster,
-  StateMasterConfiguration,
-  StateMasterEffect,
-  StateMasterInput,
-  StateMasterRecord,
-} from "./types.ts";
+import type { StateMaster, StateMasterConfiguration, StateMasterEffect, StateMasterInput } from "./types.ts";
 
 export const MASTERS: readonly ServerName[] = ["state-master-1", "state-master-2", "state-master-3"];
 export const REGULATOR: Sender = { component: "traffic-regulator", server: "traffic-regulator-1" };
-
-interface MasterHost {
-  readonly server: ServerName;
-  core: StateMaster | undefined;
-  durable: StateMasterRecord[];
-  applied: ApplyEffect[];
-  /** What its database holds, in slot order. */
-  database: ApplyEffect[];
-  isDatabaseUp: boolean;
-  databaseAt: number;
-  identity: string | undefined;
-}
 
 interface Flight {
   readonly at: number;
@@ -159,16 +141,7 @@ export class MasterCluster {
     this.#options = options;
     this.random = seededRandom(seed);
     this.members = new Map(MEMBERS.map((server) => [server, new ScriptedMember(this, server)]));
-    this.masters = new Map(
-      MASTERS.map((server) => [
-        server,
-        {
-          server,
-          core: undefined,
-          ...{ durable: [], applied: [], database: [], isDatabaseUp: true, databaseAt: 0, identity: undefined },
-        } satisfies MasterHost,
-      ]),
-    );
+    this.masters = new Map(MASTERS.map((server) => [server, emptyHost(server)]));
     for (const server of MASTERS) this.startMaster(server);
   }
 
@@ -200,7 +173,10 @@ export class MasterCluster {
     host.core = createStateMaster(
       { hasher: nodeHasher, random: this.random },
       {
-        ...{ self: server, masters: MASTERS, ...this.#options, hasDatabase: this.#hasDatabases },
+        self: server,
+        masters: MASTERS,
+        ...this.#options,
+        hasDatabase: this.#hasDatabases,
         ...(host.identity === undefined ? {} : { journalIdentity: host.identity }),
       },
     );

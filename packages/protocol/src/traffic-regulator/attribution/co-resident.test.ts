@@ -189,8 +189,11 @@ describe("a process that the manager ends", () => {
   const end = (stage: Stage, manager: Manager, server: ServerName, isOrdered: boolean): void => {
     const incarnation = manager.incarnationOf(server);
     stage.message("configuration-manager-1", {
-      ...{ kind: "serverGone", server, incarnation },
-      ...{ cause: "exit code 0", isOrdered },
+      kind: "serverGone",
+      server,
+      incarnation,
+      cause: "exit code 0",
+      isOrdered,
     });
     manager.replace(server);
     stage.pass(50);

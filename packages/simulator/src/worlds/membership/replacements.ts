@@ -48,8 +48,12 @@ export function replacements(plan: WorldPlan): WorldPlan {
     ...plan,
     shape: {
       ...plan.shape,
-      ...{ profile: "optimized", faultsTolerated: 1, masters: 3, executionServers: 2 },
-      ...{ replicas: MEMBERS + REPLACED, wantedMembers: MEMBERS },
+      profile: "optimized",
+      faultsTolerated: 1,
+      masters: 3,
+      executionServers: 2,
+      replicas: MEMBERS + REPLACED,
+      wantedMembers: MEMBERS,
     },
     clients: Array.from({ length: 6 }, (_, index) => ({ name: `honest-${index + 1}`, operations: 50, attacks: [] })),
     faults: {

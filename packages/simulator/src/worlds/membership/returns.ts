@@ -58,8 +58,12 @@ export function returns(plan: WorldPlan): WorldPlan {
     ...plan,
     shape: {
       ...plan.shape,
-      ...{ profile: "optimized", faultsTolerated: 1, masters: 3, executionServers: 2 },
-      ...{ replicas: PRESENT.length + RETURNING.length, wantedMembers: MEMBERS },
+      profile: "optimized",
+      faultsTolerated: 1,
+      masters: 3,
+      executionServers: 2,
+      replicas: PRESENT.length + RETURNING.length,
+      wantedMembers: MEMBERS,
     },
     clients: Array.from({ length: 6 }, (_, index) => ({ name: `honest-${index + 1}`, operations: 60, attacks: [] })),
     faults: {

@@ -161,8 +161,12 @@ describe("signatures over changes", () => {
     for (const member of MEMBERS)
       stage.message(member, {
         kind: "refusalReport",
-        ...{ executionServer: request.server, requestId: request.requestId, attempt: request.attempt },
-        ...{ reason: "obsolete-request", detail: "", act: "equivocation" },
+        executionServer: request.server,
+        requestId: request.requestId,
+        attempt: request.attempt,
+        reason: "obsolete-request",
+        detail: "",
+        act: "equivocation",
       });
     const digests = [changeOf(request, "rival")];
     const signature = `its successor's key signed ${digestEvidence(hasher, digests)}`;
