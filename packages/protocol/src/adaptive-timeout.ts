@@ -1,9 +1,9 @@
 /**
- * How long answers take at the moment, estimated as TCP does it (RFC 6298). Links keep order and seldom lose anything, so an answer that is
- * late is nearly always on its way: whoever asks again sooner only adds work to what makes it late, and a machine that was busy for
- * a moment would stay so for ever. The estimate is bounded, so that what was really lost is asked for again soon enough.
+ * An adaptive retry timeout, estimated from response times as in TCP (RFC 6298). Links are ordered and rarely lose
+ * messages, so a late response is almost always still in flight. Retrying early adds load and can turn a brief overload
+ * into a lasting one. The timeout has an upper bound, so a lost message is still retried promptly.
  *
- * What is under way counts by its size: a few questions with hundreds of objects are a queue as well.
+ * Work in flight is weighted by size, because a few requests with hundreds of objects also form a queue.
  */
 import type { ChangeRecord } from "@redoubt/shared";
 

@@ -1,7 +1,7 @@
 /**
- * What the cores need to know about the protected application, as one small interface, so that they import neither the
- * contract's package nor any code of the developer. The driver builds it from the contract's JSON; every component
- * builds its own and believes nobody else's answers (docs/PROTOCOL.md §3). It never runs the application.
+ * The interface through which the cores see the protected application, so that they import neither the contract package
+ * nor the developer's code. Each component's driver builds its own from the contract's JSON and trusts no other
+ * component's (docs/PROTOCOL.md §3). It never runs the application.
  */
 import type {
   LoggedAccess,

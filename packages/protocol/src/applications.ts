@@ -1,7 +1,6 @@
 /**
- * The versions of the application that one core knows. A ticket names the version that admitted its request, and everything
- * about that request is judged by that version to its end, so a core keeps all it was ever given. It knows nothing of which
- * of them is current: only the regulator does.
+ * The application versions that a core has loaded. A request is judged to completion by the version named in its
+ * ticket, so a core keeps every version it was given. Only the regulator knows which one is current.
  */
 import type { ObjectClusterNumber } from "@redoubt/shared";
 import type { ApplicationPort } from "./application-port.ts";

@@ -1,6 +1,6 @@
 /**
- * Regular work of a resting server falls on the same moments as that of all others, when the time of day is a multiple of its
- * period: to be woken costs more than what it does then.
+ * Aligns the periodic work of idle servers to multiples of its period in wall-clock time, because waking up costs more
+ * than the work itself.
  */
 import type { Instant } from "./core.ts";
 

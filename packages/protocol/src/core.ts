@@ -1,26 +1,29 @@
 /**
- * The contract between a pure core and whoever drives it (the cluster's runtime, the simulator).
+ * The contract between a pure core and its driver (the cluster's runtime or the simulator).
  *
- * A core is a state machine: one input in, an ordered list of effects out, nothing else. It has no clock (every input
- * carries one), no randomness but the injected generator, no hashing but the injected hasher, no I/O and no promises.
+ * A core is a state machine that turns one input into an ordered list of effects. Every input carries the time, and
+ * randomness and hashing are injected. A core does no I/O and uses no promises.
  *
- * Duties of the driver, in this order:
- *  1. perform the effects of one step in their order;
- *  2. let no `send`, `publish` or other outward effect leave before every `append` that came earlier in the core's
- *     whole output (this step's or an earlier one's) is durable;
- *  3. after each step arm a timer for {@link Core.wakeAt} and deliver a `tick` then (late is fine, early is not);
- *  4. after a crash feed a new core one `start` with the durable records in the order they were appended: all whose
- *     append was followed by a visible effect are there, later ones may be.
+ * The driver must:
  *
- * A core whose memory does not hold all it journalled ({@link CheckpointedCore}) is started otherwise and reads its own
- * records back. A record has a number: its ordinal in the journal from 0, never used twice. The core counts what it
- * replayed and what it put out, so it knows the number of what it appends. The driver's duties towards it, besides:
- *  5. start it with at most one `restore`, then `replay`s that give every record from the checkpoint's `through` (or 0) on,
- *     in order and without a gap, then one `start` with nothing durable;
- *  6. keep a checkpoint only once every record below its `through` is on disk (synced), and never give one back whose
- *     `through` is beyond the end of the journal;
- *  7. answer every `readRecord` and `repairRecord`, in any order. What was appended earlier in the output can be read.
- * A checkpoint is an accelerator: without it, or with an older one, the replay is longer and the state is the same.
+ *   1. perform the effects of a step in order;
+ *   2. hold back every `send`, `publish` or other outward effect until all earlier `append`s, from this step or a
+ *      previous one, are durable;
+ *   3. set a timer for {@link Core.wakeAt} after each step, and deliver a `tick` when it fires (late is fine, early is not);
+ *   4. after a crash, give a new core one `start` with the durable records in append order. These include every record
+ *      that preceded a visible effect, and may include later ones.
+ *
+ * A {@link CheckpointedCore} does not hold its whole journal in memory, and reads records back by number. A record's
+ * number is its position in the journal, counted from 0 and never reused; the core derives it by counting what it has
+ * replayed and appended. For such a core the driver must also:
+ *
+ *   5. start it with at most one `restore`, then `replay`s with every record from the checkpoint's `through` (or 0) in
+ *      order and without gaps, then one `start` with no records;
+ *   6. keep a checkpoint only after every record below its `through` is synced, and never restore one whose `through` is
+ *      beyond the end of the journal;
+ *   7. answer every `readRecord` and `repairRecord`, in any order. A record appended earlier in the output is readable.
+ *
+ * A checkpoint only speeds up recovery: with an older one, or none, replay takes longer and yields the same state.
  */
 import type { Component, Digest, MessagesTo, ServerName } from "@redoubt/shared";
 

@@ -1,4 +1,7 @@
-/** What a request may touch as far as its input and ticket say: objects by name, and prefixes for those that stored data chooses. */
+/**
+ * The objects that a request may touch according to its input and ticket: exact names, and prefixes where stored data
+ * selects the object.
+ */
 import type { AccessMode, DeclaredAccess } from "./application-port.ts";
 
 export class DeclaredScope {

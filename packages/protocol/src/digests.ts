@@ -1,6 +1,6 @@
 /**
- * Every digest in one place: request id, ticket digest, C1, C2, change digest, and the summary of a
- * change. All are SHA-256 over length-prefixed fields with a domain in front, so that no digest can pass for another.
+ * All digests: request ID, ticket digest, C1, C2, change digest and change summary. Each is SHA-256 over a domain tag
+ * and length-prefixed fields, so that one kind of digest cannot be passed off as another.
  */
 import {
   ByteWriter,

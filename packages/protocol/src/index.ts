@@ -1,15 +1,16 @@
 /**
- * What the components decide, without network, disk, clock or chance: a folder for each, named as in the paper.
+ * The protocol cores: the logic of each component, without network, disk, clock or randomness. Each folder is named
+ * after the component in the paper.
  *
  *   client ──▶ traffic-regulator ──dispatch──▶ execution-server ──change──▶ state-replica, acceptance-test-server
  *     ▲          │  ▲  ▲                                                       │ report          │ answer, verdict
  *     └──reply───┘  │  └───────────────────────────────────────────────────────┼─────────────────┘
  *                   └─────────────decisions───────────── state-master ◀────────┘
  *
- *   health-monitor ──who is alive──▶ configuration-manager ──▶ servers to start and to stop
+ *   health-monitor ──liveness──▶ configuration-manager ──▶ servers to start and to stop
  *
- * In: messages with their authenticated sender, time, what was written. Out: what to write, send, start and stop, as plain data
- * (`core.ts`).
+ * Input: messages with an authenticated sender, the time, and journal records. Output: plain data that describes what
+ * to write, send, start and stop (`core.ts`).
  */
 export * from "./acceptance-test-server/index.ts";
 export * from "./application-port.ts";

@@ -1,4 +1,4 @@
-/** How many servers tolerate how many faults. Nothing else. */
+/** Replication degrees and quorum sizes for a given number of tolerated faults. */
 
 /** 2f+1 masters or 2t+1 replicas for f or t faults. */
 export const replicationDegree = (faultsTolerated: number): number => 2 * faultsTolerated + 1;

@@ -1,4 +1,10 @@
 /**
+ * An index from a numeric key to the newest entries of a sequence. It uses three typed arrays, because a map with tens
+ * of thousands of entries that each live for a minute is the garbage collector's worst case. It returns positions
+ * counted from 0; the owner stores the entries and resolves key collisions.
+ */
+
+/**
  * Finds the newest entries of a sequence by a number that stands for their key. It is three typed arrays: tens of thousands of
  * entries in a map, each of which lives for a minute, are what a collector of garbage is slowest at. Entries have positions, from 0;
  * what belongs to one is kept by the owner, who also tells keys apart that share a number.

@@ -1,4 +1,4 @@
-/** How long whoever follows the masters' decisions hears nothing before it asks for them again. */
+/** The timeout after which a follower of the masters' decision stream subscribes again. */
 import type { StreamMessage } from "@redoubt/shared";
 
 export const STREAM_SILENCE_MS = 300;

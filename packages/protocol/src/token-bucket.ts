@@ -1,3 +1,5 @@
+/** A token bucket with a burst capacity, a refill rate per second, and optional extra grants. */
+
 /** A token bucket: so much at once, so much per second, and what is granted besides. */
 export interface BucketRules {
   /** Tokens a full one holds, and has at first. */

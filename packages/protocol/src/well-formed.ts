@@ -1,6 +1,7 @@
 /**
- * Shape of what untrusted servers send beyond what types say: sizes, order, repetitions, numbers that can be hashed.
- * Everything later may rely on it. Of truth it judges only what a digest proves (a version's C1, a ticket's input).
+ * Validates messages from untrusted servers beyond what their types express: sizes, ordering, duplicates, and numbers
+ * that can be hashed. Later code relies on these checks. Content is verified only where a digest proves it (a version's
+ * C1, a ticket's input).
  */
 import {
   type ChainLink,

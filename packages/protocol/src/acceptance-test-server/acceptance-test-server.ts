@@ -1,7 +1,7 @@
 /**
- * The acceptance test server of the basic profile: collects the members' checksum votes, fetches what t+1 of them agree
- * on, has the application's acceptance test run outside, and gives the verdict with the reply to the regulator. It
- * stores nothing; what is lost with it is asked for again. See docs/PROTOCOL.md §3.
+ * The acceptance test server's core. It collects the replicas' checksum votes, fetches the change that t+1 of them
+ * agree on, has the driver run the application's acceptance test, and sends the verdict and the reply to the regulator.
+ * It stores nothing; lost work is requested again. See docs/PROTOCOL.md §3.
  */
 import { Applications } from "../applications.ts";
 import { type Core, put, send } from "../core.ts";

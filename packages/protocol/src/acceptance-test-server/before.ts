@@ -1,4 +1,7 @@
-/** A test from a record and versions that members sent; nothing of it is believed that a C1 does not prove. */
+/**
+ * Builds the input of a test from a record and the versions that replicas sent. It uses only data that matches its C1
+ * checksum.
+ */
 import {
   type ChangeRecord,
   type LoggedAccess,

@@ -1,6 +1,6 @@
 /**
- * Changes members have voted for, from the first vote to the masters' decision. Bounded per member, in number and in what they
- * name, so that a faulty one cannot push out what others voted for first, nor fill the memory with names.
+ * Tracks changes from their first vote to the masters' decision. Each replica's votes are limited in number and size,
+ * so a faulty replica can neither evict what others voted for first nor exhaust memory.
  */
 import type {
   ChangeRecord,

@@ -1,4 +1,4 @@
-/** The parts of one acceptance test server, as its rules see them. No rules here. */
+/** The state of one acceptance test server. */
 import type { ServerName } from "@redoubt/shared";
 import type { Applications } from "../applications.ts";
 import type { Step as StepOf } from "../core.ts";

@@ -1,6 +1,6 @@
 /**
- * The decision stream as an acceptance test server needs it: which members an epoch has, what is decided, and who is the
- * primary regulator. It applies nothing, so it never waits for anything.
+ * Follows the decision stream to learn each epoch's replicas, the decided changes and the primary regulator. It stores
+ * no changes, so it never has to wait for one.
  */
 import {
   type ClusterRange,

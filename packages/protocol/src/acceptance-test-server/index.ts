@@ -1,9 +1,10 @@
 /**
- * The acceptance test server of the basic profile: tests what t+1 members agree on.
+ * The acceptance test server of the basic profile tests the changes that t+1 replicas agree on.
  *
- *   votes of members ──▶ candidate ──fetched record──▶ test ──▶ verdict to the regulator, report to the masters
+ *   replicas' votes ──▶ candidate ──fetch the record──▶ test ──▶ verdict to the regulator, report to the masters
  *
- * In: members' votes, records, results of shadow runs, epochs from the masters' stream. Out: one verdict for each change.
+ * Input: votes, change records, shadow run results, and epochs from the decision stream. Output: one verdict per
+ * change.
  */
 export * from "./acceptance-test-server.ts";
 export * from "./types.ts";

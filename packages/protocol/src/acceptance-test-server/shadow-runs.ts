@@ -1,6 +1,6 @@
 /**
- * Shadow results in the basic profile: the versions the result starts from are fetched from the home cluster's members,
- * the result is tested, the verdict goes to the regulator. Nothing is kept but the verdict, for a while.
+ * Tests shadow run results in the basic profile: fetches the starting versions from the home cluster's replicas, runs
+ * the test and sends the verdict to the regulator. Only the verdict is kept, for a limited time.
  */
 import {
   type ChangeRecord,

@@ -1,7 +1,7 @@
 /**
- * From votes to verdicts (docs/PROTOCOL.md §3, basic profile): once t+1 members of every object cluster named one change
- * digest, one of them gives the record and the versions it starts from; what they must be is fixed by the digest. The
- * verdict goes to the regulator with the reply, and to the masters.
+ * Turns votes into verdicts (docs/PROTOCOL.md §3, basic profile). Once t+1 replicas of every object cluster have named
+ * the same change digest, one of them supplies the record and its starting versions, which are checked against the
+ * digest. The verdict goes to the regulator, with the reply, and to the masters.
  */
 import {
   LIMITS,

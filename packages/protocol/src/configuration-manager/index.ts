@@ -1,10 +1,11 @@
 /**
- * Decisions of the configuration manager that need neither network nor database.
+ * The configuration manager's logic that needs neither network nor database.
  *
- *   nodes, wanted degrees ──▶ placement, plan of a change ──▶ servers to start and to stop
- *   facts of the regulator ──▶ outcome of each ──▶ incidents, blocks, replaced servers
+ *   nodes, configured degrees ──▶ placement, change plan ──▶ servers to start and to stop
+ *   regulator events ──▶ outcome of each ──▶ incidents, blocks, replaced servers
  *
- * In: what there is, what is wanted, what was reported. Out: plain data that says what is to be done.
+ * Input: the current state, the desired state and reported events. Output: plain data that describes the actions to
+ * take.
  */
 export * from "./degree-plan.ts";
 export { countForFaults, degreeStatus } from "./degree-status.ts";

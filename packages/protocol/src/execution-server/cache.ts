@@ -1,7 +1,7 @@
 /**
- * What an execution server knows of the object clusters it holds: versions, chain tip, its own last serial. It is the
- * only writer of a cluster for the whole epoch, so what it once learned stays true until its own next change; a newer
- * epoch forgets everything. It is a cache, not a store: nothing is lost with it.
+ * Caches the versions, the chain tip and the last serial of each object cluster that this server holds. The server is a
+ * cluster's only writer for the whole epoch, so an entry stays valid until its own next change. A newer epoch clears
+ * the entries. Losing the cache loses no data.
  */
 import type {
   Digest,

@@ -1,7 +1,8 @@
 /**
- * The end of a run: validate, number, link, send. Every version read or replaced must still be the newest one known
- * (this server is the clusters' only writer, so its cache decides); otherwise the transaction runs again. From the
- * validation to the multicast nothing can come between, so serials and links are in the order of commits.
+ * Validates a finished transaction, assigns its serial, links it into the chains and sends it. Every version that it
+ * read or replaced must still be the newest in the cache, which is authoritative because this server is the only
+ * writer. Otherwise the transaction is retried. Validation and multicast happen in one step, so serials and links
+ * follow commit order.
  */
 import {
   type ChainLink,

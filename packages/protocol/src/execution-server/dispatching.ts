@@ -1,6 +1,6 @@
 /**
- * Taking in dispatches and shadow runs, and their ends. An honest server makes at most one change for a ticket, ever:
- * two would convict it (docs/PROTOCOL.md §6); so a dispatch that comes again only repeats what became of the first.
+ * Accepts dispatches and shadow runs. An honest server makes at most one change per ticket, since two would prove it
+ * faulty (docs/PROTOCOL.md §6). A duplicate dispatch therefore only resends the result of the first.
  */
 import {
   type DispatchMessage,

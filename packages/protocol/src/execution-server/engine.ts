@@ -1,4 +1,4 @@
-/** The parts of one execution server and of one execution, as its rules see them. No rules here. */
+/** The state of an execution server and of one execution, and the per-object queues for transactions that conflict. */
 
 import type {
   ChangeRecord,

@@ -1,7 +1,8 @@
 /**
- * The execution server: runs requests as transactions over cached objects and multicasts each one's state change with
- * its reply to the members of the object clusters it touches (docs/PROTOCOL.md §3.2). Nobody trusts it; what it checks,
- * it checks to be useful, not to be safe. Application code runs outside, in a sandboxed worker, behind `execute`.
+ * The execution server's core. It runs requests as transactions over cached objects, and multicasts each state change
+ * with its reply to the replicas of the object clusters involved (docs/PROTOCOL.md §3.2). Safety does not depend on its
+ * checks, because no other component trusts it. Application code runs in a sandboxed worker, started by the `execute`
+ * effect.
  */
 import type { ServerName, ToExecutionServer } from "@redoubt/shared";
 import { Applications } from "../applications.ts";

@@ -1,12 +1,15 @@
 /**
- * The execution server: runs a request as a transaction and multicasts its change. Nobody trusts it.
+ * The execution server runs a request as a transaction and multicasts the resulting change. No other component trusts
+ * it.
  *
- *   dispatch ──▶ dispatching ──▶ starting ──execute──▶ worker ──executed──▶ commit ──▶ outgoing ──change──▶ members
- *                                 │  ▲                                       │ conflict
- *                                 ▼  │ objects                               └──▶ starting, in line
- *                                members
+ *   dispatching ──▶ fetching ──▶ worker ──▶ commit ──▶ outgoing ──change──▶ replicas
+ *                    ▲  ▲                     │ conflict
+ *          replicas ─┘  └─────────────────────┘
  *
- * In: dispatches and shadow runs of the regulator, objects from members, results of workers. Out: changes, or why there is none.
+ * `scheduler.ts` moves each execution through these stages.
+ *
+ * Input: dispatches and shadow runs from the regulator, objects from replicas, and results from workers. Output: a
+ * change, or a failure report.
  */
 export * from "./execution-server.ts";
 export * from "./types.ts";

@@ -1,6 +1,6 @@
 /**
- * Changes on their way to the members: kept and sent again until every member has acknowledged or refused them, their
- * epoch is over, or they are too old or too many. Also the signed evidence over their digests.
+ * Retransmits changes until every replica has acknowledged or refused them, their epoch ends, or an age or count limit
+ * is reached. It also signs their digests as evidence.
  */
 import type { ChangeRecord, Digest, Epoch, ServerName } from "@redoubt/shared";
 import { AdaptiveTimeout, changeWeight } from "../adaptive-timeout.ts";

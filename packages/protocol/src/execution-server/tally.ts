@@ -1,6 +1,7 @@
 /**
- * Counts members' answers to one fetch. A newest version, an absence or a tip counts when t+1 members say the same; a
- * version asked for by its C1 when one answer's bytes have that C1. Later answers of a member replace its earlier ones.
+ * Counts the replicas' answers to one fetch. A newest version, an absence or a chain tip needs t+1 equal answers. A
+ * version requested by its C1 needs one answer whose bytes match that C1. A replica's later answer replaces its earlier
+ * one.
  */
 import type {
   Digest,

@@ -1,10 +1,10 @@
 /**
- * Which servers are alive, as node agents and the manager see it.
+ * Tracks which servers are alive, for node agents and the manager.
  *
- *   signs of life, ends of processes ──▶ state of each server ──▶ reports of what has changed
+ *   heartbeats, process exits ──▶ state of each server ──▶ reports of changes
  *
- * In: when a server was heard from, and what its process did. Out: its state, and only what is news about it. Beside that, what
- * each minute was like for it.
+ * Input: when a server was last heard from, and what its process did. Output: changes in its state, and per-minute
+ * health figures.
  */
 export * from "./failure-detector.ts";
 export * from "./health-series.ts";

@@ -1,6 +1,6 @@
 /**
- * The commands the state masters agree on, in the words of docs/PROTOCOL.md §3, §4, §5 and §7. A command says what
- * its proposer saw; whether it takes effect is decided when it is applied, equally on every master (`metadata.ts`).
+ * The commands on which the state masters agree (docs/PROTOCOL.md §3, §4, §5 and §7). A command records what its
+ * proposer saw. Whether it takes effect is decided when it is applied, identically on every master (`metadata.ts`).
  */
 import type {
   ChainLink,

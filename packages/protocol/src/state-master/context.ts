@@ -1,6 +1,6 @@
 /**
- * What the parts of the primary share during one step: the replicated state to read, the clocks, and where to put what
- * they want done. Parts never touch each other's state; `primary.ts` connects them.
+ * What the parts of the primary share during one step: the replicated state, the clocks and the effect list. The parts
+ * never access each other's state; `primary.ts` connects them.
  */
 import type { MessagesTo, ServerName, Slot } from "@redoubt/shared";
 import { type Instant, type SendEffect, send } from "../core.ts";

@@ -1,7 +1,7 @@
 /**
- * The decisions in slot order, and who follows them (ADR 0003). Memory keeps a window of the newest; a follower that
- * was away for longer gets the older ones out of this master's database, and one that needs what no database keeps is
- * told so (`prunedThrough`): it needs a state transfer.
+ * Serves the decisions in slot order to their followers (ADR 0003). A window of recent slots is in memory, and a
+ * lagging follower gets older ones from this master's database. A follower that needs pruned slots receives
+ * `prunedThrough` and needs a state transfer.
  */
 import type { Component, Decision, ServerName, Slot, SlotDecisions, StreamMessage } from "@redoubt/shared";
 import type { Sender } from "../core.ts";

@@ -1,9 +1,12 @@
 /**
- * The state masters decide, by Multi-Paxos among 2f+1 of them, which changes stand and who holds which object clusters.
+ * The 2f+1 state masters use Multi-Paxos to decide which changes are verified and who holds which object clusters.
  *
- *   reports, requests ──▶ primary's duties ──commands──▶ Paxos ──▶ metadata ──▶ decisions to all who follow
+ *   reports, requests ──▶ primary/ ──commands──▶ paxos/ ──▶ metadata/ ──▶ decision stream to all followers
  *
- * In: members' reports, requests for epochs, claims of regulators. Out: a stream of decisions, the same at every master.
+ * `settlement/` decides which pending changes survive when an epoch ends.
+ *
+ * Input: replicas' reports, requests for epochs, and regulators' claims to be primary. Output: a stream of decisions,
+ * identical at every master.
  */
 export * from "./commands.ts";
 export { createStateMaster, DamagedVotesError } from "./state-master.ts";

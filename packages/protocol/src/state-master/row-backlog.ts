@@ -1,7 +1,7 @@
 /**
- * Rows on their way to this master's database: those it has not confirmed are kept and put out again after a restart.
- * Bounded; what is dropped, or was never here because the state came as a snapshot, must come from the database of a
- * peer (`after`). A primary pushes back long before a majority of databases is so far behind (`state-master.ts`).
+ * Buffers rows until this master's database confirms them, and emits them again after a restart. The buffer is bounded:
+ * rows that were dropped, or skipped by a snapshot, must be copied from a peer's database (`after`). The primary
+ * applies backpressure long before a majority of databases lags that far (`state-master.ts`).
  */
 import type { Slot } from "@redoubt/shared";
 import type { ApplyEffect } from "./types.ts";

@@ -1,13 +1,13 @@
 /**
- * The state master's core: consensus below, the replicated metadata in the middle, the primary's duties on top.
+ * The state master's core. It connects consensus, the replicated metadata and the primary's duties.
  *
  *   message ──▶ Paxos ──decided commands──▶ metadata ──decisions──▶ stream to followers, rows to Postgres
- *      │                                        │
- *      └──▶ primary's duties ──proposals──▶ Paxos (only while this master is the primary)
+ *     │                                        │
+ *     └──▶ primary's duties ──proposals──▶ Paxos (only while this master is the primary)
  *
  * Every master applies every command and serves the stream; only the primary proposes and pushes. Memory is bounded by
- * objects and open work: old decisions are in Postgres, old entries in nobody's memory (a peer far behind gets a snapshot
- * of what they led to), and the journal is cut behind checkpoints (docs/PROTOCOL.md §8, ADR 0011).
+ * objects and work in progress: old decisions are in Postgres, a lagging peer gets a snapshot instead of old entries,
+ * and the journal is truncated behind checkpoints (docs/PROTOCOL.md §8, ADR 0011).
  */
 import {
   assert,

@@ -1,4 +1,4 @@
-/** The parts of one state replica, as its rules see them, and one step's output. No rules here. */
+/** The state of one state replica, and the output of one step. */
 import type { Digest, Epoch, ServerName } from "@redoubt/shared";
 import type { Applications } from "../applications.ts";
 import { type Hasher, put, type RecordNumber, type Step as StepOf } from "../core.ts";

@@ -1,13 +1,17 @@
 /**
- * The state replica: keeps the versions of objects, and judges every change before it does.
+ * The state replica stores object versions, and validates every change before storing it.
  *
- *   change ──▶ admission, examination ──▶ store ──▶ answer to the regulator, report to the masters
- *               │ refused                  │  ▲
- *               ▼                          ▼  │ decisions of the masters
- *             refusal, evidence       acceptance test (optimized profile)
+ *   change ──▶ admission/ ──▶ storage/ ──▶ answers/ ──▶ answer to the regulator, report to the masters
+ *                │ refused      ▲
+ *                ▼              └── decisions/ ◀── the masters' decision stream
+ *              refusal
  *
- * In: changes of execution servers, questions of the regulator, decisions of the masters, fetches of other members. Out:
- * answers with checksums and verdicts, objects with what proves them, and a journal that brings all of it back.
+ * `reads/` serves fetches and the state explorer, `recovery/` handles restarts and state transfer, and `scrub/` finds
+ * and repairs disk corruption.
+ *
+ * Input: changes from execution servers, queries from the regulator, the masters' decisions, and fetches. Output:
+ * answers with checksums and verdicts, objects with their checksums, and journal records from which all of this is
+ * recovered.
  */
 export { isSameState } from "./recovery/checkpoint.ts";
 export * from "./state-replica.ts";

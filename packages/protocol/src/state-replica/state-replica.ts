@@ -1,8 +1,8 @@
 /**
- * The state replica: a member of object clusters. It stores versions, judges execution servers' changes, tells the
- * regulator, the masters and (optimized profile) its acceptance test what it holds, and follows the masters' decisions.
- * It trusts masters, regulator and manager, no execution server, and other members only for what a digest proves.
- * This file routes inputs; the rules are in the files beside it. See docs/PROTOCOL.md §3–§5.
+ * The state replica's core: routes each input to its handler. A replica validates and stores execution servers'
+ * changes, reports them to the regulator and the masters, runs acceptance tests (optimized profile) and applies the
+ * masters' decisions. It trusts the masters, the regulator and the manager. It never trusts an execution server, and
+ * trusts another replica only for data that matches a digest. See docs/PROTOCOL.md §3–§5.
  */
 import { assert, type Digest, type Epoch, type ServerName, type Slot, type ToStateReplica } from "@redoubt/shared";
 import type { ApplicationPort } from "../application-port.ts";

@@ -1,6 +1,6 @@
 /**
- * Client addresses as they are blocked: one spelling per host, and the list of those that are never blocked.
- * An IPv6 host is its /64, because a client has as many addresses of it as it likes.
+ * Normalises client addresses for blocking, and matches them against the exempt list. An IPv6 host is identified by its
+ * /64 prefix, because a client can use any address in it.
  */
 
 /** 127.0.0.0/16: the cluster's own loopback nodes and whoever shares the machine's address with them. */

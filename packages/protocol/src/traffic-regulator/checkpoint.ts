@@ -1,11 +1,13 @@
 /**
- * The regulator's durable state as bytes, and back (`CheckpointedCore` in `core.ts`): what its journal's records leave
- * behind, so that a start reads the newest checkpoint and the few records after it, and the journal below can be cut. In it
- * are L1, L2 and L3, blocks, signatures, orders carried out, unread facts, quotas, discarded processes, the configuration,
- * and the position in the decision stream; what a restart forgets anyway (votes, attempts under way, timers) is not.
+ * Serialises and restores the regulator's durable state (`CheckpointedCore` in `core.ts`). A restart reads the newest
+ * checkpoint and the few records after it, so the journal before it can be truncated.
  *
- * Everything is bounded where it lives in memory; nothing is left out here. The bytes come from this regulator's own file,
- * whose checksum was right: what does not fit is a bug or another version of the program, and is refused by throwing.
+ * A checkpoint holds L1, L2 and L3, blocks, signatures, executed commands, unacknowledged events, quotas, discarded
+ * processes, the configuration and the position in the decision stream. It omits what a restart loses anyway: votes,
+ * running attempts and timers.
+ *
+ * Nothing is truncated here, because every structure is already bounded in memory. The bytes come from this regulator's
+ * own checksummed file, so a mismatch means a bug or another program version, and restoring throws.
  */
 import { assert, ByteReader, ByteWriter } from "@redoubt/shared";
 import type { Checkpoint, RecordNumber } from "../core.ts";

@@ -1,4 +1,7 @@
-/** What the configuration manager asks of the regulator: its configuration, reviews of quarantined requests, log pages. */
+/**
+ * Handles the configuration manager's commands: new configuration, reviews of quarantined requests, and reads of the
+ * logs.
+ */
 import {
   type QuarantineOrderMessage,
   type ReadLogMessage,

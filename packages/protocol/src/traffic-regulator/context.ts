@@ -1,6 +1,6 @@
 /**
- * What every room of the regulator works with: the step under way, what the regulator was set up with, and what the manager
- * wants of it. What a room knows besides is its own part of the state, described in its `room.ts`.
+ * The state that all folders share (the current step, the settings and the manager's configuration), and helpers that
+ * emit effects. Each folder declares its own state in its `state.ts`.
  */
 import type { Epoch, MessagesTo, RegulatorConfigurationMessage, ServerName } from "@redoubt/shared";
 import type { Applications } from "../applications.ts";

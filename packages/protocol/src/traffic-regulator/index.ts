@@ -1,28 +1,29 @@
 /**
- * The traffic regulator: the only entry of requests and the only exit of replies. It runs no application code and believes no
- * single server: members' words count from t+1 on, the masters' decisions come through their stream in order.
+ * The traffic regulator is the only entry for requests and the only exit for replies. It runs no application code and
+ * trusts no single server: a claim counts once t+1 replicas make it, and the masters' decisions are applied in stream
+ * order.
  *
- *   client ──▶ door ──admitted──▶ way ──dispatch──▶ execution server ──change──▶ members, testers
- *     ▲          │ refused         │ ▲                                                │
- *     └──────────┴─────reply───────┘ └──────────────answers, decisions────────────────┘
- *                                  │ failed, late
- *                                  ▼
- *                                blame ──▶ dispatched again, or condemned; facts for the manager
+ *   client ──▶ admission ──▶ lifecycle ──dispatch──▶ execution server ──change──▶ replicas, testers
+ *     ▲          │ refused    │ │  ▲                                                │
+ *     └──────────┴───reply────┘ │  └───────────────answers, decisions───────────────┘
+ *                               │ failed or timed out
+ *                               ▼
+ *                          attribution ──▶ retried or quarantined; events for the manager
  *
- * In: requests of clients, answers of members and testers, decisions of the masters, orders of the manager. Out: replies,
- * dispatches, discarded servers, facts, and a journal that brings all of it back.
+ * Input: client requests, answers from replicas and testers, the masters' decisions and the manager's commands. Output:
+ * replies, dispatches, discarded servers, events, and journal records from which all of this is recovered.
  *
- * Five rooms, each with its own part of the state. One may use those below it and no other; what it needs of one above it is
- * given when it is opened (`state.ts`).
+ * Each of five folders owns one part of the state. It imports only folders lower in this list, and its `state.ts`
+ * declares which other parts it needs.
  *
- *   door     who may have what: refusals, known answers, new requests
- *   way      one request through L3, from its admission to its answer
- *   blame    who was at fault: server, request, member, tester, application or nobody
- *   leases   who holds which object clusters, in which epoch, with which members
- *   logs     L1, L2, L3, what happened to each request, facts
+ *   admission    refuses a request, replays a known reply, or admits a new request
+ *   lifecycle    takes one request through L3, from admission to reply
+ *   attribution  finds out who caused a failure: a server, the request, the application or nobody
+ *   leases       tracks who holds which object clusters, in which epoch, with which replicas
+ *   logs         keeps L1, L2, L3, request traces and the event outbox
  *
- * Beside them: what the manager asks (`orders.ts`), the journal read again (`recovery.ts`, `checkpoint.ts`), and how a backup gets
- * the logs and its turn (`backup/`).
+ * `commands.ts` handles the manager's commands, `recovery.ts` and `checkpoint.ts` restore the state after a restart,
+ * and `backup/` covers log replication and failover.
  */
 export { covers, exemptWithin, normaliseAddress, normaliseRange } from "./addresses.ts";
 export { BREAKER_OPEN_MS, BREAKER_PRINCIPALS } from "./attribution/index.ts";

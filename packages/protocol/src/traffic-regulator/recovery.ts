@@ -1,7 +1,9 @@
 /**
- * Restart (docs/PROTOCOL.md §7): the journal, from its newest checkpoint on, brings back L1–L3, blocks, signatures and unread
- * facts. Whatever a record changes here must be in the checkpoint too (checkpoint.ts). Nothing
- * pending is dispatched before every domain has an epoch of this regulator's own time and the masters said what they know of it.
+ * Crash recovery (docs/PROTOCOL.md §7). Replaying the journal from the newest checkpoint restores L1, L2, L3, blocks,
+ * signatures and unacknowledged events. Whatever a record changes here must also be saved by `checkpoint.ts`.
+ *
+ * A recovered request is dispatched only after its domain has an epoch newer than this regulator's takeover and the
+ * masters have reported what they know about it.
  */
 import { isEndUser } from "@redoubt/shared";
 import { GENESIS_OPERATION } from "../application-port.ts";

@@ -1,6 +1,6 @@
 /**
- * A step of the regulator routes its input to the rooms, then judges the requests that gained something, then sends what was
- * collected. The way of a request is drawn in `index.ts`.
+ * One step of the regulator: route the input to its handler, run due timers, judge the requests that received votes,
+ * then send the batched messages. `index.ts` shows the path of a request.
  */
 import { assert, type ToTrafficRegulator, unreachable } from "@redoubt/shared";
 import type { Sender } from "../core.ts";

@@ -1,12 +1,12 @@
 /**
- * What an administrator's decision does, as data. A preview describes the plan and an order carries the same plan out
- * (`orders.ts`), so the two cannot disagree. Nothing here changes the regulator.
+ * Computes the effects of an administrator's decision as data, without changing the regulator. The preview describes
+ * the plan and the command executes the same plan (`commands.ts`), so they cannot disagree.
  *
  *   release  lifts the requests' blocks. If the signature came from one of them and no request with that payload stays
  *            confirmed, it also removes the signature and lifts the blocks that the signature caused.
- *   confirm  adds the blocks and the signature that are missing.
- *   reopen   undoes a release: blocks and signature are again what the quarantine itself had made them.
- *   unblock  lifts every block of one name.
+ *   confirm  adds the missing blocks and signature.
+ *   reopen   undoes a release: restores the blocks and the signature that the quarantine had created.
+ *   unblock  lifts every block on one name.
  */
 import {
   isSystemPrincipal,

@@ -1,4 +1,4 @@
-/** The whole regulator: what every room works with, each room's own part, and what only this folder's own files know. */
+/** Assembles the regulator's state from the parts that its folders own. Only the files at this level see all of it. */
 
 import { LIMITS } from "@redoubt/shared";
 import { Applications } from "../applications.ts";

@@ -1,6 +1,6 @@
 /**
- * What goes in and out of the traffic regulator's core: inputs, effects, durable records, dependencies. Types only.
- * The rules are in docs/PROTOCOL.md §3, §5, §6 and §7.
+ * The inputs, effects, journal records and dependencies of the traffic regulator's core. The rules are in
+ * docs/PROTOCOL.md §3, §5, §6 and §7.
  */
 import type {
   Digest,

@@ -1,6 +1,6 @@
 /**
- * Plain data as bytes, for checkpoints and snapshots: blocks of any length, cut into parts that fit a message and a
- * record. Maps and sets survive the way through JSON. The file or link below checks that the bytes are what was written.
+ * Serialises plain data, including maps and sets, for checkpoints and snapshots. Blocks of any length are split into
+ * parts that fit a message or a record. Integrity is checked by the underlying file or link.
  */
 import { fromUtf8, utf8 } from "@redoubt/shared";
 

@@ -1,6 +1,6 @@
 /**
- * The newest verified version of every object, packed: one of a million objects takes about 200 bytes instead of 700.
- * Numbers are exact doubles. It keeps what the next version is judged by; the rest is in Postgres.
+ * A packed table of every object's newest verified version: about 200 bytes per object instead of 700, with numbers
+ * stored as exact doubles. It holds only what is needed to validate the next version; the rest is in Postgres.
  */
 import { DIGEST_BYTES, putDigest } from "@redoubt/shared";
 import { grown, readDigest } from "./packed-digests.ts";

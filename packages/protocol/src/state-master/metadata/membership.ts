@@ -1,11 +1,10 @@
 /**
- * Who may be a member of an epoch (docs/PROTOCOL.md §10).
+ * Decides which replicas may be members of an epoch (docs/PROTOCOL.md §10).
  *
- * Intuition: a member is worth something only for what its journal remembers. So the masters remember the name of each
- * member's journal. One that comes back with another name has lost promises, fences and changes it had vouched for: it is
- * a faulty member, whatever it says, until it has everything again and a new epoch admits it. A server that was never a
- * member begins the same way. This file says what a command does to that knowledge and who sits in a new epoch; when such
- * commands are due is `membership-keeper.ts`.
+ * A replica's commitments live in its journal, so the masters record each member's journal identity. A replica that
+ * returns with another identity has lost its promises, fences and acknowledged changes. It counts as faulty until it
+ * has caught up and a new epoch admits it. A new replica starts the same way. This file applies the membership commands
+ * and picks a new epoch's members; `membership-keeper.ts` decides when to propose those commands.
  */
 import type { ObjectClusterNumber, ServerName } from "@redoubt/shared";
 import { replicationDegree } from "../../quorum.ts";

@@ -1,7 +1,7 @@
 /**
- * The replicated state as blocks of bytes and back. Small fields go as they are, whatever they are called; heads and
- * outcomes as packed arrays; clusters as references to the few terms they share. Terms of one epoch are one object again
- * afterwards: the state compares them by identity.
+ * Serialises and restores the replicated state. Small fields are written generically, heads and outcomes as packed
+ * arrays, and clusters as references to the few epoch terms that they share. The terms of one epoch are restored as a
+ * single object, because the state compares them by identity.
  */
 import { assert, type Digest, type Epoch } from "@redoubt/shared";
 import type { Hasher } from "../../core.ts";

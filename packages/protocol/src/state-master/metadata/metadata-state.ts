@@ -1,9 +1,10 @@
 /**
- * The replicated state of the masters: where object clusters are, which changes and versions are verified, what became
- * of every request id, who is primary. Only `applyCommand` (`metadata.ts`) changes it, equally on every master.
+ * The masters' replicated state: the placement of object clusters, the verified changes and versions, the outcome of
+ * every request ID, and the current primaries. Only `applyCommand` (`metadata.ts`) changes it, identically on every
+ * master.
  *
- * Bounded by the objects there are and by the window for request ids: outcomes are forgotten seven windows after their
- * requests' admission, as the newest ticket verified tells the time; no master's clock is asked.
+ * Its size is bounded by the number of objects and the idempotency window. An outcome expires seven windows after its
+ * request was admitted. The time comes from the newest verified ticket, never from a master's clock.
  */
 import {
   type ChangeName,

@@ -1,6 +1,6 @@
 /**
- * The replicated state machine of the masters: one command after the other, in slot order, with the same effect on
- * every master. A command that finds its conditions no longer true has no effect and decides nothing.
+ * The masters' replicated state machine. It applies commands in slot order, with the same effect on every master. A
+ * command whose preconditions no longer hold has no effect and produces no decision.
  */
 import { ByteWriter, type Digest, type Slot, unreachable, ZERO_DIGEST } from "@redoubt/shared";
 import { toRanges } from "../../ranges.ts";

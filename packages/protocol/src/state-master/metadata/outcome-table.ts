@@ -1,7 +1,7 @@
 /**
- * What became of every request id within the window (docs/PROTOCOL.md §7), packed: about 120 bytes
- * each. Ids come in generations; the oldest generation goes as a whole, when all of it is older than the window or there
- * are too many. Which ids are there follows from the applied commands alone, so that all masters forget the same.
+ * A packed table of the outcome of every request ID within the window (docs/PROTOCOL.md §7), about 120 bytes each. IDs
+ * are grouped in generations. The oldest generation is dropped when all of it has expired or there are too many. The
+ * content depends only on the applied commands, so all masters drop the same IDs.
  */
 import { DIGEST_BYTES, LIMITS, putDigest, type RequestId, type RequestOutcome } from "@redoubt/shared";
 import { grown, isDigestAt, readDigest } from "./packed-digests.ts";

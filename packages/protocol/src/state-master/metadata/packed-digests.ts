@@ -1,4 +1,4 @@
-/** Digests as bytes: 32 in place of a text of 64 characters, for tables that hold millions. */
+/** Stores digests as 32 bytes instead of 64-character strings, for tables with millions of entries. */
 import { DIGEST_BYTES, type Digest, digestAt } from "@redoubt/shared";
 
 export const readDigest = (bytes: Uint8Array, at: number): Digest => digestAt(bytes, at) as Digest;

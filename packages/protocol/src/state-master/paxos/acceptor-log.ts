@@ -1,13 +1,13 @@
 /**
- * The durable half of a master: the highest ballot it promised, what it accepted per slot, how far it knows slots to be
- * decided, and who votes as of there. It keeps one rule everything rests on: for a slot known as decided, the entry here
- * *is* the decided one, and is never replaced.
+ * The acceptor's durable state: the highest promised ballot, the accepted entry per slot, the decided prefix, and the
+ * voters at that point. Its central invariant is that the entry of a decided slot is the decided one and is never
+ * replaced.
  *
- * Storing a decided entry learned from a peer as if it had been accepted here is safe although this master did not vote
- * for it: its ballot is at least the one it was chosen in, and every ballot from there on proposes the same value.
+ * A decided entry learned from a peer is stored as if it had been accepted here. That is safe because its ballot is at
+ * least the one in which it was chosen, and every later ballot proposes the same value.
  *
- * Memory holds the undecided entries and a bounded window of decided ones; whoever needs older ones gets a snapshot of
- * what they led to (`snapshots.ts`). It knows nothing of ballots' owners or messages.
+ * Memory holds the undecided entries and a bounded window of decided ones; a peer that needs older ones gets a snapshot
+ * (`snapshots.ts`). This file knows nothing about messages or who owns a ballot.
  */
 import { assert, type Ballot, type MasterMembership, type PaxosEntry, type Slot } from "@redoubt/shared";
 import { NO_BALLOT } from "./ballot.ts";

@@ -1,6 +1,6 @@
 /**
- * Which records of the journal an acceptor still needs. It counts its records and remembers, now and then, the highest
- * slot any record so far was about: once all slots up to that one are truncated, the records up to there may go.
+ * Determines how far the acceptor's journal can be truncated. It counts records and periodically notes the highest slot
+ * mentioned so far. Once all slots up to that one are truncated, the records up to that mark can be deleted.
  */
 import { assert, type Slot } from "@redoubt/shared";
 import type { RecordNumber } from "../../core.ts";

@@ -1,6 +1,6 @@
 /**
- * How much longer than usual a master waits before it asks for another leader. An election helps nobody when the leader was only busy:
- * the next one has the same work, and the election's besides. Who gave up a leader that then speaks has been too quick.
+ * Election backoff: lengthens the election timeout after a master has given up on a leader that then turned out to be
+ * alive. Replacing a busy leader does not help, because its successor has the same load plus the election.
  */
 import type { ServerName } from "@redoubt/shared";
 import { PAXOS_LIMITS } from "./timing.ts";

@@ -1,7 +1,7 @@
 /**
- * How a master becomes leader: pre-vote (would you?), prepare (will you?), and then the proof of completeness: what a
- * majority ever accepted, taken over slot by slot under the new ballot. Only who has a seat, its state and its database
- * asks, and only answers said under identities with seats count.
+ * Leader election: pre-vote, prepare, and then recovery, in which everything that a majority has accepted is proposed
+ * again under the new ballot. Only a voter that has its state and its database may stand, and only answers from journal
+ * identities with a vote count.
  */
 import { type Ballot, type PaxosEntry, type ServerName, type Slot, unreachable } from "@redoubt/shared";
 import { areBallotsEqual, compareBallots } from "./ballot.ts";

@@ -1,4 +1,6 @@
-/** What everybody but the leader does: accepts its entries, learns what is decided, and asks for what is missing. */
+/**
+ * The acceptor and learner roles: accepts the leader's entries, learns what is decided, and requests missing entries.
+ */
 import type { Ballot, PaxosEntry, ServerName, Slot } from "@redoubt/shared";
 import { areBallotsEqual, compareBallots } from "./ballot.ts";
 import { reconfigured, startCandidacyAtOnce } from "./election.ts";

@@ -1,10 +1,11 @@
 /**
- * Multi-Paxos, generic in its command (docs/PROTOCOL.md §8).
+ * Multi-Paxos, generic in its command type (docs/PROTOCOL.md §8).
  *
- *   command ──▶ leading ──accept──▶ majority of acceptors ──▶ decided, in slot order
- *                 ▲ election, when the leader is silent
+ *   command ──▶ leader ──accept──▶ majority of acceptors ──▶ decided, in slot order
+ *                 ▲ election after a leader timeout
  *
- * In: commands, messages of other masters, time. Out: decided commands, messages, and votes that must be on disk first.
+ * Input: commands, messages from other masters, and the time. Output: decided commands, messages, and votes that must
+ * be durable before those messages are sent.
  */
 export { createPaxos } from "./paxos.ts";
 export type {

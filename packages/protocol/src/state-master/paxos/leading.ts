@@ -1,6 +1,6 @@
 /**
- * What a leader does: fills slots with batches of commands, counts votes, keeps its followers and repeats what got lost,
- * gives a seat to a journal that has replaced a lost one, and leads anew once the members have changed.
+ * The leader's duties: handles votes, sends heartbeats, retransmits entries, and changes the membership, including
+ * giving a vote to a journal that replaced a lost one. It starts a new election after each membership change.
  */
 import type { MasterMembership, ServerName } from "@redoubt/shared";
 import { areBallotsEqual, compareBallots } from "./ballot.ts";

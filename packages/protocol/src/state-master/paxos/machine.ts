@@ -1,7 +1,6 @@
 /**
- * The state of one master's consensus machine and the few moves every part of it shares. The rules are beside it:
- * `election.ts` (becoming leader), `leading.ts` (filling slots), `following.ts` (accepting and learning), `snapshots.ts`
- * (state for those too far behind), `membership.ts` (who votes).
+ * The state of one master's consensus machine, and the operations that its parts share. The rules are in `election.ts`,
+ * `leading.ts`, `replication.ts`, `following.ts`, `snapshots.ts` and `membership.ts`.
  */
 
 import {

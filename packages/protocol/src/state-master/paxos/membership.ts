@@ -1,4 +1,7 @@
-/** Who votes: seats held by journals, not by servers. Pure functions; the argument why changes are safe is in ADR 0011. */
+/**
+ * Pure functions on the set of voters. A voter ID (`seat`) belongs to a journal, not to a server. ADR 0011 explains why
+ * membership changes are safe.
+ */
 import {
   FIRST_IDENTITY,
   type MasterMembership,

@@ -1,18 +1,18 @@
 /**
  * Multi-Paxos with a stable leader, as a pure state machine (docs/PROTOCOL.md §8).
  *
- * Intuition: a leader owns a ballot. It won it by learning from a majority everything they ever accepted, so from then
- * on it may fill slot after slot with one round trip each, many in flight. Whoever hears of a higher ballot follows it.
- * A master asks politely first (pre-vote), so that one that was merely cut off does not depose a working leader.
+ * A leader wins a ballot by learning everything that a majority has accepted. It can then fill slots with one round
+ * trip each, many in parallel. A master that sees a higher ballot follows it. A pre-vote precedes every election, so
+ * that a master that was only partitioned does not depose a working leader.
  *
- *   follower ──silence──▶ preVote ──majority──▶ candidate ──majority──▶ leader
- *       ▲                                            │ refused              │ refused, or no majority in contact
- *       └────────────────────────────────────────────┴──────────────────────┘
- *   (preVote and candidate start over with preVote when they take too long)
+ *   follower ──timeout──▶ preVote ──majority──▶ candidate ──majority──▶ leader
+ *      ▲                                            │ refused              │ refused, or no majority reachable
+ *      └────────────────────────────────────────────┴──────────────────────┘
+ *   (preVote and candidate restart at preVote when they time out)
  *
- * Safe under any loss, duplication, reordering and crash, given that sends leave after the appends in front of them are
- * durable; and under the loss of journals, as long as no more than f of them have not been replaced (`membership.ts`,
- * ADR 0011): a vote is a journal's, not a server's.
+ * It is safe under message loss, duplication, reordering and crashes, provided that a message is sent only after the
+ * preceding appends are durable. It also tolerates lost journals, as long as at most f of them have not been replaced,
+ * because a vote belongs to a journal and not to a server (`membership.ts`, ADR 0011).
  */
 import {
   type MasterMembership,

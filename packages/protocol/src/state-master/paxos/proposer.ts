@@ -1,7 +1,6 @@
 /**
- * What a leader keeps while it leads: commands waiting for a slot, votes for the slots in flight, and when each peer was
- * last sent to and heard from, and under which identity. It makes no effects of its own; `leading.ts` turns what it
- * returns into messages.
+ * The leader's volatile state: queued commands, votes for the slots in flight, and each peer's identity and last
+ * contact. It emits no effects; `leading.ts` and `replication.ts` turn its results into messages.
  */
 import {
   type Ballot,

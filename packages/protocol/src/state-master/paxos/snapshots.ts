@@ -1,9 +1,9 @@
 /**
- * State for a master that is too far behind for single entries, that lost its state, or that is new: what the slots led
- * to, in parts, from one peer at a time. A part that got lost is asked for again; a source that is gone is replaced by
- * the next that offers. Parts are taken into the journal before the state counts as this master's own.
+ * Catch-up for a master that is lagging, new, or has lost its state. If the entries that it needs are gone, it fetches
+ * a snapshot in parts from one peer at a time. A lost part is requested again, and an unreachable source is replaced by
+ * the next that offers one. Parts are journalled before the snapshot is installed.
  *
- * It does not know what is in the parts, and trusts them: masters crash, they do not lie (docs/PROTOCOL.md §1).
+ * The parts are opaque and trusted, because masters are assumed to crash but not to lie (docs/PROTOCOL.md §1).
  */
 import { assert, type MasterMembership, type ServerName, type Slot } from "@redoubt/shared";
 import type { Machine, MessageOf } from "./machine.ts";

@@ -1,11 +1,11 @@
 /**
- * Compares what state replicas recompute from their disks with what the masters verified (docs/PROTOCOL.md §10): C2 of the
- * newest verified version of every object. What differs is told to the replica, which repairs it; a pass in which every
- * object is equal is what admits a replica that is not a member.
+ * Compares the C2 checksums that replicas recompute from disk with those of the newest verified versions
+ * (docs/PROTOCOL.md §10). A mismatch is sent to the replica, which repairs it. A pass in which every object matches
+ * admits a replica that is not yet a member.
  *
- * A replica is a little behind or, just after an election, ahead, and objects change while a pass runs: so a few of the
- * last versions are remembered besides the newest. A version that is neither says nothing and the pass does not count.
- * Bounded: one pass per sender, and {@link RECENT_MAX} versions.
+ * A replica may lag, or be ahead just after an election, and objects change during a pass, so a few recent versions are
+ * kept besides the newest. Any other version is inconclusive, and the pass does not count. Memory is bounded to one
+ * pass per sender and {@link RECENT_MAX} versions.
  */
 import type { ChecksumsMessage, Digest, ServerName, Slot } from "@redoubt/shared";
 import type { MasterContext } from "../context.ts";

@@ -1,7 +1,7 @@
 /**
- * Definite rejection (docs/PROTOCOL.md §5): before a request can be called closed, t+1 members of its home cluster must
- * have refused it durably and for ever, so that no t+1 can ever vouch for a change of it. A member that still has an
- * undecided record cannot refuse; if that lasts, a new epoch's settlement decides the record first.
+ * Closes a request ID for a definite rejection (docs/PROTOCOL.md §5). First, t+1 replicas of its home cluster must
+ * fence it durably, so that no change for it can ever get t+1 votes. A replica with a pending record for the ID cannot
+ * fence it; if that persists, a new epoch's settlement decides the record first.
  */
 import { type CloseMessage, type FencedMessage, LIMITS, type RequestId, type ServerName } from "@redoubt/shared";
 import { weakQuorum } from "../../quorum.ts";

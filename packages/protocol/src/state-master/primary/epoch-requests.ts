@@ -1,12 +1,12 @@
 /**
- * Epochs that the primary opens of its own accord, with the holder unchanged: a member restarted (it confirms no
- * read-only request before an epoch newer than those it had) or misses a change for too long.
+ * Opens a new epoch with the same lease holder when a replica has restarted or has been missing a change for too long.
+ * A restarted replica confirms no read-only request until it sees a newer epoch.
  *
- * Restart, reasoned: a member that restarted at slot `a` of the stream needs an epoch newer than `a`. Epochs are slots,
- * so one comparison tells whether a cluster's epoch will do; repeated and late messages cause nothing. Is the newest
- * epoch unsettled, it is settled first: whether the member counts it as known or not, the next one will do.
+ * A replica that restarted at slot `a` needs an epoch newer than `a`. Epochs are slot numbers, so one comparison
+ * decides this, and duplicate or late messages have no effect. If the newest epoch is unsettled, it is settled first;
+ * the next one is then new enough in any case.
  *
- * Bounded: one member causes epochs at growing intervals only, so that a faulty one cannot stop everybody's work.
+ * Each replica's requests are subject to backoff, so that a faulty one cannot stall the cluster.
  */
 import type { GapMessage, ServerName, Slot } from "@redoubt/shared";
 import { toRanges } from "../../ranges.ts";

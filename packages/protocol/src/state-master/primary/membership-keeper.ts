@@ -1,10 +1,9 @@
 /**
- * When the masters change who is a member (docs/PROTOCOL.md §10): a replica says the name of its journal, and the primary
- * has it decided; a replica's pass over its checksums is whole, and the primary has it admitted; the seats that follow
- * from what is decided are not those of an epoch, and the primary opens a new one, same holder. Which seats those are is
- * `membership.ts`.
+ * Proposes membership changes (docs/PROTOCOL.md §10). It records the journal identity that a replica reports, admits a
+ * replica after a complete matching scrub, and opens a new epoch with the same holder when an epoch's members differ
+ * from those that `membership.ts` computes.
  *
- * One change at a time: an admission waits until no epoch is unsettled. Striking off waits for nothing.
+ * Changes happen one at a time: an admission waits until all epochs are settled. An eviction does not wait.
  */
 import type { ServerName } from "@redoubt/shared";
 import { MASTER_TIMES, type MasterContext } from "../context.ts";

@@ -1,7 +1,7 @@
 /**
- * The duties of the primary among the masters: collecting reports, verifying, settling epochs, closing requests. All of
- * it is memory that a new primary rebuilds from what members and regulator repeat; what counts is in the replicated
- * state. It decides nothing: it proposes, and sees what came of it when commands are applied.
+ * The primary master's duties: collecting reports, verifying changes, settling epochs and closing requests. Its state
+ * is volatile, and a new primary rebuilds it from the retries of replicas and the regulator. The primary only proposes
+ * commands; they take effect when they are applied to the replicated state.
  */
 import {
   type ClaimPrimaryMessage,

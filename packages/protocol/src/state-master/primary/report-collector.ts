@@ -1,8 +1,9 @@
 /**
- * Collects what members report until enough of them say the same. Votes are per change digest; the first report of a
- * digest brings the summary, checked against it, so later ones need no hashing.
+ * Collects the replicas' reports until enough of them agree. Votes are counted per change digest. The summary in the
+ * first report is checked against the digest, so later reports need no hashing.
  *
- * Bounded per reporter, so that a lying member fills only its own share. Decides nothing: `verify-pipeline.ts` does.
+ * Memory is bounded per reporter, so a Byzantine replica fills only its own share. `verify-pipeline.ts` acts on the
+ * votes.
  */
 import {
   type ChangeSummary,

@@ -1,6 +1,6 @@
 /**
- * What must hold of a summary before anything of it is used or hashed. Members refuse changes that break any of this
- * (`state-replica/well-formed.ts`), so a summary that does comes from no correct member.
+ * Validates a change summary before it is used or hashed. Replicas refuse changes that break these rules
+ * (`well-formed.ts`), so such a summary cannot come from a correct replica.
  */
 import {
   type ChangeSummary,

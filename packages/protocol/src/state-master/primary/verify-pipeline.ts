@@ -1,8 +1,7 @@
 /**
- * Turns candidates with enough votes into `verify` commands, in chain order and ahead of their decision: it remembers
- * where each cluster's verified chain will end once everything in flight has taken effect. Should something in flight
- * turn out to have none (a new leader's log without it), that memory is corrected and members' repeated reports start
- * it again.
+ * Proposes `verify` commands for changes with enough votes, in chain order and without waiting for earlier proposals to
+ * be decided. It tracks where each cluster's verified chain will end once all proposals in flight take effect. If one
+ * is lost, for example in a leader change, the tracking is corrected and the replicas' retries restart the pipeline.
  */
 import type { ClusterRange, Digest, ObjectClusterNumber, ServerName } from "@redoubt/shared";
 import { inRanges } from "../../ranges.ts";

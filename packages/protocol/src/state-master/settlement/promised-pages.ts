@@ -1,6 +1,6 @@
 /**
- * Puts together the lists of undecided changes that fill more than one message. Pages of one listing only make a list:
- * between two listings changes may have been decided, and pages of both together could lack a change that both had.
+ * Reassembles a list of pending changes that spans several messages. All pages must come from the same listing: changes
+ * may be decided between two listings, so mixed pages could omit a change that both contained.
  */
 import type { ChangeSummary, Digest, PromisedMessage, ServerName } from "@redoubt/shared";
 

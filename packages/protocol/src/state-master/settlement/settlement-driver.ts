@@ -1,7 +1,7 @@
 /**
- * The primary's way from an opened epoch to its settlement: ask the members of the ending epoch for their promises until
- * they suffice, hold new verifications back, let those in flight end, classify, propose. A new primary starts over with
- * every epoch that is open; members repeat their lists.
+ * Takes an opened epoch to its settlement. The primary collects enough promises from the old epoch's replicas, pauses
+ * new verifications, waits for those in flight, classifies the pending changes and proposes the result. A new primary
+ * restarts this for every open epoch, and the replicas resend their lists.
  */
 import {
   assert,

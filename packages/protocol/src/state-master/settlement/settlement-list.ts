@@ -1,8 +1,8 @@
 /**
- * Checks one member's list of undecided changes. A correct member's list is a possible state of it: one content per
- * version and per request id, one successor per change in every object cluster, only tickets of the regulator. (The
- * masters' entry is bound into each member's own, so a correct member never holds a change whose masters' entry is
- * wrong.) A list that is none of this proves its sender faulty: it is dropped and the sender counts as struck off.
+ * Validates one replica's list of pending changes. A correct list has one content per version and per request ID, one
+ * successor per change in each object cluster, and only authentic tickets. (The masters' ticket entry is bound into
+ * each replica's own, so a correct replica never holds a change whose masters' entry is wrong.) Any other list proves
+ * its sender faulty: the list is dropped and the sender counts as evicted.
  */
 import type { ChangeSummary, Digest, Epoch, ObjectClusterNumber } from "@redoubt/shared";
 import type { Hasher } from "../../core.ts";

@@ -1,13 +1,16 @@
 /**
- * Which undecided changes outlive their epoch (docs/PROTOCOL.md §4), as a pure function of the members' lists.
+ * Decides which pending changes survive the end of their epoch, as a pure function of the replicas' lists
+ * (docs/PROTOCOL.md §4).
  *
- * Intuition: a reply may have left only if its change is durable at *every* member of every cluster it touches, or if
- * the masters verified it. So a change that t+1 promised members lack (at least one of them correct) was not released
- * and may die; one that t+1 members hold in every cluster can be verified later and lives; in between, ask one more
- * member. s members that are struck off, or proved faulty by an impossible list, and gave no list are among the t faulty
- * ones: of the rest only t−s can be, and t+1−s are enough to contain a correct one.
+ * A reply can have been released only if its change is durable on *every* replica of every cluster that it touches, or
+ * if the masters verified it. So a change that t+1 promised replicas lack (at least one of them correct) was not
+ * released and can be aborted. A change that t+1 replicas hold in every cluster can be verified later and survives. In
+ * between, one more list is needed.
  *
- * It decides nothing by itself: the result is proposed and takes effect only if nothing was verified meanwhile.
+ * Suppose s replicas gave no list because they were evicted or proved faulty by an invalid one. They count among the t
+ * faulty replicas, so at most t−s of the rest are faulty, and t+1−s of them include a correct one.
+ *
+ * The result is only a proposal. It takes effect if nothing was verified in the meantime.
  */
 import type { ChangeName, ClusterRange, Digest, ObjectClusterNumber, RequestId, ServerName } from "@redoubt/shared";
 import { eachCluster, inRanges } from "../../ranges.ts";

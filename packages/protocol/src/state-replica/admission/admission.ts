@@ -1,9 +1,10 @@
 /**
- * Second half of what a member asks of a change (docs/PROTOCOL.md §3): does an examined change fit the member's
- * state? Pure: a view in, accept / hold / refuse out. The order of the checks matters. Epochs come first, then the
- * serial: a change is judged only when every change its server sent before it in these clusters has been, so that all
- * members judge the same sequence. A change refused
- * *in its turn* uses up its serial (`inTurn`), a change refused out of turn does not.
+ * The stateful checks of a change (docs/PROTOCOL.md §3): a pure function that accepts, holds or refuses an examined
+ * change.
+ *
+ * The order of the checks matters. Epochs come first, then the serial: a change is judged only after all earlier
+ * changes from its server in these clusters, so that every replica judges the same sequence. A change that is refused
+ * in sequence consumes its serial (`inTurn`); one that is refused out of sequence does not.
  */
 import {
   type ChainLink,

@@ -1,10 +1,11 @@
 /**
- * How much an execution server may send to this member: a budget for each genuine ticket, and a token bucket of its
- * certificate for what is under no ticket this member has seen. What its tickets allow is of no use there, or a server that
- * has served many requests could send ten thousands of messages about nothing. An honest server is far below all of it,
- * also when it repeats everything because this member was away. What is beyond is dropped before anything is computed for
- * it, so that a flooder starves itself; much of it is told to the regulator, which discards the server when t+1 members say
- * so.
+ * Rate limits for execution servers. Each authentic ticket has a budget, and each certificate has a token bucket for
+ * messages without a known ticket. The two are separate, or a server that had served many requests could send tens of
+ * thousands of junk messages.
+ *
+ * An honest server stays far below the limits, even when it retransmits everything after this replica was down. Excess
+ * messages are dropped before any computation, so a flood hurts only its sender. Sustained excess is reported to the
+ * regulator, which discards the server once t+1 replicas report it.
  */
 import {
   isRequestId,

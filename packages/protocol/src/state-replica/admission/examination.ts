@@ -1,8 +1,8 @@
 /**
- * First half of what a member asks of a change (docs/PROTOCOL.md §3): what can be judged from a record, its sender
- * and this regulator epoch's key alone, once per copy received. The ticket must be right for this member, the sender
- * must be the server it names, the input must be the ticket's, and every object must lie inside the operation's
- * access templates, which the member evaluates itself. What depends on the member's state is in `admission.ts`.
+ * The stateless checks of a change, run once per copy received (docs/PROTOCOL.md §3). The ticket must be authentic for
+ * this replica, the sender must be the server that it names, the input must match it, and every object must be within
+ * the operation's access templates, which the replica evaluates itself. `admission.ts` has the checks that depend on
+ * stored state.
  */
 import type { ChangeRecord, ChangeSummary, Digest, Epoch, MisbehaviourAct, ServerName, Ticket } from "@redoubt/shared";
 import type { ApplicationPort } from "../../application-port.ts";

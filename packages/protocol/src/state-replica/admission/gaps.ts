@@ -1,6 +1,7 @@
 /**
- * Predecessors that are missing while changes wait for them. The execution server is asked to send them again at once
- * and every 50 ms; after 200 ms the masters hear of the gap and open a new epoch, which ends it whatever its cause.
+ * Tracks missing predecessors that held changes are waiting for. The replica asks the execution server to resend them
+ * immediately and then every 50 ms. After 200 ms it reports the gap to the masters, who open a new epoch, which closes
+ * the gap whatever its cause.
  */
 import { type Epoch, LIMITS, type ObjectClusterNumber, type ServerName } from "@redoubt/shared";
 import { put, send } from "../../core.ts";

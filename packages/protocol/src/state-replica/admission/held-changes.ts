@@ -1,7 +1,7 @@
 /**
- * Changes that cannot be judged yet, by what they wait for. Bounded per sender in number and bytes and in time, and per
- * ticket, since a captured server can make any number of records for one ticket. Whatever falls out is sent again by an
- * honest server.
+ * Buffers changes that cannot be judged yet, indexed by what they wait for. The buffer is limited per sender (count,
+ * bytes and age) and per ticket, because a compromised server can create any number of records for one ticket. An
+ * honest server resends whatever is evicted.
  */
 import { type ChangeRecord, type Digest, type Epoch, LIMITS, type ServerName } from "@redoubt/shared";
 import type { RecordNumber } from "../../core.ts";

@@ -1,6 +1,6 @@
 /**
- * Taking in execution servers' changes: examine, judge, then accept, hold or refuse, and judge again what waited for the
- * outcome. Also what wakes held changes from elsewhere (a key, an installed epoch, decisions).
+ * Receives a change from an execution server: examines it, then accepts, holds or refuses it, and retries the changes
+ * that were waiting for it. Held changes are also retried when a key, an epoch or a decision arrives.
  */
 import { type ChangeRecord, LIMITS, type ObjectClusterNumber, type RequestId, type ServerName } from "@redoubt/shared";
 import type { RecordNumber } from "../../core.ts";

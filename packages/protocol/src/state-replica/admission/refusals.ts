@@ -1,7 +1,7 @@
 /**
- * Telling a server that its change was refused, and the regulator why, with the digests that name what was refused. Reports
- * per sender are limited: a captured server must not use this member to flood the regulator; nor may it drown what convicts it
- * in what does not, so that some of every kind are always reported.
+ * Notifies an execution server that its change was refused, and reports the reason and the digests to the regulator.
+ * Reports are rate-limited per sender, so that a compromised server cannot flood the regulator through this replica.
+ * Some reports of every kind always get through, so that harmless refusals cannot hide incriminating ones.
  */
 import {
   type Digest,

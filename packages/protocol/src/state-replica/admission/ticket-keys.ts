@@ -1,7 +1,7 @@
 /**
- * This member's keys for the tickets of each regulator epoch (docs/PROTOCOL.md §3). The regulator makes each member's key known
- * when an epoch opens; a member that was away then, or lost its memory since, asks for it: without the key it can neither serve
- * a fetch nor take a change, and must not blame who sends them.
+ * This replica's ticket keys, one per regulator epoch (docs/PROTOCOL.md §3). The regulator sends the key when an epoch
+ * opens. A replica that was down then, or has restarted since, requests it. Without the key it can neither serve
+ * fetches nor accept changes, and must not blame their sender.
  */
 import { type Epoch, trimOldest } from "@redoubt/shared";
 import { put, send } from "../../core.ts";

@@ -1,6 +1,6 @@
 /**
- * Acceptance tests of changes held here (optimized profile): what the routine is given comes from this member's own
- * store, never from the execution server, save the new values themselves, which C1 binds.
+ * Runs acceptance tests on changes stored here (optimized profile). The test's input comes from this replica's own
+ * store. Only the new values come from the execution server, and C1 covers them.
  */
 import type { ChangeRecord, Digest, Verdict } from "@redoubt/shared";
 import {

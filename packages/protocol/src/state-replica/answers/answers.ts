@@ -1,6 +1,6 @@
 /**
- * Answers to the regulator (and, in the basic profile, to acceptance test servers) about changes this member holds.
- * Answers get lost; the regulator asks again (`answerAgain`).
+ * Decides when this replica answers about a change: after accepting it, and when the regulator retries because an
+ * answer was lost (`answerAgain`).
  */
 import type { AnswerAgainMessage, RedesignateMessage, RequestId, TicketBody } from "@redoubt/shared";
 import type { Replica, Step } from "../context.ts";

@@ -1,7 +1,7 @@
 /**
- * Signatures of execution servers over batches of change digests, kept for a while in case answers diverge, and the changes
- * refused here because another one for the same ticket is held. Signatures are not checked here: whoever settles a dispute
- * (the regulator) does, and gets with each digest the summary that proves which ticket it belongs to.
+ * Keeps the execution servers' signatures over batches of change digests for a while, in case answers diverge, along
+ * with changes refused because their ticket already has one. The replica does not verify signatures. The regulator
+ * does, and receives with each digest the summary that ties it to a ticket.
  */
 import { type ChangeSummary, type Digest, type EvidenceMessage, type ServerName, trimOldest } from "@redoubt/shared";
 import { put, send } from "../../core.ts";

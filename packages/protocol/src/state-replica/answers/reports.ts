@@ -1,11 +1,11 @@
 /**
- * What leaves in batches: reports to the masters and acknowledgements to execution servers, at most 80 ms after the first
- * item, or 2 ms while clients wait for the masters' word. A journalled change is acknowledged when the
- * masters have answered its report, a read-only one at once; while all members are there, no reply to a client waits for either.
+ * Batches reports to the masters and acknowledgements to execution servers. A batch is sent at most 80 ms after its
+ * first item, or 2 ms while clients are waiting for the masters. A journalled change is acknowledged once the masters
+ * have answered its report, a read-only one immediately. While all replicas are up, no client reply waits for either.
  *
- * A journalled change without the masters' decision is reported again every 500 ms, to all masters, since the primary may have
- * changed; ever more seldom once the primary has said that it has the report. Much goes in parts, each when the one before is
- * answered or had time for it: with large changes the repetitions alone could keep masters from ever answering.
+ * An undecided change is reported again every 500 ms to all masters, since the primary may have changed, and less often
+ * once the primary has confirmed the report. Large backlogs are sent in parts, each after the previous one is answered
+ * or times out; otherwise the retries alone could overload the masters.
  */
 import { type Digest, LIMITS, type ReportMessage, type ServerName, trimOldest } from "@redoubt/shared";
 import { put, send } from "../../core.ts";

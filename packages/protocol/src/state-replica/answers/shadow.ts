@@ -1,6 +1,6 @@
 /**
- * Shadow results (docs/PROTOCOL.md §6): another execution server ran the request again. The result is tested on the versions
- * stored here and answered with a verdict; nothing of it is kept.
+ * Tests the result of a shadow run against the versions stored here and returns a verdict (docs/PROTOCOL.md §6). The
+ * result is not stored.
  */
 import {
   type Digest,

@@ -1,4 +1,7 @@
-/** What a live member does after it took in a slot: wake what waited for it, test and report survivors again. */
+/**
+ * The follow-up to an applied slot on a running replica: retries the work that waited for it, and retests and reports
+ * surviving changes.
+ */
 
 import { holdKeyOf } from "../admission/held-changes.ts";
 import { keysOfCluster, wake } from "../admission/intake.ts";

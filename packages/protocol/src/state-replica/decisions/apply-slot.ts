@@ -1,7 +1,7 @@
 /**
- * Taking in the masters' decisions of one slot (docs/PROTOCOL.md §4): pure state changes, the same when a live stream is
- * followed and when the journal is read after a crash. A slot is taken in as a whole, once every change it names is here
- * (`stream.ts` sees to that). What a live member does about it afterwards is in `after-slot.ts`.
+ * Applies the masters' decisions of one slot (docs/PROTOCOL.md §4). It only changes state, and is the same for the live
+ * stream and for journal replay. A slot is applied atomically once every change that it names is available, which
+ * `stream.ts` ensures. `after-slot.ts` has the effects that follow.
  */
 import {
   assert,

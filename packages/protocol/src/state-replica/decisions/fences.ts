@@ -1,6 +1,6 @@
 /**
- * Fences (docs/PROTOCOL.md §5): a request id without a record here is never recorded here, durable before the answer.
- * A fence is never lifted.
+ * A fence guarantees that a request ID with no record on this replica will never get one (docs/PROTOCOL.md §5). It is
+ * durable before it is acknowledged, and is never lifted.
  */
 import type { FenceMessage, ServerName } from "@redoubt/shared";
 import { put, send } from "../../core.ts";

@@ -1,7 +1,7 @@
 /**
- * Changes that the decision stream names and this member did not get from their execution server: asked of one member
- * after the other, taken by their digest, and given a place in the journal when the slot that names them is taken in.
- * What this member is asked for itself it finds by request id, on the disk if need be.
+ * Fetches changes that the decision stream names but this replica never received. It asks the other replicas one at a
+ * time, checks each change against its digest, and journals it when its slot is applied. It also serves such requests
+ * from others, by request ID and from disk if necessary.
  */
 import {
   assert,

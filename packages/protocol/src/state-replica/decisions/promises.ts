@@ -1,7 +1,7 @@
 /**
- * Promises (docs/PROTOCOL.md §4): to accept nothing of older epochs in these clusters, durable before the answer, which lists
- * the undecided changes held there. Asked before this member has taken in the epoch's own slot, it waits until it has: only
- * then does the list count.
+ * A promise commits this replica to accept nothing from older epochs in the given clusters (docs/PROTOCOL.md §4). It is
+ * durable before the answer, which lists the pending changes there. The list is valid only after the epoch's own slot
+ * has been applied, so an earlier request waits until then.
  */
 import {
   ByteWriter,

@@ -1,7 +1,7 @@
 /**
- * Following the masters' decision stream in slot order (ADR 0003). Slots queue up here; the first is taken in when every
- * change it names is in the store, was fetched from another member, or is among the held changes. Meanwhile the stream
- * waits and the missing changes are asked of one member after the other, those of later slots along with them.
+ * Follows the masters' decision stream in slot order (ADR 0003). The first queued slot is applied when every change
+ * that it names is stored, fetched or held. Until then the stream waits, and the missing changes, including those of
+ * later slots, are requested from the other replicas one at a time.
  */
 import {
   assert,

@@ -1,7 +1,7 @@
 /**
- * Survivors of a settlement that a later one dropped again. A member that is behind cannot get them any more, because
- * nobody keeps what is void, and need not: it passes over them, and over the epoch they belong to. Without this rule such
- * a member would wait for ever, and with it every settlement that needs its list.
+ * Finds changes that survived one settlement and were aborted by a later one. No replica keeps aborted changes, so a
+ * lagging replica cannot fetch them. It skips them and their epoch instead. Otherwise it would wait forever, and so
+ * would every settlement that needs its list.
  */
 import type { Digest, SlotDecisions } from "@redoubt/shared";
 import { eachCluster, inRanges } from "../../ranges.ts";

@@ -1,11 +1,10 @@
 /**
- * What execution servers asked this member for, by ticket: granted and denied fetches, each chunk chained by its digest to
- * the one before. The log goes to the acceptance test with the change it belongs to, and into the journal before it. Reads
- * and writes a change declares are in its record and are not logged twice; a change that was served from its server's cache
- * has no log of its own.
+ * The access log: the granted and denied fetches of each ticket, in hash-chained chunks. The log is journalled before
+ * its change and passed to the acceptance test with it. Reads and writes that the change declares are not logged twice,
+ * and a change served from the execution server's cache has no log.
  *
- * Each member logs what it saw itself, so no member can forge or withhold another's log. A log that a restart lost is missing,
- * and a missing log fails no test (docs/PROTOCOL.md §3).
+ * Each replica logs only what it saw, so none can forge or withhold another's log. A log can be lost in a restart, and
+ * a missing log fails no test (docs/PROTOCOL.md §3).
  */
 import { ByteWriter, type ChangeRecord, type Digest, type LoggedAccess, type TicketBody } from "@redoubt/shared";
 import type { Hasher } from "../../core.ts";

@@ -1,6 +1,6 @@
 /**
- * Changes as this member knows them, for the state explorer: undecided ones, those that ended, requests that only read, and
- * verified ones that are asked for by name. Masters know verified versions alone, so what a captured server tried is told here.
+ * Describes changes for the state explorer: pending, aborted and read-only ones, and verified ones by name. The masters
+ * know only verified versions, so this is where a compromised server's attempts can be seen.
  */
 import type {
   ChangeDescription,

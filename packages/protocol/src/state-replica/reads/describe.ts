@@ -1,4 +1,4 @@
-/** What this member stores, for others: object histories for the state explorer, records for acceptance test servers. */
+/** Serves stored data: object histories for the state explorer, and change records for acceptance test servers. */
 import {
   type DescribeObjectMessage,
   type Digest,

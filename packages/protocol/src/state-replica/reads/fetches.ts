@@ -1,6 +1,6 @@
 /**
- * Objects and chain tips for an execution server with a right ticket. A fetch waits until the epochs its ticket names
- * are installed; it never sees another state than the one changes of those epochs are judged against.
+ * Serves objects and chain tips to an execution server with a valid ticket. A fetch waits until the ticket's epochs are
+ * installed, so it sees the same state against which changes of those epochs are judged.
  */
 import { type Digest, type FetchedMessage, type FetchMessage, LIMITS, type ServerName } from "@redoubt/shared";
 import { put, send } from "../../core.ts";

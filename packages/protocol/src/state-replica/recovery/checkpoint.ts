@@ -1,8 +1,8 @@
 /**
- * A member's state as bytes, and back (see `CheckpointedCore` in `core.ts`). The tables go out as they are, without a
- * copy; chains, undecided changes and the rest follow in a canonical encoding. What a restart forgets anyway is left out:
- * caches, held changes, read confirmations. The bytes come from this member's own file, whose
- * checksum was right: anything that does not fit is a bug, or another version of the program, and is refused by throwing.
+ * Serialises and restores a replica's state (`CheckpointedCore` in `core.ts`). Tables are written without copying;
+ * chains, pending changes and the rest follow in a canonical encoding. Caches, held changes and read confirmations are
+ * omitted, because a restart loses them anyway. The bytes come from this replica's own checksummed file, so a mismatch
+ * means a bug or another program version, and restoring throws.
  */
 import {
   assert,

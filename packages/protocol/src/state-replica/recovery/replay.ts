@@ -1,11 +1,11 @@
 /**
- * Taking in the journal at the start, from its beginning or from a checkpoint.
+ * Replays the journal at startup, from its beginning or from a checkpoint.
  *
- * A damaged record says nothing of itself: it may have been a change this member had vouched for, or a promise. So nothing
- * after it can be taken in, and a member that forgot what it said is not the member it was. It gives up everything from
- * there on ({@link AbandonedRecords}; the bytes stay), goes on from the state before, under another name, and is treated
- * as every replica that lost its journal (`joining.ts`): struck off, it fetches what it lacks, and is admitted again. Most
- * of what it holds it keeps. Without a name to take it must not start at all.
+ * A corrupt record could have been an acknowledged change or a promise, so nothing after it can be replayed, and the
+ * replica can no longer keep its commitments. It abandons the records from there on ({@link AbandonedRecords}; the
+ * bytes stay on disk) and continues from the earlier state under a new journal identity. It is then treated like any
+ * replica that lost its journal (`state-transfer.ts`): it is evicted, fetches what it lacks, and is readmitted. It
+ * keeps most of its data. Without a new identity it must not start.
  */
 import { assert, unreachable } from "@redoubt/shared";
 import type { DamagedRecord, RecordNumber } from "../../core.ts";

@@ -1,8 +1,8 @@
 /**
- * A replica that gathers the state (docs/PROTOCOL.md §10): one whose disk was lost, or that is new. It follows the decisions
- * like everybody and fetches every change they name from the others, so there is nothing to transfer beside the stream,
- * and what is on its disk already is not fetched again after a restart. This file keeps the pace, so that members go on
- * serving clients meanwhile, and counts what it cost. When it is a member again the masters decide.
+ * State transfer for a new replica or one that lost its disk (docs/PROTOCOL.md §10). The replica follows the decision
+ * stream as usual and fetches every change named there from the others, so no separate snapshot is needed and a restart
+ * resumes the transfer. This file throttles the transfer, so that the others keep serving clients, and measures it. The
+ * masters decide when the replica becomes a member.
  */
 
 import { journal, type Replica, type Step } from "../context.ts";

@@ -1,6 +1,6 @@
 /**
- * What this replica tells the administrator of its disk, by way of the masters: damage found, damage repaired. Repeated to
- * all masters until the primary has passed it on; the newest {@link EVENTS_MAX} are kept for that.
+ * Reports disk corruption and repairs to the administrator through the masters. Reports are resent to all masters until
+ * the primary has forwarded them; the newest {@link EVENTS_MAX} are kept for that.
  */
 import type { DamageEvent } from "@redoubt/shared";
 import { put, send } from "../../core.ts";

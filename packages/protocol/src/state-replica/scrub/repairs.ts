@@ -1,12 +1,11 @@
 /**
- * Repair of damaged journal records (docs/PROTOCOL.md §10). A damaged record says nothing of itself. What belongs in its
- * place is in this process's memory if it is young; otherwise it is found from the other side: the decisions name changes by
- * digest, the one that was not read is fetched from another member, which its digest proves, and it is offered to the
- * journal for each damaged place until one takes it. The journal takes only the bytes that its hash chain binds, so a wrong
- * guess costs a look and changes nothing.
+ * Repairs corrupt journal records (docs/PROTOCOL.md §10). A recent record is rewritten from memory. For an older one,
+ * the decisions show which change is missing; the replica fetches it from another replica, checks its digest, and
+ * offers it for each corrupt position. The journal accepts only bytes that match its hash chain, so a wrong guess
+ * changes nothing.
  *
- * It does not read (`sweep-reader.ts` does). What no decision names and this process does not remember stays damaged: it is
- * reported, and the replica is better started again without its journal.
+ * `sweep-reader.ts` does the reading. A record that no decision names and that is not in memory stays corrupt and is
+ * reported; the replica should then be restarted without its journal.
  */
 import type { ChangeName, ChangeRecord, Digest, RequestId } from "@redoubt/shared";
 import { put, type RecordNumber, send } from "../../core.ts";

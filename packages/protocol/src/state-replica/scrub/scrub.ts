@@ -1,11 +1,11 @@
 /**
- * Scrubbing (docs/PROTOCOL.md §10): once in a period this replica has its whole journal read from the disk, C1 and C2 of
- * everything recomputed, and sends the masters C2 of every object; damaged records are written again from what other
- * members hold (`repairs.ts`). A replica that is wanted as a member and is none yet does the same without pause: a whole
- * pass is what admits it.
+ * Scrubbing (docs/PROTOCOL.md §10). Once per period the replica reads its whole journal from disk, recomputes all C1
+ * and C2 checksums, and sends each object's C2 to the masters. Corrupt records are rewritten from other replicas
+ * (`repairs.ts`). A replica that is waiting to become a member scrubs continuously, because a complete matching pass
+ * admits it.
  *
- * The reading is done elsewhere (`sweep-reader.ts`), in stretches of thousands of records; here are only orders, repairs and
- * messages. With many objects a pass is several sweeps, each over a share of them.
+ * `sweep-reader.ts` does the reading, thousands of records at a time; this file issues its commands and handles the
+ * results. With many objects, a pass consists of several sweeps, each over a share of them.
  */
 import type { ChangeRecord } from "@redoubt/shared";
 import { put, type RecordNumber, send } from "../../core.ts";

@@ -1,6 +1,6 @@
 /**
- * Serves the orders of one core's scrub from records that are at hand: in the simulator and in tests. A server has a thread
- * for it, around the same reader.
+ * Runs a scrub's reader over in-memory records, for the simulator and tests. A real server runs the same reader in a
+ * thread.
  */
 import type { Hasher, RecordNumber } from "../../core.ts";
 import { type Stretch, type SweepNews, SweepReader, type SweepStep } from "./sweep-reader.ts";

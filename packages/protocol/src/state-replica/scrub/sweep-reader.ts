@@ -1,9 +1,10 @@
 /**
- * The far end of a scrub (docs/PROTOCOL.md §10): reads the journal in long stretches, away from the core, and tells the core
- * one thing for thousands of records. Whoever hosts a core gives it the orders of `scrub.ts`, the stretches that it
- * wants, and the core its news; in a server that is a thread of its own, in the simulator a function call.
+ * The reader of a scrub (docs/PROTOCOL.md §10). It processes the journal in large ranges outside the core, and returns
+ * one result for thousands of records. Its host passes it the commands of `scrub.ts` and the ranges that it asks for,
+ * and passes the results back. The host is a thread in a server and a function call in the simulator.
  *
- * Orders and news alternate: after each piece of news it does nothing until the next order. It has no I/O, and repairs nothing.
+ * Commands and results alternate: after each result the reader waits for the next command. It does no I/O and repairs
+ * nothing.
  */
 import type { ChangeName, ChangeRecord, Digest, ObjectClusterNumber, RequestId } from "@redoubt/shared";
 import type { Hasher, RecordNumber } from "../../core.ts";

@@ -1,10 +1,10 @@
 /**
- * One reading of this member's whole journal, from the first record to the last, as a state machine without effects
- * (docs/PROTOCOL.md §10): from nothing but what is on the disk it recomputes the digest of every change, hence C1 of every
- * version, and C2 of every object along the verified chain. Whatever the process has in memory is not consulted.
+ * One pass over the whole journal, as a state machine without effects (docs/PROTOCOL.md §10). From the records on disk
+ * alone, it recomputes every change digest, and thus every version's C1, and every object's C2 along the verified
+ * chain.
  *
- * Records must be given in their order. It stops at the decision that names a change it has not read: that change's
- * record is damaged, or missing.
+ * Records must be supplied in order. The sweep stops at a decision that names a change it has not read, which means
+ * that the change's record is corrupt or missing.
  */
 import {
   type ChangeName,

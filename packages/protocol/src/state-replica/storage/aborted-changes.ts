@@ -1,8 +1,8 @@
 /**
- * Changes that were stored here and will never be verified, kept for people: after an attack the write that matters is one
- * of these. Their bytes stay in the journal; here is who made them, what they touched, and which decision ended them. They
- * are part of the checkpoint, so that a restart forgets none. Changes that acceptance tests found wrong have a list of
- * their own: one such change can end hundreds of good ones behind it, which must not push it out. No rule reads any of this.
+ * Lists stored changes that will never be verified, for forensics: an attacker's write is one of these. The bytes stay
+ * in the journal; this list records the author, the objects and the aborting decision, and is part of the checkpoint.
+ * Changes that failed an acceptance test have a separate list, so that the hundreds of good changes aborted behind one
+ * cannot evict it. No protocol rule reads these lists.
  */
 import {
   type ByteReader,

@@ -1,4 +1,4 @@
-/** One state change as a member holds it in memory, whether journalled (with a record number) or a read-only one. */
+/** The in-memory form of one state change, either journalled (with a record number) or read-only. */
 import type { ChangeRecord, ChangeSummary, Digest, RequestId, StoredVersion, Verdict } from "@redoubt/shared";
 import type { Hasher, RecordNumber } from "../../core.ts";
 import { digestChange, summarize } from "../../digests.ts";

@@ -1,7 +1,7 @@
 /**
- * What a member knows of each object cluster: the epochs decided for it, its promise, and its chain of journalled
- * changes. The chain is the verified head followed by the undecided changes in the order they were accepted; its last
- * digest is the *tip* that the next change must name. It does not know the changes themselves (`store.ts`).
+ * The state of each object cluster: its decided epochs, this replica's promise, and its chain of journalled changes.
+ * The chain is the verified head followed by the pending changes in order of acceptance. Its last digest is the *tip*,
+ * which the next change must name. The changes themselves are in `store.ts`.
  */
 import { type Digest, type Epoch, type ObjectClusterNumber, type ServerName, ZERO_DIGEST } from "@redoubt/shared";
 

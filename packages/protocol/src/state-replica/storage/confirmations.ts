@@ -1,6 +1,6 @@
 /**
- * Read-only changes confirmed lately. They are not journalled: a member that restarted has forgotten them and confirms
- * nothing of the epochs it had then (see `ClusterState.readBarrier`).
+ * Recently confirmed read-only changes. They are not journalled, so a restarted replica confirms no reads in the epochs
+ * that it had before (see `ClusterState.readBarrier`).
  */
 import type { Digest, RequestId } from "@redoubt/shared";
 import { type ChangeEntry, requestIdOf } from "./change-entry.ts";

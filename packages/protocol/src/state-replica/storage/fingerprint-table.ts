@@ -1,11 +1,11 @@
 /**
- * A compact multimap from hashes to numbers for tens of millions of entries: open addressing in typed arrays, 8 bytes a
- * slot, at least two slots of three in use. It keeps 24 bits of each hash besides the partition's 8, so what it finds are
- * *candidates*, to be confirmed by whoever knows the whole key: entries that somebody made collide cost a look-up, never
- * a wrong answer. Nothing is ever taken out.
+ * A compact multimap from hashes to numbers, for tens of millions of entries. It uses open addressing in typed arrays,
+ * with 8 bytes per slot and at least two thirds of the slots in use. It stores 24 bits of each hash plus the
+ * partition's 8, so a lookup returns candidates that the caller confirms with the full key. A forced collision costs a
+ * lookup but never gives a wrong answer. Entries are never removed.
  *
- * It is split into 256 partitions that grow on their own, so that growing never stops the process for long, and that are
- * copied on the first write after {@link FingerprintTable.parts} gave them away, so that a checkpoint costs no pause.
+ * The 256 partitions grow independently, so growth never pauses the process for long. They are copied on the first
+ * write after {@link FingerprintTable.parts} hands them out, so a checkpoint causes no pause either.
  */
 import { assert, numberInDigest } from "@redoubt/shared";
 

@@ -1,8 +1,8 @@
 /**
- * Versions of objects. Of the newest verified version of every object all but its value is in a table
- * (`object-table.ts`), so that a change is judged without reading; versions of undecided changes lie over it in memory;
- * hot values are cached, cold ones are asked for by record number. A version is never overwritten: versions of dropped changes only leave the top (I1, I5);
- * `ended-changes.ts` knows them still. It knows nothing of epochs' rules.
+ * Stores object versions. The metadata of each object's newest verified version is in a table (`object-table.ts`), so a
+ * change is judged without a disk read. Pending versions lie on top of it in memory. Hot values are cached, and cold
+ * ones are read by record number. A version is never overwritten: an aborted change only removes its versions from the
+ * top (I1, I5), and `aborted-changes.ts` still lists them. This file knows nothing about epoch rules.
  */
 import {
   assert,

@@ -1,9 +1,9 @@
 /**
- * Of every object the newest *verified* version: the number of the record that wrote it, its version number, epoch, C1
- * and C2, and the request that wrote it: all that judging the next change of the object takes. 125 bytes an object, in
- * pages of typed arrays, with a {@link FingerprintTable} to find the row; names and bytes stay on the disk. An object is
- * known by the first 128 bits of the digest of its name: nobody can make two names share them. Pages are copied on the
- * first write after {@link ObjectTable.parts} gave them away.
+ * The metadata of each object's newest *verified* version: record number, version number, epoch, C1, C2 and the writing
+ * request. That is all that is needed to judge the object's next change. A row takes 125 bytes, in pages of typed
+ * arrays, and is found through a {@link FingerprintTable}; names and values stay on disk. An object is identified by
+ * the first 128 bits of its name's digest, which an attacker cannot make collide. Pages are copied on the first write
+ * after {@link ObjectTable.parts} hands them out.
  */
 import {
   assert,

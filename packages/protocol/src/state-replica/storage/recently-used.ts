@@ -1,4 +1,10 @@
 /**
+ * An LRU cache with a size budget. It evicts only on request, at the end of a step, so an entry that was found stays
+ * available for the whole step. The order of use is a separate list, because reordering entries in a `Map` forces
+ * periodic rehashing.
+ */
+
+/**
  * A cache with a budget: what was used longest ago goes first. It forgets only when told to, at the end of a step, so that
  * what was found in memory once is there for the whole step. The order of use is a list beside the map: to move an entry within a
  * map is to build the map anew every so often.

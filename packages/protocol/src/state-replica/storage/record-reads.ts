@@ -1,8 +1,7 @@
 /**
- * Work that needs records which are not in memory: it waits until they have been read and is then done as a whole, with
- * all of them at hand. At most so much is read ahead that the memory stays bounded; what comes beyond waits in line.
- * A record that cannot be read fails whatever needs it: nothing is done, those who asked ask again (PROTOCOL: nothing is
- * served from damaged bytes), and the scrub looks for it.
+ * Defers work that needs records from disk until all of them have been read, then runs it in one go. Read-ahead is
+ * limited to bound memory, and further work is queued. If a record cannot be read, the work fails without effect, the
+ * requester retries, and the scrub looks for the corruption. Nothing is served from corrupt bytes.
  */
 import type { ServerName } from "@redoubt/shared";
 import { put, type RecordNumber } from "../../core.ts";

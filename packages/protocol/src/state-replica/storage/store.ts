@@ -1,12 +1,11 @@
 /**
- * Changes, chains and versions of one member, and the only operations that change them: insert a change at the tips of
- * its clusters, mark it verified, drop it with everything that follows it. What may be inserted is decided elsewhere
- * (`admission.ts` for execution servers' changes, the masters for what the stream names); here a change that does not
- * fit is our own bug and ends the process.
+ * A replica's changes, chains and versions, and the only operations on them: insert a change at the tips of its
+ * clusters, mark it verified, or abort it with all its descendants. `admission.ts` and the masters decide what may be
+ * inserted; here a change that does not fit is a bug and crashes the process.
  *
- * Undecided changes are in memory as a whole. Of verified ones only the record number is, by request id, and the lately
- * used ones themselves; the rest is on the disk. Whoever asks for something that is not in memory is told which records
- * to read ({@link Needs}) and asks again when they are here (`record-reads.ts`).
+ * Pending changes are held in memory. For verified ones, only the record number by request ID and the recently used
+ * records are. A lookup that misses reports which records to read ({@link Needs}), and the caller retries when they are
+ * loaded (`record-reads.ts`).
  */
 import {
   assert,

@@ -1,6 +1,6 @@
 /**
- * Versions that are not the newest ones: found by walking an object's chain back from its newest version, from record to
- * record, by the request ids that wrote the versions before (`ChangePlace.parents`).
+ * Finds older versions of an object by walking back from its newest one, following the request IDs in
+ * `ChangePlace.parents`.
  */
 import { type StoredVersion, type VersionReference, ZERO_DIGEST } from "@redoubt/shared";
 import { type ChangeEntry, versionAt } from "./change-entry.ts";

@@ -1,6 +1,6 @@
 /**
- * The door: a client's request is screened, recognised as a repeat, or taken into L3. L3 is journalled before
- * anything is dispatched.
+ * Screens a client's request, recognises it as a duplicate, or admits it to L3. The request is journalled before it is
+ * dispatched.
  */
 import { isEndUser, type RequestId } from "@redoubt/shared";
 import { computeRequestId, digestInput } from "../../digests.ts";

@@ -1,10 +1,10 @@
 /**
- * The door: what a client may have of the cluster.
+ * Admission decides whether a client's request enters the cluster.
  *
- *   request ──▶ screening ──▶ known? ──▶ signature? ──▶ quotas ──▶ way
- *                 └──────────────┴───────────┴────────────┴──▶ answer at once
+ *   request ──▶ screening ──▶ duplicate? ──▶ signature? ──▶ rate limits ──▶ lifecycle
+ *                 └──────────────┴──────────────┴──────────────┴──▶ immediate response
  *
- * In: requests and questions of clients. Out: a refusal, the answer that is known already, or a request on its way.
+ * Input: requests and status queries from clients. Output: a refusal, a replayed reply, or a new request in L3.
  */
 export { admit } from "./admission.ts";
 export { lookUp } from "./request-status.ts";

@@ -1,6 +1,6 @@
 /**
- * How many unqualified requests are written to L1: anybody can send garbage, and the journal must not grow at the sender's
- * pace (I11). What is left out is counted and told with the next one that is written.
+ * Rate-limits the invalid or unauthorised requests that are written to L1. Anyone can send them, and the sender must
+ * not control how fast the journal grows (I11). Omitted requests are counted in the next record that is written.
  */
 import { TokenBucket } from "../../token-bucket.ts";
 

@@ -1,4 +1,4 @@
-/** `GET /v1/requests/{id}`: what became of a request, told to its owner only. Anybody else gets 404. */
+/** `GET /v1/requests/{id}`: returns the status of a request to its owner. Everyone else gets 404. */
 import { isRequestId, type RequestId } from "@redoubt/shared";
 import { normaliseAddress } from "../addresses.ts";
 import { respond } from "../context.ts";

@@ -1,6 +1,6 @@
 /**
- * Preliminary screening: is this request fit to be looked at, in the order in which a refusal gives least away. Each rule
- * is a pure function with a stable outcome; the first that refuses wins. Nothing here remembers anything.
+ * The screening rules, ordered so that a refusal reveals as little as possible. Each rule is a pure function, and the
+ * first one that refuses decides the response.
  */
 import {
   anonymousAddressOf,

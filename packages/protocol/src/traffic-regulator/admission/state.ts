@@ -1,4 +1,4 @@
-/** What this room knows, and the regulator as far as it sees it: all of it but the manager's orders. */
+/** The state that admission owns, and the parts of the regulator that it needs. */
 
 import type { AttributionState } from "../attribution/index.ts";
 import type { BaseContext } from "../context.ts";

@@ -1,6 +1,6 @@
 /**
- * Who was at fault (docs/PROTOCOL.md §6): pure judgements over what members, testers
- * and signatures say. None of them trusts an execution server; a server can at most accuse itself.
+ * Pure functions that attribute a fault from votes, verdicts and signatures (docs/PROTOCOL.md §6). None of them trusts
+ * an execution server: its reports can count only against itself.
  */
 import type { Digest, ExecutionFailedMessage, ServerName, Verdict } from "@redoubt/shared";
 import { weakQuorum } from "../../quorum.ts";

@@ -1,8 +1,10 @@
 /**
- * What was inside something that ended: any of it may be to blame, most of it is not (docs/PROTOCOL.md §6, ADR 0019). A
- * few are screened at once, each alone. Many are sifted first: they run again a few at a time among others, and only those
- * inside the next thing that ends are screened alone. Only what fails alone is condemned; the times it was inside before
- * count then, so that three processes are enough.
+ * Handles the requests that shared a worker or process when it crashed or hung. Any of them may be the cause, but most
+ * are not (docs/PROTOCOL.md §6, ADR 0019).
+ *
+ * A small group goes straight to shadow runs, one request each. A large group is first dispatched again in batches of
+ * eight, and only the requests present at the next crash get shadow runs. A request is malformed only if it fails
+ * alone. Its earlier crashes then count as strikes, so three processes are enough.
  */
 import type { ExecutionServer } from "../leases/index.ts";
 import { note, type PendingRequest } from "../logs/index.ts";

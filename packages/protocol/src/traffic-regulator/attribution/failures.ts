@@ -1,6 +1,7 @@
 /**
- * Attempts that fail (docs/PROTOCOL.md §6): the execution server's process is discarded at once, its domain gets a new
- * epoch with another holder, and what runs there besides is dispatched again without strike. Guilt is found afterwards.
+ * Handles failed attempts (docs/PROTOCOL.md §6). The execution server's process is discarded immediately, its domain
+ * gets a new epoch with another lease holder, and its other requests are dispatched again without a strike. The cause
+ * is determined afterwards.
  */
 import type {
   Digest,

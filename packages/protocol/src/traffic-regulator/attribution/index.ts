@@ -1,11 +1,18 @@
 /**
- * Who was at fault when something failed: the server, the request, a member, a tester, the application, or nobody.
+ * Fault attribution finds the cause of a failure: the execution server, the request, a replica, a tester, the
+ * application, or nobody.
  *
- *   failure ──▶ process discarded ──▶ request alone elsewhere ──passes──▶ the server was at fault
- *                                      └──fails on distinct processes──▶ the request is condemned
+ *   failure ──▶ discard the process ──▶ shadow run elsewhere ──passes──▶ the server was faulty
+ *                                         └──fails on distinct processes──▶ the request is malformed
  *
- * In: failed and late attempts, contradicting answers, refusals, results of shadow runs. Out: discarded servers, condemned
- * requests, and facts with their evidence for the manager.
+ *   shadow-runs/      repeats a failed request in isolation and acts on the result
+ *   lateness/         decides whether a timeout is the server's fault
+ *   misbehaviour/     detects protocol violations by execution servers, replicas and testers
+ *   circuit-breaker/  recognises a faulty application version, so that clients are not blamed for it
+ *   sanctions/        blocks senders, learns signatures, and revokes both
+ *
+ * Input: failed and late attempts, conflicting answers, refusals and shadow run results. Output: discarded servers,
+ * quarantined requests, and events with evidence for the manager.
  */
 export { judgeDeadline } from "./attribution.ts";
 export { BREAKER_OPEN_MS, BREAKER_PRINCIPALS } from "./circuit-breaker/breaker.ts";

@@ -1,4 +1,4 @@
-/** What this room knows, and the regulator as far as it sees it. */
+/** The state that fault attribution owns, and the parts of the regulator that it needs. */
 import type { BaseContext } from "../context.ts";
 import type { LeasesState } from "../leases/index.ts";
 import type { PendingRequest, RequestEvent, RequestLogs } from "../logs/index.ts";

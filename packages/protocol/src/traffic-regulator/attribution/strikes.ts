@@ -1,7 +1,7 @@
 /**
- * When is a request malformed rather than its servers faulty (ADR 0004)? When it failed in the same way on three distinct
- * processes. A process that was killed, or did not get its message, must not count together with two that lie; so that a
- * request cannot go on failing in ever new ways, five of any kind are enough too.
+ * Decides when a request is malformed rather than its servers faulty (ADR 0004): it has failed in the same way on three
+ * distinct processes. Kinds are counted separately, so that a killed process or a lost message cannot add up with two
+ * lying servers. Five strikes of any kind also suffice, so that a request cannot keep failing in new ways.
  */
 import type { ExecutionFailedMessage } from "@redoubt/shared";
 import type { Detector } from "../logs/index.ts";

@@ -1,7 +1,7 @@
 /**
- * What is kept of each attempt and shadow run of a request that somebody failed with, until attribution ends: who ran it, what
- * members and testers said, what was signed. It becomes the evidence of the verdict (docs/PROTOCOL.md §6) and is bounded,
- * whatever servers send. Nothing is decided from it.
+ * Records each attempt and shadow run of a failing request until attribution is complete: who ran it, how replicas and
+ * testers voted, and what was signed. The record becomes the evidence for the verdict (docs/PROTOCOL.md §6). Its size
+ * is bounded whatever servers send, and no decision depends on it.
  */
 import type { AttributionEvidence, AttributionRun } from "@redoubt/shared";
 import { type Attempt, note, type PendingRequest } from "../logs/index.ts";

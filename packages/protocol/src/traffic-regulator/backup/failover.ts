@@ -1,6 +1,7 @@
 /**
- * What a regulator that is not the primary may do now (ADR 0026). Nothing here is needed for safety: a claim names the lease it
- * replaces, and the masters grant one. It is about who has the newest logs, and that two do not get into each other's way.
+ * Decides what a standby regulator does next (ADR 0026). Safety does not depend on it, because a claim names the lease
+ * it replaces and the masters grant only one. It picks the backup with the newest logs and keeps two backups from
+ * competing.
  */
 import type { Epoch, ServerName } from "@redoubt/shared";
 

@@ -1,4 +1,4 @@
-/** Backups of the regulator: how one gets the primary's logs, and when it takes its place. */
+/** Standby regulators: how a backup replicates the primary's logs, and when failover happens. */
 
 export { decideFailover, type FailoverDecision } from "./failover.ts";
 export { LogCopy } from "./log-copy.ts";

@@ -1,6 +1,6 @@
 /**
- * A backup's copy of the primary's logs, as far as messages go: what to ask for next, and what has come in full. It knows nothing of
- * what the records say. Whatever does not continue what is there is ignored; the question is repeated.
+ * The backup's side of log replication: decides what to request next, and assembles the parts received. It does not
+ * interpret records. A part that is out of sequence is ignored and requested again.
  */
 import type { Epoch, FollowLogsMessage, LogRecordsMessage, LogStateMessage } from "@redoubt/shared";
 

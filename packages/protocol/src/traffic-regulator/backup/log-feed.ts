@@ -1,6 +1,6 @@
 /**
- * The primary's end of what a backup copies (ADR 0026): the state at one moment, then every record since. Backups ask, so a slow one
- * holds nothing up; what it has missed for too long it gets as a new state. While nobody asks nothing is kept.
+ * The primary's side of log replication (ADR 0026): a snapshot, then every later record. Backups pull, so a slow one
+ * delays nothing; one that falls too far behind gets a new snapshot. Nothing is buffered while no backup is pulling.
  */
 import type { Epoch, FollowLogsMessage, LogRecordsMessage, LogStateMessage, ServerName } from "@redoubt/shared";
 import type { Checkpoint } from "../../core.ts";

@@ -1,4 +1,7 @@
-/** Where a request goes: the object clusters that its version's access templates give its input, and its home among them. */
+/**
+ * Routes a request: evaluates its version's access templates on the input to find its object clusters and its home
+ * cluster.
+ */
 import type { ObjectClusterNumber } from "@redoubt/shared";
 import type { Refusal } from "../problems.ts";
 import type { RegulatedApplication } from "../types.ts";

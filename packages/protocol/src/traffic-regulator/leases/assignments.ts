@@ -1,8 +1,10 @@
 /**
- * Who made a change that outlived the regulator's process: a wrong one must end its server also when the regulator died
- * before it could say so. The journal does not name the server of an attempt, but the masters' decisions in it do: a request
- * goes to the holder of its home domain. Only what is certain is kept: a first attempt is not journalled by itself, so where
- * the domain changed hands after the admission nobody is named, and nobody will be ended for it.
+ * Recovers which execution server made a change before the regulator restarted, so that a wrong change still gets its
+ * server discarded. The journal does not name the server of an attempt, but the journalled decisions do: a request goes
+ * to the holder of its home domain.
+ *
+ * Only certain assignments are kept. A first attempt has no record of its own, so if the domain changed hands after
+ * admission, no server is named and none is discarded.
  */
 import type { RequestId } from "@redoubt/shared";
 import type { Assignment, PendingRequest } from "../logs/index.ts";

@@ -1,6 +1,6 @@
 /**
- * New epochs the regulator wants (docs/PROTOCOL.md §4): collected per domain, asked for until the stream shows that the
- * domain is no more. Several reasons for one domain become one request.
+ * Pending requests for new epochs (docs/PROTOCOL.md §4). Requests for one domain are merged, and retried until the
+ * decision stream shows that the domain has been replaced.
  */
 import type { ChangeName, ClusterRange, Epoch, ServerName } from "@redoubt/shared";
 import { replicationDegree } from "../../quorum.ts";

@@ -1,4 +1,7 @@
-/** Is the rest of the cluster well enough that a silence can be held against an execution server? */
+/**
+ * Tracks which replicas and masters are reachable. An execution server's silence counts against it only while enough of
+ * them are.
+ */
 import type { ServerName } from "@redoubt/shared";
 import type { Attempt } from "../logs/index.ts";
 import { askMember } from "./messages.ts";

@@ -1,11 +1,11 @@
 /**
- * Who may do what: which execution server holds which object clusters, in which epoch, with which members.
+ * Tracks which execution server holds which object clusters, in which epoch, with which replicas.
  *
  *   decisions ──▶ placement ──▶ tickets
- *                  └─ holder gone, other members wanted ──▶ wish for a new epoch ──▶ masters
+ *                  └─ holder gone, or other replicas configured ──▶ request a new epoch ──▶ masters
  *
- * In: the masters' decisions, the manager's list of servers, who was heard from. Out: wishes for other epochs, the tickets
- * under which a server may change objects, and the keys to check them.
+ * Input: the masters' decisions, the manager's list of servers, and which servers are reachable. Output: requests for
+ * new epochs, the tickets that authorise a server to change objects, and the keys that verify those tickets.
  */
 export { type Access, findAccess, isSameRoute } from "./access.ts";
 export { assign, exportAssignments, forgetAmbiguous, restoreAssignments } from "./assignments.ts";

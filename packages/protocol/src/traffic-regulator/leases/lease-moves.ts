@@ -1,14 +1,14 @@
 /**
- * Moving part of an overloaded domain to an idle execution server (docs/PROTOCOL.md §4, ADR 0013). Leases stay where they are
- * until their holder has more work than it should for a while, another server has none, and the requests of late fall apart
- * into two sets of object clusters. Then, for one domain at a time:
+ * Load balancing: moves part of an overloaded domain to an idle execution server (docs/PROTOCOL.md §4, ADR 0013). A
+ * move starts when a lease holder has been overloaded for a while, another server is idle, and recent requests split
+ * into two sets of object clusters. One domain at a time passes through these phases:
  *
- *   draining  nothing is dispatched there for 100 ms, so that what runs may end;
- *   closing   the whole domain gets a new epoch, same holder: its settlement decides everything undecided;
- *   splitting no ticket names that epoch, so no change spans the cut: the masters open an epoch for the part alone;
- *   burning   the masters did not in time: the domain gets another epoch, so that a late answer can do nothing.
+ *   draining   nothing is dispatched there for 100 ms, so that running requests can finish;
+ *   closing    the domain gets a new epoch with the same holder, whose settlement decides all pending changes;
+ *   splitting  no ticket names that epoch, so no change spans the cut, and the masters open an epoch for the part;
+ *   burning    if the masters are too slow, the domain gets another epoch, so that a late answer has no effect.
  *
- * The domain of the part is held (`isUsable`) all the while. Whatever else changes its epoch ends the move.
+ * Dispatch to the domain is paused throughout (`isUsable`). Any other change of its epoch cancels the move.
  */
 import type { ClusterRange, Epoch, ObjectClusterNumber, ServerName } from "@redoubt/shared";
 import { toRanges } from "../../ranges.ts";

@@ -1,6 +1,7 @@
 /**
- * Which execution server holds which object clusters, in which epoch, with which members: the masters' decisions taken in
- * order, nothing else (docs/PROTOCOL.md §2, §4). A domain is one epoch number; all its clusters open and settle together.
+ * The table of lease holders, epochs and replicas per object cluster, derived only from the masters' decisions
+ * (docs/PROTOCOL.md §2, §4). A domain is the set of clusters that share one epoch number; they open and settle
+ * together.
  */
 import {
   type ClusterRange,

@@ -1,6 +1,6 @@
 /**
- * The execution servers as the regulator sees them: which process bears each name now, which processes it has discarded,
- * how loaded each is, and how often it failed. Chooses who holds a domain.
+ * Tracks the execution servers: the current process of each, discarded processes, load and failure counts. It also
+ * chooses the lease holder for a domain.
  */
 import { type RegulatorConfigurationMessage, type RequestId, type ServerName, trimOldest } from "@redoubt/shared";
 import type { Random } from "../../core.ts";

@@ -1,4 +1,4 @@
-/** What this room knows, the regulator as far as it sees it, and questions to members and masters. */
+/** The state that lease tracking owns, and the parts of the regulator that it needs. */
 
 import type { AnswerAgainMessage, RequestId, ServerName } from "@redoubt/shared";
 import type { BaseContext } from "../context.ts";

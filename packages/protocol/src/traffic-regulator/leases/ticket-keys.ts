@@ -1,4 +1,4 @@
-/** Making known to the members the keys with which they check this regulator's tickets (docs/PROTOCOL.md §3). */
+/** Sends each replica the key with which it verifies this regulator's tickets (docs/PROTOCOL.md §3). */
 import type { AskTicketKeyMessage, ServerName } from "@redoubt/shared";
 import { isPrimary, sendTo } from "../context.ts";
 import type { LeasesContext } from "./state.ts";

@@ -1,6 +1,6 @@
 /**
- * Dispatch tickets (docs/PROTOCOL.md §3.1) and the keys they are authenticated with: one per member and one for the
- * masters, fresh in every regulator epoch and never written down.
+ * Issues dispatch tickets (docs/PROTOCOL.md §3.1). They are authenticated with one key per replica and one for the
+ * masters. The regulator generates new keys in every regulator epoch and does not store them.
  */
 import type { Epoch, ObjectClusterNumber, Profile, ServerName, Ticket } from "@redoubt/shared";
 import type { Hasher } from "../../core.ts";

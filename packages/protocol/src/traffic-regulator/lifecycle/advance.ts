@@ -1,4 +1,4 @@
-/** The one place where a request changes its state: looks up the transition table, tidies up, and enters the new state. */
+/** Applies an event to a request: makes the transition, then runs the entry action of the new state. */
 
 import { unreachable } from "@redoubt/shared";
 import { abortAgain, enterShadowing } from "../attribution/index.ts";

@@ -1,6 +1,7 @@
 /**
- * Out of L3: with a reply into L2, or, closed by the masters, into L1 with everything that follows from blame:
- * blocks, the learned signature, facts for the manager. The record is journalled before the answer leaves.
+ * Removes a request from L3. It moves to L2 with its reply, or to L1 once the masters have closed it. If its sender is
+ * at fault, that also creates blocks, a signature and events for the manager. The record is journalled before the
+ * response is sent.
  */
 import {
   type Digest,

@@ -1,6 +1,7 @@
 /**
- * Sending requests to execution servers (docs/PROTOCOL.md §3.1): a request goes out when all its object clusters are in
- * one settled domain whose holder is live and has room. Everything that changes one of these calls {@link dispatchWaiting}.
+ * Sends requests to execution servers (docs/PROTOCOL.md §3.1). A request is dispatched when all its object clusters are
+ * in one settled domain whose lease holder is live and has capacity. Code that changes one of these conditions calls
+ * {@link dispatchWaiting}.
  */
 
 import type { DispatchMessage, ServerName } from "@redoubt/shared";

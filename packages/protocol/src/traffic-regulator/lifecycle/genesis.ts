@@ -1,6 +1,6 @@
 /**
- * The first objects: one idempotent internal request per object cluster, through the normal path like any
- * other. The regulator admits nobody before all are verified; that it has happened is journalled.
+ * Creates the application's initial objects with one idempotent internal request per object cluster, through the normal
+ * request path. The regulator admits no client until all of them are verified, and journals that genesis is complete.
  */
 import { LIMITS, type RequestId } from "@redoubt/shared";
 import { GENESIS_OPERATION, genesisInput } from "../../application-port.ts";

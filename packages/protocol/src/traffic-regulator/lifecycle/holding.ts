@@ -1,10 +1,10 @@
 /**
- * Holding quarantined requests for a person (ADR 0021). Where the contract says so, a condemned request is not closed:
- * it goes to L1 with everything that follows from blame (blocks, signature, facts), its client is told 202, and the
- * masters hear nothing of it until a person or its time decides. Released, it is admitted once more under the same id;
- * else the masters close the id, and from then on it is rejected like any other.
+ * Holds quarantined requests for review (ADR 0021). If the contract asks for it, a malformed request is not closed. It
+ * moves to L1 with the usual blocks, signature and events, and its client gets 202. The masters learn nothing of it
+ * until it is reviewed or the hold expires. A released request is readmitted under the same ID; any other is closed by
+ * the masters and rejected from then on.
  *
- * Who may release it, and the record of that, is the manager's business.
+ * The manager decides who may release a request, and keeps the audit record.
  */
 import type { RequestId } from "@redoubt/shared";
 import { applicationOf } from "../attribution/index.ts";

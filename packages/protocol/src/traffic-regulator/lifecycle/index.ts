@@ -1,12 +1,17 @@
 /**
- * The way of one request through L3, from the moment it is taken in to its answer.
+ * The lifecycle of one request in L3, from admission to reply. A successful request passes through these files in
+ * order:
  *
- *   taking-in ──▶ dispatch ──▶ answers-taken ──release rule──▶ endings
- *                   ▲            │ nothing heard, or failed
- *                   └─ retries ◀─┘
+ *   entry ──▶ intake ──▶ dispatch ──▶ (execution server, replicas) ──▶ release/answers ──▶ completion
+ *                           ▲                                            │ no answer, or a failure
+ *                           └──────── timeouts/, attribution ◀───────────┘
  *
- * In: requests that the door has let in, answers of members and testers, decisions of the masters. Out: dispatches, questions
- * to whoever is silent, and the reply once the release rule holds.
+ * `transitions.ts` has the state machine, and `advance.ts` applies events that come from outside: votes, decisions and
+ * timeouts. `release/` collects votes and applies the release rule. `timeouts/` handles timers, retries and loss of
+ * quorum.
+ *
+ * Input: admitted requests, answers from replicas and testers, and the masters' decisions. Output: dispatches, retries,
+ * and the reply once the release rule holds.
  */
 
 export { advance, enter } from "./advance.ts";

@@ -1,6 +1,6 @@
 /**
- * Into L3: a request that the door has let in, one that the regulator makes itself, or a held one that is admitted once more
- * under its id. What the journal brings back is made here too, and taken in by recovery.ts.
+ * Creates requests and adds them to L3: admitted client requests, the regulator's internal requests, and held requests
+ * that are readmitted under the same ID. `recovery.ts` also creates its requests here, but adds them to L3 itself.
  */
 
 import { applicationOf } from "../attribution/index.ts";

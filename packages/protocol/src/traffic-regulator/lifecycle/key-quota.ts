@@ -1,6 +1,6 @@
 /**
- * Requests each client has had admitted within the window of exactly once, in twenty-four steps. Every one leaves an id that the
- * cluster keeps on disk for seven windows, so their number is a client's use of the cluster's disks (docs/PROTOCOL.md §7).
+ * Counts each client's admitted requests within the idempotency window, in 24 buckets. The cluster keeps every request
+ * ID on disk for seven windows, so this quota limits a client's disk use (docs/PROTOCOL.md §7).
  */
 import { isEndUser, trimOldest } from "@redoubt/shared";
 

@@ -1,6 +1,6 @@
 /**
- * How loaded an execution server is: what runs there, what is tried there in shadow runs and what waits for it, as a
- * share of what it may hold at a time. Counted here and not asked of the servers, which might lie about it.
+ * Computes an execution server's load: its running requests, shadow runs and waiting requests, as a share of its
+ * capacity. The regulator counts these itself, because a server could lie about them.
  */
 import type { ServerName } from "@redoubt/shared";
 import type { Domain, ExecutionServer } from "../leases/index.ts";

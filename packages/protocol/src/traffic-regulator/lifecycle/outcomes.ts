@@ -1,6 +1,6 @@
 /**
- * States in which the masters have the word: asking for a forgotten outcome, waiting for a survivor's verdicts, closing a
- * condemned id (docs/PROTOCOL.md §4, §5, §7).
+ * Applies the final outcome of a request or an attempt: verified, closed, expired, unknown to the masters, or aborted
+ * by a settlement (docs/PROTOCOL.md §4, §5, §7).
  */
 import type { OutcomesMessage, RequestId, RequestOutcome } from "@redoubt/shared";
 import { clearSuspicion } from "../attribution/index.ts";

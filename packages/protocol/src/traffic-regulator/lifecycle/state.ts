@@ -1,4 +1,4 @@
-/** What this room knows, the regulator as far as it sees it, and the timers of single requests. */
+/** The state that the request lifecycle owns, and the parts of the regulator that it needs. */
 
 import type { RequestId } from "@redoubt/shared";
 import { AdaptiveTimeout } from "../../adaptive-timeout.ts";

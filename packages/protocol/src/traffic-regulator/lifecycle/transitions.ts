@@ -1,5 +1,6 @@
 /**
- * The way of one request through L3, as a state machine.
+ * The state machine of a request in L3. The names of states and events are stored in traces: `doomed` means aborting,
+ * and the `dead…` events mean that the attempt was aborted and the request is retried, diagnosed or rejected.
  *
  *   checking ─unknown→ waiting ─dispatched→ running ─released→ ended
  *                         ↑                   │ failed, lost
@@ -8,11 +9,11 @@
  *                         │                   │ deadBlamed
  *                         └──innocent─── shadowing ─malformed→ closing ─closed→ ended
  *                                           ↑ suspended    │ held
- *                                             (from waiting)└─→ ended (in L1, until a person or its time decides)
+ *                                             (from waiting)└─→ ended (in L1, until it is reviewed or expires)
  *
- * A second attempt starts only after the first is dead for ever (settlement; a read may be made again at any time, also
- * from `fetching`), and a definite rejection leaves only after
- * the masters closed the id. Masters' decisions (`verified`, `closed`) win in every state.
+ * A second attempt starts only after a settlement has aborted the first for good. A read-only request may be retried at
+ * any time, even from `fetching`. A definite rejection is sent only after the masters have closed the request ID. The
+ * masters' decisions (`verified`, `closed`) take precedence in every state.
  */
 
 import { growCapacity } from "../leases/index.ts";

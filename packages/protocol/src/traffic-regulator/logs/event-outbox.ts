@@ -1,6 +1,6 @@
 /**
- * Facts for the configuration manager: numbered, journalled, repeated until acknowledged, so that a report survives the
- * crash of either side.
+ * The outbox of events for the configuration manager (`regulatorFacts` on the wire). Events are numbered, journalled
+ * and resent until acknowledged, so they survive a crash of either side.
  */
 import type { NumberedFact, RegulatorFact } from "@redoubt/shared";
 

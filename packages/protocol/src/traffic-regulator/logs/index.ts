@@ -1,10 +1,11 @@
 /**
- * What is written down: the requests in L1, L2 and L3, what happened to each, the facts for the manager, and counters.
+ * The request logs L1, L2 and L3, the trace of each request, and the outbox of events for the manager.
  *
  *   admitted ──▶ L3 ──verified──▶ L2
- *                 └──condemned──▶ L1
+ *                 └──malformed──▶ L1
  *
- * In: records, as they are journalled or read again. Out: what stands where. Nothing is decided here.
+ * Input: records, as they are journalled or replayed. Output: which log holds which request. This folder makes no
+ * decisions.
  */
 export type {
   AcceptanceVote,

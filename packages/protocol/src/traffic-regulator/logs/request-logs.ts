@@ -1,7 +1,7 @@
 /**
- * The regulator's three logs: L1 malformed, L2 verified requests with replies, L3 pending. A request id is in exactly
- * one at any time. Everything is journalled by the caller; this is the part held in memory, bounded in entries and
- * bytes: what leaves it is remembered as "seen", so its outcome is asked of the masters again.
+ * The in-memory part of the regulator's three logs: L1 (malformed), L2 (verified, with replies) and L3 (pending). A
+ * request ID is in exactly one at a time, and the caller journals every change. The logs are bounded in entries and
+ * bytes. An evicted ID is added to the `seen` filter, so a retry of it is checked with the masters.
  */
 import { assert, type ByteReader, type ByteWriter, isEndUser, type RequestId } from "@redoubt/shared";
 import type { Hasher } from "../../core.ts";

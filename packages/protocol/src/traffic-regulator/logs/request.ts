@@ -1,6 +1,6 @@
 /**
- * One request in L3 and its current attempt, as plain mutable state. Which state may follow which is in attempts.ts; what
- * happens on entering one is in the files named after it.
+ * The mutable state of one request in L3 and of its current attempt. `lifecycle/transitions.ts` defines the state
+ * machine, and `lifecycle/advance.ts` the entry actions.
  */
 import type {
   AttributionRun,

@@ -1,8 +1,10 @@
 /**
- * Remembers, in bounded memory, which request ids had an outcome that the regulator no longer (or never) holds itself: a
- * Bloom filter. A hit means "ask the masters before dispatching" (docs/PROTOCOL.md §7), so a false one costs a question
- * and a missing one cannot happen while the id is to be remembered. Two generations, so that it does not fill up for ever: an
- * id is remembered for one period at least and two at most; after that the members, who keep every id, are what refuses it.
+ * A Bloom filter of request IDs whose outcome the regulator does not hold. On a hit, the regulator asks the masters
+ * before it dispatches (docs/PROTOCOL.md §7). A false positive costs one query, and there are no false negatives within
+ * the retention period.
+ *
+ * Two generations keep the filter from filling up: an ID is retained for one to two periods. After that the replicas,
+ * which keep every ID, refuse the duplicate.
  */
 import { type ByteReader, type ByteWriter, numberInDigest, type RequestId } from "@redoubt/shared";
 

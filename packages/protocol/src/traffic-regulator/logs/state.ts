@@ -1,4 +1,4 @@
-/** The regulator as far as this room sees it, and how others write into the logs. */
+/** Helpers with which the other folders add to request traces and report events. */
 import type { RegulatorFact, RequestEventSeen, RequestId } from "@redoubt/shared";
 import { append, type BaseContext, publish } from "../context.ts";
 import type { PendingRequest } from "./request.ts";

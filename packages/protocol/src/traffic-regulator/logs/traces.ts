@@ -1,7 +1,7 @@
 /**
- * What happened to single requests, for the console's page of one request. Nothing is decided by it, so nothing of it is
- * journalled: it is a memory of the newest requests, bounded in requests, in hops of each and in characters of each hop. Those that
- * went wrong are kept apart, so that good ones under load do not wash them out.
+ * Request traces for the console's request page. No decision depends on them, so they are not journalled. The number of
+ * traces, their hops and the length of each hop are bounded. Traces of failed requests are kept separately, so that
+ * successful traffic does not evict them.
  */
 import {
   type RequestEventSeen,

@@ -1,6 +1,6 @@
 /**
- * L2 as far as it is in memory: the newest answered requests with their replies, oldest first. Few are ever asked for again, and
- * all are in every checkpoint: so each is kept as the bytes that a checkpoint has of it, and becomes an object when somebody asks.
+ * The in-memory part of L2: the most recent replies, oldest first. Few are ever requested again, but all go into every
+ * checkpoint, so each is kept in its checkpoint encoding and decoded on demand.
  */
 import { ByteReader, ByteWriter, numberInDigest, type RequestId } from "@redoubt/shared";
 import type { Hasher } from "../../core.ts";

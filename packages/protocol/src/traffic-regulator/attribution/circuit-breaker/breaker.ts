@@ -1,10 +1,14 @@
 /**
- * Tells a wrong acceptance test from malformed requests (docs/PROTOCOL.md §6): failures of one check of one operation of one
- * version, confirmed by shadow runs, of several principals of good standing; within a minute, or, for a version that
- * replaced another, among its first requests, however far apart. While a circuit is open such failures are withheld: nobody
- * is blamed, blocked or learned from. It changes no version: that is for people, in one step.
+ * The circuit breaker distinguishes a faulty acceptance test from malformed requests (docs/PROTOCOL.md §6). A circuit
+ * covers one check of one operation of one version. It opens when several principals in good standing have failures
+ * confirmed by shadow runs, either within a minute or, for a version that replaced another, among that version's first
+ * requests.
  *
- * Pure bookkeeping in wall-clock milliseconds, so that it can be journalled; what follows from it is withholding.ts's.
+ * While a circuit is open, such failures cause no blame, block or signature. The breaker never rolls a version back; an
+ * administrator does that.
+ *
+ * This file only counts, in wall-clock milliseconds so that the state can be journalled. `open-circuit.ts` acts on the
+ * result.
  */
 import type { Circuit, CircuitName } from "../../types.ts";
 

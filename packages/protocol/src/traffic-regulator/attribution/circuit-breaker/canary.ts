@@ -1,10 +1,11 @@
 /**
- * A version on trial. Most failures of an operation that nobody has used yet are its author's: a thrown error, a check that refuses what
- * the honest handler does. So until a version has carried an operation out so many times, what fails there is the application's
- * fault: nobody is blocked, nothing is learned, and the request waits for a version that is right.
+ * The canary period of a new version (`app deploy --trial`). Most failures of an unused operation are bugs: an
+ * exception, or a check that rejects what the handler really does. So until a version has completed an operation a set
+ * number of times, failures count against the application. Nobody is blocked, no signature is learned, and the request
+ * waits for a corrected version.
  *
- * What somebody gains who attacks meanwhile: he may try again. His changes fail as ever and none takes effect, the process that ran
- * them is discarded, and what comes after the first one runs alone in a worker of its own, few at a time.
+ * An attacker gains only the chance to try again during this period. The changes still fail and have no effect, the
+ * process that ran them is discarded, and the attacker's later requests run in dedicated workers, a few at a time.
  */
 import type { RequestId } from "@redoubt/shared";
 import type { ApplicationFault, PendingRequest } from "../../logs/index.ts";

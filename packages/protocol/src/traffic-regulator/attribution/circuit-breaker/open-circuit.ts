@@ -1,8 +1,8 @@
 /**
- * What follows when the breaker trips (docs/PROTOCOL.md §6): failures of the suspect check are withheld (503) and stay in L3
- * without an attempt, so that the request can still be served once the version is rolled back; whatever was blamed on the
- * same check before is taken back; and requests of the operation are tried in a shadow run first, which costs no server and
- * no epoch, so that other operations do not suffer from a test that is wrong.
+ * The effects of an open circuit (docs/PROTOCOL.md §6). Requests that fail the suspect check get 503 (`withheld`) and
+ * stay in L3 without an attempt, so that they can be served after a rollback. Earlier sanctions for the same check are
+ * revoked. New requests for the operation start with a shadow run, which costs no server and no epoch, so other
+ * operations are unaffected.
  */
 import { append, respond } from "../../context.ts";
 import { findAccess, isSameRoute } from "../../leases/index.ts";

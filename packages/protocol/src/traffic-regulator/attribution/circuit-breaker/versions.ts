@@ -1,7 +1,7 @@
 /**
- * Versions of the application at the regulator: which one admits requests now, and how far its trial is. The manager decides
- * it (configuration), the regulator takes it up once it has the bundle; a request stays with the version that admitted it
- *, so a change of version interrupts nothing.
+ * Tracks which application version admits requests, and the progress of its canary period. The manager chooses the
+ * version, and the regulator switches once it has loaded the bundle. A request stays with the version that admitted it,
+ * so a deployment interrupts nothing.
  */
 import type { ApplicationChoice, ToConfigurationManager } from "@redoubt/shared";
 import { append, sendTo } from "../../context.ts";

@@ -1,7 +1,7 @@
 /**
- * A machine that is too slow for its requests: when several in turn are late without anybody's fault, that is one finding about
- * the machine, and fewer requests are admitted at a time until they are in time again. Also spaces out the replacement of
- * servers that were late, since each replacement is work for the same machine.
+ * Adaptive admission control (backpressure) for an overloaded machine. When several requests in a row are late through
+ * nobody's fault, the regulator reports this once and admits fewer concurrent requests until they finish in time again.
+ * It also spaces out the replacement of late servers, because each replacement adds load to the same machine.
  */
 
 /** So many late requests within this time make a finding; as long without one ends it. */

@@ -1,7 +1,7 @@
 /**
- * How long attempts take, per version and operation, and the limit that follows: never below the operation's own deadline,
- * above it as far as requests have lately needed it. The estimate is that of retransmission timers (RFC 6298): a smoothed
- * time and four times its deviation. While everything is quick nothing is computed.
+ * Adaptive timeouts for attempts, per version and operation. A timeout is never below the operation's deadline, and
+ * rises above it as far as recent requests have needed. The estimate is that of TCP's retransmission timer (RFC 6298):
+ * the smoothed latency plus four times its deviation. Nothing is computed while all requests are fast.
  */
 
 /** Whatever requests take, no limit grows beyond so many times the operation's own, or this. */

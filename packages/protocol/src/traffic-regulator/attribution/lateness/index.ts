@@ -1,9 +1,9 @@
 /**
- * Late is not guilty: what a server's process could do while it was late.
+ * Decides whether a timeout is the server's fault, from what its process could have done in that time.
  *
- *   late ──▶ look at the process ──▶ frozen, or could have answered: its fault; starved: nobody's
+ *   timeout ──▶ probe the process's CPU use ──▶ frozen or able to answer: at fault; starved of CPU: not at fault
  *
- * In: readings of node agents, how long requests take. Out: a judgement, and how long an attempt may take.
+ * Input: readings from node agents, and request latencies. Output: a judgement, and the timeout for an attempt.
  */
 export type { Lateness } from "./judgement.ts";
 export * from "./lateness.ts";

@@ -1,7 +1,7 @@
 /**
- * Late is not guilty: what a missed deadline says about a server, by what its process could have done meanwhile. A process that
- * waited for a processor was starved; one that neither computed nor waited, on a machine with room, had nothing in its way.
- * Pure; measurements come from node agents, never from the server that is judged.
+ * A pure judgement of a missed deadline. A process that waited for a CPU was starved. One that neither computed nor
+ * waited, on a machine with spare CPU, could have answered. The measurements come from node agents, never from the
+ * server being judged.
  */
 
 /** What the kernel counted for a server and everything it started, between two looks. */

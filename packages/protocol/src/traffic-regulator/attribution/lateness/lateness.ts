@@ -1,6 +1,6 @@
 /**
- * Late is not guilty (docs/PROTOCOL.md §6): before anything is held against a server for being late, its node agent is asked
- * what its process could do. Nobody is asked about requests that are in time.
+ * Before a timeout counts against a server, the regulator asks the node agent for the CPU use of its process
+ * (docs/PROTOCOL.md §6). Requests that finish in time cause no probe.
  */
 import type { ProcessorReading } from "@redoubt/shared";
 import { put } from "../../../core.ts";

@@ -1,4 +1,4 @@
-/** What node agents read of servers that are late: a few readings of each process, bounded, newest last. */
+/** Keeps the last few CPU readings that node agents took of each late process, newest last. */
 import type { ProcessorReading, ServerName } from "@redoubt/shared";
 import type { ProcessorUse } from "./judgement.ts";
 

@@ -1,8 +1,8 @@
 /**
- * Who tests the testers of the basic profile (docs/PROTOCOL.md §3): of the replies released some are tested again by an
- * acceptance test server chosen at random, and verdicts of designated ones that contradict each other are put before all. Whoever
- * a majority contradicts is told to the manager and designated no more while there are enough others. Nothing waits for an audit:
- * with a = 0 a wrong reply is found out, not held back.
+ * Audits the acceptance test servers of the basic profile (docs/PROTOCOL.md §3). A sample of released replies is
+ * retested by a random server, and conflicting verdicts are put to all servers. A server that the majority contradicts
+ * is reported to the manager and no longer designated, as long as enough others remain. Replies do not wait for audits:
+ * with a = 0, a wrong reply is detected but not prevented.
  */
 import type {
   AcceptanceMessage,

@@ -1,7 +1,7 @@
 /**
- * Different changes for one ticket: who signed what decides (docs/PROTOCOL.md §6). Members show signatures when answers
- * diverge, and without being asked when they refused a second change for a ticket. Two signed changes for one ticket
- * digest convict their server; nothing that a member merely says does.
+ * Resolves different changes for one ticket by their signatures (docs/PROTOCOL.md §6). Replicas submit signatures when
+ * their answers diverge, and unprompted when they refuse a second change for a ticket. Two signed changes for one
+ * ticket digest prove the execution server faulty; a replica's unsigned claim does not.
  */
 import { type Digest, type EvidenceReportMessage, type ServerName, type TicketBody, trimOldest } from "@redoubt/shared";
 import type { Sender } from "../../../core.ts";

@@ -1,7 +1,7 @@
 /**
- * Words of execution servers that answer nothing (drills A22, A23): about requests that never were, results of shadow
- * runs nobody ordered, and far too many of any kind. What the regulator hears itself needs no second witness: the link
- * names the sender. What a member tells needs t+1 of them.
+ * Detects unsolicited messages from execution servers (drills A22, A23): reports about requests that never existed,
+ * results of shadow runs that nobody started, and floods. What the regulator receives directly needs no second witness,
+ * because the link authenticates the sender. What replicas report needs t+1 of them.
  */
 import {
   type ExecutionFailedMessage,

@@ -1,7 +1,7 @@
 /**
- * What servers did that no right one does, as members report it and as the regulator sees it itself: counted per process and
- * act, told to the manager as facts with what proves it. Telling is not convicting: a fact says who saw it and whether t+1
- * members or signatures confirm it; who is discarded for it is decided in `failures.ts` and `divergence.ts`.
+ * Counts protocol violations per process and act, whether replicas report them or the regulator observes them, and
+ * reports them to the manager with their evidence. An event states who observed the violation and whether t+1 replicas
+ * or signatures confirm it. Reporting discards nobody; `failures.ts` and `divergence.ts` decide that.
  */
 import {
   type Digest,

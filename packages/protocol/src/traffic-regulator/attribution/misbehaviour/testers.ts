@@ -1,7 +1,8 @@
 /**
- * Members whose word about a change stands against that of t+1 others: verdicts, texts of replies, verdicts that never come
- * (drills B1, B2, B3, B5, B7). Of t+1 equal answers one is a correct member's. They are told, and convict nobody: a captured
- * execution server can show members different accesses, so that right testers disagree, too.
+ * Detects replicas that contradict t+1 others with a verdict or a reply text, or that withhold verdicts (drills B1, B2,
+ * B3, B5, B7). Among t+1 equal answers, one comes from a correct replica. The dissenter is reported but not confirmed
+ * faulty, because a compromised execution server can show replicas different accesses and so make correct testers
+ * disagree.
  */
 import type { AnswerMessage, Digest, MisbehaviourAct, ServerName } from "@redoubt/shared";
 import { digestReply } from "../../../digests.ts";

@@ -1,6 +1,6 @@
 /**
- * Takes back what followed from a condemnation: by an administrator's order, or because the breaker has found the acceptance
- * test at fault. The definite rejection itself stands: the masters closed the id.
+ * Revokes the sanctions for a quarantined request, on an administrator's command or because the circuit breaker found
+ * the acceptance test at fault. The rejection itself stands, because the masters have closed the request ID.
  */
 import type { RequestId } from "@redoubt/shared";
 import { append } from "../../context.ts";

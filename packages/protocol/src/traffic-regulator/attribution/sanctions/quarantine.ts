@@ -1,7 +1,7 @@
 /**
- * What the regulator has learned to keep out: blocked principals and addresses, and signatures of malformed requests
- *. Exact signatures only: the same operation with the same canonical input, from
- * any client. Other kinds are further members of {@link MalformedSignature} with a matcher of their own.
+ * The blocked principals and addresses, and the signatures of malformed requests. A signature is exact: it matches the
+ * same operation with the same canonical input, from any client. Another kind of signature would be a further member of
+ * {@link MalformedSignature} with its own matcher.
  */
 import { type Digest, type RequestId, unreachable } from "@redoubt/shared";
 import { covers, networkOf, prefixLengthOf } from "../../addresses.ts";

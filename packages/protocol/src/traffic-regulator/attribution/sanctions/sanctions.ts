@@ -1,4 +1,7 @@
-/** What an attack leads to, whether the regulator found it or an administrator confirmed it: a block and a signature. */
+/**
+ * Creates the block and the signature that follow an attack, whether the regulator detected it or an administrator
+ * confirmed it.
+ */
 import { isEndUser, isOutboxOperation } from "@redoubt/shared";
 import { digestText } from "../../../digests.ts";
 import { isExempt } from "../../addresses.ts";

@@ -1,14 +1,15 @@
 /**
- * The suspect lane (docs/PROTOCOL.md §6): principals whose requests run in a worker of their own with every home member testing,
- * from their first failure until attribution ends, and those whose requests keep ending in convicted servers.
+ * The suspect lane (docs/PROTOCOL.md §6). A suspect's requests run in dedicated workers and are tested by every home
+ * replica. A principal is a suspect from its first failure until attribution is complete, or when its requests
+ * repeatedly end with a server confirmed faulty.
  *
- * The lane is two workers wide, so nobody may stay there for long because a machine was slow: on a busy one an honest process
- * that misses deadlines is convicted with whatever request was first to expire. Hence convictions count by process, not by
- * request, and a principal leaves the lane when so many of its requests have passed there.
+ * The lane has only two workers, so a slow machine must not keep anyone in it: under load, an honest process that
+ * misses deadlines is confirmed faulty along with whichever request timed out first. Faults are therefore counted per
+ * process, not per request, and a principal leaves the lane after enough of its requests have passed there.
  *
- * Good requests cost a poisoner nothing, so they must not pay for bad ones: what passed before another conviction counts for
- * nothing, and each return takes twice as many, without forgetting while convictions go on. After few rounds no principal can
- * make so many requests there before ten minutes without a conviction are over, which end the suspicion of anybody.
+ * Good requests cost an attacker nothing, so they must not offset bad ones. Each new fault resets the count of passes,
+ * and each return to the lane doubles the number required. After a few rounds the only exit is ten minutes without a
+ * fault, which clears any principal.
  */
 
 import { trimOldest } from "@redoubt/shared";

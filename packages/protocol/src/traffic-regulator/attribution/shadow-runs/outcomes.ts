@@ -1,4 +1,7 @@
-/** Where attribution ends: somebody is convicted, or the request is condemned (docs/PROTOCOL.md §6). */
+/**
+ * Handles a request whose shadow runs failed, and reports the result of attribution to the manager (docs/PROTOCOL.md
+ * §6).
+ */
 import type { Attribution } from "@redoubt/shared";
 import { type Blame, type PendingRequest, reportEvent } from "../../logs/index.ts";
 import type { ShadowJudgement } from "../attribution.ts";

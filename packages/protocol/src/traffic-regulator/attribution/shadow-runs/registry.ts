@@ -1,4 +1,4 @@
-/** The shadow runs that wait, run, and came to nothing: bookkeeping only, few at a time. */
+/** Bookkeeping for queued, running and inconclusive shadow runs. There are only a few at a time. */
 import type { ExecutionFailedMessage, ServerName, ShadowRunMessage } from "@redoubt/shared";
 import type { PendingRequest } from "../../logs/index.ts";
 import type { ShadowVote } from "../attribution.ts";

@@ -1,6 +1,7 @@
 /**
- * Shadow runs (docs/PROTOCOL.md §6): the request again, alone, on another execution server in a fresh worker; all home
- * members test the result, which is then discarded. This file keeps the runs; attribution.ts judges them.
+ * A shadow run repeats a request alone, in a fresh worker on another execution server. All home replicas test the
+ * result, which is then discarded (docs/PROTOCOL.md §6). This file queues runs and handles their verdicts, failures and
+ * timeouts; `attribution.ts` judges them.
  */
 import type { ExecutionFailedMessage, ShadowVerdictMessage } from "@redoubt/shared";
 import type { Sender } from "../../../core.ts";

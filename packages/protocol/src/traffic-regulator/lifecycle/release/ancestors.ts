@@ -1,7 +1,7 @@
 /**
- * Which changes are beyond doubt, for release rule (c): a reply may leave only when everything its change follows was
- * released or verified (docs/PROTOCOL.md §3.4). An ancestor this memory does not know only delays: the masters' decision
- * on the change itself covers its ancestors too.
+ * Tracks which changes are final, for condition (c) of the release rule: a reply may be sent only when all ancestors of
+ * its change have been released or verified (docs/PROTOCOL.md §3.4). Forgetting an ancestor only delays the reply,
+ * because the masters' decision on a change also covers its ancestors.
  */
 import { type Digest, LIMITS, type ObjectClusterNumber } from "@redoubt/shared";
 

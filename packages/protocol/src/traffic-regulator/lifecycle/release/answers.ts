@@ -1,6 +1,6 @@
 /**
- * What members and acceptance test servers say about attempts, and the judgement after each word. Members may lie and
- * repeat themselves; each has one vote per attempt, its latest.
+ * Records the votes of replicas and acceptance test servers on an attempt, and acts on the release rule after each one.
+ * Replicas may lie or repeat themselves, so only the latest vote of each counts.
  */
 import type {
   AcceptanceMessage,

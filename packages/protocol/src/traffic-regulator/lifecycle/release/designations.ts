@@ -1,4 +1,7 @@
-/** Basic profile: has members send their votes about an attempt to acceptance test servers, and expects the verdicts of these. */
+/**
+ * Basic profile: asks the replicas to send their votes on an attempt to further acceptance test servers, and expects
+ * verdicts from those.
+ */
 import { type AskTesterMessage, isRequestId, type ServerName, trimOldest } from "@redoubt/shared";
 import { weakQuorum } from "../../../quorum.ts";
 import { sendTo } from "../../context.ts";

@@ -1,8 +1,10 @@
 /**
- * The release rule: may the reply of this attempt leave (docs/PROTOCOL.md §3.4; invariant I2)? Pure; everything the
- * regulator knows about the attempt comes in, one judgement comes out. Members may lie (at most t of them), so a count is
- * worth something only from t+1 equal answers of the home cluster on; "every member" is literally every member, because
- * only then does each later settlement find an honest holder of the change (I3).
+ * The release rule decides whether the reply of an attempt may be sent (docs/PROTOCOL.md §3.4; invariant I2). It is a
+ * pure function of what the regulator knows about the attempt.
+ *
+ * Up to t replicas may lie, so an answer counts only when t+1 replicas of the home cluster give it. The change must
+ * also be stored on every replica, not just a quorum: only then does each later settlement find a correct replica that
+ * has it (I3).
  */
 import type { Digest, Profile, ServerName, VersionReference } from "@redoubt/shared";
 import { weakQuorum } from "../../../quorum.ts";

@@ -1,4 +1,9 @@
 /**
+ * Splits an application's reply (`{status, body}` as canonical JSON) into an HTTP status and body. Although t+1
+ * replicas agree on the text, the application wrote it, so a malformed reply yields a value and never an exception.
+ */
+
+/**
  * Takes an application's reply ({status, body} as canonical JSON text) apart for HTTP. The text was vouched for by t+1
  * members, but its words are the application's: whatever it is, the answer is a value and never an exception.
  */

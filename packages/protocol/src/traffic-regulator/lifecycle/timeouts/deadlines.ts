@@ -1,4 +1,10 @@
 /**
+ * A timer queue with buckets of 20 ms. Adding is cheap, and a step touches only the entries that are due. Entries are
+ * never cancelled: the caller checks whether a due entry is still relevant. A timer fires up to one bucket late, and
+ * never early.
+ */
+
+/**
  * Due times in buckets of 20 ms: adding is cheap, and a step touches only what is due (never all requests). Entries are
  * not removed; whoever takes one out checks whether it still means anything. May be up to one bucket late, never early.
  */

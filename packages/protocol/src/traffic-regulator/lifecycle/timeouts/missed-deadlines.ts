@@ -1,4 +1,6 @@
-/** What follows when an attempt misses its deadline. A failure of replicas or masters never counts against the execution server. */
+/**
+ * Handles an attempt that has timed out. A failure of replicas or masters never counts against the execution server.
+ */
 import { weakQuorum } from "../../../quorum.ts";
 import {
   failAttempt,

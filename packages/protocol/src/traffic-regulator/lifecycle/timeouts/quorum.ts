@@ -1,8 +1,9 @@
 /**
- * Knows when so few servers of the state farm are there that nothing can be decided, so that clients are told at once (503)
- * instead of waiting for their deadline. It judges by results: only when something has waited for long without any release
- * does it ask why, and only silent members, an epoch that is not settled, or masters that decide nothing count as an answer. Slow is not missing. It
- * decides nothing about requests: those taken in stay in L3 and go on when the servers are back.
+ * Detects loss of quorum, so that clients get 503 immediately instead of waiting for a timeout.
+ *
+ * The check runs only after a request has waited a long time with no reply released. It reports a loss if replicas are
+ * unreachable, an epoch stays unsettled, or the masters decide nothing; slowness alone does not count. Admitted
+ * requests stay in L3 and continue when the servers return.
  */
 import { type BaseContext, respond } from "../../context.ts";
 import { askMember, isHeard } from "../../leases/index.ts";

@@ -1,6 +1,6 @@
 /**
- * Whoever needs an answer asks again: the timers of single requests, and the housekeeping that is due whatever the
- * requests do. All steps are idempotent at the receivers.
+ * Retries unanswered messages when a request's timer fires, and runs the regulator's periodic maintenance. Receivers
+ * handle every retry idempotently.
  */
 
 import type { ServerName } from "@redoubt/shared";
