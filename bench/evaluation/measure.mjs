@@ -45,7 +45,10 @@ async function unitsPerMs(session) {
 }
 
 const optionsOf = (/** @type {object} */ options) => ({
-  ...{ records: 1, requestLength: 100, replyLength: 100, units: 0 },
+  records: 1,
+  requestLength: 100,
+  replyLength: 100,
+  units: 0,
   ...options,
 });
 
@@ -66,7 +69,9 @@ export async function measureEvaluation(session, { data, seconds, rounds, warmUp
   });
   const units = await unitsPerMs(session);
   const loadOf = (/** @type {Setting} */ { callers, objects, workMs, requestLength, replyLength }) => ({
-    ...{ callers, seconds, workload: "count" },
+    callers,
+    seconds,
+    workload: "count",
     options: optionsOf({ records: objects, requestLength, replyLength, units: Math.round(workMs * units) }),
   });
   for (const name of session.names)
@@ -99,7 +104,8 @@ export async function measureEvaluation(session, { data, seconds, rounds, warmUp
     if (!workload) throw new Error("no workload");
     const folder = join(data, "evaluation", "optimized", "cluster");
     hops.push({
-      ...{ requestLength, replyLength },
+      requestLength,
+      replyLength,
       hops: await measureHops(session.system("optimized"), folder, workload, HOPS_REQUESTS),
     });
   }

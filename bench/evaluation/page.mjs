@@ -96,7 +96,8 @@ export function pageOf({ measured, hops, commit, machine, seconds, rounds }) {
       lines(
         { x: column(index), y: 366, width: third, height: 250 },
         {
-          ...{ ...throughput, title: objects === 1 ? "One object a request" : `${objects} objects a request` },
+          ...throughput,
+          title: objects === 1 ? "One object a request" : `${objects} objects a request`,
           series: SYSTEMS.map(([name]) => ({
             name,
             values: CALLERS.map((callers) => rateOf({ figure: "objects", system: name, objects, callers })),
@@ -108,7 +109,8 @@ export function pageOf({ measured, hops, commit, machine, seconds, rounds }) {
       lines(
         { x: column(index), y: 644, width: third, height: 250 },
         {
-          ...{ ...throughput, title: `${workMs} ms of computation` },
+          ...throughput,
+          title: `${workMs} ms of computation`,
           series: SYSTEMS.filter(([name]) => name !== "basic").map(([name]) => ({
             name,
             values: CALLERS.map((callers) =>

@@ -7,16 +7,24 @@ const SPEEDS = { basic: 200, optimized: 400, ordered: 900, plain: 4_000, threads
 /** As if each system had answered so many requests a second, whatever it was asked. */
 const evaluation = {
   measured: settings().map((setting) => ({
-    ...{ ...setting, runs: 3, spread: 0.1 },
+    ...setting,
+    runs: 3,
+    spread: 0.1,
     point: {
-      ...{ requests: 100, statuses: { 200: 100 }, loadCpuMicrosecondsPerRequest: 20, othersCpuShare: 0 },
+      requests: 100,
+      statuses: { 200: 100 },
+      loadCpuMicrosecondsPerRequest: 20,
+      othersCpuShare: 0,
       requestsPerSecond: SPEEDS[setting.system],
       latencyMs: { p50: 5, p90: 7, p99: 9, max: 12 },
       cpuMicrosecondsPerRequest: { total: 1_000 },
     },
   })),
   hops: [{ requestLength: 100, replyLength: 10_000, hops: { executed: 2, stored: 3, tested: 5, answered: 4.9 } }],
-  ...{ commit: "0123456789ab", machine: { cpu: "A <fast> & small one", cores: 2, node: "v20" }, seconds: 1, rounds: 3 },
+  commit: "0123456789ab",
+  machine: { cpu: "A <fast> & small one", cores: 2, node: "v20" },
+  seconds: 1,
+  rounds: 3,
 };
 
 describe("the evaluation", () => {

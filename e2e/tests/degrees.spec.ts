@@ -80,7 +80,11 @@ function rowOf(page: Page, title: string) {
   const plan = row.getByRole("region", { name: /^Plan / });
   const apply = plan.getByRole("button", { name: "Apply" });
   return {
-    ...{ row, wanted, preview, plan, apply },
+    row,
+    wanted,
+    preview,
+    plan,
+    apply,
     async previewByKeyboard(target: number) {
       await wanted.focus();
       await page.keyboard.type(String(target));

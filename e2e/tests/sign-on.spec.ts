@@ -53,8 +53,11 @@ test("@long who logs in at an identity provider comes in with the role of a clai
   await setUp(page, provider);
   const { value: shown } = await redoubtJson(run, ["people", "sign-on", "show"]);
   expect(shown.provider).toEqual({
-    ...{ issuer: provider.issuer, clientId: provider.client.clientId },
-    ...{ claim: "groups", roles: { watch: "operator" }, trustsAddresses: true },
+    issuer: provider.issuer,
+    clientId: provider.client.clientId,
+    claim: "groups",
+    roles: { watch: "operator" },
+    trustsAddresses: true,
   });
 
   provider.visitor = "ada";

@@ -17,6 +17,7 @@ import { rule as layers } from "./rules/layers.mjs";
 import { rule as length, linesMax, longFiles, ratchetPath } from "./rules/length.mjs";
 import { rule as modules } from "./rules/modules.mjs";
 import { rule as purity } from "./rules/purity.mjs";
+import { rule as spreads } from "./rules/spreads.mjs";
 import { rule as tests } from "./rules/tests.mjs";
 import { rule as words } from "./rules/words.mjs";
 
@@ -33,6 +34,7 @@ export const rules = [
   length,
   modules,
   purity,
+  spreads,
   tests,
   words,
 ];

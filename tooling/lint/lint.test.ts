@@ -92,6 +92,7 @@ const expectedMessages: Record<string, Record<string, string>> = {
     cycle: "import cycle between modules: lifecycle → admission → lifecycle",
     "deep-import": "../lifecycle/dispatch.ts is internal to another module: import lifecycle/index.ts",
   },
+  spreads: { "object-literal": "write the properties of this literal directly" },
   tests: {
     only: "every test runs",
     "run-if": "every test runs",

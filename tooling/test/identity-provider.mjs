@@ -29,7 +29,9 @@ export async function startIdentityProvider(callback, people, method = "client_s
   const provider = new Provider(issuer, {
     clients: [
       {
-        ...{ client_id: client.clientId, client_secret: client.secret, redirect_uris: [callback] },
+        client_id: client.clientId,
+        client_secret: client.secret,
+        redirect_uris: [callback],
         grant_types: ["authorization_code"],
         token_endpoint_auth_method: method,
       },

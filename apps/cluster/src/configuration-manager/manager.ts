@@ -142,6 +142,7 @@ export class Manager {
       onPlaced: (placement) => this.registry.expect(placement),
     });
     const { membership, registry, feed, incidents } = this;
+    const common = { cluster, database, memory, membership, registry, feed, incidents, log };
     this.history = new HealthHistory({ self: environment.server, database, registry, log });
     this.regulator = new RegulatorLink({ cluster, server, memory, membership, registry });
     const { regulator } = this;
@@ -163,13 +164,8 @@ export class Manager {
     });
     const periodMs = Number(cluster.settings.rejuvenationMs ?? REJUVENATION_PERIOD_MS);
     const agents = new AgentRenewal({ registry, periodMs, send: (node, order) => server.send(node, order) });
-    this.rejuvenation = new Rejuvenation({
-      ...{ self: environment.server, membership, registry, degrees, seating, agents, memory, incidents, log, periodMs },
-    });
-    const folder = layout.applications;
-    this.applications = new ApplicationVersions({
-      ...{ cluster, folder, memory, database, membership, registry, regulator, feed },
-    });
+    this.rejuvenation = new Rejuvenation({ ...common, self: environment.server, degrees, seating, agents, periodMs });
+    this.applications = new ApplicationVersions({ ...common, folder: layout.applications, regulator });
     this.blocks = new Blocks({ database, regulator, exemptAddresses: neverBlocked(cluster) });
     this.clients = new Clients(database, regulator, this.blocks, server);
     const webhookKey = secretOf(join(layout.secrets, "webhook-key"));
@@ -180,21 +176,22 @@ export class Manager {
       clientProxies: cluster.door?.trustedProxies ?? [],
     });
     this.alerts = new Alerts({
-      ...{ database, feed, log, incidents, webhookKey, clusterName: cluster.name },
+      ...common,
+      webhookKey,
+      clusterName: cluster.name,
       console: this.consoleAddress,
       secretsFolder: layout.secrets,
       nodes: cluster.nodes.map(({ name }) => name),
       lostWithout: (nodes) => lostWithout({ membership, degrees }, nodes),
     });
-    this.detectors = new Detectors({
-      ...{ database, incidents, membership },
-      send: (node, message) => server.send(node, message),
-    });
+    this.detectors = new Detectors({ ...common, send: (node, message) => server.send(node, message) });
     this.drills = drillRunsOf(this);
     this.effects = effectsOf(this);
     this.monitoring = new Monitoring(this, memory);
     this.isolation = new Isolation({
-      ...{ folder: layout.isolated, database, registry, degrees, incidents },
+      ...common,
+      folder: layout.isolated,
+      degrees,
       discard: (...order) => this.#control.discard(...order),
     });
     this.storage = new StorageEvents(feed, incidents, (name) => membership.nodeOf(name) ?? "");

@@ -13,9 +13,18 @@ beforeEach(async () => {
 afterEach(() => folder.remove());
 
 const archiveOf = (number: number, bytes = 10): IsolationArchive => ({
-  ...{ archiveId: `execution-server-1-${number}`, server: "execution-server-1", component: "execution-server" },
-  ...{ node: "node-1", isolatedAt: new Date(number * 1_000).toISOString(), reason: "a test", by: "policy" },
-  ...{ bytes, sha256: "", memoryBytes: 0, leftOut: [], failure: null },
+  archiveId: `execution-server-1-${number}`,
+  server: "execution-server-1",
+  component: "execution-server",
+  node: "node-1",
+  isolatedAt: new Date(number * 1_000).toISOString(),
+  reason: "a test",
+  by: "policy",
+  bytes,
+  sha256: "",
+  memoryBytes: 0,
+  leftOut: [],
+  failure: null,
 });
 
 it("removes the oldest archives, and no more than it has to", () => {

@@ -34,8 +34,14 @@ function write(path: string, text: string): void {
 }
 
 const order = () => ({
-  ...{ archiveId: "execution-server-1-20260101120000", server: "execution-server-1", component: "execution-server" },
-  ...{ node: "node-1", incarnation: "1.a.1", reason: "a test", by: "somebody", pid },
+  archiveId: "execution-server-1-20260101120000",
+  server: "execution-server-1",
+  component: "execution-server",
+  node: "node-1",
+  incarnation: "1.a.1",
+  reason: "a test",
+  by: "somebody",
+  pid,
 });
 
 const places = () => ({

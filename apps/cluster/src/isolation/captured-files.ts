@@ -61,7 +61,10 @@ export function capturedFiles(
     const { size } = stats;
     const whole = join(root, path);
     const file = {
-      ...{ path: whole, size, mode: (stats.mode & 0o7777).toString(8), modifiedAt: stats.mtime.toISOString() },
+      path: whole,
+      size,
+      mode: (stats.mode & 0o7777).toString(8),
+      modifiedAt: stats.mtime.toISOString(),
       ...(stats.isSymbolicLink() && { leadsTo: readlinkSync(whole) }),
     };
     const isKept = stats.isFile() && contents.length < FILES_MAX && bytes + size <= bytesMax;

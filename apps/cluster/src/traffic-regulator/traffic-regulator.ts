@@ -24,7 +24,8 @@ export async function runTrafficRegulator(environment: ServerEnvironment): Promi
   let role: RegulatorBackup | PrimaryRegulator | undefined;
   const versions = new ServedVersions(basis, (application) => role?.loaded(application));
   const door = new ClientDoor({
-    ...{ server, settings },
+    server,
+    settings,
     current: () => versions.of(role?.applicationVersion),
     versions: () => versions.all,
     readUserKeys: () => readUserKeys(server.layout.userKey),

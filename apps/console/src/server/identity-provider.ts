@@ -41,7 +41,10 @@ export class IdentityProvider {
   async addressFor(settings: SingleSignOnSettings, callback: string, beginning: Beginning): Promise<string> {
     const { state, nonce, verifier } = beginning;
     const url = openId.buildAuthorizationUrl(await this.#description(settings), {
-      ...{ redirect_uri: callback, scope: "openid email profile", state, nonce },
+      redirect_uri: callback,
+      scope: "openid email profile",
+      state,
+      nonce,
       code_challenge: await openId.calculatePKCECodeChallenge(verifier),
       code_challenge_method: "S256",
     });
@@ -53,7 +56,10 @@ export class IdentityProvider {
     const description = await this.#description(settings);
     const { state, nonce, verifier } = beginning;
     const tokens = await openId.authorizationCodeGrant(description, url, {
-      ...{ pkceCodeVerifier: verifier, expectedState: state, expectedNonce: nonce, idTokenExpected: true },
+      pkceCodeVerifier: verifier,
+      expectedState: state,
+      expectedNonce: nonce,
+      idTokenExpected: true,
     });
     const claims = tokens.claims();
     if (claims === undefined) throw new Error("the provider said nothing about the person");

@@ -70,7 +70,9 @@ export async function ownAccount(): Promise<OwnAccount> {
     hasPassword: (await adapter.count({ model: "account", where: password })) > 0,
     hasSecondFactor: (await adapter.count({ model: "twoFactor", where: app })) > 0,
     passkeys: passkeys.map(({ id, name, address, createdAt, lastUsedAt }) => ({
-      ...{ id, name: name || "Passkey", address: address ?? "" },
+      id,
+      name: name || "Passkey",
+      address: address ?? "",
       since: createdAt.toISOString(),
       lastUsed: lastUsedAt?.toISOString() ?? null,
     })),

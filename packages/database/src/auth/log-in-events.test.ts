@@ -48,7 +48,9 @@ test("refusals of one minute and address are one event with their number, told w
   expect(await events.due(at("10:00:59.999"), 10)).toEqual([]);
   expect(await events.due(at("10:01:00"), 10)).toMatchObject([
     {
-      ...{ action: "login.refuse", person: "", address: "10.0.0.1" },
+      action: "login.refuse",
+      person: "",
+      address: "10.0.0.1",
       sentences: { "wrong password for ada@example.org": 3, "nobody has that e-mail address": 1 },
     },
   ]);

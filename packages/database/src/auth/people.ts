@@ -76,7 +76,11 @@ export class AuthPeople {
       hasSecondFactor: user.twoFactorEnabled === true,
       linkUntil: linkEnds.get(user.id) ?? null,
       sessions: user.sessions.map(({ id, ipAddress, userAgent, createdAt, expiresAt }) => ({
-        ...{ id, ipAddress, userAgent, createdAt, expiresAt },
+        id,
+        ipAddress,
+        userAgent,
+        createdAt,
+        expiresAt,
       })),
     }));
   }

@@ -7,8 +7,17 @@ const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 const start = Date.UTC(2026, 0, 2, 3);
 const minute = (subject: string, figures: Partial<HealthFigureRow> = {}) => ({
-  ...{ subject, component: "state-replica", cpu: null, memoryBytes: null, diskBytes: null, writeMs: null },
-  ...{ requestMs: null, lagMs: null, restarts: 0, renewals: 0, ...figures },
+  subject,
+  component: "state-replica",
+  cpu: null,
+  memoryBytes: null,
+  diskBytes: null,
+  writeMs: null,
+  requestMs: null,
+  lagMs: null,
+  restarts: 0,
+  renewals: 0,
+  ...figures,
 });
 const sinceStart = (seconds: number) => managers.other.healthFigures.since(new Date(start), seconds, "state-replica");
 

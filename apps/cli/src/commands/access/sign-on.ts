@@ -43,7 +43,9 @@ export function registerSignOn(people: Command): void {
     const { clientId, secretFile, claim, role, trustAddresses, unchecked } = options;
     const secret = secretFile === undefined ? undefined : secretIn(secretFile);
     const provider = {
-      ...{ issuer, clientId, secret },
+      issuer,
+      clientId,
+      secret,
       ...(claim !== undefined && { claim, roles: role }),
       ...(trustAddresses && { trustsAddresses: true }),
     };

@@ -93,10 +93,13 @@ export const plainMessage = (alert: MessengerText, lengthMax: number): string =>
 function teamsCard({ lines, link }: Message): unknown {
   const [first = "", ...others] = lines;
   const run = (text: string, weight: string) => ({
-    ...{ type: "RichTextBlock", inlines: [{ type: "TextRun", text, weight }] },
+    type: "RichTextBlock",
+    inlines: [{ type: "TextRun", text, weight }],
   });
   const content = {
-    ...{ $schema: "http://adaptivecards.io/schemas/adaptive-card.json", type: "AdaptiveCard", version: "1.4" },
+    $schema: "http://adaptivecards.io/schemas/adaptive-card.json",
+    type: "AdaptiveCard",
+    version: "1.4",
     body: [run(first, "Bolder"), ...(others.length > 0 ? [run(others.join("\n"), "Default")] : [])],
     ...(link !== undefined && { actions: [{ type: "Action.OpenUrl", title: "Open in the console", url: link }] }),
   };

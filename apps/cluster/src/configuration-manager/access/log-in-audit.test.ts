@@ -7,12 +7,18 @@ const at = new Date("2026-01-02T03:04:00.000Z");
 const from = { at, address: "10.0.0.1", browser: "Firefox" };
 const refused: LogInEvent = {
   ...from,
-  ...{ id: "2026-01-02T03:04:00.000Z 10.0.0.1", person: "", role: "", action: "login.refuse" },
+  id: "2026-01-02T03:04:00.000Z 10.0.0.1",
+  person: "",
+  role: "",
+  action: "login.refuse",
   sentences: { "nobody has that e-mail address": 1, "wrong password for ada@example.org": 12 },
 };
 const accepted: LogInEvent = {
   ...from,
-  ...{ id: "a1", person: "ada@example.org", role: "admin", action: "login.accept" },
+  id: "a1",
+  person: "ada@example.org",
+  role: "admin",
+  action: "login.accept",
   sentences: { "by password": 1 },
 };
 
@@ -50,7 +56,10 @@ test("who logged in is recorded with the time at which it happened, refusals wit
   expect(records).toMatchObject([
     {
       actor: { name: "ada@example.org", role: "admin", via: "console" },
-      ...{ at, action: "login.accept", subject: "10.0.0.1", reason: "by password" },
+      at,
+      action: "login.accept",
+      subject: "10.0.0.1",
+      reason: "by password",
     },
     {
       actor: { name: "somebody", role: "", via: "console" },

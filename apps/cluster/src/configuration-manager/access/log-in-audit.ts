@@ -98,7 +98,10 @@ function recordOf({ id, at, person, role, action, address, browser, sentences }:
     .join("; ");
   return {
     actor: { name: person || "somebody", role: roles.find((each) => each === role) ?? "", via: "console" },
-    ...{ at, action, subject: address, reason },
+    at,
+    action,
+    subject: address,
+    reason,
     outcome: action === "login.refuse" ? "refused" : "succeeded",
     detail: JSON.stringify({ event: id, browser }),
   };

@@ -66,11 +66,13 @@ test("a test says which field the provider does not take", async () => {
   expect(await desk.test(given)).toEqual({ sentence: `${issuer} accepts this client ID and secret.` });
   await expect(desk.test({ ...given, secret: "wrong" })).rejects.toMatchObject({ field: "secret" });
   await expect(desk.test({ ...given, issuer: `${issuer}/nowhere` })).rejects.toMatchObject({
-    ...{ field: "issuer", message: "no OpenID provider is there (status 404)" },
+    field: "issuer",
+    message: "no OpenID provider is there (status 404)",
   });
   described = { ...described, issuer: "https://other.example.org" };
   await expect(desk.test(given)).rejects.toMatchObject({
-    ...{ field: "issuer", message: "the provider there calls itself https://other.example.org" },
+    field: "issuer",
+    message: "the provider there calls itself https://other.example.org",
   });
   described = { ...described, issuer, token_endpoint: issuer.replace("http:", "https:") };
   await expect(desk.test(given)).rejects.toThrow("expected http://");

@@ -62,8 +62,13 @@ function degrees(): DegreeAdviceParts["degrees"] {
     ],
     planningFor: (of, target) =>
       planDegreeChange({
-        ...{ component: of, target, nodes: nodes(), wanted: { [component]: wanted }, placement: placement() },
-        ...{ live: wanted, collocated: true },
+        component: of,
+        target,
+        nodes: nodes(),
+        wanted: { [component]: wanted },
+        placement: placement(),
+        live: wanted,
+        collocated: true,
       }),
     plan: async ({ target }, { name }) => {
       done.push(`plan ${target} by ${name}`);
@@ -82,7 +87,10 @@ async function twoFail(): Promise<void> {
   const now = Date.now();
   for (const number of [1, 2])
     await store.failures.count({
-      ...{ subject: `state-replica-${number}`, component, node: `node-${number}`, cause: "signal SIGKILL" },
+      subject: `state-replica-${number}`,
+      component,
+      node: `node-${number}`,
+      cause: "signal SIGKILL",
       at: new Date(now - number),
     });
 }

@@ -196,7 +196,8 @@ export class Rejuvenation {
     const servers = registry.servers
       .filter(({ server }) => membership.find(server)?.ended === undefined)
       .map(({ server, component, report }) => ({
-        ...{ server, component },
+        server,
+        component,
         startedAt: report?.state === "running" ? startedAtOf(report.incarnation) : undefined,
       }));
     const leewayOf = (component: ServerComponent): Leeway => this.#leewayOf(component);

@@ -65,7 +65,9 @@ export class ToleranceTimeline {
       startedAt: textOf(round.startedAt),
       endedAt: round.endedAt === null ? null : textOf(round.endedAt),
       components: round.components.map(({ component, byDesign, points }) => ({
-        ...{ component, byDesign, least: Math.min(...points.map(({ faults }) => faults)) },
+        component,
+        byDesign,
+        least: Math.min(...points.map(({ faults }) => faults)),
         timeline: points.map(({ at, faults }) => ({ at: textOf(at), faults })),
       })),
     };

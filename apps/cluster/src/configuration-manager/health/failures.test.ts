@@ -22,13 +22,18 @@ beforeEach(() => {
 
 const view = (incarnation: string, report: Partial<ServerReport> = {}, change: Partial<ServerView> = {}): ServerView =>
   ({
-    ...{ server: "state-replica-1", component: "state-replica", node: "node-1", state: "up" },
+    server: "state-replica-1",
+    component: "state-replica",
+    node: "node-1",
+    state: "up",
     report: { incarnation, state: "running", ...report },
     ...change,
   }) as ServerView;
 const end = (incarnation: string, cause: string, exit: Partial<NonNullable<ServerReport["lastExit"]>> = {}) =>
   failures.ended(view("next", { lastExit: { incarnation, at: Date.now(), cause, ...exit } }), {
-    ...{ incarnation, cause, serial: "" },
+    incarnation,
+    cause,
+    serial: "",
   });
 
 test("a process that ends without an order is a failure; one that was ordered or asked to is none", () => {

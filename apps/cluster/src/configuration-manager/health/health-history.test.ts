@@ -29,10 +29,19 @@ function recorded(fails = false) {
 }
 
 const report = (seconds: number): HealthReportMessage => ({
-  ...{ kind: "healthReport", node: "node-1", pid: 7, at: 0, membershipVersion: 1, servers: [], processes: [] },
+  kind: "healthReport",
+  node: "node-1",
+  pid: 7,
+  at: 0,
+  membershipVersion: 1,
+  servers: [],
+  processes: [],
   host: { load: 1, memoryFreeBytes: GIB, memoryTotalBytes: 4 * GIB },
   figures: {
-    ...{ busyMs: seconds * 500, idleMs: seconds * 1_500, diskUsedBytes: 9 * GIB, lagMs: 2 },
+    busyMs: seconds * 500,
+    idleMs: seconds * 1_500,
+    diskUsedBytes: 9 * GIB,
+    lagMs: 2,
     servers: [{ server: "state-replica-1", atMs: seconds * 1_000, usedMs: seconds * 100, memoryBytes: GIB }],
   },
 });

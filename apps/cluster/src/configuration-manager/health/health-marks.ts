@@ -20,7 +20,11 @@ export async function healthMarks(store: Store, from: Date, rows: readonly Proce
     const { headline, severity } = state as unknown as IncidentGroup;
     const until = closedAt?.toISOString() ?? null;
     return {
-      ...{ kind: "incident", at: openedAt.toISOString(), until, text: headline.title, severity },
+      kind: "incident",
+      at: openedAt.toISOString(),
+      until,
+      text: headline.title,
+      severity,
       path: `/incidents/${id}`,
     };
   });

@@ -42,7 +42,11 @@ beforeEach(() => {
 
 const report = (feedId: string, number: number): DetectorReport => ({
   feedId,
-  ...{ problem: null, lastLineAt: 1, lines: 3, unreadable: 0, skippedBytes: 0 },
+  problem: null,
+  lastLineAt: 1,
+  lines: 3,
+  unreadable: 0,
+  skippedBytes: 0,
   found: {
     number,
     findings: [

@@ -18,7 +18,10 @@ async function freePort(): Promise<number> {
 
 function seatAt(port: number, parts: Partial<SeatParts> = {}): ManagerSeat {
   const seat = new ManagerSeat({
-    ...{ port, mayTake: () => true, silentMs: Number.POSITIVE_INFINITY, onSilent: () => undefined },
+    port,
+    mayTake: () => true,
+    silentMs: Number.POSITIVE_INFINITY,
+    onSilent: () => undefined,
     ...parts,
   });
   seats.push(seat);

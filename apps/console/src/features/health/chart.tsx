@@ -59,7 +59,10 @@ function optionsOf(props: ChartProps, width: number): UPlot.Options {
   const grid = { stroke: () => colourOf("line"), width: 1 };
   const looks = { stroke: () => colourOf("ink-faint"), font: "11px sans-serif", grid, ticks: { show: false } };
   return {
-    ...{ width, height, legend: { show: false }, padding: [8, 16, 0, 0] },
+    width,
+    height,
+    legend: { show: false },
+    padding: [8, 16, 0, 0],
     cursor: { sync: { key: "health" }, drag: { x: false, y: false }, y: false, points: { size: 6 } },
     scales: {
       x: { range: () => [from, to] },
@@ -68,7 +71,10 @@ function optionsOf(props: ChartProps, width: number): UPlot.Options {
     axes: [
       { ...looks, size: 24, gap: 4, values: (_, splits) => splits.map((at) => timeLabel(at, isLong)) },
       {
-        ...{ ...looks, size: axisWidth, gap: 6, space: 28 },
+        ...looks,
+        size: axisWidth,
+        gap: 6,
+        space: 28,
         ...(isBytes ? { incrs: powersOfTwo } : {}),
         values: (_, splits) => splits.map((value) => (value === 0 ? "0" : format(value).replace(".0 ", " "))),
       },
@@ -84,7 +90,10 @@ function lineOf({ name, values }: ChartProps["lines"][number], index: number): U
   const stroke = () => colourOf(colour);
   const alone = aloneIn(values);
   return {
-    ...{ label: name, stroke, width: 1.5, dash },
+    label: name,
+    stroke,
+    width: 1.5,
+    dash,
     points: { show: false, filter: () => (alone.length === 0 ? null : alone), size: 4, fill: stroke },
   };
 }

@@ -25,7 +25,13 @@ export const HealthFigure = memo(function HealthFigure({ figure, history, ofNode
   const lines = useMemo(() => series.map((each) => ({ name: each.subject, values: each[name] })), [series, name]);
   const chart = useMemo(
     () => ({
-      ...{ from, step, count, lines, format, marks, isBytes: name.endsWith("Bytes") },
+      from,
+      step,
+      count,
+      lines,
+      format,
+      marks,
+      isBytes: name.endsWith("Bytes"),
       label: `${title}: ${summaryOf(lines, format)}`,
     }),
     [from, step, count, lines, format, marks, name, title],

@@ -46,7 +46,10 @@ interface Typed {
 }
 
 const typedBefore = (provider: SingleSignOn["provider"]): Typed => ({
-  ...{ issuer: provider?.issuer ?? "", clientId: provider?.clientId ?? "", secret: "", claim: provider?.claim ?? "" },
+  issuer: provider?.issuer ?? "",
+  clientId: provider?.clientId ?? "",
+  secret: "",
+  claim: provider?.claim ?? "",
   roles: Object.entries(provider?.roles ?? {})
     .map(([value, role]) => `${value} = ${role}`)
     .join("\n"),
@@ -55,7 +58,8 @@ const typedBefore = (provider: SingleSignOn["provider"]): Typed => ({
 
 function settingsIn({ issuer, clientId, secret, claim, roles: lines, trustsAddresses }: Typed) {
   return {
-    ...{ issuer: issuer.trim(), clientId: clientId.trim() },
+    issuer: issuer.trim(),
+    clientId: clientId.trim(),
     ...(secret !== "" && { secret }),
     ...((claim.trim() !== "" || lines.trim() !== "") && { claim: claim.trim(), roles: rolesIn(lines) }),
     ...(trustsAddresses && { trustsAddresses }),
@@ -142,7 +146,8 @@ interface SignOnFieldsProps {
 
 function SignOnFields({ typed, change, faults, hasSecret }: SignOnFieldsProps) {
   const field = (name: Exclude<keyof Typed, "trustsAddresses">) => ({
-    ...{ value: typed[name], spellCheck: false },
+    value: typed[name],
+    spellCheck: false,
     onChange: ({ target }: ChangeEvent<HTMLInputElement | HTMLTextAreaElement>) => change({ [name]: target.value }),
     // A role that there is not is at fault by its value: `roles.staff`.
     error: Object.entries(faults).find(([fault]) => fault.split(".")[0] === name)?.[1],

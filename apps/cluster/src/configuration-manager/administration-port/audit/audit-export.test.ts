@@ -2,9 +2,17 @@ import { expect, test } from "vitest";
 import { csvOf } from "./audit-export.ts";
 
 const entry = {
-  ...{ number: 7, at: "2026-01-02T03:04:05.678Z", actor: "ada@example.org", role: "admin", via: "console" as const },
-  ...{ action: "hosts.block", subject: "-1+cmd|'/c calc'!A0", reason: '=HYPERLINK("http://x","y")', detail: "{}" },
-  ...{ previousHash: "00", hash: "ab" },
+  number: 7,
+  at: "2026-01-02T03:04:05.678Z",
+  actor: "ada@example.org",
+  role: "admin",
+  via: "console" as const,
+  action: "hosts.block",
+  subject: "-1+cmd|'/c calc'!A0",
+  reason: '=HYPERLINK("http://x","y")',
+  detail: "{}",
+  previousHash: "00",
+  hash: "ab",
   summary: "Block it",
   outcome: "refused" as const,
   error: "no such host",

@@ -31,7 +31,10 @@ test.each([...MESSENGERS.filter((each) => each !== "matrix"), "alertmanager"])(
     const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}/api/webhooks/1?chat_id=1#room`;
     const hostile = "shop \u202egnp.exe\u0007";
     await senders.send({
-      ...{ id: "d1", attempts: 1, createdAt: new Date(), subscription: { id: "s1", channel, address } },
+      id: "d1",
+      attempts: 1,
+      createdAt: new Date(),
+      subscription: { id: "s1", channel, address },
       message: { purpose: "event", subject: `Blocked ${hostile}`, text: `Blocked ${hostile}\n` },
     } as unknown as ClaimedDelivery);
     server.close();
