@@ -1,5 +1,6 @@
 /** Builds the `redoubt` command tree from the folders in `commands/`. main.ts runs it. */
-import { Command } from "commander";
+import type { Command } from "commander";
+import { RootCommand } from "./arguments/root-command.ts";
 import { registerApp } from "./commands/application/app.ts";
 import { registerAttempts } from "./commands/security/attempts.ts";
 import { registerBackup } from "./commands/cluster/backup.ts";
@@ -31,7 +32,7 @@ import { requestIdText } from "./request-id.ts";
 
 /** Throws CommanderError instead of ending the process. */
 export function buildProgram(): Command {
-  const program = new Command("redoubt")
+  const program = new RootCommand("redoubt")
     .description("Start, monitor and administer an intrusion-tolerant Redoubt cluster")
     .version("0.1.0")
     .showHelpAfterError("(add --help for usage)")

@@ -14,6 +14,14 @@ describe("a request id", () => {
     expect(() => requestIdText(given)).toThrow(/^expected a request ID: 64 hex digits/);
   });
 
+  test("that the quarantine lists is found after it has left the regulator's logs", async () => {
+    const administration = {
+      requests: { log: { query: async () => ({ entries: [] }) } },
+      quarantine: { list: { query: async () => ({ items: [{ requestId: id("abcdef1") }] }) } },
+    } as unknown as Administration;
+    expect(await wholeRequestId(administration, "abcdef")).toBe(id("abcdef1"));
+  });
+
   test("may be given by its beginning while that names one request", () => {
     const entries = [{ requestId: id("aaaaaa1") }, { requestId: id("aaaaaa2") }, { requestId: null }];
     expect(onlyMatch("aaaaaa1", [...entries, ...entries])).toEqual({ requestId: id("aaaaaa1") });

@@ -16,14 +16,20 @@ export function requestIdText(given: string): string {
   throw new InvalidArgumentError("expected a request ID: 64 hex digits, or the first 6 or more");
 }
 
-/** The whole id: as given, or the only one among the newest of each log that begins so. */
+/** The whole id: as given, or the only match among the newest entries of the logs, or else in the quarantine. */
 export async function wholeRequestId(administration: Administration, text: string): Promise<string> {
   if (WHOLE.test(text)) return text;
   const pages = await Promise.all(
     LOGS.map((log) => administration.requests.log.query({ log, limit: LOOKED_AT }).then(({ entries }) => entries)),
   );
-  const found = onlyMatch(text, pages.flat());
-  if (found === "none") throw new CommandFailure(`no recent request ID starts with ${text}; use the full ID`);
+  const recent = onlyMatch(text, pages.flat());
+  // `quarantine list` and `hosts` print the IDs of requests that may have left the regulator's logs.
+  const found =
+    recent === "none"
+      ? onlyMatch(text, (await administration.quarantine.list.query({ limit: LOOKED_AT })).items)
+      : recent;
+  if (found === "none")
+    throw new CommandFailure(`no recent request ID starts with ${text}; use the full ID, which --json prints`);
   if (found === "several") throw new CommandFailure(`several request IDs start with ${text}; use a longer prefix`);
   return found.requestId;
 }

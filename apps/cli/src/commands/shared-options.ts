@@ -63,11 +63,3 @@ export function duration(text: string): number {
   if (ms > 0 && ms <= 365 * 86_400_000) return ms;
   throw new InvalidArgumentError("a time such as 90s, 10m, 2h or 7d expected, at most 365d");
 }
-
-/** Any form that says its zone becomes UTC. */
-export function readTime(text: string): string {
-  const at = Date.parse(text);
-  if (Number.isNaN(at) || !/(Z|[+-]\d\d:?\d\d)$/i.test(text))
-    throw new InvalidArgumentError("a time with its zone expected, such as 2026-03-01T12:00Z");
-  return new Date(at).toISOString();
-}

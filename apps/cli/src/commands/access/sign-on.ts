@@ -1,6 +1,6 @@
 /** `redoubt people sign-on`: configures single sign-on to the console. */
 import { readFileSync } from "node:fs";
-import { type Role, roles } from "@redoubt/shared";
+import { decodeTextFile, type Role, roles } from "@redoubt/shared";
 import { type Command, InvalidArgumentError } from "commander";
 import { type Administration, administer } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
@@ -89,7 +89,7 @@ function roleAt(text: string, before: Record<string, Role>): Record<string, Role
 
 function secretIn(file: string): string {
   try {
-    return readFileSync(file === "-" ? 0 : file, "utf8").trim();
+    return decodeTextFile(readFileSync(file === "-" ? 0 : file)).trim();
   } catch (error) {
     throw new CommandFailure(
       `--secret-file: ${file} cannot be read: ${error instanceof Error ? error.message : error}`,

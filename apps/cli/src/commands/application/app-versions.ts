@@ -6,6 +6,7 @@ import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import type { Command } from "commander";
+import { fullVersionHash } from "../../arguments/version-hash.ts";
 import { type Administration, administer } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
 import { note, print, printJson, printTable, shortened } from "../../output.ts";
@@ -148,9 +149,14 @@ async function versions(options: CommonOptions): Promise<void> {
 }
 
 async function rollback(options: RollbackOptions): Promise<void> {
-  const restored = await administer(options.data, ({ applications }) =>
-    applications.rollback.mutate({ ...(options.to === undefined ? {} : { to: options.to }), reason: options.reason }),
-  );
+  const restored = await administer(options.data, async ({ applications }) => {
+    const { to, reason } = options;
+    if (to === undefined) return applications.rollback.mutate({ reason });
+    return applications.rollback.mutate({
+      to: fullVersionHash(to, (await applications.status.query()).versions),
+      reason,
+    });
+  });
   if (options.json) printJson(restored);
   else print(`version ${restored.version} (${shortened(restored.hash)}) is active again`);
 }

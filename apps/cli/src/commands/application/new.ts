@@ -1,7 +1,7 @@
 /** `redoubt new`: creates a starter service with a contract, handlers, acceptance tests and unit tests. */
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
-import { shellWord } from "@redoubt/shared";
+import { decodeTextFile, shellWord } from "@redoubt/shared";
 import type { Command } from "commander";
 import { CommandFailure } from "../../failure.ts";
 import { INSTALLATION_ROOT } from "../../installation-root.ts";
@@ -74,7 +74,7 @@ const source = (text: string, name: string): string =>
 function manifest(text: string, name: string, target: string): string {
   const made = JSON.parse(text) as Manifest;
   const file = join(target, "package.json");
-  const kept = existsSync(file) ? (JSON.parse(readFileSync(file, "utf8")) as Manifest) : {};
+  const kept = existsSync(file) ? (JSON.parse(decodeTextFile(readFileSync(file))) as Manifest) : {};
   const dependencies = { ...kept.dependencies, ...made.dependencies, redoubt: installedFrom(target) };
   const devDependencies = { ...kept.devDependencies, ...made.devDependencies };
   const scripts = { ...kept.scripts, ...made.scripts };
@@ -87,7 +87,7 @@ function installedFrom(target: string): string {
   const holder = dirname(dirname(home));
   const file = join(holder, "package.json");
   if (basename(dirname(home)) !== "node_modules" || !existsSync(file)) return `file:${relative(target, home)}`;
-  const { dependencies, devDependencies } = JSON.parse(readFileSync(file, "utf8")) as Manifest;
+  const { dependencies, devDependencies } = JSON.parse(decodeTextFile(readFileSync(file))) as Manifest;
   const told = dependencies?.redoubt ?? devDependencies?.redoubt ?? `file:${home}`;
   const path = /^file:(?!\/)(.*)$/.exec(told)?.[1];
   return path === undefined ? told : `file:${relative(target, resolve(holder, path))}`;

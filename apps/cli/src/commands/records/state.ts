@@ -1,10 +1,11 @@
 /** `redoubt state` and `placement`: objects, their versions and provenance, and the replicas that store them. */
 import { type Command, Option } from "commander";
+import { readEndTime, readTime } from "../../arguments/times.ts";
 import { type Administration, administer } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
 import { state as coloured, print, printJson, printTable, shortened } from "../../output.ts";
 import { requestIdText, wholeRequestId } from "../../request-id.ts";
-import { type CommonOptions, duration, readTime, wholeNumber, withCommonOptions } from "../shared-options.ts";
+import { type CommonOptions, duration, wholeNumber, withCommonOptions } from "../shared-options.ts";
 import { registerValue } from "./state-value.ts";
 
 const PAGE_DEFAULT = 50;
@@ -127,8 +128,8 @@ function registerList(state: Command): void {
         new Option("--status <status>", "versions with this status").choices(["pending", "verified", "invalid"]),
       )
       .option("--last [time]", "versions from the last 10 minutes, or from a period such as 90s, 2h or 7d", duration)
-      .option("--from <time>", "versions decided at or after this time, such as 2026-03-01T12:00Z", readTime)
-      .option("--to <time>", "versions decided up to this time", readTime)
+      .option("--from <time>", "start of the range: a date (UTC) or a time such as 2026-03-01T12:00Z", readTime)
+      .option("--to <time>", "end of the range; a date includes that whole day", readEndTime)
       .option("--limit <n>", `maximum number of entries, up to ${LIST_MAX}`, wholeNumber(1, LIST_MAX), PAGE_DEFAULT)
       .option("--after <object>", "when listing objects, start after this name")
       .option("--before <place>", "when listing versions, continue from the cursor printed with the previous page"),

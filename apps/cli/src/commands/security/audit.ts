@@ -1,10 +1,12 @@
 /** `redoubt audit`: lists, exports and verifies the audit log. */
 import { readFileSync } from "node:fs";
+import { decodeTextFile } from "@redoubt/shared";
 import { type Command, Option } from "commander";
+import { readEndTime, readTime } from "../../arguments/times.ts";
 import { type Administration, administer } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
 import { note, print, printJson, printTable } from "../../output.ts";
-import { type CommonOptions, readTime, wholeNumber, withCommonOptions } from "../shared-options.ts";
+import { type CommonOptions, wholeNumber, withCommonOptions } from "../shared-options.ts";
 
 type Verification = Extract<Parameters<Administration["audit"]["verify"]["mutate"]>[0], object>;
 
@@ -31,8 +33,8 @@ const withFilters = (command: Command): Command =>
           "unknown",
         ]),
       )
-      .option("--from <time>", "only entries at or after this time, such as 2026-03-01T12:00Z", readTime)
-      .option("--to <time>", "only entries before this time", readTime),
+      .option("--from <time>", "start of the range: a date (UTC) or a time such as 2026-03-01T12:00Z", readTime)
+      .option("--to <time>", "end of the range; a date includes that whole day", readEndTime),
   );
 
 const filterOf = ({ text, who, action, outcome, from, to }: FilterOptions) => ({
@@ -102,7 +104,7 @@ export function registerAudit(program: Command): void {
 /** Whether it is a head is for the manager to say. */
 function headIn(file: string): Verification["head"] {
   try {
-    return JSON.parse(readFileSync(file, "utf8"));
+    return JSON.parse(decodeTextFile(readFileSync(file)));
   } catch (error) {
     throw new CommandFailure(`--head: ${file} cannot be read: ${error instanceof Error ? error.message : error}`, 2);
   }

@@ -1,0 +1,62 @@
+/** What the commands receive for the arguments that people type. */
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import type { Command } from "commander";
+import { expect, onTestFinished, test } from "vitest";
+import { buildProgram } from "../program.ts";
+
+const all = (command: Command): Command[] => [command, ...command.commands.flatMap(all)];
+
+/** Parses without running the command; returns its name, arguments and options. */
+async function parse(...args: string[]): Promise<Record<string, unknown>> {
+  const program = buildProgram();
+  let received = {};
+  for (const command of all(program)) {
+    command.configureOutput({ writeErr: () => undefined });
+    if (command.commands.length > 0) continue;
+    command.action(() => {
+      received = { command: command.name(), args: command.args, ...command.opts() };
+    });
+  }
+  await program.parseAsync(args, { from: "user" });
+  return received;
+}
+
+test.each([
+  ["--data X --json status", { command: "status" }],
+  ["--json --data=X state show account/1", { command: "show", args: ["account/1"] }],
+  ["state --data X --json list --last", { command: "list", last: true }],
+  ["--data X --json hosts", { command: "list" }],
+  ["--data Y --json client add --data X -- --json", { command: "add", args: ["--json"] }],
+])("redoubt %s", async (line, expected) => {
+  expect(await parse(...line.split(" "))).toMatchObject({ ...expected, data: "X", json: true });
+});
+
+test("a misspelt command after --data is reported as one", async () => {
+  await expect(parse("--data", "X", "statsu")).rejects.toThrow("unknown command 'statsu'");
+});
+
+test.each(["audit list", "audit export", "state list"])("%s takes dates, and no ambiguous ones", async (line) => {
+  const words = line.split(" ");
+  expect(await parse(...words, "--from", "2026-12-25", "--to", "2026-12-25")).toMatchObject({
+    from: "2026-12-25T00:00:00.000Z",
+    to: "2026-12-26T00:00:00.000Z",
+  });
+  await expect(parse(...words, "--from", "01/02/2026Z")).rejects.toThrow("--from");
+});
+
+test.each(["utf8", "utf16le"] as const)("a file in %s may have a byte-order mark", async (encoding) => {
+  const folder = mkdtempSync(join(tmpdir(), "redoubt-arguments-"));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  writeFileSync(join(folder, "head.json"), '\ufeff{"number":7}', encoding);
+  expect(await parse("audit", "verify", "--head", join(folder, "head.json"))).toMatchObject({ head: { number: 7 } });
+});
+
+test.each([
+  ["confirm", "confirmed"],
+  ["release", "released"],
+  ["reopen", "reopened"],
+])("the default reason of quarantine %s says %s", async (verb, past) => {
+  expect(await parse("quarantine", verb, "42bfef")).toMatchObject({ reason: `${past} from the command line` });
+});
