@@ -95,7 +95,7 @@ test("a payload is evidence and nothing else; a confirmation and a release are l
     expect(new Set(servers).size, servers.join()).toBe(3);
     await expect(attempts.getByText(/failed/).first()).toBeVisible();
     await expect(page.getByRole("list", { name: "Answers" })).toContainText("403");
-    await expect(page.getByRole("table", { name: "Hops" })).toContainText("no change of this id can be verified");
+    await expect(page.getByRole("table", { name: "Hops" })).toContainText("no change with this ID can be verified");
     await page.goBack();
     await expect(page.getByRole("region", { name: "Verdict" })).toBeVisible();
   });

@@ -25,7 +25,7 @@ async function planMaintenance(page: Page, node: string): Promise<void> {
   await dialog.getByLabel("Until").fill("2020-01-01T00:00");
   await dialog.getByLabel("Reason").fill("new disks");
   await dialog.getByRole("button", { name: "Schedule" }).click();
-  await expect(dialog.getByText("expected a time after the start, and not past")).toBeVisible();
+  await expect(dialog.getByText("expected a time after the start and in the future")).toBeVisible();
   await dialog.getByLabel("Until").fill("2099-01-01T00:00");
   await dialog.getByRole("button", { name: "Schedule" }).click();
   await expect(dialog.getByText("expected at most 30 days")).toBeVisible();

@@ -73,7 +73,7 @@ function runConsole(): void {
   if (child.pid !== undefined) recordProcess(layout.run, "console-web", child.pid);
   child.once("exit", (code, signal) => {
     if (ending) return;
-    log.warn({ code, signal }, "the console's server ended; starting it again");
+    log.warn({ code, signal }, "the console's server exited; restarting it");
     setTimeout(runConsole, RESTART_PAUSE_MS);
   });
 }

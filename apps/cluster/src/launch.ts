@@ -52,7 +52,7 @@ async function up(request: Request, interrupted: AbortSignal): Promise<unknown> 
     const [agent] = runningAgents(data);
     if (agent && runsThisBuild(data))
       throw new RefusedError(
-        `a cluster is running on ${data} already (${agent.name}, pid ${agent.pid}); end it with: redoubt down --data ${shellWord(data)}`,
+        `a cluster is running on ${data} already (${agent.name}, pid ${agent.pid}); stop it with: redoubt down --data ${shellWord(data)}`,
       );
     const migrations = migrationsOf(readClusterFile(data)?.dataFormat ?? DATA_FORMAT);
     if (!agent) await endDeadCluster(data, say);

@@ -1,4 +1,4 @@
-/** The acceptance test server's process (basic profile): it keeps nothing; a new one starts empty. */
+/** The acceptance test server's process, used in the basic profile. It has no durable state. */
 import {
   type AcceptanceTestServerEffect,
   type AcceptanceTestServerInput,

@@ -1,8 +1,8 @@
 /**
- * Acceptance tests beside a core: turns a core's `test` effect into a record for the acceptance worker, and its verdict
- * into the core's input. Keeps the index of confidential texts of everything *verified* that this server stores: what is
- * only pending may be an intruder's invention, and must not make honest replies look like leaks. What a server's replies tell
- * in parts is watched beside it: reported, never a verdict.
+ * Runs acceptance tests for a core, in a replica or an acceptance test server. It turns the core's `test` effect into a
+ * record for the acceptance worker, and returns the verdict as an input. It also maintains the index of confidential
+ * values for the leak check. A secret that is leaked in parts over several replies is reported, but does not affect a
+ * verdict.
  */
 import {
   type AcceptanceRecord,
@@ -75,7 +75,7 @@ export function createAcceptanceTesting(
       if (contract && !record)
         answer(effect.test, { kind: "fail", check: "malformed", detail: "reply or state is not JSON" });
       else if (worker && record) worker.test(effect.test, record, isLarge(effect) ? effect.input : undefined);
-      else answer(effect.test, { kind: "unable", detail: "this version of the application is not here" });
+      else answer(effect.test, { kind: "unable", detail: "this version of the application is not loaded" });
       const leak = record && contract && watchReply(contract, replies, effect, record);
       if (leak) onPartedLeak(effect, leak);
     },
@@ -103,7 +103,7 @@ function recordOf(contract: ContractJson, effect: AcceptanceTestEffect): Accepta
  */
 function mergedContract(applications: readonly LoadedApplication[]): ContractJson {
   const [first] = applications;
-  if (!first) throw new Error("a server has at least the version its cluster was made with");
+  if (!first) throw new Error("the cluster's initial application version is not loaded");
   const objects: Record<string, ObjectContract> = {};
   for (const { contract } of applications)
     for (const [type, object] of Object.entries(contract.objects)) {

@@ -1,9 +1,9 @@
 /**
- * The confidential texts of everything *verified* that a server stores, for the leak check beside its acceptance tests: what is
- * only pending may be an intruder's invention, and must not make honest replies look like leaks.
+ * The index of confidential values for the leak check. It covers verified versions only: an attacker could plant values
+ * in a pending change to make honest replies look like leaks.
  *
- * It follows from the server's records alone, so it is replayed with them, or restored from a checkpoint of its own and the records
- * behind that. Of a pending change it keeps the confidential texts only, and of so many changes at most.
+ * The index is derived from the server's journal, so it is rebuilt by replay, or from its own checkpoint and the later
+ * records. For a bounded number of pending changes it keeps just the confidential values.
  */
 import { ConfidentialIndex, type ContractJson } from "@redoubt/application";
 import { type ChangeRecord, type Decision, LIMITS, parseStored } from "@redoubt/shared";

@@ -1,4 +1,4 @@
-/** The application as the cores see it, from the contract's JSON. No code of the developer runs here. */
+/** The cores' view of an application, built from the contract's JSON. No application code runs here. */
 import { type ContractJson, correlationOf, evaluateHome, objectContractOf, StoredData } from "@redoubt/application";
 import { type ApplicationPort, GENESIS_OPERATION, type Hasher, objectClusterOf } from "@redoubt/protocol";
 import { canonicalJson, composeStored, FIRST_SCHEMA_VERSION, fail, LIMITS, ok } from "@redoubt/shared";
@@ -57,7 +57,7 @@ export function applicationPorts(
   hasher: Hasher,
 ): { readonly application: ApplicationPort; readonly otherVersions: readonly ApplicationPort[] } {
   const [application, ...otherVersions] = applications.all.map((each) => createApplicationPort(each, hasher));
-  if (!application) throw new Error("a server has at least the version its cluster was made with");
+  if (!application) throw new Error("the cluster's initial application version is not loaded");
   return { application, otherVersions };
 }
 
@@ -74,6 +74,6 @@ function genesisAccess(
   if (!Array.isArray(objects) || objects.length > LIMITS.objectsPerRequestMax)
     return fail("objects: a list of names expected");
   const unknown = objects.find((object) => typeof object !== "string" || !genesis.has(object));
-  if (unknown !== undefined) return fail("objects: only first objects of the contract expected");
+  if (unknown !== undefined) return fail("objects: expected only genesis objects of the contract");
   return ok([...new Set(objects as string[])].map((object) => ({ object, mode: "create" as const })));
 }

@@ -1,8 +1,8 @@
 /**
- * Makes an application's folder into a bundle: contract, execution and acceptance each by itself, so that a
- * poisoned dependency of execution.ts cannot reach the acceptance tests. The developer's contract is evaluated once, here,
- * in a confined process; every later reader gets JSON. Wrong applications are refused with all their problems, each naming
- * file or operation, and field.
+ * Bundles an application's folder. The contract, the handlers and the acceptance tests are bundled separately, so a
+ * malicious dependency of execution.ts cannot reach the tests. The contract is evaluated once, in a sandboxed process,
+ * and all later readers get JSON. An invalid application is refused with all its problems, each naming the file or
+ * operation and the field.
  */
 import { existsSync } from "node:fs";
 import { mkdir, mkdtemp, realpath, rename, rm, writeFile } from "node:fs/promises";

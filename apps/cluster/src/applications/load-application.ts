@@ -61,7 +61,7 @@ export function loadApplication(directory: string): LoadedApplication {
   const manifest = readManifest(directory);
   for (const name of BUNDLE_FILES)
     if (sha256(readFileSync(join(directory, name))) !== manifest.files[name])
-      throw new Error(`${join(directory, name)} is not the file its manifest names`);
+      throw new Error(`${join(directory, name)} does not match the checksum in its manifest`);
   const hash = bundleHash(manifest.files);
   if (hash !== manifest.hash || hash !== basename(directory)) throw new Error(`${directory} is not the bundle ${hash}`);
   const contract = JSON.parse(readFileSync(join(directory, "contract.json"), "utf8")) as ContractJson;

@@ -26,7 +26,10 @@ const REQUEST_STATUS_SCHEMA: Json = {
     requestId: { type: "string" },
     operation: { type: "string" },
     state: { enum: ["pending", "held", "verified", "rejected"] },
-    heldUntil: { type: "integer", description: "While it is held: milliseconds since 1970; then it is rejected" },
+    heldUntil: {
+      type: "integer",
+      description: "While the request is held: when it will be rejected, in milliseconds since 1970",
+    },
     status: { type: "integer", description: "When verified: the status of its reply" },
     body: { description: "When verified: the body of its reply" },
   },
@@ -48,13 +51,16 @@ const PROBLEM_SCHEMA: Json = {
 const requestPath: Json = {
   get: {
     operationId: "request-status",
-    summary: "What became of a request of this client",
+    summary: "Status of a request of this client",
     parameters: [{ name: "id", in: "path", required: true, schema: { type: "string", pattern: "^[0-9a-f]{64}$" } }],
     responses: {
-      "200": { description: "What is known", content: { "application/json": { schema: { $ref: REQUEST_STATUS } } } },
+      "200": {
+        description: "The request's status",
+        content: { "application/json": { schema: { $ref: REQUEST_STATUS } } },
+      },
       ...Object.fromEntries(
         [
-          ["401", "The client key is absent or wrong"],
+          ["401", "The client key is missing or invalid"],
           ["403", "The client is blocked"],
           ["404", "There is no such request, or it is another client's"],
           ["503", "Not available now; see Retry-After"],
@@ -70,16 +76,16 @@ const requestPath: Json = {
 /** Problems that the infrastructure itself may answer with, whatever the operation. */
 const INFRASTRUCTURE_PROBLEMS: readonly (readonly [status: string, description: string])[] = [
   ["400", "The request is malformed; the problem names each field"],
-  ["401", "The client key or token is absent or wrong"],
+  ["401", "The client key or token is missing or invalid"],
   ["403", "The request was blocked or quarantined"],
-  ["410", "The idempotency key is older than the window in which it is remembered"],
+  ["410", "The idempotency key has expired"],
   ["413", "The request is too large"],
-  ["415", "The request is no JSON"],
+  ["415", "The request body is not JSON"],
   ["422", "The idempotency key was used with another body"],
   ["429", "Too many requests; see Retry-After"],
-  ["500", "The application failed on this request, which was not carried out"],
+  ["500", "The application failed on this request; nothing was changed"],
   ["503", "Not available now; see Retry-After"],
-  ["504", "The outcome is unknown; repeat the request with the same idempotency key"],
+  ["504", "The outcome is unknown; retry with the same idempotency key"],
 ];
 
 /** OpenAPI 3.1 document of the contract. */
@@ -125,7 +131,7 @@ const IDEMPOTENCY_KEY: Json = {
   name: "Idempotency-Key",
   in: "header",
   required: false,
-  description: "Repeating a request with the same key takes effect once and gives the same reply",
+  description: "A request that is retried with the same key takes effect once and gets the same reply",
   schema: { type: "string", maxLength: 256 },
 };
 
@@ -187,7 +193,7 @@ function responsesOf(contract: ContractJson, operation: OperationContract, outpu
       description:
         "Quarantined, and held for an administrator until heldUntil; the same key gives its reply when released",
       headers: {
-        Location: { schema: { type: "string" }, description: "Where to ask what became of it" },
+        Location: { schema: { type: "string" }, description: "The URL of the request's status" },
         "Redoubt-Request-Id": { schema: { type: "string" } },
       },
       content: { "application/json": { schema: { $ref: REQUEST_STATUS } } },

@@ -1,6 +1,6 @@
 /**
- * What a regulator makes of a contract when it starts: validators, access, routes, the OpenAPI document. It is made once when an
- * application is bundled, too, so that a contract that no server could start with is refused there.
+ * Builds what a regulator needs from a contract: validators, access rules, routes and the OpenAPI document. The bundler
+ * builds it too, so that it can refuse a contract that would stop servers from starting.
  */
 import { type ContractJson, type ContractProblem, type JsonSchema, sealedInputProblems } from "@redoubt/application";
 import type { Hasher, RegulatedApplication, RegulatedOperation } from "@redoubt/protocol";
@@ -71,7 +71,7 @@ export function servingProblems(contract: ContractJson): ContractProblem[] {
       regulated.evaluateAccess(operation.name, "{}");
       for (const schema of documentedSchemas(openApi)) compile(schema);
     } catch (error) {
-      const message = `no server could start with it: ${error instanceof Error ? error.message : String(error)}`;
+      const message = `servers cannot load it: ${error instanceof Error ? error.message : String(error)}`;
       problems.push({ where: `operation ${operation.name}`, field: "input", message });
     }
   }

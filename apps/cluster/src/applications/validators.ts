@@ -1,7 +1,7 @@
 /**
- * Checks a client's input by the contract: its rules, made ready once, and then whether it names objects at all. Every problem names
- * the field, what was expected and what kind of value came; never the value of a text, which may be a secret sent to the
- * wrong place.
+ * Validates a client's input against the contract, with validators that are compiled once, and checks that it yields
+ * valid object names. Each problem names the field, the expected value and the kind of value received. It never quotes
+ * a string, which could be a secret sent in the wrong field.
  */
 import type { ContractJson } from "@redoubt/application";
 import { inputProblems, readersOf } from "@redoubt/application";

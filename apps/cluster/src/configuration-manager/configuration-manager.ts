@@ -1,6 +1,6 @@
 /**
- * The configuration manager's process: its identity, its links, its records, and the interface for people. Of several one manages; the
- * others stand by until its process has ended (ADR 0027).
+ * The configuration manager's process: its identity, links, database and administration API. If there are several
+ * managers, one is the primary and the others wait until its process exits (ADR 0027).
  */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -69,7 +69,7 @@ export async function runConfigurationManager(environment: ServerEnvironment): P
   writeEndpoints(server.layout.endpoints, [{ server: environment.server, url, primary: true }]);
   manager = new Manager(server, cluster, authority, database);
   await manager.open(isFirst, hasSeat ? openLinks : async () => undefined);
-  server.log.info("links are served");
+  server.log.info("accepting links from servers");
   await servePeople(manager);
 }
 
@@ -84,10 +84,10 @@ function openSeat(server: ServerProcess, cluster: ClusterFile): ManagerSeat {
       const name = primaryManager(layout.endpoints);
       const record = name === undefined ? undefined : readProcessRecord(layout.run, name);
       if (name === environment.server || !record || !isAlive(record)) {
-        log.error({ port }, "somebody has the manager's port who is no manager of this cluster");
+        log.error({ port }, "the manager's port is held by a process that is not a manager of this cluster");
         return;
       }
-      log.error({ server: name, pid: record.pid }, "the manager stands still: it is ended");
+      log.error({ server: name, pid: record.pid }, "the primary manager is unresponsive; killing it");
       kill(record);
     },
   });
@@ -103,13 +103,13 @@ interface Standing {
 /** Resolves when it is this one's turn. */
 async function standBy({ server, cluster, seat, database }: Standing): Promise<void> {
   const endReports = server.reportHealth(() => ({ ready: true, role: "backup", counters: {}, processes: [] }));
-  server.log.info("stands by");
+  server.log.info("waiting as a backup");
   const turn = new AbortController();
   void rehearse(database, server.environment.data, cluster, turn.signal);
   await seat.take();
   turn.abort();
   endReports();
-  server.log.info("takes the place of the manager");
+  server.log.info("taking over as primary manager");
 }
 
 /**
@@ -145,7 +145,7 @@ async function keepIdentity(server: ServerProcess, authority: CertificateAuthori
     if (isIdentityOld(folder))
       certify().then(
         () => server.identityChanged(),
-        (error: unknown) => log.error({ error: String(error) }, "the manager's own certificate is not renewed"),
+        (error: unknown) => log.error({ error: String(error) }, "the manager's own certificate could not be renewed"),
       );
   }, IDENTITY_LOOK_MS);
 }
@@ -200,5 +200,5 @@ async function servePeople(manager: Manager): Promise<void> {
   server.onStop(() => metrics.close());
   await opened;
   logInAudit.start();
-  log.info({ url: administration.url }, "administrators are served");
+  log.info({ url: administration.url }, "the administration API is ready");
 }

@@ -1,7 +1,7 @@
 /**
- * The configuration manager put together: one object per concern, and the paths between them. It first serves nodes
- * from what it remembers, then opens its database, then people. It is not on any request's path: while it is away the
- * cluster goes on with what it was told last.
+ * Wires up the configuration manager, with one object per concern. At startup it first serves the nodes from its saved
+ * state, then opens its database, and then serves administrators. It is not on the request path: while it is down,
+ * servers keep their last configuration.
  */
 
 import { existsSync } from "node:fs";
@@ -347,7 +347,7 @@ export class Manager {
       case "stream":
         return;
       default:
-        this.server.log.warn({ from: from.server }, "a message that means nothing here");
+        this.server.log.warn({ from: from.server }, "ignoring an unexpected message");
     }
   }
 
@@ -364,7 +364,7 @@ export class Manager {
         if (from.component === "execution-server") this.regulator.configureSoon();
         else if (from.component === "traffic-regulator") this.regulator.look();
         if (from.server === this.regulator.name) this.effects.takeHealth(health);
-      } else this.server.log.warn({ from: from.server }, "a health report that no server may send");
+      } else this.server.log.warn({ from: from.server }, "ignoring an invalid health report");
     } else this.effects.take(message);
   }
 

@@ -1,6 +1,6 @@
 /**
- * Attempts in the workers of an execution server on their way to the manager: equal ones are counted together, and however
- * many there are, a report is bounded. The first of them does not wait for the next report.
+ * Collects sandbox violations from the workers for the manager. Identical violations are counted together, and a report
+ * has a bounded size. The first violation is sent at once instead of with the next health report.
  */
 import { ATTEMPTS_PER_REPORT_MAX, type AttemptReport } from "@redoubt/shared";
 import type { WorkerAttempt } from "../workers/index.ts";

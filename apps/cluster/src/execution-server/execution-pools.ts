@@ -1,7 +1,6 @@
 /**
- * The worker processes of one execution server, a pool for each version of the application: a request runs in workers that
- * have loaded the version that admitted it and no other. Versions that are to be ready have their workers started before
- * the first request comes; those of others end with their last request.
+ * Keeps one worker pool per application version, so that a request runs on the version that admitted it. Pools of
+ * versions that should be ready start before their first request. Other pools stop after their last request.
  */
 
 import type { LoadedApplication } from "../applications/load-application.ts";

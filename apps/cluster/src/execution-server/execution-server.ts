@@ -1,6 +1,6 @@
 /**
- * The execution server's shell: links, tickets, transactions and signatures around sandboxed workers that run the
- * application's code. Everybody else treats this process as Byzantine.
+ * The execution server's process, called the shell. It handles links, tickets, transactions and signatures, and runs
+ * the application's code in sandboxed workers. All other servers treat this process as Byzantine.
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -132,7 +132,10 @@ export async function runExecutionServer(
         running.set(effect.execution, effect);
         seams.provided(effect);
         // The core has the contract of the version, so its bundle was here when it started.
-        assert(pools.start(effect.applicationVersion, startOf(contractOf(effect), effect)), "the bundle is here");
+        assert(
+          pools.start(effect.applicationVersion, startOf(contractOf(effect), effect)),
+          "application bundle loaded",
+        );
       } else if (effect.kind === "provide") {
         const contract = contractOf(running.get(effect.execution));
         const { value, schema } = readValue(contract, effect.object, effect.bytes);

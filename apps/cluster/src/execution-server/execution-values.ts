@@ -1,4 +1,4 @@
-/** Between an execution server's core, for which objects are stored bytes, and its workers, for which they are values in a schema. */
+/** Converts between the stored bytes that the core handles and the schema-versioned values that workers handle. */
 import { type ContractJson, meantInput, objectContractOf, storedOutput } from "@redoubt/application";
 import type { ExecutionServerEffect, ExecutionServerInput } from "@redoubt/protocol";
 import { FIRST_SCHEMA_VERSION, parseStored } from "@redoubt/shared";

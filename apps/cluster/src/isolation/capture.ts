@@ -78,7 +78,7 @@ async function planOf(order: CaptureOrder, about: object, places: CapturePlaces)
   const processes = pids.map(processFacts);
   let memory = await memoryOf(pids, MEMORY_BYTES_MAX);
   const room = await makeRoom(places.archives, filesBytes + memory.bytes);
-  if (room < filesBytes) throw new Error("the disk has no room for it");
+  if (room < filesBytes) throw new Error("there is not enough disk space");
   if (room < filesBytes + memory.bytes) memory = await memoryOf(pids, room - filesBytes);
   const leftOut = [...memory.leftOut, ...beyondLimits(files)];
   const described = { kind: "redoubt-isolated-server", format: 1, ...about, incarnation, leftOut };
@@ -103,7 +103,8 @@ async function memoryOf(pids: readonly number[], bytesMax: number) {
       const { size, read, leftOut: missing } = await memoryImage(pid, Math.max(0, bytesMax - bytes));
       contents.push({ name, size, read });
       bytes += size;
-      if (missing > 0) leftOut.push(`${Math.ceil(missing / 2 ** 20)} MiB of the memory of process ${pid}: no room`);
+      if (missing > 0)
+        leftOut.push(`${Math.ceil(missing / 2 ** 20)} MiB of the memory of process ${pid}: size limit reached`);
     } catch (error) {
       leftOut.push(`the memory of process ${pid}: ${(error as Error).message}`);
     }

@@ -92,7 +92,7 @@ async function partsOfProcess(pid: number): Promise<Part[]> {
  */
 export async function memoryImage(pid: number, bytesMax: number): Promise<MemoryImage & { readonly leftOut: number }> {
   const machine = MACHINES[arch()];
-  if (machine === undefined) throw new Error(`memory of ${arch()} processes is not read`);
+  if (machine === undefined) throw new Error(`memory cannot be captured on ${arch()}`);
   const parts: Part[] = [];
   let bytes = 0;
   let leftOut = 0;

@@ -35,10 +35,10 @@ export async function checkPorts(cluster: ClusterFile, isNew: boolean): Promise<
   for (const { port, address, what } of wanted) {
     const code = await listenError(port, address);
     if (code === undefined) continue;
-    if (code === "EADDRNOTAVAIL") throw new RefusedError(`${address} (${what}) is no address of this machine`);
+    if (code === "EADDRNOTAVAIL") throw new RefusedError(`${address} (${what}) is not an address of this machine`);
     if (code === "EACCES") throw new RefusedError(`port ${port} (${what}) may not be used by this user`);
     throw new RefusedError(
-      `port ${port} (${what}) is taken by ${ownerOf(port)}; end it${isNew ? ", or choose another --port-base" : ": the ports of a data folder stay the same"}`,
+      `port ${port} (${what}) is taken by ${ownerOf(port)}; stop that process${isNew ? ", or choose another --port-base" : " (a cluster's ports cannot be changed)"}`,
     );
   }
 }

@@ -15,7 +15,7 @@ const FIRST_MIGRATIONS = [
 test("an older folder says what is migrated, this version's nothing, a newer one is refused", () => {
   expect(migrationsOf(1)).toHaveLength(DATA_FORMAT - 1);
   expect(migrationsOf(1)[0]).toBe(
-    "migrating this data folder: checkpoints of state replicas are made anew, with the changes that ended invalid",
+    "migrating this data folder: checkpoints of state replicas are rebuilt to include invalid changes",
   );
   expect(migrationsOf(DATA_FORMAT)).toEqual([]);
   expect(() => migrationsOf(DATA_FORMAT + 1)).toThrow(`format ${DATA_FORMAT + 1}, and this one knows ${DATA_FORMAT}`);

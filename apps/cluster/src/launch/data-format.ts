@@ -6,11 +6,11 @@ import { RefusedError } from "../runtime/command-errors.ts";
 
 /** What each format after the first brought, as a sentence for who starts an older folder. Migrations of databases are named by their folders. */
 const CHANGES = [
-  "checkpoints of state replicas are made anew, with the changes that ended invalid",
-  "the manager's database gets a table of incidents, and who is told of them when (20260401000000_incident_groups)",
-  "the log-in database gets a table of what happened at log-ins (20260501000000_log_ins)",
+  "checkpoints of state replicas are rebuilt to include invalid changes",
+  "the manager's database gets tables for incidents and their notifications (20260401000000_incident_groups)",
+  "the login database gets a table of login events (20260501000000_log_ins)",
   "the manager's database counts failures of servers and nodes (20260501000000_failures)",
-  "the manager's database gets a table of how servers and nodes were over time (20260501000000_health_figures)",
+  "the manager's database gets a table of health history (20260501000000_health_figures)",
   "state masters compress the rows that they write from now on",
   "the manager's database gets reviews, audit outcomes, API tokens and traffic history (20261225000003_review_and_audit, 20261225000004_api_tokens_and_traffic)",
 ];

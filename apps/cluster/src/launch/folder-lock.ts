@@ -30,7 +30,7 @@ export async function lockFolder(data: string, command: Purpose, say: (line: str
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
     if (code !== "ENOTDIR" && code !== "EEXIST") throw error;
-    throw new UsageError(`--data: a folder expected, and ${data} is a file or lies below one`);
+    throw new UsageError(`--data: a folder expected, but ${data} or one of its parents is a file`);
   }
   const limit = performance.now() + STOP_LIMIT_MS;
   let told: number | undefined;
@@ -42,10 +42,10 @@ export async function lockFolder(data: string, command: Purpose, say: (line: str
     const [does, isDoing] = DOING[(holder.purpose ?? "down") as Purpose] ?? DOING.down;
     if (command !== "down" && isStart)
       throw new RefusedError(
-        `a cluster is being started on ${data} by another command (pid ${holder.pid}); end it with: redoubt down --data ${shellWord(data)}`,
+        `a cluster is being started on ${data} by another command (pid ${holder.pid}); stop it with: redoubt down --data ${shellWord(data)}`,
       );
     if (performance.now() > limit)
-      throw new RefusedError(`process ${holder.pid}, which ${does} the cluster, does not end`);
+      throw new RefusedError(`process ${holder.pid}, which ${does} the cluster, does not exit`);
     if (told !== holder.pid) {
       told = holder.pid;
       say(`waiting for process ${holder.pid}, which ${isDoing} the cluster`);
@@ -62,7 +62,7 @@ function interrupt(holder: LockHolder): void {
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === "ESRCH") return;
     throw new RefusedError(
-      `process ${holder.pid}, which starts the cluster, belongs to another user: end it as that one`,
+      `process ${holder.pid}, which is starting the cluster, belongs to another user; stop it as that user`,
     );
   }
 }

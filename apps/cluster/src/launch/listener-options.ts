@@ -35,7 +35,7 @@ export function doorOf(recorded: Door | undefined, given: DoorOptions): Door | u
   named("--trust-proxy", () => new TrustedProxies(door.trustedProxies));
   if (!isLocal(door.address) && !door.tls && door.trustedProxies.length === 0)
     throw new UsageError(
-      `--client-address ${door.address}: --tls-cert and --tls-key expected too, or --trust-proxy with the proxy that has them; clients' keys do not cross a network in clear`,
+      `--client-address ${door.address}: --tls-cert and --tls-key expected too, or --trust-proxy for a proxy that terminates TLS; client keys must not cross a network unencrypted`,
     );
   const isClosed = isLocal(door.address) && !door.tls && door.trustedProxies.length === 0;
   return isClosed && door.address === LOCAL && !door.publicUrl && !door.userIssuers ? undefined : door;
@@ -61,7 +61,9 @@ function issuersOf(before: Door["userIssuers"], flags: readonly string[] = []): 
 function tlsOf(before: Door["tls"], certificate: string | undefined, key: string | undefined): Door["tls"] {
   if (certificate === NONE && (key === undefined || key === NONE)) return undefined;
   if ((certificate === undefined) !== (key === undefined))
-    throw new UsageError(`${key === undefined ? "--tls-key" : "--tls-cert"}: expected too, the two belong together`);
+    throw new UsageError(
+      `${key === undefined ? "--tls-key" : "--tls-cert"}: expected too; a certificate and its key must be given together`,
+    );
   const files = certificate !== undefined && key !== undefined ? { certificate, key } : before;
   if (files) named("--tls-cert", () => readCertificate(files));
   return files;

@@ -111,11 +111,11 @@ export function checkOptions(given: unknown): LaunchOptions {
   const retentionMs = Number(settings.metadataRetentionMs ?? 0);
   if (retentionMs > 0 && retentionMs < METADATA_RETENTION_MS_MIN)
     throw new UsageError(
-      `--setting metadataRetentionMs: 0 (keeps everything) or ${METADATA_RETENTION_MS_MIN} and more expected`,
+      `--setting metadataRetentionMs: 0 (keeps everything) or at least ${METADATA_RETENTION_MS_MIN} expected`,
     );
   const rejuvenationMs = Number(settings.rejuvenationMs ?? 0);
   if (rejuvenationMs > 0 && rejuvenationMs < REJUVENATION_MS_MIN)
-    throw new UsageError(`--setting rejuvenationMs: 0 (never) or ${REJUVENATION_MS_MIN} and more expected`);
+    throw new UsageError(`--setting rejuvenationMs: 0 (never) or at least ${REJUVENATION_MS_MIN} expected`);
   if (Number(settings.auditPercent ?? 0) > 100) throw new UsageError("--setting auditPercent: 0 to 100 expected");
   return { ...options, settings };
 }

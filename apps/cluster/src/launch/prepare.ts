@@ -64,7 +64,9 @@ export async function prepareCluster(
     ? await renewedCertificateAuthority(layout.authority)
     : await createCertificateAuthority(layout.authority, cluster.name);
   if (authority.clusterName !== cluster.name)
-    throw new RefusedError(`${layout.authority} is of the cluster ${authority.clusterName}, not of ${cluster.name}`);
+    throw new RefusedError(
+      `${layout.authority} belongs to the cluster ${authority.clusterName}, not to ${cluster.name}`,
+    );
   await makeSecrets(given.data);
   await enrolAgents(given.data, cluster, authority);
   firstMembership(given.data, cluster, previous === undefined);
@@ -81,7 +83,7 @@ function refuseLostRecord(data: string): void {
   );
   if (holdsJournals)
     throw new RefusedError(
-      `${layout.clusterFile} is missing, but ${data} holds the journals of a cluster: put the file back from a copy`,
+      `${layout.clusterFile} is missing, but ${data} holds the journals of a cluster: restore the file from a copy`,
     );
 }
 

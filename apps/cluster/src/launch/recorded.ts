@@ -81,7 +81,7 @@ function otherDegrees(
     const now = wanted[component] || first;
     if (count === first || count === now) return [];
     return [
-      `--degree ${component}=${count}: ${now} expected, ${now === first ? MADE_WITH : "as was ordered since"}; change it with: redoubt degree apply ${component} --count ${count}`,
+      `--degree ${component}=${count}: ${now} expected, ${now === first ? MADE_WITH : "which an administrator has set since"}; change it with: redoubt degree apply ${component} --count ${count}`,
     ];
   });
 }
@@ -92,7 +92,7 @@ async function restoreBundle({ application: hash }: ClusterFile, given: LaunchOp
   const bundled = await bundleApplication(given.application ?? given.defaultApplication, applications);
   if (!bundled.ok || bundled.value.hash !== hash)
     throw new UsageError(
-      `--app: the bundle ${hash.slice(0, 12)} of this cluster is gone from ${applications}; put it back, or name the unchanged sources it was made of`,
+      `--app: the bundle ${hash.slice(0, 12)} of this cluster is missing from ${applications}; restore it, or pass its unchanged sources with --app`,
     );
 }
 

@@ -57,7 +57,7 @@ async function until({ say, interrupted }: Replacement, missing: () => Promise<s
     lookedAt = now;
     if (used > SERVER_LIMIT_MS)
       throw new RefusedError(
-        `${lack} after ${Math.round((now - startedAt) / 1000)} s. The cluster runs on, partly with the programs before. Say the same again when redoubt status shows every server up`,
+        `${lack} after ${Math.round((now - startedAt) / 1000)} s. The cluster is still running, partly on the previous version. Repeat the command when redoubt status shows every server up`,
       );
     if (now - toldAt > TELL_PERIOD_MS) {
       toldAt = now;
@@ -134,12 +134,12 @@ export async function replaceRunning(replacement: Replacement): Promise<void> {
   const { data, cluster, say } = replacement;
   const since = Date.now();
   const running = new RunningCluster(data, cluster);
-  say("this cluster runs with other programs: replacing them server by server, while it serves");
+  say("this cluster runs another version of Redoubt: starting a rolling upgrade");
   await replaceAgents(replacement);
   say(`replaced the agents of ${cluster.nodes.length} nodes`);
   await replaceAdministration(replacement, running);
   say("replaced the configuration manager and the console");
   await replaceServers(replacement, running, since);
   recordBuild(data);
-  say("every process is of this version now");
+  say("all processes now run this version");
 }

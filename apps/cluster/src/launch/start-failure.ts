@@ -29,14 +29,14 @@ export function checkRoom(data: string, isNew: boolean): void {
   if (freeBytes(data) < ROOM_BYTES_MIN) throw new RefusedError(fullDiskText(data));
   if (isNew && freeBytes(data) < FIRST_START_BYTES)
     throw new RefusedError(
-      `the disk of ${data} has ${megabytes(freeBytes(data))} MB free, and a new cluster needs ${megabytes(FIRST_START_BYTES)}: make room`,
+      `the disk of ${data} has ${megabytes(freeBytes(data))} MB free, and a new cluster needs ${megabytes(FIRST_START_BYTES)}: free some space`,
     );
 }
 
 const megabytes = (bytes: number): number => Math.floor(bytes / 1024 / 1024);
 
 const fullDiskText = (data: string): string =>
-  `the disk of ${data} is full (${megabytes(freeBytes(data))} MB free): make room`;
+  `the disk of ${data} is full (${megabytes(freeBytes(data))} MB free): free some space`;
 
 interface Complaint {
   readonly at: number;
@@ -48,10 +48,10 @@ interface Complaint {
 export function systemFailure(error: unknown, data: string): string | undefined {
   const { code, path } = (error ?? {}) as NodeJS.ErrnoException;
   if (code === "ENOSPC" || code === "EDQUOT") return fullDiskText(data);
-  if (code === "EROFS") return `${path ?? data} is on a file system that cannot be written`;
+  if (code === "EROFS") return `${path ?? data} is on a read-only file system`;
   if (code !== "EACCES" && code !== "EPERM") return undefined;
   const what = path === undefined ? `processes of the cluster of ${data}` : path;
-  return `${what} may not be touched by this user: run this as the one to whom ${data} belongs, or name another folder with --data`;
+  return `this user has no permission for ${what}: run the command as the owner of ${data}, or choose another folder with --data`;
 }
 
 /** The first fatal entry since the start, or the first error; undefined when nobody complained. */

@@ -1,4 +1,7 @@
-/** Starting and stopping a cluster on this machine: leftovers ended, agents started, readiness awaited. */
+/**
+ * Starts and stops a cluster on this machine: kills leftover processes, starts the node agents and waits until the
+ * cluster is ready.
+ */
 
 import { existsSync, rmSync, writeFileSync } from "node:fs";
 import {
@@ -32,10 +35,10 @@ export function sayEnding(data: string): void {
 export async function endDeadCluster(data: string, say: (line: string) => void): Promise<void> {
   sayEnding(data);
   const { ended, surviving } = await endLeftovers(dataLayout(data).run, { graceMs: 3_000 });
-  if (ended.length > 0) say(`ended ${ended.length} processes that a dead cluster left behind`);
+  if (ended.length > 0) say(`killed ${ended.length} processes left over from a crashed cluster`);
   if (surviving.length > 0) {
     throw new RefusedError(
-      `these processes of the cluster before do not end: ${surviving.map(({ name, pid }) => `${name} (pid ${pid})`).join(", ")}`,
+      `these processes of the previous cluster cannot be stopped: ${surviving.map(({ name, pid }) => `${name} (pid ${pid})`).join(", ")}`,
     );
   }
 }
@@ -97,14 +100,14 @@ export async function awaitReady(
     let toldAt = startedAt;
     while (!(await answers(url))) {
       interrupted.throwIfAborted();
-      if (runningAgents(data).length === 0) throw new RefusedError("all node agents ended");
+      if (runningAgents(data).length === 0) throw new RefusedError("all node agents exited");
       await new Promise((resume) => setTimeout(resume, POLL_MS));
       const now = performance.now();
       const pressure = processorPressure();
       used += patienceUsed(now - lookedAt, pressure);
       lookedAt = now;
       if (used > READY_LIMIT_MS)
-        throw new RefusedError(`the ${what} did not get ready within ${Math.round((now - startedAt) / 1000)} s`);
+        throw new RefusedError(`the ${what} was not ready within ${Math.round((now - startedAt) / 1000)} s`);
       if (now - toldAt < TELL_PERIOD_MS) continue;
       toldAt = now;
       say(stillAt(`waiting for the ${what}`, startedAt, pressure));

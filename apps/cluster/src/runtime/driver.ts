@@ -1,10 +1,10 @@
 /**
- * Runs one core in a process: input → step → journal → send. It keeps the duties of `core.ts`: what a core puts out
- * after an append leaves only when that append is durable, in the order the core put it out; ticks come when the core
- * asked for them; a start gets everything the journal holds, all at once or (a core that makes checkpoints) from its last
- * checkpoint on and in batches; records are read back and repaired at the core's word.
+ * Runs one core in a process: input → step → journal → send. It implements the host's side of the contract in
+ * `core.ts`. Effects that follow an append are performed in order, and only after that append is durable. Ticks are
+ * delivered when the core requested them. At startup the core gets the whole journal, or its last checkpoint and the
+ * later records in batches. Records are read and repaired when the core asks.
  *
- * It does not know any component: what it cannot do itself goes to `perform`.
+ * The driver is generic. It passes component-specific effects to `perform`.
  */
 import {
   type CheckpointedCore,
@@ -191,7 +191,7 @@ export class Driver<Input extends AnyInput, Effect extends AnyEffect> {
 
   async #read({ number, token }: ReadEffect): Promise<void> {
     const { journal, codec } = this.#parts;
-    if (!journal) throw new Error("a core without a journal reads records");
+    if (!journal) throw new Error("a core without a journal tried to read records");
     // Whatever keeps the record from being read, the core's remedy is the same: get it from a peer.
     const record = await journal
       .read(number)
@@ -202,14 +202,14 @@ export class Driver<Input extends AnyInput, Effect extends AnyEffect> {
 
   async #repair({ number, record }: RepairEffect): Promise<void> {
     const { journal, codec } = this.#parts;
-    if (!journal) throw new Error("a core without a journal repairs records");
+    if (!journal) throw new Error("a core without a journal tried to repair records");
     const ok = await journal.repair(number, codec.encode(record)).catch(() => false);
     this.#feed({ kind: "recordRepaired", number, ok });
   }
 
   #append({ record, durability }: AppendEffect): void {
     const { journal, codec, onPressure } = this.#parts;
-    if (!journal) throw new Error("a core without a journal appended");
+    if (!journal) throw new Error("a core without a journal tried to append");
     this.#recorded(record);
     if (!this.#isPaused && journal.pendingBytes > PENDING_HIGH_BYTES) {
       this.#isPaused = true;

@@ -35,7 +35,7 @@ export class JournalCutter {
     const before = Math.min(this.#allowed, this.#older);
     if (before === 0) return;
     this.#journal.cutBefore(before).catch((error: unknown) => {
-      this.#log.warn({ error: error instanceof Error ? error.message : error }, "the journal was not cut");
+      this.#log.warn({ error: error instanceof Error ? error.message : error }, "the journal could not be truncated");
     });
   }
 }

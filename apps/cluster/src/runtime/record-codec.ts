@@ -1,6 +1,6 @@
 /**
- * Bytes of durable records and of control messages. Change records have the hand-laid layout of the wire, so that a
- * replica journals what it was sent; everything else is msgpack. A first byte tells which.
+ * Encodes journal records and control messages. Change records use the same binary layout as on the wire, so a replica
+ * can journal what it received. Everything else is msgpack. The first byte identifies the format.
  */
 import {
   ByteReader,

@@ -1,6 +1,6 @@
 /**
- * What every server process has in common: its identity on the links, the directory of its peers, health reports to the
- * manager, orderly shutdown. It carries messages; what they mean is the component's business.
+ * The base of every server process: its identity on the links, the directory of its peers, health reports to the
+ * manager, and graceful shutdown. It transports messages, and the component interprets them.
  */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";

@@ -81,7 +81,7 @@ describe("frames of state replicas and acceptance test servers, of which some ma
       for (const value of [undefined, null, {}, [], Number.NaN, true])
         expect([field, read({ ...report, [field]: value }).ok]).toEqual([field, false]);
     expect(read({ ...report, act: "no such act" })).toMatchObject({
-      reason: "a refusalReport that is not of its shape",
+      reason: "a refusalReport does not match its schema",
     });
     expect(read({ ...report, detail: "x".repeat(5_000) }).ok).toBe(false);
   });

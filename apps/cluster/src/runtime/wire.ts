@@ -1,7 +1,7 @@
 /**
- * Frames ↔ messages, and the table of who may send what. Frames of execution servers are read by the
- * hand-laid layouts only; the general codec reads nothing of theirs but their small health reports. What it reads of state
- * replicas and acceptance test servers, some of which may be captured, is looked at field by field before anybody uses it.
+ * Encodes and decodes messages, and enforces the table of who may send what. Frames from execution servers are decoded
+ * only with the fixed binary layouts, except for their small health reports. Messages from state replicas and
+ * acceptance test servers, which may also be compromised, are validated field by field before use.
  */
 import {
   type AnyMessage,
@@ -40,7 +40,7 @@ export function decodeMessage(frame: Uint8Array, sender: Component, receiver: Co
       if (MAY_LIE.has(sender) && !isControlKind(message.kind)) {
         if (hasLayout(message.kind)) return { ok: false, reason: "a frame without a layout" };
         if (!maySend(message.kind, sender, receiver)) return notAllowed(message.kind, sender, receiver);
-        if (!isOfItsShape(message)) return { ok: false, reason: `a ${message.kind} that is not of its shape` };
+        if (!isOfItsShape(message)) return { ok: false, reason: `a ${message.kind} does not match its schema` };
       }
     } else message = decodeLaidOut(frame);
   } catch (error) {

@@ -1,4 +1,6 @@
-/** What the wiring files of the components share: settings every server gets, opening journal and application. */
+/**
+ * Setup shared by the components' processes: parsing the common settings, and opening the journal and the application.
+ */
 import { randomInt } from "node:crypto";
 import { join } from "node:path";
 import type { ServerName } from "@redoubt/shared";
@@ -103,8 +105,8 @@ export async function openServerJournal(server: ServerProcess, retention: Journa
     directory: server.layout.journal(node, name),
     ...retention,
     onShortage: (error) => {
-      if (error) server.log.error({ error: error.message }, "the disk is full: nothing is acknowledged");
-      else server.log.warn("the disk has room again");
+      if (error) server.log.error({ error: error.message }, "the disk is full; writes are not acknowledged");
+      else server.log.warn("the disk has free space again");
       server.holdBack(error !== undefined, "disk-full");
       server.setCondition(error && "disk-full");
     },
@@ -112,7 +114,7 @@ export async function openServerJournal(server: ServerProcess, retention: Journa
       server.log.fatal({ error: error.message }, "the journal's disk failed");
       process.exit(74);
     },
-    onArchiveFailure: (error) => server.log.warn({ error: error.message }, "a segment was not archived"),
+    onArchiveFailure: (error) => server.log.warn({ error: error.message }, "a journal segment could not be compressed"),
   });
   server.onStop(() => journal.close());
   return journal;

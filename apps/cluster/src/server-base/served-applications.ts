@@ -1,8 +1,7 @@
 /**
- * The versions of the application that one server can serve: the one the cluster was made with, those that the directory on
- * its node's disk names when it starts, and those that come while it runs. Each is loaded by its content address and
- * checked against it, so a server cannot be given something else under a version's name. None is ever forgotten: requests and
- * objects may name any of them.
+ * The application versions that one server can serve: the cluster's initial version, those in the node's stored
+ * directory, and those deployed while it runs. Each bundle is loaded by its hash and verified against it, so it cannot
+ * be substituted. Versions are never unloaded, because requests and objects may refer to any of them.
  */
 import { join } from "node:path";
 import type { ApplicationDirectory } from "@redoubt/shared";
@@ -71,7 +70,7 @@ export class ServedApplications {
         this.#missing.delete(hash);
         this.#byHash.set(hash, application);
         for (const listener of this.#listeners) listener(application);
-        this.#server.log.info({ application: hash }, "a version of the application is here");
+        this.#server.log.info({ application: hash }, "application version loaded");
       } catch (error) {
         const reason = error instanceof Error ? error.message : String(error);
         this.#server.log.warn({ application: hash, reason }, "a version of the application cannot be loaded");

@@ -1,4 +1,4 @@
-/** Tells how a master that lost its journal, its state or its database got them back: from when, how long, how much. */
+/** Logs the duration and size of a master's rebuild after it lost its journal, its state or its database. */
 import type { StateMaster } from "@redoubt/protocol";
 import type { Logger } from "pino";
 import type { MasterMetadata } from "./database/master-metadata.ts";
@@ -29,7 +29,7 @@ export class Rebuild {
     if (isComplete && wasNeeded && this.#ms === undefined) {
       this.#ms = Math.round(performance.now() - this.#startedAt);
       const rebuilt = { ms: this.#ms, stateBytes: snapshotBytes, rows, rowBytes: bytes };
-      this.#log.info(rebuilt, "rebuilt from the other masters, and counted again");
+      this.#log.info(rebuilt, "rebuilt from the other masters; this master votes again");
     }
     return { rebuildMs: this.#ms ?? 0, rebuildStateBytes: snapshotBytes, rebuildRows: rows, rebuildRowBytes: bytes };
   }

@@ -1,7 +1,8 @@
 /**
- * The state master's process: consensus and metadata in its core and journal, the metadata's tables in a Postgres of its
- * own. The core never waits for Postgres. The journal is cut behind checkpoints; a master whose journal is damaged or
- * gone begins a new one and comes back as a new member, whose state and rows come from the others (docs/PROTOCOL.md §8).
+ * The state master's process. The core and its journal hold the Paxos state and the metadata, and `database/` copies
+ * the metadata to the master's own Postgres. The core never waits for Postgres. The journal is truncated behind
+ * checkpoints. A master whose journal is corrupt or lost starts a new one, rejoins as a new member, and copies state
+ * and rows from its peers (docs/PROTOCOL.md §8).
  */
 import { existsSync, renameSync, rmSync } from "node:fs";
 import type { MasterStore } from "@redoubt/database";
@@ -58,7 +59,7 @@ function setAside({ server }: ComponentBasis, error: Error): void {
   const { node, server: name } = server.environment;
   const journal = server.layout.journal(node, name);
   const kept = `${journal}.damaged-${Date.now()}`;
-  server.log.fatal({ error: error.message, kept }, "the journal is set aside; this master comes back as a new member");
+  server.log.fatal({ error: error.message, kept }, "the journal was moved aside; this master rejoins as a new member");
   renameSync(journal, kept);
   process.exit(75);
 }
@@ -119,7 +120,7 @@ async function run(basis: ComponentBasis): Promise<void> {
         server.log.info(saved, "checkpoint");
         cutter.saved(saved.through);
       },
-      onFailure: (error) => server.log.warn({ error: error.message }, "no checkpoint was made"),
+      onFailure: (error) => server.log.warn({ error: error.message }, "a checkpoint could not be written"),
     },
   });
   const lookUp = async ({ to, after }: Extract<StateMasterEffect, { kind: "lookupSlots" }>): Promise<void> => {

@@ -1,4 +1,7 @@
-/** The state replica's process: its core, its journal, its links, and (optimized profile) the acceptance test beside it. */
+/**
+ * The state replica's process. It connects the core to its journal and links and, in the optimized profile, to the
+ * acceptance test worker. `scrub/` rereads the journal in the background to find corruption.
+ */
 import { randomBytes } from "node:crypto";
 import type { PartedLeak } from "@redoubt/application";
 import {
@@ -97,7 +100,7 @@ function watchTransfer(core: StateReplica, log: ServerProcess["log"]): () => voi
     // While old decisions are taken in, the replica is once more whatever it was then.
     if (state !== "member" || gatheredInMs === undefined || gatheredInMs === told || seenTimes < STABLE_TIMES) return;
     told = gatheredInMs;
-    log.info({ changes, bytes, ms: Math.round(gatheredInMs) }, "everything gathered: a member again");
+    log.info({ changes, bytes, ms: Math.round(gatheredInMs) }, "caught up; this replica is a member again");
   }, WATCH_MS);
 }
 
@@ -180,11 +183,11 @@ export async function runStateReplica(
         started: () => testing.confidential.started(),
       },
       onSaved: (saved) => server.log.info(saved, "checkpoint"),
-      onFailure: (error) => server.log.warn({ error: error.message }, "no checkpoint was made"),
+      onFailure: (error) => server.log.warn({ error: error.message }, "a checkpoint could not be written"),
     },
   });
   const scrubReader = new ScrubReader(journal, (sweep, news) => {
-    if (news.kind === "failed") server.log.warn({ reason: news.reason }, "the journal was not scrubbed to its end");
+    if (news.kind === "failed") server.log.warn({ reason: news.reason }, "the journal scrub did not finish");
     driver.input({ kind: "swept", sweep, news });
   });
   applications.onLoaded((loaded) =>

@@ -1,7 +1,7 @@
 /**
- * The thread in which acceptance tests run: with a memory limit, no environment, no input and output, and a counter by
- * which its host sees which record it is at. Bundled with the application (bundle-application.ts); the routine itself is a
- * bundle that can import nothing of Node.
+ * The thread that runs acceptance tests. It has a memory limit, no environment and no I/O. A shared counter shows the
+ * host which record it is testing. This file is bundled with the application (bundle-application.ts), and the tests are
+ * a separate bundle that cannot import Node's modules.
  */
 import { readFileSync, readlinkSync } from "node:fs";
 import { pathToFileURL } from "node:url";
@@ -34,7 +34,7 @@ const routines = (await import(pathToFileURL(`${directory}/acceptance.mjs`).href
   upgrades?: unknown;
 };
 const application = prepareAcceptance(contract, routines.default, routines.upgrades);
-if (!application.ok) throw new Error("the bundle's acceptance tests do not fit its contract");
+if (!application.ok) throw new Error("the bundle's acceptance tests do not match its contract");
 const tests = application.value;
 const places = new SourcePlaces(directory);
 const helpers = { framesOf: (error: Error): string => places.framesOf(error) };

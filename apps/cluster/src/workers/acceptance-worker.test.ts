@@ -109,7 +109,7 @@ describe("a routine that misbehaves", () => {
     const run = tester(application, { timeLimitMs: 200 });
     const verdicts = await Promise.all([0, 1, 2, 1, 3].map((reply) => run(probe(reply))));
     expect(verdicts.map(({ kind }) => kind)).toEqual(["pass", "unable", "pass", "unable", "pass"]);
-    expect(verdicts[1]).toEqual({ kind: "unable", detail: "the acceptance test did not end within 200 ms" });
+    expect(verdicts[1]).toEqual({ kind: "unable", detail: "the acceptance test did not finish within 200 ms" });
   });
 
   test("one that exhausts its memory is unable", async () => {

@@ -1,7 +1,7 @@
 /**
- * Runs acceptance tests in a thread that can be killed. A test that hangs or exhausts its memory says nothing about the
- * change: its verdict is `unable` (docs/PROTOCOL.md §3), the thread is replaced, and the tests that waited behind it are run
- * again. The leak check needs the objects of the host's store, so it runs in the host, after the routine passed.
+ * Runs acceptance tests in a thread that can be killed. A test that times out or runs out of memory gets the verdict
+ * `unable` (docs/PROTOCOL.md §3). The thread is then replaced, and queued tests run again. The leak check needs the
+ * host's objects, so it runs in the host after the application's test has passed.
  */
 import { realpathSync } from "node:fs";
 import { Worker } from "node:worker_threads";
@@ -108,7 +108,7 @@ class AcceptanceThread implements AcceptanceWorker {
     this.#thread = thread;
     this.#ready = false;
     this.#watch = setTimeout(
-      () => this.#died(thread, "the acceptance test's thread did not get ready"),
+      () => this.#died(thread, "the acceptance test's thread did not start in time"),
       START_LIMIT_MS,
     );
     // Bundles made by the first release hold a thread that says no more than this word.
@@ -155,7 +155,7 @@ class AcceptanceThread implements AcceptanceWorker {
       const ownMs = waitedMs === undefined ? 0 : Math.max(0, lookMs - (waitedNowMs - waitedMs));
       const seenMs = current === index ? tookMs + ownMs : 0;
       if (seenMs < this.#timeLimitMs - 1) return this.#watchProgress(current, seenMs, waitedNowMs);
-      if (this.#thread) this.#died(this.#thread, `the acceptance test did not end within ${this.#timeLimitMs} ms`);
+      if (this.#thread) this.#died(this.#thread, `the acceptance test did not finish within ${this.#timeLimitMs} ms`);
     }, lookMs);
   }
 

@@ -1,7 +1,7 @@
 /**
- * What an execution server's shell and its worker processes say to each other over their one socket: lines of JSON. The
- * worker's side is untrusted, so its frames are parsed here, field by field, into new objects. JSON keeps a key named
- * `__proto__` as an ordinary key on the way, which is what the application is to see.
+ * The messages between an execution server's shell and its workers, as lines of JSON. Workers are untrusted, so their
+ * messages are validated field by field and copied into new objects. JSON preserves `__proto__` as an ordinary key,
+ * which is how the application should see it.
  */
 import { ATTEMPT_TARGET_LENGTH_MAX, type AttemptAct, attemptActs, LIMITS } from "@redoubt/shared";
 

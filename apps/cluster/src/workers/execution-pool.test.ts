@@ -248,7 +248,7 @@ describe("limits", () => {
     const forged = '(await load("node:fs")).writeSync(3, "{}\\n"); await new Promise(() => {});';
     expect(await probe(forged)).toMatchObject({
       reason: "crash",
-      detail: "the worker process sent what no worker sends",
+      detail: "the worker process sent an invalid message",
     });
   });
 

@@ -1,9 +1,10 @@
 /**
- * The worker processes of one execution server. Requests run side by side in long-lived workers, one per core; a
- * `disposable` one (suspect lane, shadow run, released request) runs alone in a fresh process that is used once. One more
- * process has loaded the application and waits, so that neither of them waits for a start. When a worker dies,
- * misses a deadline or uses too much CPU time, everything inside it is reported together: which of them is to blame is not decided here
- * (docs/PROTOCOL.md §6). A worker is replaced, but a server whose worker failed is discarded whole by those who trust it less.
+ * The worker processes of one execution server. Requests run concurrently in long-lived workers, one per core. A
+ * `disposable` execution (suspect lane, shadow run, released request) runs alone in a single-use process. One spare
+ * process has the application loaded, so neither kind waits for a start.
+ *
+ * When a worker crashes, times out or exceeds its CPU budget, it is replaced and all its requests are reported
+ * together. The regulator attributes the fault, and discards the whole server (docs/PROTOCOL.md §6).
  */
 import { availableParallelism } from "node:os";
 import { type AttemptAct, type AttemptWitness, LIMITS, trimOldest } from "@redoubt/shared";
@@ -242,7 +243,7 @@ class Pool implements ExecutionPool {
     member.startDeadline = new FairDeadline(
       START_LIMIT_MS,
       () => this.#waitedMs(worker),
-      () => this.#lost(member, "timeout", "the worker process did not get ready"),
+      () => this.#lost(member, "timeout", "the worker process did not start in time"),
     );
     this.#members.add(member);
     return member;

@@ -1,10 +1,14 @@
 /**
- * The process in which an application's operations run, outside of everything that is trusted: no keys, no environment, no
- * file but its own bundle, no network, one socket to its shell on descriptor 3. It runs many requests at the same time in
- * one memory, so one crafted request can take over those after it; that is why a suspicious one gets a process of its own
- * and why the whole server is discarded after a failed acceptance test. Bundled with the application (bundle-application.ts).
+ * The untrusted process that runs an application's handlers. It has no keys, no environment and no files except its
+ * bundle, and talks to its shell over one socket on descriptor 3. sandbox.ts describes how far the kernel enforces
+ * this.
  *
- * Arguments: the bundle's folder, the most bytes one reply frame may have, the most objects one execution may read or write.
+ * Many requests share its memory, so one malicious request can compromise later ones. That is why a suspect request
+ * gets its own process, and why the whole server is discarded after a failed acceptance test. This file is bundled with
+ * the application (bundle-application.ts).
+ *
+ * Arguments: the bundle's folder, the maximum bytes of a reply frame, and the maximum objects that one execution may
+ * read or write.
  */
 import { createHash } from "node:crypto";
 import { readFileSync, writeSync } from "node:fs";
@@ -132,7 +136,7 @@ async function start(frame: Extract<ShellFrame, { kind: "start" }>): Promise<voi
     finish(execution, JSON.stringify(result));
   } catch (error) {
     watch.run(execution, () => watch.noteDenial(error));
-    const detail = error instanceof Error ? describe(error) : "something that is no error was thrown";
+    const detail = error instanceof Error ? describe(error) : "the handler threw a value that is not an Error";
     finish(execution, JSON.stringify({ kind: "failed", execution, reason: "thrown", detail } satisfies WorkerFrame));
   }
 }

@@ -1,6 +1,6 @@
 /**
- * The shell's end of one worker process: starts it confined, batches what is said to it, parses what it says, and holds it
- * to its limits of memory and output. It reports and judges nothing (execution-pool.ts does).
+ * The shell's handle on one worker process. It starts the process in the sandbox, batches messages to it, parses its
+ * messages, and enforces its memory and output limits. execution-pool.ts decides what a failure means.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { readFileSync, realpathSync } from "node:fs";
@@ -109,7 +109,7 @@ export function startExecutionWorker(options: ExecutionWorkerOptions): Execution
     for (const line of read) {
       if (!live) return;
       const frame = parseWorkerFrame(line);
-      if (!frame) return gone("crash", "the worker process sent what no worker sends");
+      if (!frame) return gone("crash", "the worker process sent an invalid message");
       // It runs now, and with it everything around it.
       if (frame.kind === "ready" && child.pid !== undefined) {
         ownPid = innermost(child.pid);

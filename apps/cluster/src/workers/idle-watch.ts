@@ -60,6 +60,6 @@ export class IdleWatch<Member extends Watched> {
       else looks.set(member, { atMs, usedMs, busyIntervals });
     }
     this.#looks = looks;
-    for (const member of busy) this.#onBusy(member, "it computes although no request is inside");
+    for (const member of busy) this.#onBusy(member, "the worker uses CPU while it has no request");
   }
 }

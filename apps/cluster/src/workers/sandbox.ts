@@ -1,9 +1,8 @@
 /**
- * How an application's process is confined (ADR 0015), in layers: Node's permission model everywhere; around it
- * bubblewrap with a seccomp filter where it works, else namespaces of its own where they can be made; limits of the kernel
- * where prlimit is installed; always an empty environment. What is in force is found out by trying it once, and shown to
- * administrators. The permission model alone does not keep a process off the network and is no wall against a hostile
- * native exploit; the layers around it are made for that.
+ * Confines a worker process in layers (ADR 0015). Node's permission model and an empty environment always apply. Around
+ * them goes bubblewrap with a seccomp filter, or else plain namespaces, plus resource limits if prlimit is installed.
+ * The available layers are probed once and shown to administrators. The permission model alone blocks neither the
+ * network nor a native exploit.
  */
 import { spawnSync } from "node:child_process";
 import { existsSync, realpathSync } from "node:fs";
@@ -227,8 +226,8 @@ function describe(inForce: Omit<SandboxInForce, "description">): string {
   const missing = [
     ...(bubblewrap ? [] : ["bubblewrap is not available"]),
     ...(bubblewrap && !seccomp ? ["system calls are not filtered"] : []),
-    ...(networkNamespace ? [] : ["the kernel does not keep it off the network"]),
-    ...(processNamespace ? [] : ["the kernel does not keep it from signalling other processes of the same user"]),
+    ...(networkNamespace ? [] : ["network access is not blocked by the kernel"]),
+    ...(processNamespace ? [] : ["signals to other processes of the same user are not blocked by the kernel"]),
   ];
   return `${layers.join(", ")}${missing.length > 0 ? `; ${missing.join("; ")}` : ""}`;
 }

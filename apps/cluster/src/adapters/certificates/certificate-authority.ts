@@ -141,14 +141,13 @@ export async function openCertificateAuthority(directory: string): Promise<Certi
   const mode = statSync(keyPath).mode & 0o777;
   if ((mode & 0o077) !== 0) {
     throw new Error(
-      `${keyPath} may be used by others (mode ${mode.toString(8)}); expected 600: the cluster's keys may be known`,
+      `${keyPath} is accessible to other users (mode ${mode.toString(8)}); expected 600: the cluster's keys may be compromised`,
     );
   }
   const privateKeyPem = readFileSync(keyPath, "utf8");
   const parsed = new NodeCertificate(certificatePem);
   const clusterName = parseClusterName(parsed);
-  if (clusterName === undefined || !parsed.ca)
-    throw new Error(`${directory} holds no certificate of a cluster's authority`);
+  if (clusterName === undefined || !parsed.ca) throw new Error(`${directory} holds no cluster CA certificate`);
   if (!parsed.checkPrivateKey(createPrivateKey(privateKeyPem))) {
     throw new Error(`${keyPath} is not the key of the certificate beside it`);
   }

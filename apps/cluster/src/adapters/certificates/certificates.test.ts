@@ -107,7 +107,7 @@ describe("certificate authority", () => {
       [{ server: "a, URI:spiffe://one/state-master/x" }, /^server is /],
       [{ lifetimeHours: 25 }, /^lifetimeHours is 25/],
       [{ lifetimeHours: Number.NaN }, /^lifetimeHours is NaN/],
-      [{ publicKeyPem: "none" }, /^publicKeyPem is no public key/],
+      [{ publicKeyPem: "none" }, /^publicKeyPem is not a public key/],
       [{ publicKeyPem: (await generateEvidenceKeyPair()).publicKeyPem }, /^publicKeyPem holds a key of type ed25519/],
     ] as const;
     for (const [change, message] of wrong) {
@@ -132,7 +132,7 @@ describe("parsePeerIdentity", () => {
       [["spiffe://test/state-replica/-"], false, "unusable name"],
       [[`${good}, URI:spiffe://test/state-master/state-master-1`], false, "expected exactly one"],
       [["spiffe://other/state-replica/state-replica-1"], false, "of cluster other"],
-      [[good], true, "certificate authority"],
+      [[good], true, "CA certificate"],
     ] as const;
     for (const [names, isAuthority, reason] of cases) {
       const { certificatePem } = await irregularIdentity([...names], isAuthority);

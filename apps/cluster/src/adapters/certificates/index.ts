@@ -1,6 +1,7 @@
 /**
- * Certificates, keys and signatures of the cluster: who a server is on a link, and what it has signed. Issuing them is in
- * certificate-authority.ts alone: its libraries take a fifth of a server's start, and only the manager issues any.
+ * Certificates, keys and signatures, which identify a server on a link and prove what it has signed. Issuing is kept
+ * apart in certificate-authority.ts, because only the manager needs it and its libraries take a fifth of a server's
+ * startup time.
  */
 export type { CertificateAuthority } from "./certificate-authority.ts";
 export {

@@ -67,7 +67,7 @@ export function parseLinkPublicKey(publicKeyPem: string): KeyObject {
   try {
     key = createPublicKey(publicKeyPem);
   } catch (cause) {
-    throw new RangeError("publicKeyPem is no public key in PEM form", { cause });
+    throw new RangeError("publicKeyPem is not a public key in PEM form", { cause });
   }
   if (key.asymmetricKeyDetails?.namedCurve !== "prime256v1") {
     throw new RangeError(`publicKeyPem holds a key of type ${key.asymmetricKeyType}, expected P-256`);

@@ -51,12 +51,12 @@ export function parseClusterName(certificate: X509Certificate): string | undefin
  * this rejects what a chain alone lets through: no name or several, another cluster's, a CA's.
  */
 export function parsePeerIdentity(certificate: X509Certificate, clusterName: string): ParsedIdentity {
-  if (certificate.ca) return { ok: false, reason: "the certificate is one of a certificate authority" };
+  if (certificate.ca) return { ok: false, reason: "the certificate is a CA certificate" };
   const names = certificate.subjectAltName ?? "";
   const match = SERVER_URI.exec(names);
   if (match === null) return { ok: false, reason: `expected exactly one spiffe:// name, found ${describe(names)}` };
   const [, cluster, component, server] = match as unknown as [string, string, string, string];
-  if (cluster !== clusterName) return { ok: false, reason: `the certificate is of cluster ${cluster}` };
+  if (cluster !== clusterName) return { ok: false, reason: `the certificate belongs to cluster ${cluster}` };
   if (!NAME.test(component) || !NAME.test(server)) return { ok: false, reason: `unusable name ${describe(names)}` };
   const identity = { component, server, serial: certificate.serialNumber };
   return { ok: true, identity, expiresAtMs: Date.parse(certificate.validTo) };

@@ -56,7 +56,11 @@ export async function archiveSegment(
   for (; !step.done; step = scan.next()) {
     const { index, offset, payload } = step.value;
     if (payload === undefined || offset === undefined)
-      throw new JournalDamagedError(original, offset ?? 0, `record ${header.firstRecord + index} waits for its repair`);
+      throw new JournalDamagedError(
+        original,
+        offset ?? 0,
+        `record ${header.firstRecord + index} has not been repaired yet`,
+      );
     offsets.push(offset);
   }
   const usedBytes = step.value.offset;

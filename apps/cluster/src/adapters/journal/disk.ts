@@ -79,7 +79,7 @@ export async function writeFully(
   let done = 0;
   while (done < length) {
     const written = await disk.write(descriptor, bytes, done, length - done, position + done, isUrgent);
-    if (written <= 0) throw Object.assign(new Error("the disk accepted no byte of a write"), { code: "EIO" });
+    if (written <= 0) throw Object.assign(new Error("a write to the disk made no progress"), { code: "EIO" });
     done += written;
   }
 }

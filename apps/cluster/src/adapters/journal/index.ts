@@ -1,4 +1,4 @@
-/** The append-only journal of a server: see journal.ts for what it promises and segment-format.ts for how it lies on disk. */
+/** A server's append-only journal. journal.ts states its guarantees, and segment-format.ts describes the files. */
 export { type JournalDisk, realDisk } from "./disk.ts";
 export { Journal, openJournal } from "./journal.ts";
 export type { JournalOptions } from "./options.ts";

@@ -254,6 +254,6 @@ describe("Journal on a failing disk", () => {
     faults.writeBytesMax = 0;
     journal.append(payload(6));
     await waitUntil(() => failures.length === 1, "the failure");
-    expect(failures[0]?.message).toContain("accepted no byte");
+    expect(failures[0]?.message).toContain("made no progress");
   });
 });

@@ -1,22 +1,21 @@
 /**
- * The journal: the one thing in a server that survives it.
+ * The journal, which is a server's durable state.
  *
- * Appending only places a record in memory; once per turn of the event loop the writer takes all that has come together,
- * writes it with one call and makes it durable with one fdatasync, and what arrives meanwhile forms the next batch (group commit).
- * So one record alone waits for one fdatasync, and two hundred at a time share one.
+ * An append only buffers the record. Once per turn of the event loop, the writer writes all buffered records with one
+ * call and one fdatasync. Records that arrive meanwhile form the next batch (group commit).
  *
- * Records are numbered from 0 for ever. Any of them can be read back by its number; one whose bytes have rotted is reported as such, by
- * number, and can be repaired from bytes that fit the hash chain. Old segments are compressed and stay readable.
+ * Records are numbered from 0 and can be read by number. A corrupt record is reported by its number, and can be
+ * repaired with bytes that match the hash chain. Old segments are compressed and stay readable.
  *
- * Two durabilities: `synced` survives the machine (replicas, acceptors); `written` survives the process only and is
- * made durable within 50 ms (the traffic regulator's logs).
+ * There are two durability levels. `synced` survives a machine crash, and is used by replicas and Paxos acceptors.
+ * `written` survives a process crash and is synced within 50 ms; the traffic regulator's logs use it.
  *
- * A full disk stops the acknowledgements, not the journal: what was appended stays in memory and is written again until there is room.
- * After any other error of the disk nothing is acknowledged any more and nothing is tried again: a failed fdatasync may have dropped
- * what it could not write, and a second one would then report success. The owner hears of it once, through `onFailure`. For the same
- * reason the next start writes again what it finds in the last segment, before it relies on a sync.
+ * A full disk pauses acknowledgements: appended records stay in memory, and the write is retried until there is space.
+ * Any other disk error is fatal and is reported once through `onFailure`. It is not retried, because a failed fdatasync
+ * may have dropped data and a second one would then report success. For the same reason, the next start rewrites the
+ * last segment before it relies on a sync.
  *
- * It does not know what is in a record, and deletes none, but at its owner's word (`cutBefore`).
+ * The journal does not interpret records, and deletes them only when its owner calls `cutBefore`.
  */
 
 import { type CheckpointFile, type CheckpointSource, readCheckpoint, writeCheckpoint } from "./checkpoint-files.ts";

@@ -117,7 +117,7 @@ export class JournalWriter {
       throw new RangeError(`payload is ${payload.length} bytes long, expected 1 … ${longest}`);
     }
     if (this.#unwrittenBytes > (this.#options.pendingBytesMax ?? DEFAULT_PENDING_BYTES_MAX)) {
-      throw new RangeError(`pendingBytes is ${this.#unwrittenBytes}: the owner appends without looking at it`);
+      throw new RangeError(`pendingBytes is ${this.#unwrittenBytes}: the caller ignores backpressure`);
     }
     const before = this.#staging.batch.bytes;
     const number = this.#staging.append(payload, durability, callback);

@@ -1,9 +1,9 @@
 /**
- * Frames on a link: u32 length (little endian) and that many bytes.
+ * The framing of a link: a little-endian u32 length, followed by that many bytes.
  *
- * The decoder takes the stream in whatever pieces the network makes of it. A frame that lies whole in one piece is a view into it; one that is
- * spread over several is collected in memory of its own, each byte copied once. What a length claims is never allocated before
- * bytes to fill it have come, so that a peer pays in traffic for the memory it makes us use.
+ * The decoder accepts chunks of any size. A frame within one chunk is returned as a view. A frame that spans chunks is
+ * copied once into its own buffer. Memory is allocated only as bytes arrive, so a peer cannot exhaust it by claiming a
+ * large length.
  */
 
 export const FRAME_HEADER_BYTES = 4;

@@ -1,4 +1,7 @@
-/** Links between servers: simplex, mutual TLS 1.3, length-prefixed frames, one write per peer and turn. */
+/**
+ * One-way links between servers: mutual TLS 1.3, length-prefixed frames, and one write per peer per turn of the event
+ * loop.
+ */
 export type { PeerIdentity } from "../certificates/index.ts";
 export {
   CONNECTIONS_PER_PEER_MAX,

@@ -1,9 +1,10 @@
 /**
- * The receiving end of links: accepts connections from servers of the cluster and hands their frames on, with the name their certificate proves.
+ * The receiving side of links. It accepts connections from the cluster's servers, and passes on their frames with the
+ * identity from their certificate.
  *
- * Links are simplex: whoever dials sends, and nothing is ever sent back on the same connection. It knows no messages; which component
- * may send what is decided above it, by the identity it reports, and `disconnect` closes what is found out there.
- * Nothing that comes in can end the process: bad certificates, garbage and oversized frames close the connection and are reported.
+ * Links are one-way, so nothing is sent back on a connection. The caller decides which component may send which
+ * message, and calls `disconnect` on a violation. No input can crash the process: a bad certificate, garbage or an
+ * oversized frame closes the connection and is reported.
  */
 import type { AddressInfo, Socket } from "node:net";
 import { createServer, type Server, type TLSSocket } from "node:tls";

@@ -1,9 +1,9 @@
 /**
- * The sending end of one link: its queue, its connection, and when to dial again.
+ * The sending side of one link: its queue, its connection and its reconnect backoff.
  *
- * It dials when there is something to send and no connection, and keeps the connection until it breaks. After a failure it waits
- * 20 ms … 1 s, doubling, with jitter; a connection that did not live for a second counts as a failure too, because a peer that refuses
- * our certificate does so only after the handshake looked done from here. Nothing to send, no timer.
+ * It connects when there is something to send, and keeps the connection until it breaks. After a failure it backs off
+ * exponentially, with jitter. A connection that lasts less than a second counts as a failure, because a peer rejects
+ * our certificate only after the handshake has appeared to succeed. An idle link has no timer.
  */
 import { connect, type SecureContext, type TLSSocket } from "node:tls";
 import type { PeerIdentity } from "../certificates/index.ts";
@@ -162,7 +162,7 @@ export class PeerLink {
     });
     socket.on("data", () => {
       socket.destroy();
-      this.#shared.onViolation(this.#peer, "sent something on a link that is only ours to send on");
+      this.#shared.onViolation(this.#peer, "sent data on a one-way link");
     });
     socket.once("close", () => {
       cancelExpiry();

@@ -1,8 +1,8 @@
 /**
- * The sending end of all links of a process: an address book and one PeerLink for each server in it.
+ * The sending side of a process's links: an address book with one PeerLink per server.
  *
- * All frames for a peer in one turn of the event loop leave as one write (measured: 0.6 µs a message instead of 6).
- * Sending promises nothing: frames are lost with a connection and dropped beyond a queue's cap, and are never repeated here.
+ * All frames for a peer in one turn of the event loop are sent in one write, which costs 0.6 µs per message instead of
+ * 6. Delivery is best effort. Frames are lost when a connection breaks or a queue overflows, and are never resent here.
  */
 import { createSecureContext } from "node:tls";
 import type { PeerIdentity } from "../certificates/index.ts";

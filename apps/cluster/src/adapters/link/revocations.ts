@@ -1,8 +1,8 @@
 /**
- * Serial numbers of certificates that must not be believed any more, shared by all links of a process.
+ * The serial numbers of revoked certificates, shared by all links of a process.
  *
- * The configuration manager pushes them; a new one closes the connections that rest on it (the links listen). A certificate lives
- * at most a day, so the set is bounded by forgetting: its owner hands the whole current list over with `replace`.
+ * The configuration manager pushes them, and links close the connections that use a newly revoked certificate. The set
+ * stays bounded because certificates expire within a day, and the owner passes the whole current list to `replace`.
  */
 type Listener = () => void;
 

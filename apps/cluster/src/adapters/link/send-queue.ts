@@ -1,9 +1,9 @@
 /**
- * What waits to be sent to one peer: frames, already encoded one behind the other in blocks of memory.
+ * The send queue for one peer: encoded frames, packed into blocks of memory.
  *
- * The last block is open and fills until it is taken for writing; so all frames of one turn of the event loop are one write, and frames for
- * a peer that cannot be reached fill whole blocks. Beyond the cap the oldest block is dropped: new messages are worth more than old
- * ones, and the protocols repeat what mattered.
+ * The last block fills until it is taken for writing, so the frames of one turn of the event loop become one write.
+ * When the queue is full, the oldest block is dropped. New messages are more useful than old ones, and the protocols
+ * retry what they need.
  */
 import { FRAME_HEADER_BYTES } from "./frames.ts";
 

@@ -1,7 +1,6 @@
 /**
- * How every link uses TLS: version 1.3 only, certificates from both sides, the cluster's authority the only one believed, no resumption.
- *
- * Resuming a session would skip the certificate, and with it revocation and expiry.
+ * The TLS settings of all links: TLS 1.3 only, mutual authentication, and only the cluster's own certificate authority.
+ * Session resumption is disabled, because it would skip the checks for revocation and expiry.
  */
 import { constants } from "node:crypto";
 import type { SecureContextOptions, TLSSocket } from "node:tls";
@@ -33,7 +32,7 @@ export function secureContextOptions(identity: LinkIdentity): SecureContextOptio
 /** Who is at the other end of an established connection; not ok also for a revoked certificate. */
 export function identifyPeer(socket: TLSSocket, clusterName: string, revocations: Revocations): ParsedIdentity {
   const certificate = socket.getPeerX509Certificate();
-  if (certificate === undefined) return { ok: false, reason: "the peer showed no certificate" };
+  if (certificate === undefined) return { ok: false, reason: "the peer presented no certificate" };
   const parsed = parsePeerIdentity(certificate, clusterName);
   if (parsed.ok && revocations.has(parsed.identity.serial)) {
     return { ok: false, reason: `the certificate ${parsed.identity.serial} is revoked` };

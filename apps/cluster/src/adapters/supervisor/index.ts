@@ -1,4 +1,7 @@
-/** Processes of the cluster: starting them detached, recording them under DATA/run, watching, adopting, stopping and freezing them. */
+/**
+ * Manages the cluster's processes: starts them detached, records them under DATA/run, and watches, adopts, stops and
+ * freezes them.
+ */
 export { processFamily, threadsOf } from "./process-family.ts";
 export { isSameProcess, readProcessIdentity } from "./process-identity.ts";
 export {

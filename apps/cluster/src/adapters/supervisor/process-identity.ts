@@ -92,7 +92,6 @@ export function isStopped(pid: number): boolean {
 /** The identity of the calling process. */
 export function ownProcessIdentity(): ProcessIdentity {
   const identity = readProcessIdentity(process.pid);
-  if (identity === undefined)
-    throw new Error("the system does not tell when this process started (neither /proc nor ps)");
+  if (identity === undefined) throw new Error("cannot determine the start time of this process from /proc or ps");
   return identity;
 }

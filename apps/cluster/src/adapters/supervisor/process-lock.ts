@@ -63,7 +63,7 @@ export function takeLock(path: string, purpose?: string): LockAttempt {
       if (holder !== undefined) return { taken: false, holder };
       removeStale(path, `${draft}.stale`);
     }
-    throw new Error(`${path} is always taken by somebody else first`);
+    throw new Error(`could not acquire the lock ${path}: other processes keep taking it`);
   } finally {
     rmSync(draft, { force: true });
   }

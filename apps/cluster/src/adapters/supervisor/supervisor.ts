@@ -105,7 +105,7 @@ export class ProcessSupervisor {
   /** Records the child while it still waits at the gate. */
   #watchChild(name: string, child: ChildProcess): ProcessRecord {
     const identity = readProcessIdentity(child.pid as number);
-    if (identity === undefined) throw new Error(`process ${name} (pid ${child.pid}) ended before it began`);
+    if (identity === undefined) throw new Error(`process ${name} (pid ${child.pid}) exited immediately`);
     const record: ProcessRecord = { ...identity, name, startedAt: new Date().toISOString() };
     writeProcessRecord(this.#options.runDirectory, record);
     this.#children.set(name, { record, child });

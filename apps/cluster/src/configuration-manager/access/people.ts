@@ -33,7 +33,7 @@ export class People {
     const email = addressOf(person.email);
     const isNew = await this.#asking((people) => people.add({ ...person, email }));
     if (!isNew)
-      throw new AdministrationError("conflict", `${email} is known already: make a new link instead`, "email");
+      throw new AdministrationError("conflict", `${email} already has an account; create a new link instead`, "email");
     return this.openLink(email, forMs);
   }
 
@@ -52,7 +52,7 @@ export class People {
 
   async disable(address: string, reason: string, { name }: Actor): Promise<Person> {
     if (addressOf(address) === name)
-      throw new AdministrationError("refused", "You would shut yourself out: another administrator has to do it.");
+      throw new AdministrationError("refused", "You would lock yourself out. Ask another administrator to do this.");
     return this.#change(address, (people, email) => people.disable(email, reason));
   }
 
@@ -84,7 +84,7 @@ export class People {
 
   async #asking<Value>(work: (people: AuthPeople) => Promise<Value>): Promise<Value> {
     const client = this.#parts.client();
-    const away = "The log-in database is away; try in a moment.";
+    const away = "The login database is unavailable; try again in a moment.";
     if (client === undefined) throw new AdministrationError("unavailable", away);
     try {
       return await work(new AuthPeople(client));
@@ -99,7 +99,7 @@ export class People {
 const addressOf = (typed: string): string => typed.trim().toLowerCase();
 
 const unknown = (email: string): AdministrationError =>
-  new AdministrationError("not-found", `Nobody here has the address ${email}.`, "email");
+  new AdministrationError("not-found", `No user has the address ${email}.`, "email");
 
 function personOf(row: PersonRow): Person {
   return {

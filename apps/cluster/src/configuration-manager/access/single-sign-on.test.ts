@@ -67,7 +67,7 @@ test("a test says which field the provider does not take", async () => {
   await expect(desk.test({ ...given, secret: "wrong" })).rejects.toMatchObject({ field: "secret" });
   await expect(desk.test({ ...given, issuer: `${issuer}/nowhere` })).rejects.toMatchObject({
     field: "issuer",
-    message: "no OpenID provider is there (status 404)",
+    message: "no OpenID provider was found there (status 404)",
   });
   described = { ...described, issuer: "https://other.example.org" };
   await expect(desk.test(given)).rejects.toMatchObject({

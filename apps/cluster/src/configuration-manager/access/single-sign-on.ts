@@ -79,9 +79,9 @@ export class SingleSignOnDesk {
 
   async #describe(issuer: string): Promise<z.infer<typeof metadataSchema>> {
     const { status, text } = await ask(`${issuer.replace(/\/$/, "")}/.well-known/openid-configuration`);
-    if (status !== 200) throw invalid("issuer", `no OpenID provider is there (status ${status})`);
+    if (status !== 200) throw invalid("issuer", `no OpenID provider was found there (status ${status})`);
     const metadata = metadataSchema.safeParse(parsed(text));
-    if (!metadata.success) throw invalid("issuer", "what answers there does not describe an OpenID provider");
+    if (!metadata.success) throw invalid("issuer", "the response does not describe an OpenID provider");
     // Compared as at a log-in, where a bare host name may have a trailing slash or not.
     if (new URL(metadata.data.issuer).href !== new URL(issuer).href)
       throw invalid("issuer", `the provider there calls itself ${metadata.data.issuer}`);

@@ -1,8 +1,8 @@
 /**
- * What the procedures call: for each subject the manager's object that does the work. A procedure authenticates, authorises, checks
- * its input and audits; the object may trust the shape of what it is handed and checks no roles again. Where a decision depends on
- * who asks (two persons, own subscriptions) the actor is handed over. What an operator can understand is thrown as
- * `AdministrationError`; anything else is a fault of ours and is shown without detail.
+ * The interface between the administration API's procedures and the manager's objects. A procedure authenticates,
+ * authorizes, validates and audits a call, so the objects do not check shapes or roles again. They get the actor where
+ * the result depends on the caller, as for the two-person rule. An `AdministrationError` is shown to the operator. Any
+ * other error is a bug, and is shown without details.
  */
 
 import { ApiTokens } from "../access/api-tokens.ts";

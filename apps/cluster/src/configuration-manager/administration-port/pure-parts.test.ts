@@ -273,7 +273,7 @@ describe("coincidence", () => {
   test("a request that failed on several servers and passed on none carries the fault", () => {
     expect(coincidence([failed("s1"), run("s2", "malformed"), run("s3", "malformed")], "s1", 1)).toEqual({
       acceptedElsewhere: false,
-      sentence: "It failed on 3 different servers (s1, s2, s3): the request carries the fault.",
+      sentence: "It failed on 3 different servers (s1, s2, s3): the request is at fault.",
     });
   });
 
@@ -289,7 +289,7 @@ describe("coincidence", () => {
     expect(coincidence([], "", 0).sentence).toContain("never executed");
     expect(coincidence([], "s1", 1)).toMatchObject({
       acceptedElsewhere: null,
-      sentence: expect.stringContaining("nothing is known"),
+      sentence: expect.stringContaining("no result from another server"),
     });
   });
 });

@@ -113,7 +113,7 @@ function verdictSentence(row: QuarantineRow, { detail }: Evidence): string {
 function hostNote({ cluster }: PortParts, host: string): string | null {
   if (cluster.nodes.some(({ address }) => address === host)) return "This is the address of a node of the cluster.";
   if (host === "127.0.0.1" || host.startsWith("127.0."))
-    return "This is the machine's own address, shared by everybody on it: it is never blocked.";
+    return "This is the machine's own address, which all local callers share. It is never blocked.";
   return null;
 }
 
@@ -225,10 +225,10 @@ export function coincidence(
   if (failedOn.size > 1)
     return {
       acceptedElsewhere,
-      sentence: `It failed on ${failedOn.size} different servers (${[...failedOn].sort().join(", ")}): the request carries the fault.`,
+      sentence: `It failed on ${failedOn.size} different servers (${[...failedOn].sort().join(", ")}): the request is at fault.`,
     };
   if (executionServer === "") return { acceptedElsewhere, sentence: "It was stopped at admission and never executed." };
-  return { acceptedElsewhere, sentence: `It failed on ${executionServer}; nothing is known of another server.` };
+  return { acceptedElsewhere, sentence: `It failed on ${executionServer}; there is no result from another server.` };
 }
 
 async function historyOf({ database }: PortParts, row: QuarantineRow): Promise<QuarantineItem["history"]> {
@@ -283,7 +283,7 @@ const SHADOW_OUTCOMES = {
   innocent: ["passed", "it passed"],
   malformed: ["failed again", "it failed again"],
   untestable: ["not run", "its acceptance test could not be run"],
-  inconclusive: ["not run", "it said nothing"],
+  inconclusive: ["not run", "it was inconclusive"],
 } as const;
 
 export function whoOf(row: QuarantineRow): QuarantineItem["who"] {

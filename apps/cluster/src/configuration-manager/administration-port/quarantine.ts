@@ -218,7 +218,7 @@ export class Quarantine {
     const changed = await database.answering((store) => store.quarantine.transition(requestId, from, change));
     if (!changed.ok) {
       if (changed.error.code === "not-found") throw notFound();
-      throw new AdministrationError("conflict", `This request is ${changed.error.current.state} already.`);
+      throw new AdministrationError("conflict", `This request is already ${changed.error.current.state}.`);
     }
     void feed.record({
       kind: "quarantine.changed",

@@ -62,7 +62,7 @@ export class Servers {
         "server",
       );
     if (!force && ended === undefined && faultsToleratedNow < 1) {
-      const text = `No further ${component} may be missing: the cluster would stop serving requests. Force the stop to do it anyway.`;
+      const text = `The cluster cannot spare another ${component}: it would stop serving requests. Force the stop to do it anyway.`;
       throw new AdministrationError("refused", text, "server");
     }
     membership.end(server, kill ? "killed" : "stopped");

@@ -21,7 +21,7 @@ export async function sendArchive(
 ): Promise<void> {
   if (actor === null) return refuse(response, 401, "Log in first.");
   if (!isAllowed(actor.role, "server.isolate"))
-    return refuse(response, 403, `Your role (${actor.role}) may not have this.`);
+    return refuse(response, 403, `Your role (${actor.role}) may not download archives.`);
   if (method !== "GET") return refuse(response, 405, "Archives are read only.");
   try {
     const archive = await isolation.archive(url.slice(ARCHIVES_PATH.length));

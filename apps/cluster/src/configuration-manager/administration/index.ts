@@ -1,4 +1,4 @@
-/** What the manager's objects need to answer administrators: who asks, what can be said to them, and the shapes of answers. */
+/** The types that the manager's objects need to serve the administration API: callers, errors and responses. */
 export type { JwksProvider } from "./authentication.ts";
 export * from "./data/actor.ts";
 export type * from "./data/alerts.ts";

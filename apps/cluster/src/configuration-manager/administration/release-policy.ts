@@ -27,7 +27,7 @@ export function decideRelease(
   if (!isAllowed(actor.role, "quarantine.approve")) {
     return {
       kind: "refuse",
-      sentence: `${requester} asked for this release; a person with the approver's role must approve it.`,
+      sentence: `${requester} requested this release; a user with the approver role must approve it.`,
     };
   }
   return { kind: "release" };

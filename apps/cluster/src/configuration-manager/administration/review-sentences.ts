@@ -50,7 +50,7 @@ function requestSentences(decision: ReviewDecision, effects: ReviewEffects): str
       (requests) => `Runs ${requests} on hold once more; the client gets the reply if the acceptance test passes.`,
     ],
     [reruns, (requests) => `Runs ${requests} again under a new ID, at most once and with the acceptance test.`],
-    [rejected.length, (requests) => `Rejects ${requests} on hold for good.`],
+    [rejected.length, (requests) => `Permanently rejects ${requests} on hold.`],
     [unchanged, (requests) => `Leaves ${requests} rejected${noRerun}.`],
     [skipped.length, (requests) => `Skips ${requests} that already left the quarantine and ran.`],
     [evicted.length, (requests) => `Cannot block or rerun ${requests} that the regulator's log no longer holds.`],

@@ -73,7 +73,7 @@ function fieldsAtFault(cause: unknown): FieldAtFault[] {
 
 function describe(error: TRPCError, fields: FieldAtFault[]): string {
   if (error.cause instanceof ZodError) return fields.map(({ field, expected }) => `${field}: ${expected}`).join("; ");
-  if (error.code === "INTERNAL_SERVER_ERROR") return "The manager failed to answer; its log says why.";
+  if (error.code === "INTERNAL_SERVER_ERROR") return "The manager could not complete the call; see its log.";
   return error.message;
 }
 
@@ -91,10 +91,10 @@ const authorise = t.middleware(({ ctx, meta, next }) => {
   if (ctx.actor === null)
     throw new TRPCError({ code: "UNAUTHORIZED", message: "Log in first, or send a valid API token." });
   // Default deny: a procedure without a permission is nobody's.
-  if (meta === undefined) throw new TRPCError({ code: "FORBIDDEN", message: "Nobody may do this." });
+  if (meta === undefined) throw new TRPCError({ code: "FORBIDDEN", message: "No role is permitted to do this." });
   if (!isAllowed(ctx.actor.role, meta.permission)) {
     const allowed = permissions[meta.permission].join(", ");
-    const message = `Your role (${ctx.actor.role}) may not do this; it takes one of: ${allowed}.`;
+    const message = `Your role (${ctx.actor.role}) may not do this; it requires one of: ${allowed}.`;
     throw new TRPCError({ code: "FORBIDDEN", message });
   }
   if (ctx.actor.via === "token" && deniedToTokens.includes(meta.permission))

@@ -173,7 +173,11 @@ export class AlertDeliverer {
   }
 
   #waits(error: unknown): void {
-    if (!this.#closed) this.#parts.log.warn({ error: error instanceof Error ? error.message : error }, "outbox waits");
+    if (!this.#closed)
+      this.#parts.log.warn(
+        { error: error instanceof Error ? error.message : error },
+        "the alert outbox is unavailable; retrying",
+      );
   }
 
   async #deliver(delivery: ClaimedDelivery): Promise<void> {

@@ -95,7 +95,8 @@ export class AlertQueue {
     } catch (error) {
       this.#grouping = undefined;
       nextInMs = RETRY_MS;
-      if (!this.#isClosed) log.warn({ error: error instanceof Error ? error.message : error }, "alerts wait");
+      if (!this.#isClosed)
+        log.warn({ error: error instanceof Error ? error.message : error }, "alerts could not be queued; retrying");
     } finally {
       this.#isWorking = false;
     }
@@ -121,7 +122,8 @@ export class AlertQueue {
     await database.persistently((store) => store.incidentGroups.advance(progress, now));
     this.#through = through;
     if (deliveries.length > 0) onQueued();
-    if (notices.length > 0) this.#parts.log.info({ incidents: notices.map(({ key }) => key) }, "people are told");
+    if (notices.length > 0)
+      this.#parts.log.info({ incidents: notices.map(({ key }) => key) }, "subscribers were notified");
   }
 
   async #readGrouping(): Promise<IncidentGrouping> {

@@ -277,7 +277,9 @@ test("a node that is worked on may be away; what else happens there, and what is
   await waitUntil(() => subjects().length === 4, "the node that is still away");
   expect(subjects()[3]).toContain("node-1 is down");
   await expect(plan("node-4", null)).rejects.toThrow("expected a node of this cluster: node-1, node-2, node-3");
-  await expect(plan("node-3", null)).rejects.toThrow("node-2 is worked on then, too: too few replicas would be left");
+  await expect(plan("node-3", null)).rejects.toThrow(
+    "node-2 is also in maintenance at that time: too few replicas would be left",
+  );
   await expect(plan("node-1", until)).rejects.toThrow("expected a time after the start");
   await alerts.remove(subscriptionId);
 });
@@ -326,8 +328,10 @@ test("the link of a message names its subscription, and no other link does", asy
   const link = new URL(unsubscribeUrl("http://console", "a key of the cluster", subscriptionId));
   const token = link.searchParams.get("token") ?? "";
   expect(await alerts.holderOf({ subscriptionId, token })).toMatchObject({ subscriptionId });
-  await expect(alerts.holderOf({ subscriptionId: "another", token })).rejects.toThrow("leads to no subscription");
-  await expect(alerts.holderOf({ subscriptionId, token: "" })).rejects.toThrow("leads to no subscription");
+  await expect(alerts.holderOf({ subscriptionId: "another", token })).rejects.toThrow(
+    "does not belong to a subscription",
+  );
+  await expect(alerts.holderOf({ subscriptionId, token: "" })).rejects.toThrow("does not belong to a subscription");
   await alerts.remove(subscriptionId);
 });
 

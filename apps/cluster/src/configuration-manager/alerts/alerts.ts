@@ -116,7 +116,7 @@ export class Alerts {
   /** The subscription whose messages have this link. */
   async holderOf({ subscriptionId, token }: { subscriptionId: string; token: string }): Promise<Subscription> {
     if (!isUnsubscribeToken(this.#parts.webhookKey, subscriptionId, token))
-      throw new AdministrationError("not-found", "This link leads to no subscription.");
+      throw new AdministrationError("not-found", "This link does not belong to a subscription.");
     return this.#one(subscriptionId);
   }
 

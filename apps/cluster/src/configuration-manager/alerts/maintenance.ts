@@ -66,7 +66,7 @@ export class Maintenance {
     const now = new Date();
     const begin = since === null || since < now ? now : since;
     if (until <= begin)
-      throw new AdministrationError("invalid", "expected a time after the start, and not past", "until");
+      throw new AdministrationError("invalid", "expected a time after the start and in the future", "until");
     this.#checkOthers(node, begin.toISOString(), until.toISOString());
     const window = {
       windowId: randomUUID(),
@@ -86,7 +86,7 @@ export class Maintenance {
     const others = [...new Set(then.map((other) => other.node))].filter((other) => other !== node);
     const lost = others.length === 0 ? null : this.#cluster.lostWithout([node, ...others]);
     if (lost === null) return;
-    const worked = `${others.join(", ")} ${others.length === 1 ? "is" : "are"} worked on then, too`;
+    const worked = `${others.join(", ")} ${others.length === 1 ? "is" : "are"} also in maintenance at that time`;
     throw new AdministrationError("refused", `${worked}: ${lost}`, "since");
   }
 

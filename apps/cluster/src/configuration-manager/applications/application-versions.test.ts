@@ -53,7 +53,7 @@ beforeAll(async () => {
 afterAll(() => bundles.remove());
 
 test("a version is deployed once, and one step leads back to the one before", async () => {
-  await expect(versions.rollBack(undefined, actor)).rejects.toThrow("there is nothing to go back to");
+  await expect(versions.rollBack(undefined, actor)).rejects.toThrow("no previous version");
   const deployed = await versions.deploy({ hash: second.hash, trialRequests: 0 }, actor);
   expect(deployed).toMatchObject({ hash: second.hash, state: "current", deployedBy: "ada" });
   await expect(versions.deploy({ hash: second.hash, trialRequests: 0 }, actor)).rejects.toThrow("more than 2 expected");
@@ -67,6 +67,6 @@ test("a version is deployed once, and one step leads back to the one before", as
 
 test("what is no bundle on this node, or was never deployed, is refused by its name", async () => {
   const unknown = "0".repeat(64);
-  await expect(versions.check(unknown)).rejects.toThrow(`no whole bundle ${unknown}`);
+  await expect(versions.check(unknown)).rejects.toThrow(`no intact bundle ${unknown}`);
   await expect(versions.rollBack(unknown, actor)).rejects.toThrow("this version was never deployed");
 });

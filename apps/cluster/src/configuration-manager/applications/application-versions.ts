@@ -114,7 +114,7 @@ export class ApplicationVersions {
     try {
       return loadApplication(join(this.#parts.folder, hash));
     } catch {
-      throw new AdministrationError("not-found", `hash: there is no whole bundle ${hash} on this node.`, "hash");
+      throw new AdministrationError("not-found", `hash: there is no intact bundle ${hash} on this node.`, "hash");
     }
   }
 
@@ -182,12 +182,10 @@ export class ApplicationVersions {
   async rollBack(to: string | undefined, actor: Actor): Promise<ApplicationVersion> {
     const { choice, versions } = this.#state;
     const target = to ?? choice.replaces;
-    if (target === undefined)
-      throw new AdministrationError("refused", "The current version replaced none: there is nothing to go back to.");
+    if (target === undefined) throw new AdministrationError("refused", "There is no previous version to roll back to.");
     if (!versions.some(({ hash }) => hash === target))
       throw new AdministrationError("not-found", "to: this version was never deployed; deploy it.", "to");
-    if (target === choice.current)
-      throw new AdministrationError("conflict", "This version admits requests already.", "to");
+    if (target === choice.current) throw new AdministrationError("conflict", "This version is already serving.", "to");
     const { possible, sentence } = this.#offer(target);
     if (!possible) throw new AdministrationError("refused", sentence, "to");
     return this.#choose({ current: target, trialRequests: 0 }, actor, "rolled-back");
@@ -300,7 +298,10 @@ export class ApplicationVersions {
     while (this.#loadedBy(hash).missing.length > 0 || behind().length > 0) {
       if (performance.now() > limit) {
         const names = [...this.#loadedBy(hash).missing, ...behind().map(({ name }) => name)].join(", ");
-        throw new AdministrationError("unavailable", `Nothing was changed: the version did not get to ${names}.`);
+        throw new AdministrationError(
+          "unavailable",
+          `Nothing was changed: the version could not be loaded on ${names}.`,
+        );
       }
       await pause();
     }
@@ -310,7 +311,8 @@ export class ApplicationVersions {
     const limit = performance.now() + ADMIT_LIMIT_MS;
     while (this.#status?.current !== hash || this.#status.order !== order) {
       if (performance.now() > limit) {
-        const text = "The order is recorded; the traffic regulator has not confirmed it yet and will when it is back.";
+        const text =
+          "The change is recorded. The traffic regulator has not confirmed it yet, and will apply it when it is back.";
         throw new AdministrationError("unavailable", text);
       }
       await pause();
@@ -322,8 +324,8 @@ export class ApplicationVersions {
     const { version } = this.#load(current).contract;
     const cause =
       action === "trial-passed"
-        ? "its first requests are through: the breaker looks at the last minute only from now on"
-        : "requests are admitted under it; earlier ones finish on the version that admitted them";
+        ? "its trial has ended: the circuit breaker now counts only failures of the last minute"
+        : "new requests use it; earlier ones finish on the version that admitted them";
     void this.#parts.feed.record({
       kind: "application.changed",
       severity: "notice",

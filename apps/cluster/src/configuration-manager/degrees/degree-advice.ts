@@ -111,7 +111,7 @@ export class DegreeAdvice {
     const { component, faultsMax } = request;
     const most = faultsMaxOf(component);
     if (component === "acceptance-test-server" && this.#isCollocated)
-      throw new AdministrationError("refused", "Its degree is that of the state replicas.", "component");
+      throw new AdministrationError("refused", "Its degree follows that of the state replicas.", "component");
     if (faultsMax !== null && faultsMax > most)
       throw new AdministrationError("invalid", `${component}: at most ${most} faults can be tolerated.`, "faultsMax");
     const { [component]: _before, ...others } = await this.#automatic();
@@ -140,7 +140,7 @@ export class DegreeAdvice {
       this.look()
         .catch((error: unknown) => {
           const text = error instanceof Error ? error.message : String(error);
-          this.#parts.log.warn({ error: text }, "degrees stay as they are");
+          this.#parts.log.warn({ error: text }, "automatic scaling failed; degrees are unchanged");
         })
         .finally(() => this.#lookIn(LOOK_MS));
     }, ms);

@@ -53,7 +53,7 @@ export function checkTarget(component: ServerComponent, target: number): void {
   if (keepsState(component) && (target % 2 === 0 || target < STATE_COUNT_MIN))
     throw new AdministrationError(
       "invalid",
-      `${component}: an odd number from ${STATE_COUNT_MIN} on expected, since ${STATE_COUNT_MIN} tolerate one fault, 5 two and so on; not ${target}.`,
+      `${component}: expected an odd number of at least ${STATE_COUNT_MIN} (${STATE_COUNT_MIN} tolerate one fault, 5 two and so on), not ${target}.`,
       "target",
     );
   if (target < 1 || target > maximum)

@@ -224,11 +224,11 @@ export class Degrees {
     if (!row) throw new AdministrationError("not-found", "There is no such plan.", "planId");
     const component = row.component as ServerComponent;
     this.#refuseFixed(component);
-    if (row.state !== "planned") throw new AdministrationError("conflict", `This plan is ${row.state} already.`);
+    if (row.state !== "planned") throw new AdministrationError("conflict", `This plan is already ${row.state}.`);
     if (row.expiresAt.getTime() < Date.now())
       throw new AdministrationError("conflict", "This plan has expired; plan again.");
     if (String(row.degreeVersion) !== request.version)
-      throw new AdministrationError("conflict", "The plan was made on another version of the degree; plan again.");
+      throw new AdministrationError("conflict", "The degree has changed since this plan was made; plan again.");
     this.#refuseBeside(component);
     const { blockers } = this.planningFor(component, row.toCount);
     if (blockers[0]) throw new AdministrationError("refused", `${blockers[0].sentence} ${blockers[0].remedy}`);
@@ -271,11 +271,11 @@ export class Degrees {
     for (const [other, { isRunning }] of this.#running) {
       if (!isRunning) continue;
       if (other === component)
-        throw new AdministrationError("conflict", "Another change of this component is being carried out.");
+        throw new AdministrationError("conflict", "Another change of this component is in progress.");
       if (keepsState(component) && keepsState(other as ServerComponent))
         throw new AdministrationError(
           "conflict",
-          `The ${other}s are being changed; one change of stored state at a time.`,
+          `The ${other}s are being changed; replicas and masters cannot change at the same time.`,
         );
     }
   }
@@ -286,7 +286,7 @@ export class Degrees {
    */
   async stop(changeId: string, actor: Actor): Promise<DegreeChange> {
     const run = [...this.#running.values()].find((candidate) => candidate.change.changeId === changeId);
-    if (!run?.isRunning) throw new AdministrationError("conflict", "This change is not being carried out.", "changeId");
+    if (!run?.isRunning) throw new AdministrationError("conflict", "This change is not in progress.", "changeId");
     const component = run.change.component as ServerComponent;
     if (keepsState(component)) return this.#goBack(run, actor);
     const reached = Math.max(1, this.liveOf(component));
@@ -302,7 +302,7 @@ export class Degrees {
 
   async #goBack(run: DegreeRun, actor: Actor): Promise<DegreeChange> {
     const { component, previous } = run.change;
-    await run.end("stopped", `${actor.name} stopped it; ${previous} servers are wanted again`);
+    await run.end("stopped", `${actor.name} stopped it; returning to ${previous} servers`);
     const back = await this.plan({ component, unit: "count", target: previous }, actor);
     await this.apply({ planId: back.planId, version: back.version }, actor);
     return run.change;
@@ -376,7 +376,7 @@ export class Degrees {
 
   #fixedBecause(component: FeedComponent): string | null {
     return component === "acceptance-test-server" && this.#isCollocated
-      ? "In the optimized profile acceptance tests run beside the state replicas: their degree is that of the replicas."
+      ? "In the optimized profile, acceptance tests run in the state replicas and share their degree."
       : null;
   }
 

@@ -62,10 +62,10 @@ describe("seats of state masters", () => {
     const masters = namesOf("state-master", 5);
     expect(known.sent).toEqual(masters.map((to) => [to, { kind: "changeMasters", masters }]));
     expect(await known.seating.waitsFor("state-master")).toBe(
-      "state-master-4, state-master-5 copies what the others know",
+      "state-master-4, state-master-5 is copying the masters' state",
     );
     known.voters = masters;
-    expect(await known.seating.waitsFor("state-master")).toBe("the masters change who of them votes");
+    expect(await known.seating.waitsFor("state-master")).toBe("the masters are changing their membership");
     known.seats = 5;
     expect(await known.seating.waitsFor("state-master")).toBeUndefined();
   });
@@ -75,7 +75,7 @@ describe("seats of state masters", () => {
     Object.assign(known, { placed: 5, voters: namesOf("state-master", 5), seats: 5 });
     known.seating.release(["state-master-4", "state-master-5"]);
     expect(known.sent[0]).toEqual(["state-master-1", { kind: "changeMasters", masters: namesOf("state-master", 3) }]);
-    expect(await known.seating.waitsFor("state-master")).toMatch("state-master-4, state-master-5 is still asked");
+    expect(await known.seating.waitsFor("state-master")).toMatch("state-master-4, state-master-5 is still a voter");
     Object.assign(known, { voters: namesOf("state-master", 3), seats: 3 });
     expect(await known.seating.waitsFor("state-master")).toBeUndefined();
   });
@@ -87,13 +87,13 @@ describe("seats of state replicas", () => {
     expect(await known.seating.waitsFor("state-replica")).toBeUndefined();
     known.placed = 5;
     expect(await known.seating.waitsFor("state-replica")).toBe(
-      "state-replica-4, state-replica-5 copies what the others have",
+      "state-replica-4, state-replica-5 is copying data from the other replicas",
     );
     known.groups = [
       { epoch: 9, settledEpoch: 8, members: namesOf("state-replica", 5) },
       { epoch: 0, settledEpoch: 0, members: [] },
     ];
-    expect(await known.seating.waitsFor("state-replica")).toBe("the group settles what was under way");
+    expect(await known.seating.waitsFor("state-replica")).toBe("the group is settling changes in flight");
     known.groups = undefined;
     expect(await known.seating.waitsFor("state-replica")).toBe("the masters do not answer");
   });
@@ -117,7 +117,7 @@ it("a backup of the regulator counts when it has the logs", async () => {
   const known = new Known();
   known.placed = 2;
   expect(await known.seating.waitsFor("traffic-regulator")).toBe(
-    "traffic-regulator-2 copies the logs of traffic-regulator-1",
+    "traffic-regulator-2 is copying the logs of traffic-regulator-1",
   );
   known.lags.set("traffic-regulator-2", 0);
   expect(await known.seating.waitsFor("traffic-regulator")).toBeUndefined();

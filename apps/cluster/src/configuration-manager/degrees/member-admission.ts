@@ -83,7 +83,7 @@ export class Seating {
     const copying = this.#staying("traffic-regulator").filter(
       (server) => server !== regulator.name && regulator.lagOf(server) === undefined,
     );
-    return copying.length === 0 ? undefined : `${copying.join(", ")} copies the logs of ${regulator.name}`;
+    return copying.length === 0 ? undefined : `${copying.join(", ")} is copying the logs of ${regulator.name}`;
   }
 
   #staying(component: ServerComponent): ServerName[] {
@@ -96,12 +96,12 @@ export class Seating {
     const staying = new Set(this.#staying("state-master"));
     const votes = ({ state, health }: ServerView): boolean => state === "up" && health?.counters.votes === 1;
     const joining = masters.filter((view) => staying.has(view.server) && !votes(view)).map(({ server }) => server);
-    if (joining.length > 0) return `${joining.join(", ")} copies what the others know`;
+    if (joining.length > 0) return `${joining.join(", ")} is copying the masters' state`;
     const leaving = masters.filter((view) => !staying.has(view.server) && votes(view)).map(({ server }) => server);
-    if (leaving.length > 0) return `${leaving.join(", ")} is still asked for its vote`;
+    if (leaving.length > 0) return `${leaving.join(", ")} is still a voter`;
     const primary = masters.find(({ health }) => health?.role === "primary");
-    if (!primary) return "the masters are choosing who leads";
-    return primary.health?.counters.seats === staying.size ? undefined : "the masters change who of them votes";
+    if (!primary) return "the masters are electing a primary";
+    return primary.health?.counters.seats === staying.size ? undefined : "the masters are changing their membership";
   }
 
   async #replicasWaitFor(): Promise<string | undefined> {
@@ -110,11 +110,11 @@ export class Seating {
     const staying = this.#staying("state-replica");
     const opened = groups.filter(({ epoch }) => epoch > 0);
     const joining = staying.filter((server) => opened.some(({ members }) => !members.includes(server)));
-    if (joining.length > 0) return `${joining.join(", ")} copies what the others have`;
+    if (joining.length > 0) return `${joining.join(", ")} is copying data from the other replicas`;
     const leaving = new Set(opened.flatMap(({ members }) => members.filter((server) => !staying.includes(server))));
     if (leaving.size > 0) return `${[...leaving].join(", ")} is still a member`;
     return opened.every(({ epoch, settledEpoch }) => settledEpoch >= epoch)
       ? undefined
-      : "the group settles what was under way";
+      : "the group is settling changes in flight";
   }
 }

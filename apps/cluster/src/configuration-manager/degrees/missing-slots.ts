@@ -20,7 +20,7 @@ export function tellMissingSlots(
     title: `Additional nodes needed: ${missing} slots are missing for ${component}`,
     severity: "critical",
     subject: component,
-    text: because || `${missing} servers of ${component} find no free slot`,
+    text: because || `there is no free slot for ${missing} servers of ${component}`,
     evidence: { component, missing },
   });
 }

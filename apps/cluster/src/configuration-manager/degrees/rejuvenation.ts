@@ -111,7 +111,7 @@ export class Rejuvenation {
     const isEnded = (server: ServerName): boolean => membership.find(server)?.ended !== undefined;
     const ended = ofServers.find(isEnded);
     if (ended !== undefined)
-      throw new AdministrationError("conflict", `${ended} was stopped; start it, and its process is new.`, "servers");
+      throw new AdministrationError("conflict", `${ended} is stopped; starting it gives it a new process.`, "servers");
     const all = registry.servers.map(({ server }) => server).filter((server) => !isEnded(server));
     const asked = servers.length > 0 ? ofServers : all;
     for (const server of asked) {
@@ -120,7 +120,7 @@ export class Rejuvenation {
     }
     agents.ask(ofAgents);
     this.noteTolerance();
-    log.info({ servers: [...asked, ...ofAgents], by: actor.name }, "new processes are asked for");
+    log.info({ servers: [...asked, ...ofAgents], by: actor.name }, "rejuvenation requested");
     return [...asked, ...ofAgents];
   }
 
@@ -140,7 +140,7 @@ export class Rejuvenation {
     if (this.#renewal?.server === server || agents.isUnderWay(server))
       return { dueAt, now: "its process is being replaced" };
     const isDue = this.#asked.has(server) || agents.isAsked(server) || (dueAt !== undefined && dueAt <= Date.now());
-    return { dueAt, now: isDue ? (this.#postponed ?? "its turn comes after others") : undefined };
+    return { dueAt, now: isDue ? (this.#postponed ?? "waiting for other servers to be replaced first") : undefined };
   }
 
   /** To be called whenever a server comes or goes. */
@@ -179,7 +179,7 @@ export class Rejuvenation {
       else if (!this.#parts.agents.step()) await this.#take(this.#next());
     } catch (error) {
       this.#postponed = error instanceof Error ? error.message : String(error);
-      this.#parts.log.warn({ error: this.#postponed }, "rejuvenation waits");
+      this.#parts.log.warn({ error: this.#postponed }, "rejuvenation postponed");
     } finally {
       this.#isLooking = false;
       this.noteTolerance();
@@ -209,7 +209,9 @@ export class Rejuvenation {
     const { faultsToleratedNow: now, faultsToleratedByDesign: byDesign } = degrees.statusOf(component);
     const isAlone = registry.servers.some((each) => each.component === component && this.#alone.has(each.server));
     const refused = this.#refused.get(component);
-    const because = isAlone ? "it was asked for without" : refused && refused.until > Date.now() && refused.because;
+    const because = isAlone
+      ? "temporary servers were turned off for this run"
+      : refused && refused.until > Date.now() && refused.because;
     const standIns = degrees.standIns.has(component) ? "there" : because ? { because } : "possible";
     return { now, byDesign, standIns };
   }
@@ -233,7 +235,7 @@ export class Rejuvenation {
     } catch (error) {
       if (!(error instanceof AdministrationError)) throw error;
       this.#refused.set(component, { because: error.message, until: Date.now() + REFUSED_MS });
-      log.info({ kind, component, because: error.message }, "the number of servers stays as it is");
+      log.info({ kind, component, because: error.message }, "temporary servers could not be added or removed");
     }
   }
 
@@ -254,7 +256,7 @@ export class Rejuvenation {
     this.#forget(server);
     const incarnation = report?.incarnation ?? "";
     this.#renewal = { server, component, incarnation, since: performance.now(), isTold: false };
-    log.info({ server, startedAt: startedAtOf(incarnation) }, "gets a new process");
+    log.info({ server, startedAt: startedAtOf(incarnation) }, "replacing the server's process");
     const isDrained = component === "execution-server";
     if (isDrained) {
       seating.release([server]);

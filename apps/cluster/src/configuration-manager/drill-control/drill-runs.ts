@@ -112,11 +112,8 @@ export class DrillRuns {
   start(drill: string, actor: Actor): DrillRun {
     const entry = join(import.meta.dirname, "..", "..", ENTRY);
     if (!this.#parts.allowed)
-      throw new AdministrationError(
-        "refused",
-        "This cluster was started with --no-drills: nothing in it may be made to misbehave.",
-      );
-    if (!existsSync(entry)) throw new AdministrationError("unavailable", "This installation holds no drills.");
+      throw new AdministrationError("refused", "This cluster was started with --no-drills, so drills are disabled.");
+    if (!existsSync(entry)) throw new AdministrationError("unavailable", "This installation does not include drills.");
     if (this.#running?.isScene) this.#endScene(this.#running);
     if (this.#running) throw new AdministrationError("conflict", "Another drill is running; wait for its verdict.");
     const drillId = randomUUID();
@@ -129,7 +126,7 @@ export class DrillRuns {
       error: null,
     };
     this.#remember(run);
-    this.#parts.log.warn({ drill, drillId, by: actor.name }, "a drill starts");
+    this.#parts.log.warn({ drill, drillId, by: actor.name }, "starting a drill");
     this.#launch(entry, run);
     return run;
   }
@@ -181,7 +178,7 @@ export class DrillRuns {
   async #take(drillId: string, running: Running, message: unknown, tell: (message: ToDrill) => void): Promise<void> {
     const parsed = fromDrillSchema.safeParse(message);
     if (!parsed.success) {
-      this.#parts.log.warn({ problem: parsed.error.message }, "a drill said something unknown");
+      this.#parts.log.warn({ problem: parsed.error.message }, "a drill sent an unknown message");
       return;
     }
     const said = parsed.data;

@@ -103,7 +103,10 @@ export class HealthHistory {
       await database.store?.healthFigures.addMinute(new Date(at), minutes);
       if (isCondensed) await database.store?.healthFigures.condense(new Date(now));
     } catch (error) {
-      log.warn({ error: error instanceof Error ? error.message : error }, "a minute of health figures is missing");
+      log.warn(
+        { error: error instanceof Error ? error.message : error },
+        "a minute of health history could not be saved",
+      );
     }
   }
 

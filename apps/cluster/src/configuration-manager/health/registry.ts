@@ -94,7 +94,7 @@ export class Registry {
         name,
         address,
         state: known?.state ?? "unknown",
-        cause: "not heard from yet",
+        cause: "no report received yet",
         since: known?.since ?? Date.now(),
         pid: null,
         startedAt: null,
@@ -170,7 +170,7 @@ export class Registry {
     node.host = message.host;
     node.processes = message.processes;
     if (isNewAgent) this.#listener?.onNewProcess(from);
-    this.#enterNode(node, "up", "its agent reports");
+    this.#enterNode(node, "up", "its agent is reporting");
     for (const report of message.servers) this.#takeServerReport(node.name, report);
   }
 
@@ -285,7 +285,7 @@ export class Registry {
       component,
       node,
       state: known?.state ?? "unknown",
-      cause: "not heard from yet",
+      cause: "no report received yet",
       since: known?.since ?? Date.now(),
       report: undefined,
       health: undefined,

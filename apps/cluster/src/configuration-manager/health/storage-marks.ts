@@ -68,6 +68,6 @@ export async function restoreMarks(marks: StorageMarks, database: ManagerDatabas
   try {
     marks.restore(await database.persistently((store) => store.feed.newestOf("storage.damage", MARKS_RESTORED_MAX)));
   } catch (error) {
-    log.warn({ error: error instanceof Error ? error.message : error }, "marks of damage are not restored");
+    log.warn({ error: error instanceof Error ? error.message : error }, "corruption records could not be restored");
   }
 }

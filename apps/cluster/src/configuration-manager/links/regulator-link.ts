@@ -219,7 +219,8 @@ export class RegulatorLink {
     const { query, answer } = this.#pages.ask(LOG_PATIENCE_MS);
     this.#server.send(this.name, { kind: "readLog", query, ...question });
     const page = await answer;
-    if (!page) throw new AdministrationError("unavailable", "The traffic regulator does not answer; try in a moment.");
+    if (!page)
+      throw new AdministrationError("unavailable", "The traffic regulator does not answer; try again in a moment.");
     return page;
   }
 

@@ -24,5 +24,5 @@ test("certificates that have ended are one incident that names the cause, closed
   vi.advanceTimersByTime(10_000);
   ended.look();
   ended.look();
-  expect(told).toEqual([TITLE, TITLE, "no certificate is refused any more"]);
+  expect(told).toEqual([TITLE, TITLE, "certificates are accepted again"]);
 });

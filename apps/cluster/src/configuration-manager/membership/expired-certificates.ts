@@ -35,7 +35,7 @@ export class EndedCertificates {
       title: `Certificates ${isEarly ? "are not yet valid" : "have expired"}: a clock changed or the machine slept`,
       severity: "warning",
       subject: "certificates",
-      text: `${reporter} refuses connections for it. Agents and servers get new certificates within seconds; if this stays open, compare the clocks of the nodes.`,
+      text: `${reporter} is refusing connections because of this. Agents and servers get new certificates within seconds; if this stays open, compare the clocks of the nodes.`,
       evidence: { reporter, reason: ended.reason },
     });
     return violations.filter(({ reason }) => !REFUSED.test(reason));
@@ -45,6 +45,6 @@ export class EndedCertificates {
   look(): void {
     if (!this.#isOpen || performance.now() - this.#toldAtMs < QUIET_MS) return;
     this.#isOpen = false;
-    void this.#incidents.close(KEY, "no certificate is refused any more");
+    void this.#incidents.close(KEY, "certificates are accepted again");
   }
 }

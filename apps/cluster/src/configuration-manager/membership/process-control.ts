@@ -33,14 +33,20 @@ export class ProcessControl {
     const { server: links, certificates } = this.#parts;
     const { server, incarnation } = message;
     if (!this.#mayHaveCertificate(node, message)) {
-      links.log.warn({ node, server, incarnation }, "no certificate: the membership places no such process there");
+      links.log.warn(
+        { node, server, incarnation },
+        "certificate refused: the membership list has no such process on that node",
+      );
       return;
     }
     try {
       const { certificatePem, serial } = await certificates.issue(message);
       links.send(node, { kind: "certificate", server, incarnation, certificatePem, serial });
     } catch (error) {
-      links.log.warn({ node, server, error: error instanceof Error ? error.message : error }, "no certificate");
+      links.log.warn(
+        { node, server, error: error instanceof Error ? error.message : error },
+        "certificate could not be issued",
+      );
     }
   }
 
@@ -56,7 +62,7 @@ export class ProcessControl {
   ended({ server, component }: ServerView, process: EndedProcess): void {
     const { incarnation, serial, cause } = process;
     const { server: links, memory, certificates, membership, regulator } = this.#parts;
-    links.log.info({ server, incarnation, cause }, "process ended");
+    links.log.info({ server, incarnation, cause }, "process exited");
     const { discarded } = memory.value;
     const index = discarded.indexOf(`${server} ${incarnation}`);
     if (index >= 0) discarded.splice(index, 1);

@@ -42,9 +42,9 @@ describe("a name that is to be lifted", () => {
   ] as const;
 
   test("is one client or one address; where both are meant by it, the kind has to be said", () => {
-    expect(() => chooseSender(blocked, { host: "10.0.0.1" }, "blocked")).toThrow("say which of them is meant");
+    expect(() => chooseSender(blocked, { host: "10.0.0.1" }, "blocked")).toThrow("specify which one");
     expect(chooseSender(blocked, { host: "10.0.0.1", kind: "client" }, "blocked")).toEqual(blocked[0]);
-    expect(() => chooseSender(blocked, { host: "10.0.0.2" }, "blocked")).toThrow("nothing of this name is blocked");
+    expect(() => chooseSender(blocked, { host: "10.0.0.2" }, "blocked")).toThrow("nothing with this name is blocked");
   });
 
   test("may be written as any address of the host", () => {
@@ -82,6 +82,6 @@ describe("a network", () => {
   test("is lifted by any spelling of it, and not by an address in it", () => {
     const blocked = [{ kind: "address", name: "198.51.100.0/24" }] as const;
     expect(chooseSender(blocked, { host: "198.51.100.9/24" }, "blocked")).toEqual(blocked[0]);
-    expect(() => chooseSender(blocked, { host: "198.51.100.0" }, "blocked")).toThrow("nothing of this name");
+    expect(() => chooseSender(blocked, { host: "198.51.100.0" }, "blocked")).toThrow("nothing with this name");
   });
 });

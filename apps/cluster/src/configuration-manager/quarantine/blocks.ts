@@ -99,7 +99,7 @@ export class Blocks {
     return rows.map(({ id, operation, requestId, mode, stopped, createdAt }) => ({
       signatureId: id,
       operation,
-      summary: `Refuses the input of this request to ${operation}, whoever sends it.`,
+      summary: `Rejects this request's input to ${operation} from any sender.`,
       requestId: requestId ?? "",
       mode: mode === "shadow" || mode === "off" ? mode : "enforce",
       hits: stopped,
@@ -138,7 +138,7 @@ export class Blocks {
     const sender = chooseSender(rows.map(senderOf), named, "blocked");
     const decision: ReviewDecision = { kind: "unblock", ...toOrder(sender) };
     const preview = describeEffects(decision, await this.#parts.regulator.preview(decision));
-    const networks = networksAround(sender, rows).map(({ name }) => `It lies in the blocked network ${name}.`);
+    const networks = networksAround(sender, rows).map(({ name }) => `It is in the blocked network ${name}.`);
     const others = blockedWith(sender, rows).map(({ kind, name }) => `${kind} ${name}`);
     const stay = others.length === 0 ? [] : [`Stays blocked for the same request: ${others.join(", ")}.`];
     return { ...preview, sentences: [...preview.sentences, ...networks, ...stay] };
@@ -151,13 +151,13 @@ export class Blocks {
     if (exempt !== undefined)
       throw new AdministrationError(
         "refused",
-        `host: ${sender.name} ${covers(exempt, sender.name) ? "belongs" : `contains ${exempt}, which belongs`} to this machine, a trusted proxy or a node of the cluster; a block of it would shut out the cluster itself.`,
+        `host: ${sender.name} ${covers(exempt, sender.name) ? "belongs" : `contains ${exempt}, which belongs`} to this machine, a trusted proxy or a node of the cluster; blocking it would lock out the cluster itself.`,
         "host",
       );
     if (this.#isAllowed(sender))
       throw new AdministrationError(
         "conflict",
-        `host: ${sender.name} is on the allow list, which wins over every block; take it off there first.`,
+        `host: ${sender.name} is on the allow list, which overrides every block; remove it from the list first.`,
         "host",
       );
     const order = `${randomUUID()}/${actor.name}`;
@@ -165,7 +165,7 @@ export class Blocks {
     const isDone = (fact: RegulatorFact): boolean => fact.kind === "hostBlocked" && fact.by === order;
     await this.#parts.regulator.order(order, { kind: "block", ...toOrder(sender), reason, ...until }, isDone);
     const found = (await this.show()).blocks.find((each) => isSame(each, sender));
-    if (!found) throw new AdministrationError("conflict", "It was lifted again in the same moment.");
+    if (!found) throw new AdministrationError("conflict", "The block was lifted at the same time.");
     return found;
   }
 
@@ -176,7 +176,7 @@ export class Blocks {
     const sender = found.kind === "address" && /^[\d.]+\//.test(host) ? { ...found, name: host } : found;
     const others = this.#allowedNow.filter((each) => !isSame(each, sender));
     if (others.length >= ALLOWED_MAX)
-      throw new AdministrationError("refused", `The allow list holds ${ALLOWED_MAX} entries; take some off first.`);
+      throw new AdministrationError("refused", `The allow list is full (${ALLOWED_MAX} entries); remove some first.`);
     const now = Date.now();
     const until = forMs === null ? null : new Date(now + forMs).toISOString();
     const entry = { ...sender, reason, by: actor.name, since: new Date(now).toISOString(), until };
@@ -227,7 +227,7 @@ export class Blocks {
     if (kind === "address")
       throw new AdministrationError(
         "invalid",
-        "host: an IP address, or a network such as 192.0.2.0/24, expected.",
+        "host: expected an IP address, or a network such as 192.0.2.0/24.",
         "host",
       );
     if (isUserPrincipal(host)) return { kind: "client", name: host };
@@ -236,7 +236,7 @@ export class Blocks {
     const clients = await this.#parts.database.answering((store) => store.clients.list());
     if (clients.some(({ name, revokedAt }) => name === host && revokedAt === null))
       return { kind: "client", name: host };
-    throw new AdministrationError("not-found", `host: ${host} is no address, and no client has this name.`, "host");
+    throw new AdministrationError("not-found", `host: ${host} is not an address, and no client has this name.`, "host");
   }
 }
 
@@ -283,13 +283,13 @@ export function parseRange(text: string): string | undefined {
   if (bits !== undefined && isMapped)
     throw new AdministrationError(
       "invalid",
-      "host: an IPv4 network in its IPv4 form expected, such as 192.0.2.0/24.",
+      "host: expected an IPv4 network in IPv4 notation, such as 192.0.2.0/24.",
       "host",
     );
   if (bits !== undefined && (rest.length > 0 || !/^\d{1,3}$/.test(bits) || Number(bits) < min || Number(bits) > max))
     throw new AdministrationError(
       "invalid",
-      `host: a prefix length from ${min} to ${max} expected for IPv${family}.`,
+      `host: expected a prefix length from ${min} to ${max} for IPv${family}.`,
       "host",
     );
   return normaliseRange(bits === undefined ? address : `${address}/${bits}`);
@@ -313,11 +313,11 @@ export function chooseSender(among: readonly SenderName[], { host, kind }: Named
       (sender.kind === "address" ? normaliseRange(sender.name) === range : sender.name === anonymousName(host)));
   const meant = distinct(among.filter(isMeant).map(nameOnly));
   const [found, other] = meant.some(({ name }) => name === host) ? meant.filter(({ name }) => name === host) : meant;
-  if (!found) throw new AdministrationError("not-found", `host: nothing of this name is ${state}.`, "host");
+  if (!found) throw new AdministrationError("not-found", `host: nothing with this name is ${state}.`, "host");
   if (other)
     throw new AdministrationError(
       "conflict",
-      `host: a client and an address of this name are ${state}; say which of them is meant.`,
+      `host: both a client and an address with this name are ${state}; specify which one.`,
       "host",
     );
   return found;

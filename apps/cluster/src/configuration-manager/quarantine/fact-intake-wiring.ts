@@ -24,6 +24,10 @@ export function factIntakeOf(manager: Manager, needsTwoPersons: (reason: string)
       manager.isolation.discard(name, incarnation, because);
       manager.failures.discarded(registry.server(name), incarnation);
     },
-    onFailure: (error) => server.log.error({ error: error instanceof Error ? error.stack : error }, "facts wait"),
+    onFailure: (error) =>
+      server.log.error(
+        { error: error instanceof Error ? error.stack : error },
+        "the regulator's events could not be recorded; retrying",
+      ),
   });
 }

@@ -95,7 +95,7 @@ describe("by hand", () => {
       code: "conflict",
     });
     await expect(isolation.isolate({ ...ask, server: "state-master-1" }, ada)).rejects.toThrow(
-      "holds keys of the whole cluster",
+      "holds the cluster's keys",
     );
     await expect(isolation.isolate({ ...ask, server: "nobody" }, ada)).rejects.toMatchObject({ code: "not-found" });
   });

@@ -94,13 +94,13 @@ export class Isolation {
     if (!view) throw new AdministrationError("not-found", `There is no server named ${server}.`, "server");
     const { component, report } = view;
     if (!ISOLABLE.includes(component)) {
-      const text = `A ${component} holds keys of the whole cluster, which no archive may have. Isolated are: ${ISOLABLE.join(", ")}.`;
+      const text = `A ${component} holds the cluster's keys, which must not be archived. These components can be isolated: ${ISOLABLE.join(", ")}.`;
       throw new AdministrationError("refused", text, "server");
     }
     if (report?.state !== "running" || this.#isUnderWay(server))
-      throw new AdministrationError("conflict", `${server} does not run; try when it is up.`, "server");
+      throw new AdministrationError("conflict", `${server} is not running; try again when it is up.`, "server");
     if (!force && degrees.statusOf(component).faultsToleratedNow < 1) {
-      const text = `No further ${component} may be missing: the cluster would stop serving requests. Force the isolation to do it anyway.`;
+      const text = `The cluster cannot spare another ${component}: it would stop serving requests. Force the isolation to do it anyway.`;
       throw new AdministrationError("refused", text, "server");
     }
     return { archiveId: this.#begin(server, report.incarnation, { reason, by: name }) };
@@ -112,7 +112,7 @@ export class Isolation {
     if (known?.incarnation !== incarnation) return;
     this.#underWay.delete(server);
     const kept = listArchives(this.#parts.folder).find(({ archiveId }) => archiveId === known.archiveId);
-    const missing = kept ? [kept.failure ?? [], kept.leftOut].flat() : ["its agent ended meanwhile"];
+    const missing = kept ? [kept.failure ?? [], kept.leftOut].flat() : ["its node agent exited during the capture"];
     if (missing.length === 0) return this.#parts.incidents.close(INCIDENT, "a later archive is complete");
     await this.#parts.incidents.report({
       key: INCIDENT,

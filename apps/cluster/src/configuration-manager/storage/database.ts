@@ -139,7 +139,7 @@ export class ManagerDatabase {
         }
       }
       if (performance.now() + pauseMs > deadline) {
-        throw new AdministrationError("unavailable", "The manager's database is being started again; try in a moment.");
+        throw new AdministrationError("unavailable", "The manager's database is restarting; try again in a moment.");
       }
       await pause(pauseMs);
     }

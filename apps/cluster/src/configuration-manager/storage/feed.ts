@@ -99,7 +99,7 @@ export class ManagerFeed implements EventFeed {
     return new Promise((recorded) => {
       this.#waiting.push({ facts: fit.map(({ fact }) => fact), sources: fit.map(({ source }) => source), recorded });
       if (this.#waiting.length > WAITING_MAX) {
-        this.#log.error("too many events wait for the database; the oldest is dropped");
+        this.#log.error("too many events are queued for the database; dropping the oldest");
         this.#waiting.shift()?.recorded([]);
       }
       if (!this.#isWorking) void this.#work();
@@ -110,7 +110,10 @@ export class ManagerFeed implements EventFeed {
   #isInCatalogue(fact: FeedFact): boolean {
     const parsed = feedEventSchema.safeParse({ ...fact, number: 1, at: new Date().toISOString() });
     if (!parsed.success)
-      this.#log.error({ kind: fact.kind, problem: parsed.error.message }, "an event outside the catalogue");
+      this.#log.error(
+        { kind: fact.kind, problem: parsed.error.message },
+        "ignoring an event that does not match its schema",
+      );
     return parsed.success;
   }
 
@@ -154,7 +157,7 @@ export class ManagerFeed implements EventFeed {
       await this.#database.persistently((store) => store.feed.prune(KEPT_MAX));
       this.#oldest = Math.max(this.#oldest, this.#latest - KEPT_MAX + 1);
     } catch (error) {
-      this.#log.warn({ error: error instanceof Error ? error.message : error }, "old events stay");
+      this.#log.warn({ error: error instanceof Error ? error.message : error }, "old events could not be deleted");
     }
   }
 }

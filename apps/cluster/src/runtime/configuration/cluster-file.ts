@@ -46,7 +46,7 @@ export function readClusterFile(data: string): ClusterFile | undefined {
   try {
     return clusterFileSchema.parse(JSON.parse(readFileSync(file, "utf8")));
   } catch (error) {
-    throw new Error(`${file} does not say what this cluster is: ${error instanceof Error ? error.message : error}`);
+    throw new Error(`${file} is not a valid cluster configuration: ${error instanceof Error ? error.message : error}`);
   }
 }
 

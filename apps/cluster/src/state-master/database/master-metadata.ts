@@ -1,11 +1,11 @@
 /**
- * What a state master writes to its own Postgres. Rows are made from the slots the core applied, in slot order, and are
- * the same on every master (docs/PROTOCOL.md §8). Postgres is off the path: while it is away slots queue here, up to a bound,
- * and the core goes on voting.
+ * Writes a state master's metadata to its own Postgres. Rows are derived from applied slots, in slot order, and are the
+ * same on every master (docs/PROTOCOL.md §8). While Postgres is down, slots wait in a bounded queue and the core keeps
+ * voting.
  *
- * Rows that are not here (the queue ran over, the core's state came as a snapshot, the database is new or was restored
- * from an old backup) come from the databases of the other masters, in order, before anything newer is written: a
- * database is always complete through its applied slot. The core hears how far it is.
+ * Rows can be missing because the queue overflowed, the core was restored from a snapshot, or the database is new or
+ * was restored from a backup. They are copied from other masters before anything newer is written, so a database is
+ * always complete up to its applied slot. That slot is reported to the core.
  */
 import type { MasterStore, ObjectClusterRow, RetentionRow } from "@redoubt/database";
 import type { ApplyEffect } from "@redoubt/protocol";
@@ -128,7 +128,7 @@ export class MasterMetadata {
     while (isMore && !this.#closed) {
       try {
         const store = this.#parts.store();
-        if (!store) throw new Error("Postgres is not there yet");
+        if (!store) throw new Error("Postgres is not available yet");
         await this.#begin(store);
         isMore = await this.#step(store);
       } catch (error) {
@@ -137,7 +137,10 @@ export class MasterMetadata {
         this.#appliedSlot = undefined;
         this.#parts.onApplied(undefined);
         const reason = error instanceof Error ? error.message : error;
-        this.#parts.log.warn({ error: reason, backlog: this.#queue.length }, "metadata waits for Postgres");
+        this.#parts.log.warn(
+          { error: reason, backlog: this.#queue.length },
+          "metadata is queued until Postgres is available",
+        );
         this.#parts.onFailure();
         await pause(RETRY_MS);
       }
@@ -204,7 +207,7 @@ export class MasterMetadata {
     const message = await this.#fetcher.fetch(after);
     if (this.#closed) return false;
     if (!message || message.rows.length === 0) {
-      this.#parts.log.warn({ after, through }, "rows missing in the database: no other master has given them yet");
+      this.#parts.log.warn({ after, through }, "the database is missing rows that no other master has supplied yet");
       await pause(RETRY_MS);
       return true;
     }
@@ -222,7 +225,7 @@ export class MasterMetadata {
       ms: copied.ms + performance.now() - startedAt,
     };
     if (this.appliedSlot >= through)
-      this.#parts.log.info(this.#copied, "the database has all rows again, from other masters");
+      this.#parts.log.info(this.#copied, "the missing rows were copied from other masters");
     return true;
   }
 }

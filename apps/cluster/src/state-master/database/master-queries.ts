@@ -34,7 +34,7 @@ async function answer(
 ): Promise<unknown> {
   const store = opened();
   if (about.kind === "placement") return openingTimes.addTo(store, core.placement()).catch(() => core.placement());
-  if (!store) return { error: "the database of this master is not there" };
+  if (!store) return { error: "this master's database is unavailable" };
   if (about.kind === "objects") return objectHeads(store, about);
   const kept = keptBy(await store.retention());
   if (about.kind === "object") return { ...(await objectHistory(store, about)), kept };

@@ -86,7 +86,7 @@ export class MetadataRetention {
         if (!this.#closed)
           this.#parts.log.warn(
             { error: error instanceof Error ? error.message : error },
-            "old metadata was not reduced",
+            "old metadata could not be reduced",
           );
       }
       await this.#pause(pauseMs);

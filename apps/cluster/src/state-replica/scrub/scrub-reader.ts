@@ -56,7 +56,7 @@ export class ScrubReader {
       if (this.#thread === thread) this.#onNews(sweep, news);
     });
     thread.on("error", (error) => failed(error instanceof Error ? error.message : String(error)));
-    thread.on("exit", () => failed("its thread ended"));
+    thread.on("exit", () => failed("the scrub thread exited"));
   }
 
   async close(): Promise<void> {

@@ -17,7 +17,7 @@ const LEAST_PRIORITY = 19;
 const REST_MS_MAX = 60_000;
 
 const port = parentPort;
-if (!port) throw new Error("a thread's program, not a process's");
+if (!port) throw new Error("this file must run as a worker thread");
 const tell = (news: SweepNews): void => port.postMessage(news);
 
 let reader: SweepReader | undefined;

@@ -19,7 +19,7 @@ import type { AuditHead } from "./audit-head.ts";
 import { summaryOf } from "./audit-summary.ts";
 
 const DAMAGED_HEAD =
-  "audit-head.json in the data folder was changed or damaged: check against a copy of it, then remove it";
+  "audit-head.json in the data folder was changed or damaged; verify against a copy of it, then remove it";
 const EXPORTED_MAX = 100_000;
 const EXPORT_PAGE = 1_000;
 
@@ -158,7 +158,7 @@ export class AuditLog {
   /** @param copy a signed head that was kept elsewhere; without one, the one in the data folder counts */
   async verify(copy?: SignedAuditHead): Promise<AuditVerification> {
     if (copy !== undefined && !this.#head.isSigned(copy))
-      throw new AdministrationError("invalid", "expected a head that this cluster signed, as it was", "head");
+      throw new AdministrationError("invalid", "expected an unmodified head that this cluster signed", "head");
     const known = copy ?? this.#head.read();
     const at = new Date().toISOString();
     if (known === "forged") return { at, intact: false, entries: 0, firstBadEntry: null, sentence: DAMAGED_HEAD };

@@ -54,7 +54,7 @@ function verdictOf(sources: FaultSources): Verdict {
   const last = attributions.at(-1);
   if (last) return attributed(last);
   if (quarantined)
-    return { guilty: "nobody", sentence: "It was withheld without blame: nothing is blocked and nothing was learned." };
+    return { guilty: "nobody", sentence: "It was not executed. Nobody was blocked and no signature was learned." };
   const convicted = convictedOf(sources);
   if (convicted.length > 0) return { guilty: "execution-server", sentence: wereAtFault(convicted) };
   if (log === "L3") return { guilty: "undecided", sentence: "Something failed; fault attribution is in progress." };
@@ -111,7 +111,7 @@ function evidenceOfHop(hop: RequestHop): Evidence[] {
     case "shadowEnded":
       return [line(hop.server, shadowWords(hop), SHADOW_TONES[hop.judgement])];
     case "convicted":
-      return [line(hop.server, `Convicted: ${hop.evidence}`, "bad")];
+      return [line(hop.server, `Confirmed faulty: ${hop.evidence}`, "bad")];
     default:
       return [];
   }

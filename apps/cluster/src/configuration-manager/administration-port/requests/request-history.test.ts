@@ -219,7 +219,7 @@ describe("what is not known is said", () => {
     ["the regulator restarted", { trace: traceOf({ kind: "restored", ms: 0 }) }, /restarted since/],
     ["no master answered", { steps: undefined }, /No state master/],
     ["no replica answered", { silent: true }, /No state replica/],
-    ["the manager's database is away", { recordsAway: true }, /own database/],
+    ["the manager's database is away", { recordsAway: true }, /manager's database/],
   ])("%s", (_what, change, sentence) => {
     expect(unknownOf({ ...known, ...change }).join(" ")).toMatch(sentence);
   });

@@ -289,9 +289,10 @@ export function unknownOf(known: {
   if (steps === undefined) sentences.push("No state master answered: verified versions and slots may be missing.");
   if (steps?.length === 0 && keptFrom !== null)
     sentences.push(
-      `The masters keep what they decided about requests since ${keptFrom}: if this one is older, it is older than their retention window, and its versions and slots are not known any more.`,
+      `The masters keep full records since ${keptFrom}. If this request is older than their retention window, its versions and slots are no longer known.`,
     );
-  if (recordsAway) sentences.push("The manager's own database does not answer: quarantine and fault may be missing.");
-  if (silent) sentences.push("No state replica answered in time: what they store of it is not shown.");
+  if (recordsAway)
+    sentences.push("The manager's database is unavailable: quarantine and fault details may be missing.");
+  if (silent) sentences.push("No state replica answered in time, so their stored versions are not shown.");
   return sentences;
 }

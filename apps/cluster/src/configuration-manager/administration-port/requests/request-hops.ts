@@ -126,7 +126,7 @@ function wordsOf(hop: RequestHop, { regulator, client }: HopNames): Words | unde
         event: hop.decision,
         attempt: hop.attempt,
         tone: hop.decision === "verified" ? "good" : "bad",
-        detail: hop.decision === "verified" ? "final" : "no change of this id can be verified any more",
+        detail: hop.decision === "verified" ? "final" : "no change with this ID can be verified any more",
       };
     case "repeated":
       return { server: client, event: "repeated", detail: "the same request came again with its key" };
@@ -143,9 +143,9 @@ function wordsOf(hop: RequestHop, { regulator, client }: HopNames): Words | unde
 const VERDICTS = { pass: "passed", fail: "failed", unable: "could not run" } as const;
 
 const JUDGEMENTS = {
-  innocent: "it passed here: whoever failed with it was at fault",
+  innocent: "it passed here: the servers on which it failed were at fault",
   malformed: "it failed here too",
-  untestable: "the acceptance test ended on it",
+  untestable: "the acceptance test could not finish",
   inconclusive: "inconclusive",
 } as const;
 
@@ -153,11 +153,12 @@ const REASONS = {
   "all-members": "released: t+1 passes, and every member holds the change",
   masters: "released: the masters decided",
   closed: "rejected: the masters closed its id",
-  expired: "its key is older than the window",
+  expired: "its idempotency key has expired",
   patience: "the client's deadline passed; the request continues",
   logged: "replay of the logged response",
   held: "held for review: the same key gets this answer until it is released or rejected",
-  withheld: "not carried out: the acceptance test is the suspect, and the same key is served when it is right again",
+  withheld:
+    "not executed: the circuit breaker is open; a retry with the same key succeeds once the application is fixed",
 } as const;
 
 function answerWords({ because, exchanges, repeated }: Extract<RequestHop, { kind: "answered" }>): string {
@@ -256,7 +257,7 @@ function follow(attempts: Map<number, RequestAttempt>, hop: RequestHop): void {
     case "entered":
       if (hop.because === "lost" && last?.outcome === "under way")
         set(last, "lost with its server or epoch, nobody blamed", "warn");
-      if (hop.because === "superseded") set(last, "superseded: a read is made again", "plain");
+      if (hop.because === "superseded") set(last, "superseded: the read is repeated", "plain");
       return;
     case "decided":
       if (hop.decision === "verified" && hop.attempt !== null) set(attempts.get(hop.attempt), "verified", "good");

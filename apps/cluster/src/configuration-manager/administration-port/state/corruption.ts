@@ -23,13 +23,10 @@ export class Corruption {
   async cause({ server, object }: { server: string; object: string }): Promise<CorruptedRecord> {
     const { cluster, membership, state, server: own } = this.#parts;
     if (!cluster.nodes.every(({ address }) => address.startsWith("127.")))
-      throw new AdministrationError(
-        "refused",
-        "This cluster is not on one machine; disks are damaged in local ones only.",
-      );
+      throw new AdministrationError("refused", "Disks can be corrupted only in a cluster that runs on one machine.");
     const placed = membership.find(server);
     if (placed?.component !== "state-replica")
-      throw new AdministrationError("not-found", `${server} is no state replica of this cluster.`, "server");
+      throw new AdministrationError("not-found", `${server} is not a state replica of this cluster.`, "server");
     const described = (await state.describe(object)).find((each) => each.server === server);
     if (!described) throw new AdministrationError("unavailable", `${server} does not answer.`, "server");
     const newest = described.versions.findLast(({ record }) => record !== undefined);

@@ -154,7 +154,7 @@ export function toComparison(
     else if (first && answer.appliedSlot !== first.appliedSlot)
       differences.push(`${server} has applied slot ${answer.appliedSlot}, another master slot ${first.appliedSlot}`);
     else if (first && answer.comparedAfter !== first.comparedAfter)
-      differences.push(`${server} keeps everything after slot ${answer.comparedAfter} only; ask again`);
+      differences.push(`${server} keeps full records only after slot ${answer.comparedAfter}; ask again`);
     else if (first && answer.digest !== first.digest)
       for (const [table, digest] of Object.entries(answer.tables))
         if (digest !== first.tables[table]) differences.push(`${server} differs in table ${table}`);

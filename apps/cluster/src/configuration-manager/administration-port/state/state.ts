@@ -51,7 +51,7 @@ export class StateExplorer {
     const from = oldest?.number ?? (before === undefined ? undefined : Math.max(1, number - limit));
     const described = await state.describe(object, from === undefined ? undefined : { from, to });
     if (stored === undefined && described.length === 0)
-      throw new AdministrationError("unavailable", "Neither a state master nor a replica answers; try in a moment.");
+      throw new AdministrationError("unavailable", "No state master or replica is responding; try again in a moment.");
     const invalid = described.flatMap(({ versions }) => versions.filter(({ status }) => status === "invalid"));
     const versions = mergeVersions(
       stored ?? [],

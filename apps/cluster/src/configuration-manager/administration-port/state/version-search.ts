@@ -12,7 +12,7 @@ import type { PortParts } from "../parts.ts";
 import { whyInvalid } from "../requests/why-invalid.ts";
 import { isoOf, type KnownChange, mergeChanges, type Page, pageOf, readPlace, writePlace } from "./found-versions.ts";
 
-export const NO_MASTER = "No state master answers at the moment; try again in a moment.";
+export const NO_MASTER = "No state master is responding; try again in a moment.";
 /** Versions told as read in one answer. */
 const READS_MAX = 1_000;
 const NO_VERSIONS: FoundVersions = { versions: [], next: null, kept: { after: 0, at: null } };

@@ -29,7 +29,7 @@ export class AdministrationError extends Error {
 /** An order was sent and no confirmation came: nobody knows whether it took effect. */
 export class UnconfirmedOrder extends AdministrationError {
   constructor() {
-    super("unavailable", "The traffic regulator has not confirmed in time; the order may still take effect.");
+    super("unavailable", "The traffic regulator did not confirm in time; the command may still take effect.");
   }
 }
 

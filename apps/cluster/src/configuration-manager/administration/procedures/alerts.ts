@@ -24,7 +24,7 @@ const address = {
   telephone: z
     .string()
     .transform((text) => text.replace(/^tel:|\(0\)|[\s()/.-]/g, "").replace(/^00/, "+"))
-    .pipe(z.string().regex(/^\+[1-9]\d{5,14}$/, "expected a number with its country, such as +49 151 12345678")),
+    .pipe(z.string().regex(/^\+[1-9]\d{5,14}$/, "expected a number with its country code, such as +49 151 12345678")),
 };
 const isAddressOf = (messenger: Messenger) => (url: string, context: z.RefinementCtx) => {
   const message = addressProblem(messenger, url);

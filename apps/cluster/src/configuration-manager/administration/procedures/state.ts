@@ -7,7 +7,7 @@ import { change, read, router } from "../trpc.ts";
 
 const timeInput = z.iso.datetime({ error: "expected a time in UTC, such as 2026-03-01T12:00:00Z" });
 /** Places in pages are the manager's own words; they only come back. */
-const placeInput = z.string().regex(/^\d{1,16}(\.\d{1,16}){0,3}$/, "expected a place that an answer gave");
+const placeInput = z.string().regex(/^\d{1,16}(\.\d{1,16}){0,3}$/, "expected a cursor from an earlier response");
 
 const valueInput = z.object({
   object: objectInput,

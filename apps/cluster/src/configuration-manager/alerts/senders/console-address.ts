@@ -93,7 +93,7 @@ export class ConsoleAddress {
     try {
       const request = { url: `${url}/reached?by=${question}`, method: "GET", headers: {} } as const;
       const { status } = await requestOutbound(request, { timeoutMs: ANSWER_MS, bytesMax: 0 });
-      return this.#asked.has(question) ? `something else answers there (status ${status})` : null;
+      return this.#asked.has(question) ? `another service responds at that address (status ${status})` : null;
     } catch (error) {
       return this.#asked.has(question) ? failureOf(error).slice(0, 300) : null;
     } finally {

@@ -55,7 +55,7 @@ test("a named address holds over restarts, for links, log-ins and events, and is
   const url = `http://127.0.0.1:${port}`;
   expect(await address.set(`${url}/`, ada)).toEqual({ url, isLocal: true, trustedProxies: [], problem: null });
   isConsole = false;
-  expect((await address.set(url, ada)).problem).toContain("something else answers there");
+  expect((await address.set(url, ada)).problem).toContain("another service responds");
   address = await open();
   expect(address).toMatchObject({ url, origins: [url] });
   expect(readFileSync(join(manager.folder, "run", "console-url"), "utf8")).toBe(url);
