@@ -103,7 +103,7 @@ function recordOf(contract: ContractJson, effect: AcceptanceTestEffect): Accepta
  */
 function mergedContract(applications: readonly LoadedApplication[]): ContractJson {
   const [first] = applications;
-  if (!first) throw new Error("the cluster's initial application version is loaded");
+  if (!first) throw new Error("the cluster's initial application version is not loaded");
   const objects: Record<string, ObjectContract> = {};
   for (const { contract } of applications)
     for (const [type, object] of Object.entries(contract.objects)) {

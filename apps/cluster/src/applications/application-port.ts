@@ -57,7 +57,7 @@ export function applicationPorts(
   hasher: Hasher,
 ): { readonly application: ApplicationPort; readonly otherVersions: readonly ApplicationPort[] } {
   const [application, ...otherVersions] = applications.all.map((each) => createApplicationPort(each, hasher));
-  if (!application) throw new Error("the cluster's initial application version is loaded");
+  if (!application) throw new Error("the cluster's initial application version is not loaded");
   return { application, otherVersions };
 }
 

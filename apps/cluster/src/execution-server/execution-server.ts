@@ -132,7 +132,7 @@ export async function runExecutionServer(
         running.set(effect.execution, effect);
         seams.provided(effect);
         // The core has the contract of the version, so its bundle was here when it started.
-        assert(pools.start(effect.applicationVersion, startOf(contractOf(effect), effect)), "bundle loaded");
+        assert(pools.start(effect.applicationVersion, startOf(contractOf(effect), effect)), "the bundle exists");
       } else if (effect.kind === "provide") {
         const contract = contractOf(running.get(effect.execution));
         const { value, schema } = readValue(contract, effect.object, effect.bytes);
