@@ -177,6 +177,11 @@ export const furtherParts = [
     run: clusterTests("e2e/cluster/suites/confinement.e2e.mjs", "confinement"),
   },
   { name: "package", limitMs: 5 * minuteMs, run: packageOnce() },
+  {
+    name: "external-databases",
+    limitMs: 5 * minuteMs,
+    run: clusterTests("e2e/cluster/suites/external-databases.e2e.mjs", "external-databases"),
+  },
   { name: "wipe", limitMs: 3 * minuteMs, run: clusterTests("e2e/cluster/suites/wipe.e2e.mjs", "wipe") },
   { name: "users", limitMs: 5 * minuteMs, run: clusterTests("e2e/cluster/suites/users.e2e.mjs", "users") },
   { name: "backup", limitMs: 8 * minuteMs, run: clusterTests("e2e/cluster/suites/backup.e2e.mjs", "backup") },

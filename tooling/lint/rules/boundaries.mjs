@@ -12,6 +12,8 @@ import { boundaries, componentFolders, drillsFolder } from "../boundary-table.mj
 /** @typedef {import("../boundary-table.mjs").Boundary} Boundary */
 
 const testTools = new Set(["vitest", "fast-check"]);
+/** Starts the real servers that tests talk to, for unit tests and for cluster tests alike. */
+const testServers = "apps/cluster/src/adapters/testing/";
 const protocolSource = "packages/protocol/src/";
 
 /**
@@ -62,6 +64,7 @@ function judgeRelative(project, file, imported) {
     own !== "" &&
     !stays &&
     !(isTooling && (file.isTest || own === "e2e" || own === "bench")) &&
+    !(own === "e2e" && target.startsWith(testServers)) &&
     !(file.isTest && target.startsWith("examples/"))
   ) {
     return `reaches out of ${own} to ${target}: import the package by its name`;
