@@ -27,13 +27,14 @@ export const findUnused = (root) => [
 export const steps = [
   { name: "format", group: "format", args: [biome, "format", "."], needs: [biome] },
   { name: "lint: general rules", group: "lint", args: [biome, "lint", "--error-on-warnings", "."], needs: [biome] },
-  { name: "lint: rules of this house", group: "lint", args: ["tooling/lint/lint.mjs"], needs: [] },
+  { name: "lint: project rules", group: "lint", args: ["tooling/lint/lint.mjs"], needs: [] },
   {
-    name: "lint: nothing unused",
+    name: "lint: unused code",
     group: "lint",
     args: [...findUnused(projectRoot), "--cache", "--cache-location", join(projectRoot, ".turbo/knip")],
     needs: [knip],
   },
+  { name: "lint: reference pages", group: "lint", args: ["tooling/docs/reference/generate.mjs", "--check"], needs: [] },
   { name: "types: tests", group: "types", args: [tsc, "-p", "tooling/tsconfig/tests.json"], needs: [tsc] },
   { name: "types: tooling", group: "types", args: [tsc, "-p", "tooling/tsconfig/tooling.json"], needs: [tsc] },
   { name: "types: e2e", group: "types", args: [tsc, "-p", "tooling/tsconfig/e2e.json"], needs: [tsc] },

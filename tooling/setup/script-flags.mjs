@@ -8,8 +8,8 @@ import { parseArgs } from "node:util";
 
 /** Flags of every script that gets a place of its own. */
 const placeFlags = {
-  data: "<folder>  where the cluster keeps its data; otherwise a folder of its own, which goes at the end",
-  "port-base": "<n>  first of its block of 100 ports; otherwise a free one",
+  data: "<folder>  the cluster's data folder (default: a temporary one)",
+  "port-base": "<n>  first port of a block of 100 (default: a free block)",
 };
 
 /**
@@ -17,12 +17,12 @@ const placeFlags = {
  * @param {Script & { about: NonNullable<Script["about"]> }} script
  * @returns {string}
  */
-function helpOf(name, { about, takesScratch }) {
+export function helpOf(name, { about, takesScratch }) {
   const flags = {
     ...about.flags,
     ...(takesScratch ? placeFlags : {}),
     json: "end with one line of JSON",
-    help: "this",
+    help: "show this help",
   };
   const lines = Object.entries(flags).map(([flag, text]) => {
     const [, value = "", meaning = ""] = /^(<[^>]+>)?\s*(.*)$/.exec(text) ?? [];

@@ -32,55 +32,71 @@ export const scripts = {
     program: ["tooling/dev/dev.mjs"],
     takesScratch: true,
     about: {
-      does: "Runs a cluster of its own with the bank and a client that keeps it busy, until Ctrl-C; nothing is kept.",
+      does: "Runs a temporary cluster with the bank and a demo client until Ctrl-C. No data is kept.",
     },
   },
   check: {
     prepares: "no-console",
     program: ["tooling/check/check-command.mjs"],
-    about: { does: "Format, lint, types and unit tests. Everything runs, even when something failed." },
+    about: {
+      does: "Checks formatting, lint rules, the reference pages and types, and runs the unit tests. Every step runs even if one fails.",
+    },
   },
   format: {
     prepares: "packages",
     program: ["tooling/check/format.mjs"],
-    about: { does: "Rewrites sources in the project's format.", words: "files or folders; all without" },
+    about: { does: "Formats the given files or folders, or all sources.", words: "files or folders" },
+  },
+  docs: {
+    prepares: "packages",
+    program: ["tooling/docs/reference/generate.mjs"],
+    about: {
+      does: "Regenerates docs/CLI.md, docs/HTTP.md and docs/CONFIGURATION.md from the source.",
+      flags: { check: "only report stale pages; exits with 1 if there are any" },
+    },
   },
   lint: {
     prepares: "packages",
     program: ["tooling/check/check-command.mjs", "lint"],
-    about: { does: "Format and lint rules." },
+    about: { does: "Checks the lint rules, and that the reference pages are current." },
   },
   typecheck: {
     prepares: "no-console",
     program: ["tooling/check/check-command.mjs", "types"],
-    about: { does: "Types of all packages, tests and tools." },
+    about: { does: "Type-checks all packages, tests and tools." },
   },
   unit: {
     prepares: "no-console",
     program: ["tooling/check/check-command.mjs", "unit"],
-    about: { does: "Unit tests.", words: "files, and any flag of vitest", passesOn: true },
+    about: { does: "Runs the unit tests.", words: "files and vitest flags", passesOn: true },
   },
   test: {
     prepares: "itself",
     program: ["tooling/test/run.mjs"],
     about: {
-      does: "All tests that fit into 30 minutes, with clusters of their own.",
-      flags: { parts: "<a,b>  only these", full: "the long ones too" },
+      does: "Runs the parts of the test suite that fit into 30 minutes, on temporary clusters.",
+      flags: { parts: "<a,b>  run only these parts", full: "also run the long parts" },
     },
   },
   "test:full": {
     prepares: "itself",
     program: ["tooling/test/run.mjs", "--full"],
-    about: { does: "All tests, the long ones too.", flags: { parts: "<a,b>  only these" } },
+    about: {
+      does: "Runs the whole test suite, including the long parts.",
+      flags: { parts: "<a,b>  run only these parts" },
+    },
   },
   simulate: { prepares: "no-console", program: [redoubt, "simulate"] },
   mutants: {
     prepares: "packages",
     program: ["tooling/mutants/run.mjs"],
     about: {
-      does: "Breaks every rule of the protocol once, in a copy of the sources, and sees whether the simulator notices.",
-      flags: { seconds: "<n>  for each mutant (60)", "no-control": "without running the right sources first" },
-      words: "names of mutants; all without",
+      does: "Mutation test: breaks one protocol rule at a time in a copy of the sources, and checks that the simulator detects it. Without names, runs all mutants.",
+      flags: {
+        seconds: "<n>  time limit per mutant (default: 60)",
+        "no-control": "skip the control run on the unmodified sources",
+      },
+      words: "mutant names",
     },
   },
   e2e: {
@@ -102,14 +118,14 @@ export const scripts = {
     program: ["e2e/screenshots.mjs"],
     takesScratch: true,
     takesBrowser: true,
-    about: { does: "Takes the pictures of docs/images, of a cluster of its own with traffic and attacks." },
+    about: { does: "Regenerates the screenshots in docs/images from a temporary cluster with traffic and attacks." },
   },
   package: {
     prepares: "all",
     program: ["tooling/package/pack.mjs"],
     about: {
-      does: "Writes redoubt-<version>.tgz, which npm install takes anywhere.",
-      flags: { to: "<folder>  where to (here)" },
+      does: "Builds redoubt-<version>.tgz, which npm install can install on any machine.",
+      flags: { to: "<folder>  output folder (default: the current one)" },
     },
   },
   torture: { prepares: "all", program: ["e2e/torture/torture.mjs"], takesScratch: true },
@@ -118,9 +134,9 @@ export const scripts = {
     program: ["tooling/test/drills.mjs"],
     takesScratch: true,
     about: {
-      does: "Runs attack and failure drills in a cluster of its own and judges what each reports.",
-      flags: { write: "make docs/DRILLS.md of it", requests: "<n>  so many transfers first" },
-      words: "names of drills, such as A1 B2; all without",
+      does: "Runs the attack and failure drills on a temporary cluster and checks their results. Without names, runs all drills.",
+      flags: { write: "write the results to docs/DRILLS.md", requests: "<n>  send this many transfers first" },
+      words: "drill names, such as A1 B2",
     },
   },
 };

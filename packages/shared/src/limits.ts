@@ -1,61 +1,75 @@
 /**
- * Every limit in one file, with their relations checked when the file is loaded. Sizes are bytes of
- * UTF-8, durations milliseconds.
+ * The limits that several components share. Their relations are checked when this file is loaded. Sizes are bytes of
+ * UTF-8 and durations milliseconds.
+ * @limit Sizes
  */
 export const LIMITS = {
-  /** One client request's body. */
+  /** Input of one request; a larger one gets 413 `too-large`. */
   inputBytesMax: 256 * 1024,
-  /** One reply, encoded. */
+  /** One reply; a larger one gets 422 `limit-exceeded`. */
   replyBytesMax: 256 * 1024,
-  /** One stored object, encoded. */
+  /** One stored object; a larger one gets 422 `limit-exceeded`. */
   objectBytesMax: 256 * 1024,
-  /** The stored payload of one effect. */
+  /** Payload of one effect. */
   effectBytesMax: 64 * 1024,
-  /** Levels of arrays and objects in a reply or stored object; an input may have 64. */
+  /** Nesting depth of a reply or a stored object. */
   valueDepthMax: 128,
-  /** Objects that one request may name through its input, and through one reference. */
+  /** Objects that one request may name through its input, or through one reference. */
   objectsPerRequestMax: 512,
-  /** Objects and index pages that one state change may read, and may write. */
+  /** Objects and index pages that one request may read, and that it may write. */
   versionsPerChangeMax: 2048,
-  /** All their names together. */
+  /** Object names in one state change, in total. */
   namesPerChangeBytesMax: 512 * 1024,
-  /** Everything that a request with queries or references reads. */
+  /** Data that one request with queries or references may read. */
   scopeBytesMax: 3 * 1024 * 1024,
-  /** Rows on one page of a query, and values in one of its filters. */
+  /** Query: rows on one page, and values in one filter. @limit Contracts and queries */
   queryRowsMax: 500,
-  /** Rows on a page where the query gives no limit. */
+  /** Query: rows on a page if no limit is given. @limit Contracts and queries */
   queryRowsDefault: 100,
-  /** Rows that a query may skip; cursors have no such limit. A count between bounds stops here too. */
+  /**
+   * Query: rows that an offset may skip, and the largest count over a range. Cursors have no such limit.
+   * @limit Contracts and queries
+   */
   queryOffsetMax: 10_000,
-  /** One state change on the wire. */
+  /** One encoded state change. */
   changeBytesMax: 3 * 1024 * 1024,
-  /** One frame between servers. */
+  /** One message frame between servers. @limit Replication */
   frameBytesMax: 4 * 1024 * 1024,
-  /** Client-chosen idempotency key. */
+  /** Idempotency key. */
   idempotencyKeyBytesMax: 256,
-  /** Replies are remembered for this long after their requests were admitted. */
+  /** Idempotency window: how long after admission a retry returns the stored reply. @limit Retention */
   idempotencyWindowMs: 24 * 60 * 60 * 1000,
-  /** Ids of requests are remembered for so many windows: 410 after the first. */
+  /**
+   * Idempotency windows for which request IDs are kept. After the first, a retry gets 410 `key-expired`.
+   * @limit Retention
+   */
   idempotencyWindowsKept: 7,
-  /** Requests of one client within a window, each of which leaves an id behind; more get 429. */
+  /** Requests per client in one idempotency window; more get 429 `quota-used-up`. @limit Rate limits */
   requestsPerClientPerWindowMax: 20_000_000,
+  /** Object name. */
   objectNameBytesMax: 512,
-  /** Undecided requests in L3 before the regulator answers 503. */
+  /**
+   * Pending requests in the cluster; more get 503 `overloaded`. It is lowered while the machine is too slow.
+   * @limit Rate limits
+   */
   pendingRequestsMax: 4096,
-  /** Undecided requests of one client before it gets 429. */
+  /** Pending requests per client; more get 429 `too-many-requests`. @limit Rate limits */
   pendingRequestsPerClientMax: 1024,
-  /** Changes a member holds because a predecessor is missing, per sender. */
+  /** Changes per sender that a replica buffers while an earlier change is missing. @limit Replication */
   heldChangesMax: 4096,
-  /** Unlabelled changes a member keeps before it refuses new ones (docs/PROTOCOL.md §3). */
+  /** Uncommitted changes that a replica holds before it refuses new ones. @limit Replication */
   unlabelledChangesMax: 16_384,
+  /** Execution deadline of an operation that sets no `deadlineMs`. @limit Execution */
   defaultDeadlineMs: 2_000,
-  /** How long a quarantined request is held for a person where the contract holds and does not say. */
+  /** Hold time for review: default. @limit Quarantine */
   defaultHoldMs: 60 * 60 * 1000,
+  /** Hold time for review: the shortest that a contract may set. @limit Quarantine */
   holdMsMin: 1_000,
+  /** Hold time for review: the longest that a contract may set. @limit Quarantine */
   holdMsMax: 12 * 60 * 60 * 1000,
-  /** An honest execution server's serial gap is older than this: the masters open a new epoch (docs/PROTOCOL.md §3). */
+  /** Age of a gap in an execution server's serial numbers at which the masters open a new epoch. @limit Replication */
   gapMs: 200,
-  /** An unlabelled change is reported again (docs/PROTOCOL.md §3). */
+  /** Time after which a replica reports an uncommitted change again. @limit Replication */
   unlabelledMs: 500,
 } as const;
 
@@ -65,8 +79,11 @@ const relations: readonly [boolean, string][] = [
     LIMITS.inputBytesMax + LIMITS.replyBytesMax + LIMITS.objectBytesMax < LIMITS.changeBytesMax,
     "a small change must fit",
   ],
-  [LIMITS.pendingRequestsMax < LIMITS.unlabelledChangesMax, "members must hold everything the regulator admits"],
-  [2 * LIMITS.holdMsMax <= LIMITS.idempotencyWindowMs, "the reply of a released request must be there to be fetched"],
+  [
+    LIMITS.pendingRequestsMax < LIMITS.unlabelledChangesMax,
+    "replicas must be able to hold every request that the regulator admits",
+  ],
+  [2 * LIMITS.holdMsMax <= LIMITS.idempotencyWindowMs, "the reply of a released request must still be retained"],
   [LIMITS.pendingRequestsPerClientMax < LIMITS.pendingRequestsMax, "one client must not fill L3"],
 ];
 for (const [holds, why] of relations) if (!holds) throw new Error(`limits: ${why}`);

@@ -9,7 +9,9 @@ import { join } from "node:path";
 import { z } from "zod";
 import type { IsolationArchive } from "./isolation-archive.ts";
 
+/** Archives of isolated servers. @limit Retention */
 export const ARCHIVES_MAX = 10;
+/** Archives of isolated servers, in total. @limit Retention */
 export const ARCHIVES_BYTES_MAX = 5 * 2 ** 30;
 /** Left for journals and databases, whatever an archive would need. */
 export const FREE_BYTES_MIN = 2 * 2 ** 30;

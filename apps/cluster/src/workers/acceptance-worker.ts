@@ -32,9 +32,11 @@ export interface AcceptanceWorker {
   close(): Promise<void>;
 }
 
+/** Timeout of one acceptance test. @limit Execution */
 const TIME_LIMIT_MS = 500;
 /** Loading takes a fraction of a second; on a machine with much other work it has yet to come to an end. */
 const START_LIMIT_MS = 60_000;
+/** Heap of an acceptance test worker. @limit Execution */
 const MEMORY_MEGABYTES = 128;
 /** Nothing of a test outlives it. */
 const YOUNG_MEGABYTES = 3;

@@ -93,6 +93,7 @@ export interface ExecutionPool {
   close(): Promise<void>;
 }
 
+/** Heap of an execution worker. @limit Execution */
 const MEMORY_MEGABYTES = 256;
 /** Of the deadline: one thread, and what Node's own threads do for it. */
 const CPU_SHARE = 1.5;

@@ -1,7 +1,7 @@
 /**
- * Turns a developer's contract into plain JSON, once, when the application is bundled. Everything that can be wrong with a
- * contract is found here and reported all at once, naming operation or object and field; what comes out needs no more
- * checks. It does not look at execution or acceptance (the bundler does).
+ * Compiles a developer's contract to plain JSON when the application is bundled. It reports all problems at once, by
+ * operation or object and field, so the result needs no further checks. The bundler checks execution.ts and
+ * acceptance.ts.
  */
 import type { Result } from "@redoubt/shared";
 import { fail, isNestedWithin, LIMITS, ok } from "@redoubt/shared";
@@ -42,9 +42,11 @@ export interface ContractProblem {
 const NAME = /^[a-z][a-z0-9-]{0,63}$/;
 const FIELD = /^[A-Za-z_][A-Za-z0-9_]{0,63}$/;
 const KEY_PART = /^\{[A-Za-z_][A-Za-z0-9_]*\}$/;
-/** Less could not be told from what the kernel rounds; more than sixteen threads nobody can start. */
+/** Smallest `cpuMs` of an operation. Less would be lost in the kernel's rounding. @limit Execution */
 const CPU_MS_MIN = 100;
+/** Largest `cpuMs` of an operation: sixteen threads for the longest deadline. @limit Execution */
 const CPU_MS_MAX = 960_000;
+/** Largest `deadlineMs` of an operation. @limit Execution */
 const DEADLINE_MS_MAX = 60_000;
 
 type Report = (field: string, message: string) => void;
@@ -71,7 +73,7 @@ export function compileContract(written: ContractDefinition): Result<ContractJso
   const definition = withBuiltIns(written);
   if (!NAME.test(definition.name)) report("name", "must be lower-case letters, digits and dashes");
   if (!Number.isSafeInteger(definition.version) || definition.version < 1)
-    report("version", "must be an integer from 1");
+    report("version", "must be a positive integer");
 
   const objects: Record<string, ObjectContract> = {};
   for (const [type, object] of Object.entries(definition.objects))
@@ -86,7 +88,7 @@ export function compileContract(written: ContractDefinition): Result<ContractJso
   for (const [name, operation] of Object.entries(definition.operations))
     if (checkShape("operation", operation, reportIn(`operation ${name}`)))
       operations[name] = compileOperation(name, operation, known, reportIn(`operation ${name}`));
-  if (Object.keys(definition.operations).length === 0) report("operations", "must hold at least one operation");
+  if (Object.keys(definition.operations).length === 0) report("operations", "must contain at least one operation");
   for (const { access } of Object.values(operations))
     for (const { object, mode } of access) {
       const type = objects[typeOfObject(object)];
@@ -123,13 +125,13 @@ function compileObject(type: string, object: ObjectDefinition, report: Report): 
     report("key", `"${object.key}" must be parts in braces such as {customer} or {branch}/{teller}`);
   const correlation = object.correlation ?? parts[0]?.slice(1, -1) ?? "";
   if (!parts.includes(`{${correlation}}`))
-    report("correlation", `"${correlation}" is no part of the key "${object.key}"`);
+    report("correlation", `"${correlation}" is not part of the key "${object.key}"`);
   const schema = compileSchema(object.schema, "schema", report);
   for (const { field } of schema ? (object.confidential ?? []) : []) {
     const found = schemaAt(schema?.json ?? {}, [{ name: field, each: false }]);
     if (!found.ok) report("confidential", found.error);
     else if (found.value.type !== "string")
-      report("confidential", `field "${field}" must be a text to be recognised in a reply`);
+      report("confidential", `field "${field}" must be a string, so that it can be detected in a reply`);
   }
   return {
     type,
@@ -174,7 +176,7 @@ function compileOperation(
   for (const [refusal, { status }] of Object.entries(operation.refusals ?? {})) {
     if (!NAME.test(refusal)) report("refusals", `"${refusal}" must be lower-case letters, digits and dashes`);
     if (!Number.isInteger(status) || status < 400 || status > 499)
-      report("refusals", `"${refusal}" has status ${status}; 400 to 499 is expected`);
+      report("refusals", `"${refusal}" has status ${status}; it must be 400 to 499`);
   }
   return {
     name,
@@ -204,7 +206,7 @@ function compileQuarantine(
 ): Pick<OperationContract, "onQuarantine" | "holdMs"> {
   if (onQuarantine !== "reject" && onQuarantine !== "hold") report("onQuarantine", 'must be "reject" or "hold"');
   if (onQuarantine !== "hold") {
-    if (holdMs !== undefined) report("holdMs", 'is for operations with onQuarantine "hold" only');
+    if (holdMs !== undefined) report("holdMs", 'applies only to operations with onQuarantine "hold"');
     return { onQuarantine };
   }
   const { defaultHoldMs, holdMsMin, holdMsMax } = LIMITS;
@@ -227,7 +229,7 @@ function compileAccess(
   else {
     const { type } = template.value;
     const object = Object.hasOwn(objects, type) ? objects[type] : undefined;
-    if (!types.has(type)) report("access", `"${source}" names no object type of the contract`);
+    if (!types.has(type)) report("access", `"${source}" does not name an object type of the contract`);
     else if (object && object.key.split("/").length !== source.split("/").length - 1)
       report("access", `"${source}" must have the key ${object.key}`);
     for (const part of template.value.parts)
@@ -245,14 +247,14 @@ function checkField(
 ): void {
   const found = schemaAt(input, part.steps);
   if (!found.ok) report("access", `"${source}": {${part.path}}: ${found.error} in the input`);
-  else if (!isKeySchema(found.value)) report("access", `"${source}": {${part.path}} must be a text or an integer`);
+  else if (!isKeySchema(found.value)) report("access", `"${source}": {${part.path}} must be a string or an integer`);
 }
 
 function checkTitle(title: string, input: JsonSchema, report: Report): void {
   for (const [, field] of title.matchAll(/\{([^}]*)\}/g)) {
     const found = FIELD.test(field ?? "")
       ? schemaAt(input, [{ name: field ?? "", each: false }])
-      : fail("no plain field name");
+      : fail("not a plain field name");
     if (!found.ok) report("title", `{${field}}: ${found.error} in the input`);
   }
 }
@@ -266,7 +268,7 @@ function compileGenesis(definition: ContractDefinition, contract: ContractJson, 
     seen.add(object);
     const keyParts = objectContractOf(contract, object)?.key.split("/").length;
     if (correlationOf(contract, object) === undefined || keyParts !== object.split("/").length - 1)
-      report(object, "is no object name of the contract");
+      report(object, "is not a valid object name for this contract");
     return { object, value: firstValue(contract, object, value, (message) => report(object, message)) };
   });
 }

@@ -21,8 +21,11 @@ type Report = (field: string, message: string) => void;
 /** Paths that the client API has itself. */
 const OWN_PATHS = /^\/(healthz|readyz|v1\/openapi\.json|v1\/(operations|requests)(\/.*)?)$/;
 const LITERAL_SEGMENT = /^(?!\.\.?$)[A-Za-z0-9._~:@-]*$/;
+/** Path of a route. @limit Contracts and queries */
 const PATH_LENGTH_MAX = 256;
+/** Custom body of a refusal or an error, as JSON. @limit Contracts and queries */
 const BODY_LENGTH_MAX = 4_096;
+/** CORS origins. @limit Contracts and queries */
 const ORIGINS_MAX = 100;
 /** As browsers send it: lower case, no path, no default port. */
 const ORIGIN = /^[a-z][a-z0-9+.-]*:\/\/(\[[0-9a-f:.]+\]|[a-z0-9._-]+)(:\d{1,5})?$/;
@@ -45,7 +48,7 @@ export function compileHttp(
     checkRoute(operation, route, (message) => report("route", message));
     const key = `${route.method} ${pathShape(route.path)}`;
     const other = taken.get(key);
-    if (other !== undefined) report("route", `${route.path} is the path of operation ${other} already`);
+    if (other !== undefined) report("route", `${route.path} is already the path of operation ${other}`);
     taken.set(key, name);
   }
   const report = reportIn("contract");
@@ -63,9 +66,9 @@ function checkRoute(operation: OperationContract, route: OperationRoute, report:
     );
   const colonParameter = /\/:(\w+)/.exec(path)?.[1];
   if (colonParameter !== undefined) report(`write the parameter :${colonParameter} as {${colonParameter}}`);
-  if (OWN_PATHS.test(path)) report(`${path} has a meaning of its own; choose another path`);
+  if (OWN_PATHS.test(path)) report(`${path} is reserved; choose another path`);
   if (status === 202 && operation.onQuarantine === "hold")
-    report('status 202 is the answer to a held request with onQuarantine "hold"; choose another one');
+    report('status 202 is reserved for held requests when onQuarantine is "hold"; choose another status');
   // An input that did not compile has been reported already.
   if (operation.input.type === "object") checkFields(operation.input, route, report);
 }

@@ -59,6 +59,7 @@ export function errorShape(errors: ErrorsContract | undefined, status: number): 
   return { status: declared?.status ?? status, body: declared?.body ?? errors?.other?.body };
 }
 
+/** Public URL of the service. @limit Sizes */
 export const PUBLIC_URL_LENGTH_MAX = 2_048;
 const PUBLIC_URL_KEYWORD = "x-redoubt-public-url";
 

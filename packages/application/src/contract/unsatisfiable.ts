@@ -10,10 +10,11 @@ import { type PathStep, parseTemplate } from "./template.ts";
 
 type Report = (field: string, message: string) => void;
 
-/** Of a role that a client can be given. */
+/** Name of a role. @limit Contracts and queries */
 const ROLE_LENGTH_MAX = 63;
 /** Every string of these formats has a character that a plain key cannot have. */
 const FORMATS_WITHOUT_KEYS: ReadonlySet<unknown> = new Set(["email", "uri", "date-time", "ipv6", "cidrv4", "cidrv6"]);
+/** One part of an object's key, unless the type has `anyKey`. @limit Contracts and queries */
 const KEY_LENGTH_MAX = 128;
 
 export function reportUnsatisfiable(contract: ContractJson, reportIn: (where: string) => Report): void {

@@ -16,10 +16,17 @@ type Report = (field: string, message: string) => void;
 
 const INDEX_NAME = /^[A-Za-z][A-Za-z0-9-]{0,63}$/;
 const FIELD = /^(?=.{1,64}$)[A-Za-z_]\w*(\.[A-Za-z_]\w*)*$/;
+/** Indexes and unique constraints per object type. @limit Contracts and queries */
 const INDEXES_MAX = 16;
-/** With more, a full page could be larger than an object may be. */
+/**
+ * Fields of one index or unique constraint. With more, a full page could exceed the object size limit.
+ * @limit Contracts and queries
+ */
 const FIELDS_MAX = 4;
-/** With more, a name of escaped parts could be longer than a name may be. */
+/**
+ * Parts of a key that may hold any text. With more, an escaped name could exceed the name limit.
+ * @limit Contracts and queries
+ */
 const KEY_PARTS_MAX = 3;
 
 /** The schema of a field of an object type, by its dotted path. */
@@ -43,7 +50,8 @@ export function compileIndexes(
     const fields = [...by, ...order.map(orderPath)];
     if (schema) checkFields(schema, fields, by, reportIndex);
     for (const { field } of object.confidential ?? [])
-      if (fields.includes(field)) reportIndex(`"${field}" is confidential, but index pages hold their values in clear`);
+      if (fields.includes(field))
+        reportIndex(`"${field}" is confidential, but index pages store their values in clear text`);
   }
   const unique = object.unique ?? [];
   for (const fields of unique) {

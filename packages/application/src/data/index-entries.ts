@@ -9,7 +9,10 @@ export type Entry = readonly Scalar[];
 
 export type CompareEntries = (left: Entry, right: Entry) => number;
 
-/** Longer strings are cut, so that a page always fits into an object. */
+/**
+ * Prefix of a string by which an index sorts, so that a page always fits into an object.
+ * @limit Contracts and queries
+ */
 const TEXT_LENGTH_MAX = 128;
 
 /** The value at a dotted path; undefined when it is absent. Only own properties count. */

@@ -4,12 +4,13 @@ import type { JsonSchema } from "../contract/contract-json.ts";
 import type { ContractDefinition, OperationName } from "../contract/define-contract.ts";
 import type { ValueRules } from "../rules/value-rules.ts";
 
+/** Limits of effects. @limit Contracts and queries */
 export const EFFECT_LIMITS = {
-  /** Effects of all names that one request may emit. */
+  /** Effects that one request may emit. */
   perRequestMax: 64,
-  /** Levels of arrays and objects in a payload: as many as an input may have. */
+  /** Nesting depth of an effect's payload. @limit Sizes */
   payloadDepthMax: 64,
-  /** The latest time for which an effect can be scheduled: the end of the year 9999. */
+  /** Latest due time of an effect, in milliseconds since 1970 (the end of the year 9999). */
   atMax: 253_402_300_799_999,
 } as const;
 

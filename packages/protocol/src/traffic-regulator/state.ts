@@ -31,6 +31,7 @@ export interface RegulatorState extends BaseContext {
   started: boolean;
 }
 
+/** Time that a client waits for a pending request before it gets 504 `outcome-unknown`. @limit HTTP connections */
 const CLIENT_DEADLINE_MS = 10_000;
 const VERIFIED_IN_MEMORY_MAX = 50_000;
 

@@ -1,7 +1,7 @@
 /** An administrator's decision about quarantined requests or a block, and its effects as the traffic regulator computes them. */
 import type { RequestId } from "../ids.ts";
 
-/** The most requests that one decision may name. */
+/** Requests in one quarantine decision. @limit Administration */
 export const REVIEW_REQUESTS_MAX = 500;
 
 export type ReviewDecision =

@@ -17,6 +17,7 @@ export type ParsedJson =
   | { readonly ok: true; readonly value: unknown }
   | { readonly ok: false; readonly fault: JsonFault };
 
+/** Nesting depth of a request's input. @limit Sizes */
 export const JSON_DEPTH_MAX = 64;
 
 class Fault extends Error {

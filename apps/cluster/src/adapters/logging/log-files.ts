@@ -5,6 +5,7 @@
  */
 import { copyFile, rename, stat, truncate } from "node:fs/promises";
 
+/** Size at which a process's log file is rotated. One older file is kept. @limit Retention */
 export const LOG_BYTES_MAX = 16 * 1024 * 1024;
 
 /** Lines written between the copy and the emptying are lost. True when the file was too large. */

@@ -16,8 +16,12 @@ import { Sessions } from "./sessions.ts";
 import { Tokens } from "./tokens.ts";
 import type { UserKeys } from "./user-keys.ts";
 
-/** Requests in progress here, including those whose clients have disconnected. */
+/**
+ * End-user requests in progress, including those whose clients have disconnected; more get 503 `not-ready`.
+ * @limit Rate limits
+ */
 const OPEN_MAX = 8_192;
+/** End-user requests in progress per address; more get 429 `rate-limited`. @limit Rate limits */
 const OPEN_PER_ADDRESS_MAX = 2_048;
 const AUTHORIZATION = /^(\S+)(?: +(.*))?$/;
 

@@ -63,7 +63,9 @@ export class LoginThrottle {
 
 /** Node.js has four threads for such work, and the journal needs them too. */
 const RUNNING_MAX = 2;
+/** Password checks in the queue; more get 503 `not-ready`. @limit Rate limits */
 const WAITING_MAX = 512;
+/** Password checks in the queue per address; more get 429 `rate-limited`. @limit Rate limits */
 const WAITING_PER_ADDRESS_MAX = 64;
 
 /** Runs password hashes a few at a time. Addresses take turns, so one that sends many delays mostly itself. */

@@ -74,17 +74,29 @@ export interface ClientApiLimits extends HttpServerLimits {
   readonly exchangesMax: number;
 }
 
+/** Limits of the client API's HTTP server. @limit HTTP connections */
 export const CLIENT_API_LIMITS: ClientApiLimits = {
+  /** Request body; a larger one gets 413 `too-large`. */
   bodyBytesMax: LIMITS.inputBytesMax,
+  /** Request line and headers together; more gets 414 `target-too-long` or 431 `header-too-large`. */
   headerBytesMax: 16 * 1024,
+  /** Timeout for receiving the headers; then 408 `request-timeout`. */
   headersTimeoutMs: 10_000,
+  /** Timeout for receiving the whole request; then 408 `request-timeout`. */
   requestTimeoutMs: 15_000,
+  /** Keep-alive timeout of an idle connection. */
   keepAliveMs: 65_000,
+  /** Buffered bytes of all incomplete requests; more gets 503 `overloaded`. */
   heldBytesMax: 256 * 1024 * 1024,
+  /** Timeout for the client to read a response; then the connection is closed. */
   answerTimeoutMs: 60_000,
+  /** Lingering close: how long input is read and discarded after the last response. */
   lingerMs: 30_000,
+  /** Lingering close: idle time after which it ends early. */
   lingerSilenceMs: 5_000,
+  /** Open connections; more get 503 `overloaded`. */
   connectionsMax: 10_000,
+  /** Requests that are waiting for a response; more get 503 `overloaded`. */
   exchangesMax: 16_384,
 };
 

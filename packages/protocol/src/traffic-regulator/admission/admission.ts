@@ -16,7 +16,7 @@ import { screenEndUserLoad } from "./end-users.ts";
 import { type Client, isKeyReused, screenContent, screenLoad, screenSender } from "./screening.ts";
 import type { AdmissionContext } from "./state.ts";
 
-/** Exchanges that may wait for one request. */
+/** Concurrent retries that may wait for the same request; more get 429 `too-many-requests`. @limit Rate limits */
 const EXCHANGES_MAX = 16;
 const TEXT_KEPT_MAX = 200;
 

@@ -6,12 +6,16 @@ import type { Refusal } from "../problems.ts";
 import type { EndUser } from "../types.ts";
 import type { Client } from "./screening.ts";
 
+/** Pending requests per end user; more get 429 `too-many-requests`. @limit Rate limits */
 const PENDING_PER_USER_MAX = 64;
-/** All end users of one address together. */
+/** Pending requests of all end users at one address; more get 429 `too-many-requests`. @limit Rate limits */
 const PENDING_PER_ADDRESS_MAX = 256;
-/** The rest of L3 is kept for clients with a key. */
+/**
+ * Share of the cluster's pending requests that end users may fill. The rest is reserved for clients with a key.
+ * @limit Rate limits
+ */
 const SHARE_OF_L3 = 0.75;
-/** Once end users hold half of their share, only addresses with fewer pending requests than this are admitted. */
+/** Pending requests per address once end users fill half of their share. @limit Rate limits */
 const PENDING_WHEN_CROWDED_MAX = 8;
 
 const NO_KEY = "" as Digest;

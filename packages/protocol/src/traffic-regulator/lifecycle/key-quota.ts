@@ -5,6 +5,7 @@
 import { isEndUser, trimOldest } from "@redoubt/shared";
 
 const STEPS = 24;
+/** Requests per end user in one idempotency window; more get 429 `quota-used-up`. @limit Rate limits */
 const REQUESTS_PER_END_USER_MAX = 1_000_000;
 /** End users are counted in memory only, and the earliest are forgotten: there may be any number of them. */
 const END_USERS_MAX = 50_000;

@@ -12,6 +12,7 @@ import { SeenFilter } from "./seen-filter.ts";
 import { Traces } from "./traces.ts";
 import { nameOfKey, type VerifiedEntry, VerifiedLog } from "./verified-log.ts";
 
+/** Quarantined requests in the regulator's log L1. @limit Retention */
 const MALFORMED_MAX = 10_000;
 const MALFORMED_BYTES_MAX = 64 * 1024 * 1024;
 const INVALID_MAX = 1_000;
@@ -21,8 +22,12 @@ export interface MalformedEntry extends QuarantinedRecord {
   readonly review: "new" | "released" | "confirmed";
 }
 
+/** Requests held for review. @limit Quarantine */
 const HELD_MAX = 256;
-/** Its first one blocks a client, so that only what it had under way can follow. */
+/**
+ * Requests held for review per client. The first one blocks the client, so only requests in flight can follow.
+ * @limit Quarantine
+ */
 const HELD_PER_CLIENT_MAX = 16;
 const INPUT_CHARACTERS_MAX = 16 * 1024 * 1024;
 

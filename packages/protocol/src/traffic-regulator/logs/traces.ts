@@ -12,8 +12,9 @@ import {
   type Verdict,
 } from "@redoubt/shared";
 
-/** Of the newest requests that went well, and of the newest that did not. */
+/** Traces of uneventful requests in the regulator's memory. @limit Retention */
 const QUIET_MAX = 2_000;
+/** Traces of requests with a failure or retry in the regulator's memory. @limit Retention */
 const REMARKABLE_MAX = 1_000;
 const HOPS_MAX = 96;
 /** The last hops say how it ended: as many are kept whatever came before. */

@@ -124,6 +124,7 @@ export const subscriptionProcedures = router({
 });
 
 const MINUTE_MS = 60_000;
+/** Duration of an alert silence. @limit Administration */
 const SILENCE_MAX_MS = 30 * 24 * 60 * MINUTE_MS;
 const silenceInput = z.object({
   /** A server, node, client or operation by its name; null: everything. */

@@ -6,6 +6,7 @@ const clientName = z
   .string()
   .regex(/^[a-z0-9][a-z0-9._-]{0,62}$/, "expected lower-case letters, digits, '.', '_' or '-', at most 63 characters");
 const addInput = z.object({ client: clientName, roles: z.array(z.string().min(1).max(63)).max(16).default([]) });
+/** Grace period of an old client key after rotation. @limit Administration */
 const KEEP_SECONDS_MAX = 30 * 86_400;
 const rotateInput = z.object({ client: clientName, keepSeconds: z.int().min(0).max(KEEP_SECONDS_MAX).default(0) });
 const revokeInput = z.object({ client: clientName });

@@ -12,8 +12,17 @@
  */
 import type { Circuit, CircuitName } from "../../types.ts";
 
+/**
+ * Clients in good standing that must fail the same check of one operation for the circuit breaker to open.
+ * @limit Circuit breaker
+ */
 export const BREAKER_PRINCIPALS = 3;
+/**
+ * Period within which those failures must occur. During a version's trial they may be any time apart.
+ * @limit Circuit breaker
+ */
 const WINDOW_MS = 60_000;
+/** Time after the last failure at which an open circuit closes. @limit Circuit breaker */
 export const BREAKER_OPEN_MS = 300_000;
 const FAILURES_KEPT_MAX = 64;
 const CIRCUITS_MAX = 256;

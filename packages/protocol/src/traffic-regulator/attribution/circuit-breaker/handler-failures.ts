@@ -11,8 +11,12 @@ import type { AttributionContext } from "../state.ts";
 import { STRIKES_MAX } from "../strikes.ts";
 import { errorResponse, isUnproven, PROCESSES_OF_A_FAULT } from "./canary.ts";
 
-/** The request that throws for this time within the window blocks its principal. */
+/**
+ * Handler errors: how many of one caller's requests may throw within the window; the last one blocks the caller.
+ * @limit Quarantine
+ */
 export const THROWN_MAX = 5;
+/** Handler errors: the window in which they are counted. @limit Quarantine */
 export const THROWN_WINDOW_MS = 10 * 60_000;
 const SHADOW_FIRST_MS = 60_000;
 const REMEMBERED_MAX = 10_000;

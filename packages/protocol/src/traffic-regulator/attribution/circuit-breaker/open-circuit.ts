@@ -14,8 +14,9 @@ import { clearSuspicion } from "../sanctions/suspects.ts";
 import type { AttributionContext } from "../state.ts";
 import { errorResponse, faultResponse, isInCanaryPeriod, isUnproven } from "./canary.ts";
 
-/** Withheld requests kept in L3; beyond, and beyond each client's share, they are closed without blame. */
+/** Withheld requests that are kept for a retry; further ones are closed without blame. @limit Circuit breaker */
 const WITHHELD_MAX = 1_000;
+/** Withheld requests that are kept per client. @limit Circuit breaker */
 const WITHHELD_PER_CLIENT_MAX = 16;
 const RETRY_AFTER_SECONDS = 60;
 

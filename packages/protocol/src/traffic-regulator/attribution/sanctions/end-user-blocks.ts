@@ -5,7 +5,10 @@ import type { QuarantinedRecord } from "../../types.ts";
 import type { AttributionContext } from "../state.ts";
 import type { Block } from "./quarantine.ts";
 
-/** An anonymous principal is everybody at its address who has not logged in yet, so its block is short. */
+/**
+ * Longest block of an anonymous caller. It is short because it affects everyone at that address who is not logged in.
+ * @limit Quarantine
+ */
 const ANONYMOUS_BLOCK_MS_MAX = 60 * 60 * 1000;
 
 /**

@@ -41,7 +41,9 @@ export interface Unblock {
   readonly requestId?: RequestId;
 }
 
+/** Signatures of malformed requests that the regulator keeps. @limit Quarantine */
 const SIGNATURES_MAX = 10_000;
+/** Blocks that the regulator keeps. @limit Quarantine */
 const BLOCKS_MAX = 100_000;
 /** Causes remembered of one name; all but the newest could be lifted without an effect. */
 const CAUSES_MAX = 64;

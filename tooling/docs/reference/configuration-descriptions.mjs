@@ -1,0 +1,105 @@
+/** The prose of docs/CONFIGURATION.md. The generator fails when the source has a setting or variable that is missing here. */
+
+/**
+ * `fallback` finds the default in the source: its first group is a constant expression. Without it there is no default.
+ * @type {Record<string, { unit: string, fallback?: RegExp, meaning: string }>}
+ */
+export const SETTINGS = {
+  scrubPeriodMs: {
+    unit: "milliseconds",
+    fallback: /scrubPeriodMs: z\..*\.default\((\w+)\)/,
+    meaning: "How often each state replica re-reads its whole journal to detect corruption. At least 100.",
+  },
+  scrubBytesPerSecond: {
+    unit: "bytes per second",
+    fallback: /scrubBytesPerSecond = ([A-Z_]+)/,
+    meaning: "Maximum read rate of a scrub. At least 1000.",
+  },
+  transferBytesPerSecond: {
+    unit: "bytes per second",
+    fallback: /const TRANSFER_BYTES_PER_SECOND = (.*);/,
+    meaning: "Maximum rate of state transfer to a new replica, or to one that lost its disk. At least 1000.",
+  },
+  keepSegments: {
+    unit: "segments",
+    fallback: /keepSegments: z\..*\.default\((\w+)\)/,
+    meaning:
+      "How many closed journal segments of 8 MiB a replica keeps uncompressed. Older ones are compressed, never deleted.",
+  },
+  retentionMs: {
+    unit: "milliseconds",
+    meaning: "Age at which a replica compresses a closed segment, even if it is within `keepSegments`.",
+  },
+  acceptanceFaultsTolerated: {
+    unit: "servers",
+    fallback: /acceptanceFaultsTolerated \?\? (\w+)/,
+    meaning: "Basic profile: the number a of faulty acceptance test servers to tolerate. Needs 2a+1 such servers.",
+  },
+  auditPercent: {
+    unit: "percent",
+    fallback: /auditPercent \?\? ([A-Z_]+)/,
+    meaning: "Basic profile: share of released replies that another acceptance test server tests again. 0 to 100.",
+  },
+  metadataRetentionMs: {
+    unit: "milliseconds",
+    fallback: /metadataRetentionMs \?\? ([A-Z_]+)/,
+    meaning:
+      "How long the masters keep the full provenance of old versions. 0 keeps it forever; otherwise at least one minute.",
+  },
+  rejuvenationMs: {
+    unit: "milliseconds",
+    fallback: /rejuvenationMs \?\? ([A-Z_]+)/,
+    meaning: "Period of the automatic rolling restart (rejuvenation). 0 turns it off; otherwise at least 10 minutes.",
+  },
+  blockMs: {
+    unit: "milliseconds",
+    fallback: /blockMs \?\? ([A-Z_]+)/,
+    meaning: "How long the sender of a quarantined request is blocked. 0 blocks it until an operator lifts the block.",
+  },
+};
+
+/** @typedef {Record<string, [fallback: string, meaning: string]>} Variables */
+
+/** @type {Variables} */
+export const USER_VARIABLES = {
+  REDOUBT_DATA: ["`.redoubt`", "The cluster's data folder. `--data` takes precedence."],
+  REDOUBT_API_TOKEN: [
+    "none",
+    "A token from `redoubt token create`, used instead of the data folder's administration token.",
+  ],
+  REDOUBT_API_URL: [
+    "none",
+    "The console's URL, to administer a cluster on another machine. Needs `REDOUBT_API_TOKEN`.",
+  ],
+  REDOUBT_ADMIN_EMAIL: ["`admin@redoubt.local`", "E-mail address of the administrator that the first start creates."],
+  REDOUBT_ADMIN_PASSWORD: ["random, shown once", "That administrator's password, of at least 12 characters."],
+  REDOUBT_DATABASE_URL_: [
+    "bundled PostgreSQL",
+    "URL of an external PostgreSQL database. NAME is `MANAGER`, `AUTH`, `MASTER_1`, `MASTER_2` and so on. Unlike `--database`, it keeps the password out of the process list.",
+  ],
+};
+
+/** @type {Variables} */
+export const DEVELOPER_VARIABLES = {
+  REDOUBT_CHROMIUM: ["found automatically", "Path of the Chromium for browser tests and screenshots."],
+  REDOUBT_PORT_BASE: [
+    "a free block",
+    "First port of a test cluster. The npm scripts set it; `redoubt up` does not read it.",
+  ],
+  REDOUBT_LONG_TESTS: ["unset", "`yes` selects the long unit and browser tests. `npm run test:full` sets it."],
+  REDOUBT_BROWSER_RUN: ["set by the tests", "Describes the test cluster to Playwright's workers."],
+};
+
+/** @type {Record<string, string>} */
+export const INTERNAL_VARIABLES = {
+  REDOUBT_CLUSTER: "Name of the cluster.",
+  REDOUBT_NODE: "Name of the node that the process runs on.",
+  REDOUBT_COMPONENT: "The component that the process runs.",
+  REDOUBT_SERVER: "Name of the server, such as `state-replica-2`.",
+  REDOUBT_INCARNATION: "Identifies this start of the server.",
+  REDOUBT_ADDRESS: "Address on which the server listens for other servers.",
+  REDOUBT_PORT: "Port on which the server listens for other servers.",
+  REDOUBT_SETTINGS: "The component's settings as a JSON object.",
+  REDOUBT_LOG_LEVEL: "`info`, or `debug` with `redoubt up --debug`.",
+  REDOUBT_ENDPOINTS: "Path of the file from which the console learns the manager's address.",
+};

@@ -1,0 +1,105 @@
+/** docs/CONFIGURATION.md: settings, environment variables and limits, with the values that the source has. */
+import { DEVELOPER_VARIABLES, INTERNAL_VARIABLES, SETTINGS, USER_VARIABLES } from "./configuration-descriptions.mjs";
+import { findLimits, withUnit } from "./limits.mjs";
+import { code, GENERATED_NOTE, page, table } from "./markdown.mjs";
+import { constantsNamed, evaluate, productSources, requireDescribed } from "./sources.mjs";
+
+/** @typedef {import("./sources.mjs").Source} Source */
+
+const DESCRIPTIONS = "configuration-descriptions.mjs";
+const DATABASE_URL = "REDOUBT_DATABASE_URL_";
+
+/** @param {Source[]} sources @param {string} name @param {RegExp | undefined} fallback */
+function defaultOf(sources, name, fallback) {
+  if (fallback === undefined) return "none";
+  const file = sources.find(({ text }) => fallback.test(text));
+  if (file === undefined) throw new Error(`${DESCRIPTIONS}: ${fallback} no longer finds the default of ${name}`);
+  const value = evaluate(sources, file, fallback.exec(file.text)?.[1] ?? "");
+  return value < 1_000 ? code(value) : `${code(value)} (${withUnit(name, value)})`;
+}
+
+/** @param {Source[]} sources */
+function settingsTable(sources) {
+  requireDescribed("setting", constantsNamed(sources, "SETTINGS", "--setting").flat(), SETTINGS, DESCRIPTIONS);
+  return table(
+    ["Setting", "Default", "Unit", "Meaning"],
+    Object.entries(SETTINGS).map(([name, { unit, fallback, meaning }]) => [
+      code(name),
+      defaultOf(sources, name, fallback),
+      unit,
+      meaning,
+    ]),
+  );
+}
+
+/** @param {Source[]} sources */
+function degreesTable(sources) {
+  const [defaults] = constantsNamed(sources, "DEFAULT_DEGREES", "--degree");
+  const [ports] = constantsNamed(sources, "FIRST_OFFSET", "serversMax");
+  return table(
+    ["Component", "Default servers", "Maximum"],
+    Object.entries(defaults).map(([component, count]) => [code(component), count, ports[component].count]),
+  );
+}
+
+/** @param {Source[]} files @returns {string[]} */
+function variableTables(files) {
+  const names = files
+    .filter(({ path }) => /\.(tsx?|mjs)$/.test(path) && !path.startsWith("tooling/docs/"))
+    .flatMap(({ text }) => text.match(/\bREDOUBT_[A-Z_]+/g) ?? [])
+    .map((name) => (name.startsWith(DATABASE_URL) ? DATABASE_URL : name));
+  const described = { ...USER_VARIABLES, ...DEVELOPER_VARIABLES, ...INTERNAL_VARIABLES };
+  requireDescribed("variable", [...new Set(names)], described, DESCRIPTIONS);
+  /** @param {typeof USER_VARIABLES} variables */
+  const withDefaults = (variables) =>
+    table(
+      ["Variable", "Default", "Meaning"],
+      Object.entries(variables).map(([name, cells]) => [code(name === DATABASE_URL ? `${name}NAME` : name), ...cells]),
+    );
+  return [
+    withDefaults(USER_VARIABLES),
+    "Outbound HTTP, such as alerts and webhooks, also honours `HTTP_PROXY`, `HTTPS_PROXY`, `NO_PROXY` and `NODE_EXTRA_CA_CERTS`.",
+    "### For tests",
+    withDefaults(DEVELOPER_VARIABLES),
+    "### Set by Redoubt",
+    "Redoubt passes these to the processes that it starts. Do not set them yourself.",
+    table(
+      ["Variable", "Meaning"],
+      Object.entries(INTERNAL_VARIABLES).map(([name, meaning]) => [code(name), meaning]),
+    ),
+  ];
+}
+
+/** @param {Source[]} sources @returns {string[]} */
+function limitTables(sources) {
+  const limits = findLimits(sources);
+  const sections = [...new Set(limits.map(({ section }) => section))].sort();
+  return sections.flatMap((section) => {
+    const rows = limits
+      .filter((limit) => limit.section === section)
+      .map(({ name, value, meaning }) => [meaning, withUnit(name, value), code(name)])
+      .sort();
+    return [`### ${section}`, table(["Limit", "Value", "Name in the source"], rows)];
+  });
+}
+
+/** @param {Source[]} files */
+export function configurationPage(files) {
+  const sources = productSources(files);
+  return page([
+    "# Configuration reference",
+    GENERATED_NOTE,
+    "A cluster is configured by the flags of [`redoubt up`](CLI.md#redoubt-up) at its first start. The configuration is saved in the data folder, so later starts need only `--data`.",
+    "## Settings",
+    "Set these with `redoubt up --setting NAME=VALUE`. Values are whole numbers. `metadataRetentionMs` and `rejuvenationMs` can be changed at any start; the others are fixed at the first one.",
+    settingsTable(sources),
+    "## Number of servers",
+    "Set these with `redoubt up --degree COMPONENT=N` at the first start, and with [`redoubt degree apply`](CLI.md#redoubt-degree-apply) later. State replicas and state masters need an odd number. Acceptance test servers run only in the basic profile.",
+    degreesTable(sources),
+    "## Environment variables",
+    ...variableTables(files),
+    "## Limits",
+    "Limits are fixed in the source. Sizes are bytes of UTF-8. [HTTP.md](HTTP.md#errors) explains the errors named here. The sizes of internal caches and batches are not listed.",
+    ...limitTables(sources),
+  ]);
+}

@@ -1,0 +1,26 @@
+/** The program behind `npm run docs`. `--check` only reports stale pages; `--root` reads and writes another folder's files. */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { parseArgs } from "node:util";
+import { openProject } from "../../lint/project.mjs";
+import { projectRoot } from "../../setup/workspaces.mjs";
+import { loadProgram } from "./cli-page.mjs";
+import { stalePages } from "./pages.mjs";
+
+const { values } = parseArgs({
+  options: { check: { type: "boolean" }, json: { type: "boolean" }, root: { type: "string" } },
+});
+const root = values.root ?? projectRoot;
+
+try {
+  const stale = stalePages(await loadProgram(projectRoot), openProject(root).files);
+  for (const { path, text } of stale) {
+    if (!values.check) writeFileSync(join(root, path), text);
+    process.stderr.write(values.check ? `${path} is stale: run npm run docs\n` : `wrote ${path}\n`);
+  }
+  if (values.json) process.stdout.write(`${JSON.stringify({ stale: stale.map(({ path }) => path) })}\n`);
+  if (values.check && stale.length > 0) process.exitCode = 1;
+} catch (error) {
+  process.stderr.write(`${/** @type {Error} */ (error).message}\n`);
+  process.exitCode = 1;
+}

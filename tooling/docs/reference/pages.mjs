@@ -1,0 +1,22 @@
+/**
+ * The reference pages, generated from the source without a build. `npm run docs` writes them, and `npm run check` fails when
+ * one is stale.
+ */
+import { cliPage } from "./cli-page.mjs";
+import { configurationPage } from "./configuration-page.mjs";
+import { httpPage } from "./http-page.mjs";
+
+/** @typedef {import("./sources.mjs").Source} Source */
+
+/**
+ * @param {import("commander").Command} program
+ * @param {Source[]} files all files of the repository
+ * @returns {{ path: string, text: string }[]} the pages that are missing or stale, with the text that they should have
+ */
+export function stalePages(program, files) {
+  return [
+    { path: "docs/CLI.md", text: cliPage(program, files) },
+    { path: "docs/HTTP.md", text: httpPage(files) },
+    { path: "docs/CONFIGURATION.md", text: configurationPage(files) },
+  ].filter(({ path, text }) => files.find((file) => file.path === path)?.text !== text);
+}
