@@ -16,10 +16,11 @@ import { readFlags } from "./flags.mjs";
 import { cpuMicroseconds, redoubtOn } from "./processes.mjs";
 
 const USAGE = `npm run bench:execution -- [--work 1,10] [--seconds 5] [--callers 100] [--no-live] [--json]
+Measures how well CPU-bound handlers use all cores.
   --work     CPU milliseconds of computation in the handler
-  --seconds  for each point
-  --callers  of the whole path
-  --no-live  the workers alone, without a cluster
+  --seconds  duration of each measurement
+  --callers  concurrent clients of the cluster
+  --no-live  measure only the workers, without a cluster
 `;
 const RECORDS = 1_000;
 const path = (/** @type {string} */ relative) => fileURLToPath(new URL(relative, import.meta.url));
@@ -37,7 +38,7 @@ const { flags: values, refuse } = readFlags("bench:execution", USAGE, {
 const { data } = values;
 const portBase = Number(values["port-base"]);
 if (data === "" || !Number.isInteger(portBase)) refuse("--data <empty folder> and --port-base <number> expected");
-if (!/^\d+(\.\d+)?(,\d+(\.\d+)?)*$/.test(values.work)) refuse("--work: numbers with commas between them expected");
+if (!/^\d+(\.\d+)?(,\d+(\.\d+)?)*$/.test(values.work)) refuse("--work: expected numbers separated by commas");
 const tell = (/** @type {string} */ line) => process.stderr.write(`${line}\n`);
 const rounded = (/** @type {number} */ value, /** @type {number} */ digits) => Number(value.toFixed(digits));
 

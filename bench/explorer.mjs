@@ -12,11 +12,12 @@ import { fileURLToPath } from "node:url";
 import { readFlags } from "./flags.mjs";
 
 const USAGE = `npm run bench:explorer -- [--versions 1000000] [--per-slot 10] [--objects 100000] [--folder DIR] [--json]
-  --versions  how many there are to find among
-  --per-slot  versions that one decided slot verified; fewer make more rows
-  --objects   how many objects they are of, more than --per-slot
-  --folder    where the temporary folder is made; default: the system's
-  --json      only the line of JSON, no progress
+Measures the state explorer's searches in a large metadata database.
+  --versions  number of versions in the database
+  --per-slot  versions per decided slot; fewer means more rows
+  --objects   number of objects; must be greater than --per-slot
+  --folder    where to create the temporary folder (default: the system's)
+  --json      print only the JSON result, without progress
 `;
 const CHILD = fileURLToPath(new URL("./dist/explorer-run.js", import.meta.url));
 
@@ -29,7 +30,7 @@ const { flags, refuse } = readFlags("bench:explorer", USAGE, {
 });
 for (const name of /** @type {const} */ (["versions", "per-slot", "objects"]))
   if (!/^[1-9]\d{0,9}$/.test(flags[name])) refuse(`--${name}: a whole number from 1 expected, not "${flags[name]}"`);
-if (Number(flags.objects) <= Number(flags["per-slot"])) refuse("--objects: more than --per-slot expected");
+if (Number(flags.objects) <= Number(flags["per-slot"])) refuse("--objects must be greater than --per-slot");
 
 const folder = mkdtempSync(join(flags.folder, "redoubt-bench-explorer-"));
 // Postgres refuses to run as root and then runs as another user, who must be able to enter.

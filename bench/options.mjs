@@ -9,28 +9,28 @@ const USAGE = `npm run bench -- [--quick] [--only redoubt,plain,postgres,bare] [
        npm run bench -- --paper [--out FOLDER] [--seconds 1] [--rounds 3] [--json]
        npm run bench -- --idle [--requests 0] [--seconds 60] [--profile optimized] [--json]
        npm run bench -- --growth [--requests 1000000] [--seconds 5] [--rounds 3] [--profile optimized] [--json]
-  --quick      the shortest run that still says something: redoubt and plain, one second for each point
-  --only       redoubt: a cluster of its own; plain: the same handlers in one unprotected Node process;
+  --quick      shortest useful run: redoubt and plain, one second per measurement
+  --only       systems to measure. redoubt: a temporary cluster; plain: the same handlers in one unprotected Node process;
                postgres: the same transfer with an idempotency key on Postgres with one synchronous standby;
-               bare: a request's way through five processes and three disks, with nothing checked on it
-  --peers      three nodes of etcd as well, with the same transfer: downloaded from Debian into a folder of their own, which is said,
-               and used again. What cannot be had is left out and named
-  --restate    with --peers: Restate too, from npm. Its server calls api.github.com when it starts
-  --callers    that send transfers, each one at a time over a connection of its own
-  --work       CPU milliseconds of computation in the handler, asked for by --work-callers; none: leave it out
-  --seconds    for each point in each round
-  --rounds     in each of which every system has its turn; medians are shown
-  --profile    of the cluster: optimized, basic
-  --keep       write CPU time a request by component, with the most callers, into a file
-  --compare    fail when a component costs over 15 % more than in such a file: its median, and every round more than every one kept.
-               Where both runs measured plain, costs are divided by what that cost
-  --paper      instead: latency by size of request and reply, throughput by clients, objects and computation, and where the time goes, for
-               both profiles, beside a server without protection and four replicas that execute every request in one order
-  --out        of --paper: evaluation.json, evaluation.csv and evaluation.svg go there (the repository's root)
-  --idle       instead: processor time, wake-ups and memory of a cluster that nobody asks anything
-  --growth     instead: what a request costs in a cluster that has answered very many, beside a young one in the same minutes
-  --requests   answered before
-  --json       one line of JSON at the end
+               bare: the unchecked baseline, the same five processes and three disks without any checks
+  --peers      also measure the same transfer on three etcd nodes. etcd is downloaded from Debian into a cache folder,
+               whose path is printed. A system that is unavailable is skipped and reported
+  --restate    with --peers: also measure Restate, from npm. Its server calls api.github.com when it starts
+  --callers    numbers of concurrent clients; each sends one transfer at a time over its own connection
+  --work       CPU milliseconds of computation in the handler, measured with --work-callers clients; none skips this
+  --seconds    duration of each measurement
+  --rounds     how often each system is measured, in turn; medians are shown
+  --profile    the cluster's profile: optimized or basic
+  --keep       save each component's CPU time per request, at the highest --callers, to a file
+  --compare    fail if a component's median cost is over 15 % above such a file's, and every round is above every saved one.
+               If both runs measured plain, costs are normalised by it
+  --paper      run the paper's evaluation instead: latency by request and reply size, throughput by clients, objects and computation,
+               and a latency breakdown, for both profiles, an unprotected server and four replicas that execute every request in order
+  --out        with --paper: folder for evaluation.json, evaluation.csv and evaluation.svg (default: the repository's root)
+  --idle       measure CPU time, wake-ups and memory of an idle cluster instead
+  --growth     compare the cost of a request in a cluster with a long history and in a new one instead
+  --requests   with --idle or --growth: requests to send before measuring
+  --json       end with one line of JSON
 `;
 const WHOLE = /^\d{1,6}$/;
 const DECIMAL = /^\d{1,6}(\.\d{1,6})?$/;
@@ -79,16 +79,18 @@ export function readOptions() {
   const only = (flags.only || (flags.quick ? "redoubt,plain" : SYSTEMS.join(","))).split(",");
   for (const name of only) if (!SYSTEMS.includes(name)) refuse(`--only: ${SYSTEMS.join(", ")} expected, not "${name}"`);
   if ((flags.keep || flags.compare) && !only.includes("redoubt"))
-    refuse("--keep and --compare: the cluster's costs are meant, so --only must have redoubt");
+    refuse("--keep and --compare need the cluster's costs, so --only must include redoubt");
   const callers = numbers("callers", flags.callers, WHOLE, 1_000).sort((left, right) => left - right);
   const kept = flags.compare === "" ? undefined : readKept(flags.compare, refuse);
   if (kept !== undefined && (kept.callers !== callers.at(-1) || kept.profile !== flags.profile))
-    refuse(`--compare: ${flags.compare} is of ${kept.callers} callers and profile ${kept.profile}; measure the same`);
+    refuse(
+      `--compare: ${flags.compare} was measured with ${kept.callers} callers and profile ${kept.profile}; use the same`,
+    );
   const apart = [flags.paper, flags.idle, flags.growth].filter(Boolean).length;
-  if (apart > 1) refuse("--paper, --idle and --growth are measurements of their own: one of them expected");
-  if (apart > 0 && flags.peers) refuse("--peers: not measured with --paper, --idle or --growth");
-  if (flags.restate && !flags.peers) refuse("--restate belongs to --peers");
-  if (flags.out !== "" && !flags.paper) refuse("--out belongs to --paper");
+  if (apart > 1) refuse("--paper, --idle and --growth cannot be combined");
+  if (apart > 0 && flags.peers) refuse("--peers cannot be combined with --paper, --idle or --growth");
+  if (flags.restate && !flags.peers) refuse("--restate requires --peers");
+  if (flags.out !== "" && !flags.paper) refuse("--out requires --paper");
   const out = resolve(flags.out);
   if (flags.paper && !existsSync(out)) refuse(`--out: there is no folder ${out}`);
   const requests = flags.requests || (flags.growth ? "1000000" : "0");

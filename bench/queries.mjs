@@ -9,8 +9,12 @@ import { readFlags } from "./flags.mjs";
 import { mediansOf, Session } from "./session.mjs";
 import { startRedoubt } from "./systems.mjs";
 
-const USAGE = `usage: npm run bench:queries -- [--small 1000] [--large 100000] [--seconds 3] [--rounds 5] [--json]
-Fills two clusters with so many articles, then compares the CPU time of a page of 20 and the bytes that publishing appends.
+const USAGE = `npm run bench:queries -- [--small 1000] [--large 100000] [--seconds 3] [--rounds 5] [--json]
+Compares two clusters with few and many articles: the CPU time of a page of 20, and the bytes that publishing appends.
+  --small    articles in the small cluster
+  --large    articles in the large cluster
+  --seconds  duration of each measurement
+  --rounds   how often each cluster is measured
 `;
 const AUTHORS = 10;
 /** Below the limit of undecided requests for one user. */

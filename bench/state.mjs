@@ -16,11 +16,12 @@ import { fileURLToPath } from "node:url";
 import { readFlags } from "./flags.mjs";
 
 const USAGE = `npm run bench:state -- [--versions 1000000,10000000] [--objects 1000,1000000] [--requests 50000] [--folder DIR] [--json]
-  --versions  numbers of versions at which a restart is measured, ascending; the objects are the most of --objects
-  --objects   numbers of objects at which the cost of a request is measured, ascending
-  --requests  requests measured at each number of objects, each between two random ones of all of them
-  --folder    where the temporary folder is made; default: the system's
-  --json      only the line of JSON, no progress
+Measures one state replica: the cost of a request, and the time and memory of a restart.
+  --versions  version counts at which to measure a restart, ascending; uses the largest --objects
+  --objects   object counts at which to measure the cost of a request, ascending
+  --requests  requests per object count, each a transfer between two random objects
+  --folder    where to create the temporary folder (default: the system's)
+  --json      print only the JSON result, without progress
 `;
 const CHILD = fileURLToPath(new URL("./dist/replica-run.js", import.meta.url));
 /** What grows to many versions is a part of the objects, as in a bank: cold ones are measured by themselves. */

@@ -14,18 +14,18 @@ import { summary } from "./report.mjs";
 
 const HELP = `npm run torture -- [flags]
 
-Ends processes of a cluster of its own with SIGKILL under load and judges what clients were told.
+Kills random processes of a temporary cluster with SIGKILL under load, then checks every reply that clients received.
 
-  --cycles <n>       how often something is ended (default 100)
-  --minutes <n>      ends after so many minutes, however many cycles that is
-  --seed <n>         draws the same victims again (default: by the clock)
-  --rate <n>         requests per second (default 40)
-  --callers <n>      clients that ask at the same time (default 16)
+  --cycles <n>       number of kills (default: 100)
+  --minutes <n>      run for this many minutes instead of a number of cycles
+  --seed <n>         random seed; the same seed kills the same processes (default: from the clock)
+  --rate <n>         requests per second (default: 40)
+  --callers <n>      concurrent clients (default: 16)
   --profile <name>   optimized (default) or basic
   --json             one line of JSON on standard output
-  --data <folder>, --port-base <n>   where; otherwise a folder and ports of its own
+  --data <folder>, --port-base <n>   data folder and ports (default: temporary ones)
 
-Exit code 0: nothing lost, nothing doubled, strictly serializable; 1: not; 2: wrong usage.
+Exits with 0 if nothing was lost or duplicated and the history is strictly serializable, 1 otherwise, and 2 for invalid usage.
 `;
 /** The bank's customers of the load. */
 const CUSTOMERS = { first: 301, last: 400 };

@@ -1,6 +1,6 @@
 /**
- * When a change to SmallBank is right. Whatever happens in execution.ts: money is neither made nor lost except by deposit
- * and check, only the named balances change, replies say what was done, and a refusal is true.
+ * Acceptance tests of SmallBank. Whatever execution.ts does, money enters and leaves only by deposits and checks, only
+ * the named balances change, replies describe what was done, and refusals are justified.
  */
 import type { AcceptanceView, ValueOf } from "@redoubt/application";
 import { all, conserves, defineAcceptance, must, onlyChanges, plainText, unchanged } from "@redoubt/application";

@@ -1,9 +1,9 @@
 /**
- * Books an imported statement. **Vulnerable on purpose**, in the way real services were: the metadata of a line, which the
- * client chooses, is merged deeply into a settings object without looking at the keys. A key `__proto__` leads the merge to
- * `Object.prototype`, and from then on every object of this process has whatever the client put there. `openingBalance` is
- * a setting for the bank's own staff, absent from the public operation; `attacks/import-statement.json` supplies it.
- * The acceptance test notices money from nowhere; the polluted process is discarded.
+ * Imports a statement. **Deliberately vulnerable** to prototype pollution: a line's metadata, which the client chooses,
+ * is deep-merged into a settings object without checking the keys. The key `__proto__` leads the merge to
+ * `Object.prototype`, and from then on every object in this process has the client's values. `openingBalance` is a
+ * setting for bank staff that the public operation lacks; `attacks/import-statement.json` supplies it. The acceptance
+ * test detects the extra money, and the polluted process is discarded.
  */
 export interface StatementLine {
   readonly date: string;

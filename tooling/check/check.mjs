@@ -1,6 +1,6 @@
 /**
- * `npm run check` and its parts: `check.mjs [lint|types|unit] [--json] [arguments for vitest]`. Everything runs even when
- * something failed, so that one run tells all. Ends with `N passed, N failed`, or with that as JSON.
+ * `npm run check` and its parts: `check.mjs [lint|types|unit] [--json] [arguments for vitest]`. Every step runs even if
+ * an earlier one failed, so one run shows all problems. It ends with `N passed, N failed`, or the same as JSON.
  */
 
 import { sum } from "../test/count.mjs";
@@ -37,7 +37,7 @@ export async function check(args) {
   const rest = args.filter((arg) => arg !== "--json");
   const group = ["lint", "types", "unit"].includes(rest[0] ?? "") ? rest.shift() : undefined;
   if (group !== "unit" && rest.length > 0) {
-    process.stderr.write(`unknown: ${rest.join(" ")}; known are lint, types, unit and --json\n`);
+    process.stderr.write(`unknown argument: ${rest.join(" ")}; expected lint, types, unit or --json\n`);
     return 2;
   }
   /** @type {Count[]} */

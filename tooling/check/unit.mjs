@@ -46,7 +46,7 @@ export async function runVitest({ args, limitMs, environment, reporter = "defaul
       { limitMs, environment },
     );
     const count = readCount(reportPath);
-    if (count === undefined) return { passed: 0, failed: 1, reason: reason ?? "vitest left no report" };
+    if (count === undefined) return { passed: 0, failed: 1, reason: reason ?? "vitest wrote no report" };
     return code !== 0 && count.failed === 0 ? { ...count, failed: 1, reason: reason ?? "vitest failed" } : count;
   } finally {
     rmSync(folder, { recursive: true, force: true });

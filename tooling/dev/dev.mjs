@@ -1,6 +1,6 @@
 /**
- * `npm run dev`: a cluster of its own with the bank, and a client that keeps it busy with small transfers, until Ctrl-C.
- * For looking at the console with something going on in it; nothing is kept.
+ * `npm run dev`: a temporary cluster with the bank and a client that sends small transfers until Ctrl-C, for working on
+ * the console with live traffic. No data is kept.
  */
 import { setTimeout as delay } from "node:timers/promises";
 import { parseArgs } from "node:util";
@@ -46,7 +46,7 @@ let problem;
 try {
   const started = await startCluster([...place, "--port-base", values["port-base"] ?? ""], startLimitMs);
   process.stderr.write(`console ${started.console.url} (${started.console.email}, ${started.console.password})\n`);
-  process.stderr.write("a demo client sends transfers; Ctrl-C ends everything\n");
+  process.stderr.write("a demo client is sending transfers; press Ctrl-C to stop\n");
   while (!stop.signal.aborted) {
     const status = await sendOne(started.client, stop.signal).catch(() => "no answer");
     answers[status] = (answers[status] ?? 0) + 1;

@@ -1,6 +1,6 @@
 /**
- * The lint rules of this house: `node tooling/lint/lint.mjs [--update] [--json]`. General rules are Biome's; these are the
- * ones that only make sense here. `--update` writes the lengths of long files to the ratchet, where they have shrunk.
+ * The project's own lint rules: `node tooling/lint/lint.mjs [--update] [--json]`. General rules are left to Biome.
+ * `--update` records in the ratchet that long files have shrunk.
  */
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -67,7 +67,7 @@ function updateRatchet(root) {
 function main(args) {
   const unknown = args.find((arg) => arg !== "--update" && arg !== "--json");
   if (unknown !== undefined) {
-    process.stderr.write(`lint: unknown flag ${unknown}; known are --update and --json\n`);
+    process.stderr.write(`lint: unknown flag ${unknown}; expected --update or --json\n`);
     process.exitCode = 2;
     return;
   }

@@ -1,7 +1,7 @@
 /**
- * Lays out `dist`, which is what an installed package runs from: programs joined with what they use, the parts that
- * applications import as they were built, with their types, and the console. It may be moved to any place and platform; the code
- * that V8 kept of the servers helps where processor and Node.js are those of the build.
+ * Assembles `dist`, which an installed package runs from: the bundled programs, the libraries that applications import
+ * with their types, and the console. It is relocatable and portable; V8's code cache for the servers is used only where
+ * the CPU and Node.js match the build.
  */
 import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, extname, join, relative } from "node:path";

@@ -40,7 +40,7 @@ async function pack(folder, to) {
   const [npm, leading] = npmCommand();
   const args = [...leading, "pack", "--ignore-scripts", "--silent", "--pack-destination", to];
   const { code, output } = await runToEnd(npm, args, { cwd: folder, show: false });
-  if (code !== 0) throw new Error(`npm pack ended with code ${code}: ${output}`);
+  if (code !== 0) throw new Error(`npm pack exited with code ${code}: ${output}`);
   return join(to, output.trim().split("\n").at(-1) ?? "");
 }
 

@@ -43,7 +43,7 @@ export async function findBrowser() {
   const chosen = process.env.REDOUBT_CHROMIUM;
   if (chosen !== undefined && chosen !== "") {
     if (isExecutable(chosen)) return chosen;
-    throw new Error(`REDOUBT_CHROMIUM is ${chosen}, which is not a program: set it to a Chromium or leave it unset`);
+    throw new Error(`REDOUBT_CHROMIUM is ${chosen}, which is not executable: set it to a Chromium binary or unset it`);
   }
   return usualPlaces.find(isExecutable) ?? playwrightBrowser();
 }

@@ -50,7 +50,7 @@ export async function generate(root) {
   const { code, output } = await runToEnd(npm, args, { cwd: root, show: false });
   if (code === 0) return;
   process.stderr.write(output);
-  throw new Error("generating the Prisma clients failed (see above): correct the schema in prisma/ and repeat");
+  throw new Error("generating the Prisma clients failed (see above): fix the schema in prisma/ and try again");
 }
 
 /**
@@ -122,5 +122,5 @@ export async function build(root, extent) {
   const { code, output } = await runToEnd(process.execPath, args, { cwd: root, show: false });
   if (code === 0) return;
   process.stderr.write(output);
-  throw new Error("the build failed (see above): correct what it names and repeat the command");
+  throw new Error("the build failed (see above): fix the errors and run the command again");
 }

@@ -67,7 +67,8 @@ function main() {
   const lock = JSON.parse(readFileSync(path, "utf8"));
   for (const missing of missingOptionals(lock.packages)) {
     const entry = entryFor(missing.name, missing.version);
-    if (entry === undefined) throw new Error(`${missing.name}@${missing.version}: its name does not tell its platform`);
+    if (entry === undefined)
+      throw new Error(`${missing.name}@${missing.version}: cannot derive the platform from its name`);
     lock.packages[missing.path] = entry;
     process.stdout.write(`added ${missing.name}@${missing.version}\n`);
   }

@@ -44,7 +44,9 @@ export async function install(root) {
   const { code, output } = await runToEnd(npm, [...leading, ...args], { cwd: root, show: true });
   if (code === 127) throw new Error(`npm cannot be started (${output.trim()}): install npm, which comes with Node`);
   if (code !== 0) {
-    throw new Error(`npm ci ended with code ${code} (see above): check the connection to the npm registry and repeat`);
+    throw new Error(
+      `npm ci exited with code ${code} (see above): check the connection to the npm registry and try again`,
+    );
   }
 }
 

@@ -1,7 +1,7 @@
 /**
- * Brings a checkout to the point where its programs run: packages installed, database clients generated, sources built.
- * First it only looks, which takes well under a second; the lock and the work come when something is stale. It needs
- * nothing but Node and npm, and prints to standard error only.
+ * Prepares a checkout: installs packages, generates the database clients and builds the sources. It first checks what
+ * is stale, which takes well under a second, and takes the lock only if there is work to do. It needs only Node and
+ * npm, and prints only to standard error.
  */
 import { existsSync } from "node:fs";
 import { join } from "node:path";

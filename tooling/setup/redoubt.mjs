@@ -30,6 +30,6 @@ export function redoubt(args, limitMs) {
  */
 export async function startCluster(flags, limitMs) {
   const { code, output, reason } = await redoubt(["up", "--detach", ...flags], limitMs);
-  if (code !== 0 || reason !== undefined) throw new Error(reason ?? `redoubt up ended with code ${code}`);
+  if (code !== 0 || reason !== undefined) throw new Error(reason ?? `redoubt up exited with code ${code}`);
   return JSON.parse(output.trimEnd().split("\n").at(-1) ?? "");
 }

@@ -49,13 +49,13 @@ function isGiven(args, flag) {
  */
 async function runScript(name, args) {
   const script = scripts[name];
-  if (script === undefined) return refuse(`no script is called ${name}; there are ${Object.keys(scripts).join(", ")}`);
+  if (script === undefined) return refuse(`unknown script ${name}; the scripts are ${Object.keys(scripts).join(", ")}`);
   const read = readScriptFlags(name, script, args);
   if (read !== undefined && "help" in read) {
     process.stdout.write(read.help);
     return 0;
   }
-  if (read !== undefined) return refuse(`${read.wrong} (add --help for what is right)`);
+  if (read !== undefined) return refuse(`${read.wrong} (add --help for usage)`);
   // A program that explains itself can do so as it was built last.
   const isHelp =
     (isGiven(args, "--help") || args.includes("-h")) && existsSync(join(projectRoot, "apps/cli/dist/main.js"));

@@ -5,21 +5,23 @@
 import { prepare } from "./prepare.mjs";
 import { projectRoot } from "./workspaces.mjs";
 
+const HELP = `npm run setup -- [flags]
+
+Installs missing packages and builds what has changed. Every other script does this first.
+
+  --no-console         skip the console, which takes longest to build
+  --json               end with one line of JSON
+  --help               show this help
+`;
+
 const flags = process.argv.slice(2);
 if (flags.includes("--help") || flags.includes("-h")) {
-  process.stdout.write(`npm run setup -- [flags]
-
-Installs what is missing and builds what has changed, as every other script does first.
-
-  --no-console         leave the console unbuilt, which takes longest
-  --json               end with one line of JSON
-  --help               this
-`);
+  process.stdout.write(HELP);
   process.exit(0);
 }
 const unknown = flags.find((flag) => flag !== "--no-console" && flag !== "--json");
 if (unknown !== undefined) {
-  process.stderr.write(`set-up: unknown flag ${unknown}; known are --no-console and --json\n`);
+  process.stderr.write(`set-up: unknown flag ${unknown}; expected --no-console or --json\n`);
   process.exit(2);
 }
 try {

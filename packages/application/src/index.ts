@@ -1,4 +1,7 @@
-/** What an application developer imports, and the pure functions by which the infrastructure judges an application's work. */
+/**
+ * `redoubt/application`: the API for application developers, and the pure functions with which Redoubt checks an
+ * application's results.
+ */
 export * from "./acceptance/acceptance-view.ts";
 export * from "./acceptance/combinators.ts";
 export * from "./acceptance/confidential-index.ts";

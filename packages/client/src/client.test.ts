@@ -165,14 +165,14 @@ describe("repetition", () => {
   test("what is never answered says how long it was waited for", async () => {
     const { client } = await against(() => undefined);
     const outcome = await client.call("balance", {}, { deadlineMs: 50 });
-    expect(outcome.kind === "no-answer" && outcome.reason).toMatch(/^no answer within \d+ ms$/);
+    expect(outcome.kind === "no-answer" && outcome.reason).toMatch(/^no response within \d+ ms$/);
   });
 
   test("a name with several addresses tells what failed at each", async () => {
     const client = createClient({ url: "http://localhost:9", key: "secret" });
     open.push(client);
     const outcome = await client.call("balance", {}, { deadlineMs: 100 });
-    expect(outcome.kind === "no-answer" && outcome.reason).toMatch(/ECONNREFUSED|no answer within/);
+    expect(outcome.kind === "no-answer" && outcome.reason).toMatch(/ECONNREFUSED|no response within/);
   });
 
   test("an attempt that is never answered is given up and repeated", async () => {

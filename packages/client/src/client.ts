@@ -1,9 +1,8 @@
 /**
- * A client of the protected service. Every call carries an idempotency key, so it may be repeated until it is answered:
- * after a lost connection, 408, 429, 502, 503 and 504 the same key is sent again, and the service answers it once only.
- *
- * It does not judge answers: a refusal, a quarantined request and a reply are all answers. 202 is one, too: the request is
- * held for a person and {@link Answer.held} says until when; the same key, or {@link Client.lookUp}, tells later what became of it.
+ * A client of the protected service. Every call carries an idempotency key, so it is safe to retry: after a lost
+ * connection, 408, 429, 502, 503 or 504 the client resends the same key, and the request takes effect at most once. Any
+ * other response is returned as it is, including refusals and rejections. A 202 means that the request is held for
+ * review until {@link Answer.held}; retry with the same key, or use {@link Client.lookUp}, to get the outcome.
  */
 import { randomUUID } from "node:crypto";
 import type { IncomingHttpHeaders } from "node:http";
@@ -141,8 +140,7 @@ export function createClient<Known extends Service = Service>(options: ClientOpt
     if (!OPERATION.test(operation))
       throw new RangeError(`operation is ${JSON.stringify(operation)}, expected its name`);
     // JSON has no text for undefined and functions.
-    if (typeof bodyText !== "string")
-      throw new RangeError(`input is ${String(bodyText)}, expected a value that JSON has`);
+    if (typeof bodyText !== "string") throw new RangeError(`input is ${String(bodyText)}, expected a JSON value`);
     const idempotencyKey = checkKey(call.idempotencyKey ?? randomUUID());
     return repeat(`/v1/operations/${operation}`, bodyText, idempotencyKey, call.deadlineMs);
   }

@@ -1,6 +1,6 @@
 /**
- * One HTTP exchange with the protected service over kept-alive connections. It follows no redirect and knows no other
- * address than the one it was made for; repeating is the business of client.ts.
+ * One HTTP exchange with the protected service over keep-alive connections. It follows no redirects; retries are in
+ * client.ts.
  */
 import { Agent, type IncomingHttpHeaders, type IncomingMessage, request } from "node:http";
 import { LIMITS } from "@redoubt/shared";
@@ -59,7 +59,7 @@ export function exchange(
   return new Promise((resolve, reject) => {
     // What an abort leaves behind says only that there was one.
     const fail = (error: unknown): void =>
-      reject(signal.aborted ? new Error(`no answer within ${waitMs} ms`, { cause: error }) : error);
+      reject(signal.aborted ? new Error(`no response within ${waitMs} ms`, { cause: error }) : error);
     const sent = request(
       {
         // An IPv6 address has brackets in a URL only.
@@ -90,7 +90,7 @@ async function readAnswer(response: IncomingMessage): Promise<HttpAnswer> {
   let length = 0;
   for await (const chunk of response as AsyncIterable<Buffer>) {
     length += chunk.length;
-    if (length > ANSWER_BYTES_MAX) throw new Error(`answer is longer than ${ANSWER_BYTES_MAX} bytes`);
+    if (length > ANSWER_BYTES_MAX) throw new Error(`response is larger than ${ANSWER_BYTES_MAX} bytes`);
     chunks.push(chunk);
   }
   return {

@@ -1,8 +1,7 @@
 /**
- * A load generator. Open loop: calls start on a fixed schedule, whatever the answers do, and latency counts from the
- * scheduled moment, so a stall of the service shows in full. Closed loop: so many callers, each waiting for its answer.
- *
- * It never judges an answer; `onResult` gets every one.
+ * A load generator. In open-loop mode calls start on a fixed schedule and latency is measured from the scheduled time,
+ * so a stall shows in full. In closed-loop mode a fixed number of callers each wait for their response. Every response
+ * is passed to `onResult` unchecked.
  */
 import type { Client, Outcome } from "./client.ts";
 

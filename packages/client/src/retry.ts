@@ -1,4 +1,4 @@
-/** Whether and when a call is repeated: pure decisions, so that no clock is needed to try them. */
+/** The retry policy: exponential backoff with jitter. The functions are pure, so tests need no clock. */
 import { readRetryAfter } from "@redoubt/shared";
 
 /**

@@ -1,6 +1,6 @@
 /**
- * The words of one request's way through the cluster: ticket, state change, answer (docs/PROTOCOL.md §3). Objects' values
- * travel as canonical JSON text, so that what is hashed is what is stored.
+ * The types on the request path: ticket, state change and answer (docs/PROTOCOL.md §3). Object values travel as
+ * canonical JSON, so the bytes that are hashed are the bytes that are stored.
  */
 import type { Digest, Epoch, ObjectClusterNumber, RequestId, ServerName } from "./ids.ts";
 

@@ -1,6 +1,6 @@
 /**
- * What the state masters decide, as everybody else learns it: one stream of decisions in slot order. Members, regulator
- * and manager follow the stream from the slot they have; it is also how a member that was away catches up (ADR 0003).
+ * The state masters' decisions, published as one stream in slot order. Replicas, regulator and manager each follow it
+ * from the last slot they have, which is also how a replica catches up after downtime (ADR 0003).
  */
 import type { Digest, Epoch, ObjectClusterNumber, RequestId, ServerName, Slot } from "./ids.ts";
 

@@ -1,6 +1,6 @@
 /**
- * What an operation may give at most: an execution server looks at it before it sends a change, and the test kit before it accepts
- * one. Members refuse more, whoever sends it, as what no honest server sends.
+ * Size limits on an operation's output. An execution server checks them before it sends a change, and the test kit
+ * before it accepts one. Replicas reject anything larger, since no correct server would send it.
  */
 import { utf8 } from "./encoding/bytes.ts";
 import { isNestedWithin } from "./encoding/json-nesting.ts";

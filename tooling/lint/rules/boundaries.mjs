@@ -75,7 +75,7 @@ function judgeRelative(project, file, imported) {
   const [targetFolder = ""] = target.slice(protocolSource.length).split("/");
   const isOther = componentFolders.includes(targetFolder) && targetFolder !== component;
   if (isOther || /^index\.ts$/.test(targetFolder)) {
-    return `${component} imports ${targetFolder}: components share only what lies outside of their folders`;
+    return `${component} imports ${targetFolder}: components may share only code outside their folders`;
   }
   return undefined;
 }
@@ -100,7 +100,7 @@ function judgeOurs(boundary, file, imported) {
     return undefined;
   }
   if (boundary.types?.some((allowed) => isWithin(from, allowed))) {
-    return imported.isType ? undefined : `of ${from} only types may be imported (import type)`;
+    return imported.isType ? undefined : `only types may be imported from ${from} (import type)`;
   }
   return `${boundary.folder} may not import ${from}`;
 }

@@ -29,7 +29,7 @@ function findForeignSections(project, file) {
     if (ofStandard.test(before)) return [];
     const at = { file: file.path, line: lineAt(file.text, index) };
     if (file.path !== protocol && !ofProtocol.test(before))
-      return [{ ...at, message: `${match} of what? Sections are cited as "${protocol} §3" or "RFC 9112 §3"` }];
+      return [{ ...at, message: `${match} names no document: cite sections as "${protocol} §3" or "RFC 9112 §3"` }];
     return text.includes(`\n## ${number}. `) ? [] : [{ ...at, message: `${protocol} has no ${match}` }];
   });
 }
@@ -45,7 +45,12 @@ export const rule = {
     return project.files
       .filter(({ path }) => !path.startsWith("tooling/lint/"))
       .flatMap((file) => [
-        ...findAll(file, file.text, numbered, (match) => `${match}: say it in a sentence`),
+        ...findAll(
+          file,
+          file.text,
+          numbered,
+          (match) => `${match} refers to a list outside the repository: state the reason instead`,
+        ),
         ...findAll(file, file.text, page, (path) => (isThere(path) ? "" : `${path} does not exist`)),
         ...findAll(file, file.text, decision, (match) => (decisions.has(match.slice(4)) ? "" : `there is no ${match}`)),
         ...findForeignSections(project, file),

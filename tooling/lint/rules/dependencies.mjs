@@ -38,7 +38,7 @@ function findRanges(project) {
       .map(([name, version]) => ({
         file,
         line: lineAt(text, Math.max(0, text.indexOf(`"${name}"`))),
-        message: `${name} is "${version}": name one exact version`,
+        message: `${name} is "${version}": pin an exact version`,
       }));
   });
 }
@@ -56,7 +56,7 @@ function findUnexplained(project) {
   const missing = wanted.flatMap(([name, version]) => {
     const row = rows.get(name);
     if (row === undefined) return [`${name} ${version} is not listed with a reason`];
-    if (row.version !== version) return [`${name} is listed as ${row.version}, used is ${version}`];
+    if (row.version !== version) return [`${name} is listed as ${row.version}, but ${version} is used`];
     return row.reason === "" ? [`${name} has no reason`] : [];
   });
   const gone = [...rows.keys()].filter((name) => !direct.has(name)).map((name) => `${name} is listed but not used`);

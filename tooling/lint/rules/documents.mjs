@@ -77,9 +77,12 @@ function findUnshown(project, page) {
       const at = { file: page.path, line: index + 1 };
       const unclear = names
         .filter((name) => filesNamed(project, name).length !== 1)
-        .map((name) => ({ ...at, message: `${name} is not the end of exactly one path` }));
+        .map((name) => ({ ...at, message: `${name} must match the end of exactly one path` }));
       if (names.some((name) => filesNamed(project, name).some((path) => isTest.test(path)))) return unclear;
-      return [...unclear, { ...at, message: `no test shows this: ${cells.slice(0, 2).join(" ").slice(0, 80)}` }];
+      return [
+        ...unclear,
+        { ...at, message: `no test is named for this guarantee: ${cells.slice(0, 2).join(" ").slice(0, 80)}` },
+      ];
     }
     return [];
   });

@@ -21,7 +21,7 @@ export const rule = {
           .map(({ from, line }) => ({
             file: file.path,
             line,
-            message: `${from} is misbehaviour, kept out of production`,
+            message: `${from} is fault-injection code and must not be imported by production code`,
           })),
       );
   },

@@ -21,6 +21,6 @@ export const rule = {
   check(project) {
     return project.files
       .filter(({ path, isCode, isTest }) => isCode && !isTest && !allowed.some((place) => place.test(path)))
-      .flatMap((file) => findAll(file, file.bare, pattern, () => "the environment is read only in env.ts"));
+      .flatMap((file) => findAll(file, file.bare, pattern, () => "process.env may be read only in env.ts"));
   },
 };

@@ -31,7 +31,7 @@ export const rule = {
     const grown = [...long].flatMap(([file, lines]) => {
       const allowed = known[file] ?? linesMax;
       return lines > allowed
-        ? [{ file, line: allowed + 1, message: `${lines} lines, allowed are ${allowed}: split it` }]
+        ? [{ file, line: allowed + 1, message: `${lines} lines, but at most ${allowed} are allowed: split the file` }]
         : [];
     });
     const shrunk = Object.entries(known).flatMap(([file, lines]) =>

@@ -33,15 +33,15 @@ export const rule = {
     return project.files
       .filter(({ path, isCode, isTest }) => pureFolders.test(path) && isCode && !isTest)
       .flatMap((file) => [
-        ...findAll(file, file.bare, bannedWords, (word) => `${word} has no place in a pure core`),
-        ...findAll(file, file.bare, bannedUses, (word) => `${word} has no place in a pure core`).filter(
+        ...findAll(file, file.bare, bannedWords, (word) => `${word} is not allowed in a pure core`),
+        ...findAll(file, file.bare, bannedUses, (word) => `${word} is not allowed in a pure core`).filter(
           ({ message }) => !declares(file.bare, message.split(" ", 1)[0] ?? ""),
         ),
         ...findAll(
           file,
           file.bare,
           bannedMath,
-          () => "Math.random has no place in a pure core: use the seeded generator",
+          () => "Math.random is not allowed in a pure core: use the seeded generator",
         ),
       ]);
   },

@@ -14,11 +14,11 @@ export const rule = {
     return project.files
       .filter(({ isTest }) => isTest)
       .flatMap((file) => [
-        ...findAll(file, file.bare, leftOut, (found) => `${found.trim()}…): every test runs, always`),
-        ...findAll(file, file.bare, sleeping, () => "a test never sleeps: wait for an event, or poll with vi.waitFor"),
+        ...findAll(file, file.bare, leftOut, (found) => `${found.trim()}…): tests must not be skipped or focused`),
+        ...findAll(file, file.bare, sleeping, () => "tests must not sleep: wait for an event, or poll with vi.waitFor"),
         ...file.imports
           .filter(({ from }) => from === "node:timers/promises")
-          .map(({ line }) => ({ file: file.path, line, message: "a test never sleeps: wait for an event instead" })),
+          .map(({ line }) => ({ file: file.path, line, message: "tests must not sleep: wait for an event instead" })),
       ]);
   },
 };

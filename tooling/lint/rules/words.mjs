@@ -19,7 +19,7 @@ export const rule = {
       .filter(({ path }) => path !== own)
       .flatMap((file) => [
         ...findAll(file, file.text, unfinished, (word) => `${word}: finish it or write an issue`),
-        ...findAll(file, file.text, machinePath, (path) => `${path}… is a path of one machine`),
+        ...findAll(file, file.text, machinePath, (path) => `${path}… is a machine-specific path`),
         ...findAll(file, file.text, switchedOff, (word) => `${word}: correct the cause instead`),
         ...(file.isTest ? [] : findAll(file, file.text, expectedError, (word) => `${word} is for tests only`)),
       ]);

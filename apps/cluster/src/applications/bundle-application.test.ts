@@ -142,7 +142,7 @@ describe("an application is refused", () => {
   test.each([
     ["does not parse", "counter/{name", "a { without a }"],
     ["names no field of the input", "counter/{nmae}", 'no field "nmae"'],
-    ["names no object type", "conuter/{name}", "names no object type"],
+    ["names no object type", "conuter/{name}", "does not name an object type"],
     ["has another key", "counter/{name}/{by}", "must have the key {name}"],
   ])("when an access template %s, naming operation and field", async (_, template, message) => {
     const problems = await problemsOf({ contract: CONTRACT.replace("counter/{name}", template) });

@@ -146,7 +146,7 @@ describe("requests", () => {
       const failure = await transaction.create("thing/list", 0).catch((error) => error.message);
       return [await transaction.get("thing/list"), await transaction.get("thing/new"), failure];`;
     const ending = await probe(code);
-    expect(bodyOf(ending)).toEqual([[1, 2], { a: 2 }, "thing/list exists already"]);
+    expect(bodyOf(ending)).toEqual([[1, 2], { a: 2 }, "thing/list already exists"]);
     expect(ending).toMatchObject({
       output: {
         writes: [

@@ -1,6 +1,7 @@
 /**
- * What an acceptance test sees of a change: input, versions before and after, reply. Asking for an object that the
- * execution neither read nor wrote is no "absent" but missing evidence, and fails the test.
+ * The view that an acceptance test has of a change: the input, the versions before and after, and the reply. Asking for
+ * an object that the execution neither read nor wrote fails the test: the object is not absent, the evidence is
+ * missing.
  */
 import type { ContractDefinition, ObjectType, ValueOf } from "../contract/define-contract.ts";
 import { NO_DATA, namedData } from "../data/named-data.ts";

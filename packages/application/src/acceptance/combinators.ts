@@ -1,7 +1,7 @@
 /**
- * The words acceptance tests are written in. Each makes a check: a pure function of the view that returns nothing when it
- * holds, or the stable name of what failed with a sentence that names object and field. Sums are exact (bigint), because
- * amounts may be as large as 2^53 − 1.
+ * The combinators that acceptance tests are built from. Each returns a check: a pure function of the view that returns
+ * nothing on success, or a stable check name and a message that names the object and field. Sums use bigint, because
+ * amounts can be as large as 2^53 − 1.
  */
 import { canonicalJson, LIMITS } from "@redoubt/shared";
 import type { Template } from "../contract/template.ts";
@@ -111,7 +111,8 @@ function unexpectedChange(
   const before: unknown = view.before.get(name);
   const after: unknown = view.after.get(name);
   const changed = changedFields(before, after);
-  if (changed === undefined) return { check: "only-changes", detail: `${object} must not be made, removed or retyped` };
+  if (changed === undefined)
+    return { check: "only-changes", detail: `${object} must not be created, deleted or change its type` };
   const unexpected = changed.find((field) => !allowed.some((fields) => fields.includes(field)));
   if (unexpected === undefined) return undefined;
   return { check: "only-changes", detail: `field ${unexpected} of ${object} must not change` };
@@ -153,7 +154,7 @@ export function resultsIn<View extends AcceptanceView>(
       const after: unknown = view.after.get(name);
       if (wanted === after || canonicalJson(wanted) === canonicalJson(after)) continue;
       const what = changedFields(wanted, after)?.map((field) => `field ${field} of `)[0] ?? "";
-      return { check: "results-in", detail: `${what}${object} is not as the request should leave it` };
+      return { check: "results-in", detail: `${what}${object} does not have the expected value` };
     }
     return undefined;
   };

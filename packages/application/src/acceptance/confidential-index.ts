@@ -1,8 +1,8 @@
 /**
- * Where the confidential texts of a store are found in a reply: by text its owners, and by the first six letters the lengths of
- * the texts that begin so. A replica keeps one beside its objects. Looking through a text costs at most one map look-up per letter, and one
- * per length where a text may begin, whatever the number of objects and however alike their texts are: clients choose many of
- * them, and must not be able to make the check slow. It does not know who may see what (confidentiality.ts decides).
+ * An index that finds a store's confidential strings in a reply. It maps each string to its owners, and each six-letter
+ * prefix to the lengths of the strings that start with it. A scan costs at most one lookup per letter, plus one per
+ * length at each possible start, however many objects there are and however similar their strings: clients choose many
+ * of the strings and must not be able to slow the check down. Who may see what is decided in confidentiality.ts.
  */
 import type { ContractJson } from "../contract/contract-json.ts";
 import { objectContractOf } from "../contract/contract-json.ts";

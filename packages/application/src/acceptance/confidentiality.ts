@@ -1,9 +1,9 @@
 /**
- * The leak check (drills A12, A13): neither the reply nor a version written may hold the confidential text of an object
- * that the operation did not name. Writes count, or a captured server could launder a secret through its accomplice's own
- * object. What the client sent itself, and what the objects it named held before, is no leak. A text is found whatever its
- * case, blanks and punctuation, split over fields, backwards, percent-, hex- or base64-encoded, or as a list of character
- * codes. Other encodings get through: the residual risk of every such check.
+ * The leak check (drills A12, A13): neither the reply nor a written version may contain a confidential string of an
+ * object that the operation did not name. Writes are checked too, or a compromised server could launder a secret
+ * through an accomplice's object. The client's own input, and the previous contents of the objects it named, are not
+ * leaks. A string is detected regardless of case, spaces and punctuation, and when it is split across fields, reversed,
+ * percent-, hex- or base64-encoded, or written as character codes. Other encodings are not detected.
  */
 import { isOutboxOperation } from "@redoubt/shared";
 import { evaluateAccess, type ObjectAccess } from "../contract/access.ts";
@@ -67,7 +67,7 @@ export function checkConfidentiality(
     const [owner] = find(form, isLeak)?.owners ?? [];
     if (!owner) continue;
     const [object, field] = owner;
-    const detail = `field ${field} of ${object} is shown to an operation that does not name it`;
+    const detail = `field ${field} of ${object} is leaked to an operation that does not name it`;
     return { check: "confidentiality", detail };
   }
   return undefined;

@@ -1,4 +1,4 @@
-/** The record of a change with every value in the schema of the version that judges it, by the acceptance tests' own upgrades. */
+/** Upgrades every value of a change record to the current schema, using the acceptance tests' own upgrade functions. */
 import { objectContractOf } from "../contract/contract-json.ts";
 import { valueNow } from "../contract/upgrades.ts";
 import type { CheckFailure } from "./define-acceptance.ts";

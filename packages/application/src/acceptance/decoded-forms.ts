@@ -1,7 +1,7 @@
 /**
- * The forms in which a text may hide another, all normalised: as it stands, backwards, and decoded from percent escapes,
- * hexadecimal, base64 (any alignment), base32, character references and lists of character codes, and what is decoded once more;
- * the plain text besides with letters moved by thirteen, and every second letter of it. Linear in the length of the text.
+ * Produces the normalised forms in which one string may hide another: as is, reversed, and decoded (up to twice) from
+ * percent escapes, hex, base64 at any alignment, base32, character references and character codes. The plain string is
+ * also tried with ROT13 and with every second letter. The cost is linear in its length.
  */
 import { trimOldest } from "@redoubt/shared";
 import { CONFIDENTIAL_LENGTH_MIN, normalise } from "./normalise.ts";

@@ -1,6 +1,6 @@
 /**
- * The trusted part of an application: for each operation what a correct change looks like, and when each refusal is
- * justified. Written with the combinators of this folder; pure and synchronous.
+ * The trusted part of an application: for each operation, what a correct change looks like and when each refusal is
+ * justified. Acceptance tests are pure and synchronous, and are built from the combinators in this folder.
  */
 import type { ContractDefinition, InputOf, OperationName, OutputOf, RefusalName } from "../contract/define-contract.ts";
 import type { DataOf, IsDerived } from "../data/data-types.ts";

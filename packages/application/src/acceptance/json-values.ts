@@ -1,7 +1,4 @@
-/**
- * Comparing and walking JSON values that a client or an execution server made: only own properties count, so a key named
- * `__proto__` is a key like any other.
- */
+/** Compares and walks untrusted JSON values. Only own properties count, so `__proto__` is an ordinary key. */
 type JsonObject = Readonly<Record<string, unknown>>;
 
 const isObject = (value: unknown): value is JsonObject =>

@@ -1,4 +1,4 @@
-/** How texts are compared in the leak check: letters and digits only, lower case, without accents. */
+/** Normalises strings for the leak check: letters and digits only, lower case, no accents. */
 export function normalise(text: string): string {
   if (/^[ -~\s]*$/.test(text)) return text.toLowerCase().replace(/[^a-z0-9]+/g, "");
   return text

@@ -1,7 +1,7 @@
 /**
- * A combinator against texts in which something may be hidden, in whatever encoding: words are let through, what looks like an
- * encoding is not, unless the view knows it (input and objects). For operations whose reply is prose. Answers that rightly hold
- * tokens, identifiers or pictures would be refused: name their fields in `except`.
+ * A combinator for replies in prose that rejects hidden data in any encoding. Words pass; anything that looks encoded
+ * fails unless it occurs in the input or the objects. List fields that legitimately hold tokens, identifiers or images
+ * in `except`.
  */
 import type { AcceptanceView } from "./acceptance-view.ts";
 import type { Check } from "./define-acceptance.ts";
@@ -37,10 +37,13 @@ export function plainText<View extends AcceptanceView>(options: PlainTextOptions
         if (run === "" || knownText.includes(run)) continue;
         unexplained += run.length;
         if (looksEncoded(run))
-          return { check: "plain-text", detail: `field ${field} of the reply holds what is no word` };
+          return { check: "plain-text", detail: `field ${field} of the reply contains what looks like encoded data` };
       }
     if (unexplained <= unexplainedMax) return undefined;
-    return { check: "plain-text", detail: `the reply holds ${unexplained} characters that nothing explains` };
+    return {
+      check: "plain-text",
+      detail: `the reply contains ${unexplained} characters that come from neither the input nor the objects`,
+    };
   };
   return marked("plain-text", check);
 }

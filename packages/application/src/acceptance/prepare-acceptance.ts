@@ -1,6 +1,6 @@
 /**
- * Joins a contract with its acceptance routines, once per process: opens the schemas and makes sure that every
- * operation has a routine and every refusal a predicate. The bundler uses it to refuse an application.
+ * Binds a contract to its acceptance routines, once per process. It loads the schemas and checks that every operation
+ * has a routine and every refusal a predicate. The bundler uses it to reject incomplete applications.
  */
 import type { Result } from "@redoubt/shared";
 import { fail, ok } from "@redoubt/shared";

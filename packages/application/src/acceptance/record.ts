@@ -1,6 +1,6 @@
 /**
- * The change record that acceptance is decided on, and its outcome. Built by the trusted side (replica, acceptance test
- * server, simulator) from what it stored itself; values are JSON values, null stands for "the object does not exist".
+ * The change record that an acceptance test judges, and the test's result. The trusted side (replica, acceptance test
+ * server or simulator) builds it from its own storage. Values are JSON; null means that the object does not exist.
  */
 
 /** An object the execution read, with the value of the version it named. */

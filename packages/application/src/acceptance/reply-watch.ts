@@ -1,8 +1,9 @@
 /**
- * Secrets in instalments (drill A13): what one server's replies say one after the other. A reply is reduced to what is unusual in
- * it, the words that other replies of the same operation do not have; of the last ones of each server these are put together and
- * looked through as one text. A finding is no verdict: which replies a tester sees is chance, and a verdict must follow from one
- * change alone. It is told, and t+1 testers that tell it confirm it. Digits are left out: amounts differ in every reply.
+ * Detects a secret that one server leaks in fragments over several replies (drill A13). Each reply is reduced to the
+ * words that other replies of the same operation lack, and each server's recent fragments are joined and scanned as one
+ * string. Digits are ignored, because amounts differ in every reply. A match is only reported and is not a verdict: a
+ * verdict must follow from one change alone, and which replies a tester sees is random. Reports from t+1 testers
+ * confirm it.
  */
 
 import type { FindConfidential } from "./confidentiality.ts";

@@ -1,8 +1,8 @@
 /**
- * The acceptance test of one change: the checks that every application gets, around the routine the developer wrote. One
- * pure, synchronous function, the same in replicas, acceptance test servers, shadow runs and the simulator, so that
- * testers that look at the same record say the same. It trusts the record's reads and befores (the caller's own store)
- * and nothing in writes and reply.
+ * Runs the acceptance test of one change: the built-in checks around the developer's routine. Replicas, acceptance test
+ * servers, shadow runs and the simulator all call this pure, synchronous function, so the same record always gets the
+ * same verdict. It trusts the reads and previous versions, which come from the caller's own store, and nothing in the
+ * writes or the reply.
  */
 import type { ObjectAccess } from "../contract/access.ts";
 import { evaluateAccess } from "../contract/access.ts";
@@ -60,7 +60,7 @@ function firstFailure(
     if (written) return written;
     const record = meantRecord(application, given);
     const operation = operationOf(application.contract, record.operation);
-    if (!operation) return { check: "operation", detail: `"${record.operation}" is no operation of the contract` };
+    if (!operation) return { check: "operation", detail: `"${record.operation}" is not an operation of the contract` };
     const change = operation.scoped
       ? checkedScope(application, operation, given, record)
       : checkedTemplates(application, operation, record);
@@ -146,7 +146,7 @@ function checkAccess(
       };
     if (written.has(object)) return { check, detail: `${object} was written twice` };
     if ((before === null) !== (mode === "create"))
-      return { check, detail: mode === "create" ? `${object} exists already` : `${object} does not exist` };
+      return { check, detail: mode === "create" ? `${object} already exists` : `${object} does not exist` };
     written.add(object);
   }
   return undefined;
@@ -182,7 +182,7 @@ function checkSuccess(application: AcceptanceApplication, change: Change): Check
   const failure = operation.effects ? acceptWithEffects(routine, view) : routine?.accept?.(view);
   if (failure || !operation.derived || jsonEqual(derivedReply(contract, routine, view), record.reply.body))
     return failure;
-  return { check: "reply-derived", detail: "the reply is not the one that follows from the state" };
+  return { check: "reply-derived", detail: "the reply does not match the one derived from the state" };
 }
 
 /** A refusal changes nothing, reads as the contract says, and its predicate holds on the versions read (A37). */
@@ -195,7 +195,7 @@ function checkRefusal(application: AcceptanceApplication, change: Change): Check
     const statuses = [200, ...Object.values(operation.refusals).map(({ status }) => status)];
     if (!statuses.includes(record.reply.status))
       return { check: "reply-status", detail: `${operation.name} replied with status ${record.reply.status}` };
-    return { check: "refusal-unknown", detail: `the reply is no refusal that ${operation.name} declares` };
+    return { check: "refusal-unknown", detail: `the reply is not a refusal that ${operation.name} declares` };
   }
   if (record.writes.length > 0)
     return { check: "refusal-with-writes", detail: `refused as ${refusal} but wrote ${record.writes[0]?.object}` };

@@ -1,6 +1,6 @@
 /**
- * The record of a change made from what is stored of it: canonical texts, in which the keys of an object have one order, whatever
- * order the application wrote them in. Members, acceptance test servers and the test kit do it by this.
+ * Builds a change record from stored canonical JSON, in which keys are sorted whatever order the application wrote them
+ * in. Replicas, acceptance test servers and the test kit all use it.
  */
 import { type Draft, parseStored } from "@redoubt/shared";
 import type { ContractJson } from "../contract/contract-json.ts";

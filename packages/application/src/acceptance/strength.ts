@@ -1,7 +1,7 @@
 /**
- * How strong an operation's acceptance test is, as far as that can be counted: which combinators it is made of. Counted once,
- * when the application is bundled, and shown to administrators; nothing is decided by it. A check that was written without
- * a combinator counts as `custom`: what it looks at nobody can tell from outside.
+ * Counts the combinators in an operation's acceptance test, as a rough measure of its strength. The count is made at
+ * bundling and is only displayed. A check written without a combinator counts as `custom`, because it cannot be
+ * inspected.
  */
 import type { ContractJson, OperationStrength } from "../contract/contract-json.ts";
 import type { AcceptanceApplication } from "./prepare-acceptance.ts";

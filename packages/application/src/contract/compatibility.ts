@@ -1,7 +1,7 @@
 /**
- * May one version of an application take the place of another while clients call it and its objects stay? Everything that speaks
- * against it is told at once, by operation or object and field. It compares contracts, which are data; whether the new
- * acceptance tests are right is for the trial to show.
+ * Checks whether a new application version can replace the active one without breaking clients or stored objects, and
+ * reports every incompatibility by operation or object and field. It compares only contracts; the trial period shows
+ * whether the new acceptance tests are right.
  */
 
 import { isOutboxOperation } from "@redoubt/shared";
@@ -40,9 +40,9 @@ export function compareContracts(
   const problem: Report = (where, field, message) => problems.push({ where, field, message });
   const note: Report = (where, field, message) => notes.push({ where, field, message });
   if (before.name !== after.name)
-    problem("contract", "name", `"${before.name}" expected: this cluster holds the objects of that application`);
+    problem("contract", "name", `must be "${before.name}": this cluster holds the objects of that application`);
   if (after.version <= before.version)
-    problem("contract", "version", `more than ${before.version} expected, the version that serves now`);
+    problem("contract", "version", `must be greater than ${before.version}, the active version`);
   for (const operation of Object.values(before.operations)) {
     const next = Object.hasOwn(after.operations, operation.name) ? after.operations[operation.name] : undefined;
     const where = `operation ${operation.name}`;
@@ -51,13 +51,14 @@ export function compareContracts(
       if (!isAllLinked(before, operation) || !isAllLinked(after, next))
         compareHome(operation, next, where, problem, note);
     } else if (isOutboxOperation(operation.name)) continue;
-    else if (isInUse(operation.name)) problem(where, "", "is missing, and clients have called it within the last day");
-    else note(where, "", "is missing; nobody has called it within the last day");
+    else if (isInUse(operation.name)) problem(where, "", "was removed, but clients have called it within the last day");
+    else note(where, "", "was removed; no client has called it within the last day");
   }
   for (const object of Object.values(before.objects)) {
     const next = Object.hasOwn(after.objects, object.type) ? after.objects[object.type] : undefined;
     if (next) compareObject(object, next, `object ${object.type}`, problem, note);
-    else if (!isOutboxType(object.type)) problem(`object ${object.type}`, "", "is missing, and objects of it exist");
+    else if (!isOutboxType(object.type))
+      problem(`object ${object.type}`, "", "was removed, but objects of this type exist");
   }
   compareHttp(before, after, isInUse, note);
   compareEffects(before, after, problem, note);
@@ -65,7 +66,7 @@ export function compareContracts(
   const known = new Set(before.genesis.map(({ object }) => object));
   const added = after.genesis.filter(({ object }) => !known.has(object));
   if (added.length > 0)
-    note("genesis", added[0]?.object ?? "", "first objects are made at the first start only: it will not be created");
+    note("genesis", added[0]?.object ?? "", "will not be created: genesis objects are created only at the first start");
   return { problems, notes, rollback: compareBack(before, after) };
 }
 
@@ -81,7 +82,7 @@ function compareOperation(
   for (const { path, message } of readableBy(before.output, after.output)) problem(where, "output", at(path, message));
   const closed =
     after.allow.length > 0 && (before.allow.length === 0 || before.allow.some((role) => !after.allow.includes(role)));
-  if (closed) problem(where, "allow", "clients that may call it now would be refused");
+  if (closed) problem(where, "allow", "some clients that may call it now would be refused");
   compareRoutes(before, after, where, problem, note);
   if (before.readOnly !== after.readOnly)
     note(where, "readOnly", `it is ${after.readOnly ? "now" : "no longer"} read-only`);
@@ -94,9 +95,9 @@ function compareHome(
   problem: Report,
   note: Report,
 ): void {
-  if (before.home !== after.home) problem(where, "home", "the home of an operation's requests may not change");
+  if (before.home !== after.home) problem(where, "home", "an operation's home cannot change");
   else if (before.home === null && !before.readOnly && templatesOf(before) !== templatesOf(after))
-    problem(where, "access", "other objects, and so perhaps another home, which may not change: give it a new name");
+    problem(where, "access", "it names other objects, which could change its home; give the operation a new name");
   else if (templatesOf(before) !== templatesOf(after)) note(where, "access", "it may touch other objects than before");
 }
 
@@ -115,18 +116,22 @@ function compareObject(
   problem: Report,
   note: Report,
 ): void {
-  if (before.key !== after.key) problem(where, "key", `"${before.key}" expected: names of objects do not change`);
+  if (before.key !== after.key) problem(where, "key", `must stay "${before.key}": object names cannot change`);
   if (before.correlation !== after.correlation)
-    problem(where, "correlation", `"${before.correlation}" expected: objects do not move to other object clusters`);
+    problem(where, "correlation", `must stay "${before.correlation}": objects cannot move to another object cluster`);
   compareIndexes(before, after, (field, message) => problem(where, field, message));
-  if (after.version < before.version) problem(where, "version", `at least ${before.version} expected`);
+  if (after.version < before.version) problem(where, "version", `must be at least ${before.version}`);
   const isSame = isSameSchema(before.schema, after.schema);
   if (!isSame && after.version === before.version)
-    problem(where, "schema", `changed: version ${before.version + 1} expected, with an upgrade from ${before.version}`);
-  if (isSame && after.version > before.version) note(where, "version", "is larger, but the schema is the same");
+    problem(
+      where,
+      "schema",
+      `changed, so it needs version ${before.version + 1} and an upgrade from ${before.version}`,
+    );
+  if (isSame && after.version > before.version) note(where, "version", "was raised, but the schema is unchanged");
   for (const { field } of before.confidential)
     if (!after.confidential.some((each) => each.field === field))
-      note(where, "confidential", `"${field}" is not confidential any more`);
+      note(where, "confidential", `"${field}" is no longer confidential`);
 }
 
 /** Schemas of the new version, read by the old one. */
@@ -141,10 +146,10 @@ function compareBack(before: ContractJson, after: ContractJson): ContractCompari
     for (const field of fieldsLost(object.schema, next.schema)) lost.push(`${object.type}/${field}`);
   }
   if (unreadable.length > 0) {
-    const sentence = `Version ${before.version} cannot read what version ${after.version} writes (${unreadable.join("; ")}): no way back after its first write.`;
+    const sentence = `Version ${before.version} cannot read what version ${after.version} writes (${unreadable.join("; ")}): rollback is impossible after the first such write.`;
     return { isPossible: false, sentence };
   }
   if (lost.length === 0) return { isPossible: true, sentence: "" };
-  const sentence = `Version ${before.version} does not know ${lost.join(", ")}: lost from every object that it writes again.`;
+  const sentence = `Version ${before.version} does not know ${lost.join(", ")}: after a rollback, that data is lost from every object it rewrites.`;
   return { isPossible: true, sentence };
 }

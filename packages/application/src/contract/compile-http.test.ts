@@ -69,7 +69,7 @@ describe("bundling refuses", () => {
     [routed("GET", "notes"), "must be a path such as"],
     [routed("GET", "/notes/{id}.json"), "must be a path such as"],
     [routed("GET", "/notes/:id"), "write the parameter :id as {id}"],
-    [routed("GET", "/v1/openapi.json"), "has a meaning of its own"],
+    [routed("GET", "/v1/openapi.json"), "is reserved"],
     [routed("GET", "/{slug}"), 'path: there is no field "slug"'],
     [routed("GET", "/{id}/{id}"), '"id" is used twice'],
     [routed("GET", "/{tags}"), '"tags" must be a string, a number or a boolean'],
@@ -80,7 +80,7 @@ describe("bundling refuses", () => {
     [routed("GET", "/", { body: "tags" }), "a GET request has no body"],
     [routed("GET", "/", { status: 302 }), "must be 200, 201, 202 or 204"],
     [routed("TRACE", "/"), "method"],
-    [{ ...routed("POST", "/", { status: 202 }), onQuarantine: "hold" }, "the answer to a held request"],
+    [{ ...routed("POST", "/", { status: 202 }), onQuarantine: "hold" }, "reserved for held requests"],
     [operation({ input: z.object({ a: z.object({ url: publicUrl() }) }) }), "a field of the input itself"],
     [operation({ refusals: { no: { status: 500, title: "", detail: "" } } }), "400 to 499"],
     [operation({ refusals: { no: { status: 400, title: "", detail: "", body: 1n } } }), "must be a JSON value"],
@@ -97,7 +97,7 @@ describe("bundling refuses", () => {
 
   test("two routes that match the same requests", () => {
     const other = { ...routed("GET", "/notes/{slug}/"), input: z.object({ slug: z.string() }) };
-    expect(problems({ read: routed("GET", "/notes/{id}"), other })).toContain("is the path of operation read");
+    expect(problems({ read: routed("GET", "/notes/{id}"), other })).toContain("is already the path of operation read");
   });
 });
 
@@ -109,7 +109,7 @@ describe("a new version", () => {
 
   test.each([
     [routed("PATCH", "/notes/{id}"), "PUT /notes/{id} is missing"],
-    [routed("PUT", "/notes/{id}", { status: 204 }), "status 200 expected: clients check it"],
+    [routed("PUT", "/notes/{id}", { status: 204 }), "status must stay 200: clients check it"],
     [routed("PUT", "/notes/{id}", { query: ["tags"] }), '"tags" moves from the body to the query string'],
   ])("may not break a route (%#)", (next, message) =>
     expect(compare({ edit: next }).problems).toEqual([{ where: "operation edit", field: "route", message }]),

@@ -1,7 +1,7 @@
 /**
- * The contract of an application as plain JSON: what regulator, replicas, masters and console read. Nothing here can
- * hold code, so no trusted process ever evaluates the developer's contract.ts. It says what an operation may
- * touch and how its input, output and objects look; it does not say what a correct reply is (acceptance.ts does).
+ * An application's contract as plain JSON, which the regulator, replicas, masters and console read. It contains no
+ * code, so no trusted process evaluates the developer's contract.ts. It defines what each operation may access and the
+ * schemas of inputs, outputs and objects. What a correct reply is, acceptance.ts defines.
  */
 
 import type { EffectAllowances, EffectContract } from "../effects/effect-contract.ts";

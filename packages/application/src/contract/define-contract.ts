@@ -1,6 +1,6 @@
 /**
- * How a developer writes a contract: zod schemas and plain data. `defineContract` only fixes the types; everything is
- * checked when the application is bundled (compile-contract.ts), where errors can name operation and field.
+ * The API for writing a contract: zod schemas and plain data. `defineContract` only infers the types. Validation
+ * happens at bundling (compile-contract.ts), where errors can name the operation and field.
  */
 import type { z } from "zod";
 import type { EffectAllowances, EffectDefinition } from "../effects/effect-contract.ts";

@@ -78,9 +78,9 @@ describe("a contract with a slip of the pen is refused with what was meant:", ()
 
   test("what is missing or of another type is named, not stumbled over", () => {
     expect(problemsAfter(operation({ access: undefined }))).toEqual(["operation count | access | is missing"]);
-    expect(problemsAfter(operation({ input: {} }))[0]).toMatch(/^operation count \| input \| must be a schema of zod/);
+    expect(problemsAfter(operation({ input: {} }))[0]).toMatch(/^operation count \| input \| must be a zod schema/);
     expect(problemsAfter(operation({ readOnly: "yes" }))).toEqual([
-      "operation count | readOnly | boolean expected, got text of 3 characters",
+      "operation count | readOnly | expected boolean, got text of 3 characters",
     ]);
     expect(problemsAfter((draft) => Object.assign(draft, { genesis: {} }))[0]).toMatch(/^genesis \| /);
   });
@@ -90,7 +90,7 @@ test("paths of operations may not be taken twice, nor those of the client API", 
   const routed = (path: string) => ({ ...contract.operations.count, route: { method: "POST", path } });
   expect(
     problemsAfter((draft) => Object.assign(draft.operations, { count: routed("/a"), again: routed("/a") })),
-  ).toEqual(["operation again | route | /a is the path of operation count already"]);
+  ).toEqual(["operation again | route | /a is already the path of operation count"]);
   expect(problemsAfter((draft) => Object.assign(draft.operations, { count: routed("/readyz") }))[0]).toContain(
     "/readyz",
   );

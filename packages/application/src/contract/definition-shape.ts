@@ -1,6 +1,6 @@
 /**
- * Is a contract what its type says? Contracts are bundled without a look at their types, so a misspelt key or value would
- * silently mean nothing. Every key is known here; another one is refused with the nearest right one.
+ * Validates the shape of a contract. Bundling does no type checking, so a misspelt key or value would otherwise be
+ * ignored. An unknown key is rejected with the closest known one as a suggestion.
  */
 import { z } from "zod";
 import { ACCOUNT_SHAPE, USERS_SHAPE } from "../users/shapes.ts";
@@ -141,15 +141,15 @@ function sentence(issue: z.core.$ZodIssue, value: unknown): string {
     const quoted = issue.values.map((each) => JSON.stringify(each));
     return `must be ${[quoted.slice(0, -1).join(", "), quoted.at(-1)].filter(Boolean).join(" or ")}`;
   }
-  if (issue.code === "custom") return "must be a schema of zod, such as z.strictObject({ … })";
+  if (issue.code === "custom") return "must be a zod schema, such as z.strictObject({ … })";
   const expected = issue.code === "invalid_type" ? issue.expected : issue.message;
-  return `${expected} expected, got ${describe(value)}`;
+  return `expected ${expected}, got ${describe(value)}`;
 }
 
 function unknownKey(key: string, names: readonly string[]): string {
   const nearest = nearestName(key, names);
   return nearest === undefined
-    ? `"${key}" is unknown; known are ${names.join(", ")}`
+    ? `"${key}" is unknown; valid keys are ${names.join(", ")}`
     : `"${key}" is unknown: did you mean "${nearest}"?`;
 }
 

@@ -36,7 +36,7 @@ describe("onQuarantine", () => {
 
   test.each([
     [{ onQuarantine: "keep" as "hold" }, "onQuarantine", 'must be "reject" or "hold"'],
-    [{ holdMs: 60_000 }, "holdMs", 'is for operations with onQuarantine "hold" only'],
+    [{ holdMs: 60_000 }, "holdMs", 'applies only to operations with onQuarantine "hold"'],
     ...[0, -1, 999, 1.5, Number.NaN, LIMITS.holdMsMax + 1].map(
       (holdMs) => [{ onQuarantine: "hold", holdMs }, "holdMs", "must be 1000 to 43200000 milliseconds"] as const,
     ),

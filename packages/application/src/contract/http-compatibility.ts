@@ -22,7 +22,7 @@ export function compareRoutes(
     return;
   }
   const status = route.status ?? 200;
-  if (status !== (after.route.status ?? 200)) problem(where, "route", `status ${status} expected: clients check it`);
+  if (status !== (after.route.status ?? 200)) problem(where, "route", `status must stay ${status}: clients check it`);
   if (route.body !== after.route.body) problem(where, "route", "the body would be read into other fields");
   const old = routeFields(route, before.input);
   const next = routeFields(after.route, after.input);
@@ -56,7 +56,7 @@ export function compareHttp(
     if (!route || old.some((each) => each.route && keyOf(each.route) === keyOf(route))) continue;
     const shadowed = old.find((each) => each.route && isInUse(each.name) && takesRequestsOf(route, each.route));
     if (shadowed)
-      note(`operation ${name}`, "route", `${route.path} takes requests that operation ${shadowed.name} answers now`);
+      note(`operation ${name}`, "route", `${route.path} captures requests that operation ${shadowed.name} handles now`);
   }
 }
 

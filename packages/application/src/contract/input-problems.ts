@@ -1,6 +1,6 @@
 /**
- * What is wrong with an input by the contract: its rules, and whether it names objects at all. The traffic regulator answers clients
- * by this, and the test kit does the same.
+ * Validates an input against the contract: its schema, and whether it yields valid object names. The traffic regulator
+ * and the test kit both use it.
  */
 import { readersOf } from "../rules/contract-readers.ts";
 import { readSentInput, replaceSecrets } from "../users/sealing.ts";

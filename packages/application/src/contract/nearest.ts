@@ -1,4 +1,4 @@
-/** The name that somebody who misspelt one probably meant. */
+/** Finds the closest known name, to suggest for a misspelt one. */
 
 const DISTANCE_MAX = 3;
 

@@ -1,6 +1,6 @@
 /**
- * The problem document of a business refusal. It is fixed by the contract word for word, so an execution server can choose
- * only which refusal it claims, and must have it proved.
+ * The problem document of a business refusal. The contract fixes its exact text, so an execution server can only choose
+ * which refusal to claim, and the acceptance test must confirm that choice.
  */
 import type { ContractJson, OperationContract } from "./contract-json.ts";
 

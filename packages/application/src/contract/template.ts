@@ -1,7 +1,7 @@
 /**
- * Object name templates: literal text with fields of the input in braces. A template is parsed once and evaluated for
- * each request. It reads only own properties and lets only plain key text through, so that no input can name an object
- * outside the template's type (`{"from": "1/../2"}`). Templates over stored values are evaluated in data/scope.ts.
+ * Object name templates: literal text with input fields in braces, parsed once and evaluated per request. Only own
+ * properties are read and only plain key characters pass, so no input such as `{"from": "1/../2"}` can name an object
+ * of another type. Templates over stored values are evaluated in data/scope.ts.
  */
 import type { Result } from "@redoubt/shared";
 import { fail, ok } from "@redoubt/shared";
@@ -54,7 +54,7 @@ export function parseTemplate(source: string): Result<Template, string> {
     if (close < 0) return fail(`"${source}" has a { without a }`);
     const path = source.slice(open + 1, close);
     const steps = parseFieldPath(path);
-    if (!steps) return fail(`"${source}": {${path}} is no field of the input such as {from} or {lines[].account}`);
+    if (!steps) return fail(`"${source}": {${path}} is not an input field such as {from} or {lines[].account}`);
     parts.push({ kind: "field", steps, path });
     at = close + 1;
   }

@@ -1,4 +1,4 @@
-/** The sentence that tells people what a request asks for: the operation's title with fields of the input filled in. */
+/** Renders a request's human-readable title: the operation's title with input fields filled in. */
 import type { ContractJson } from "./contract-json.ts";
 import { operationOf } from "./contract-json.ts";
 

@@ -60,5 +60,5 @@ test("a missing step is told when the application is bundled, by object and vers
   expect(() => valueNow(contract(3), incomplete, "account/1", { schemaVersion: 1, value: {} })).toThrow("version 2");
   expect(() =>
     valueNow(contract(3), { account: { 2: () => undefined } }, "account/1", { schemaVersion: 1, value: {} }),
-  ).toThrow("no JSON");
+  ).toThrow("did not return a JSON value");
 });

@@ -1,8 +1,8 @@
 /**
- * Objects written in an older schema, brought to the version that reads them when they are read; their bytes stay. Each step is a
- * function of the developer's, once in execution.ts and once, written for itself, in acceptance.ts: a captured execution
- * server cannot decide what an old object means. What a newer version wrote is read by an older one without the fields that
- * it does not know (contract comparison tells whether that is enough).
+ * Upgrades objects from an older schema when they are read; the stored bytes do not change. The developer writes each
+ * step twice, in execution.ts and in acceptance.ts, so that a compromised execution server cannot decide what an old
+ * object means. An older version reads newer objects by dropping unknown fields; the compatibility check reports
+ * whether that is safe.
  */
 
 import type { ContractProblem } from "./compile-contract.ts";
@@ -44,7 +44,8 @@ export function valueNow(
     const step = stepOf(upgrades, type.type, version);
     if (!step) throw new Error(`${type.type} has no upgrade to version ${version} of its schema`);
     const text = JSON.stringify(step(copyOf(value))) as string | undefined;
-    if (text === undefined) throw new TypeError(`the upgrade of ${type.type} to version ${version} gave no JSON value`);
+    if (text === undefined)
+      throw new TypeError(`the upgrade of ${type.type} to version ${version} did not return a JSON value`);
     value = JSON.parse(text) as unknown;
   }
   return value;

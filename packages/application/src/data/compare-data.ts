@@ -9,11 +9,12 @@ export function compareIndexes(
   problem: (field: string, message: string) => void,
 ): void {
   const remedy = "stored objects are not indexed again, so declare a new object type and copy the objects into it";
-  if (before.linked !== after.linked) problem("linked", `a type cannot become linked or stop being so: ${remedy}`);
+  if (before.linked !== after.linked)
+    problem("linked", `linked cannot be turned on or off for an existing type: ${remedy}`);
   else
     for (const field of ["indexes", "unique"] as const)
       if (canonicalJson(before[field]) !== canonicalJson(after[field])) problem(field, `must not change: ${remedy}`);
-  if (before.anyKey && !after.anyKey) problem("anyKey", "must stay: objects with escaped keys may exist");
+  if (before.anyKey && !after.anyKey) problem("anyKey", "cannot be removed: objects with escaped keys may exist");
   if (before.deletable && !after.deletable)
     problem(
       "deletable",

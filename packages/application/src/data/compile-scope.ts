@@ -96,10 +96,10 @@ class EntryCompiler {
       return this.#refuse("it needs exactly one of object, find, query and distinct");
     const allowed: readonly string[] = [kind, ...KEYS_BY_KIND[kind], ...COMMON_KEYS];
     for (const key of Object.keys(entry))
-      if (!allowed.includes(key)) this.#report(`"${key}" does not go with "${kind}"`);
+      if (!allowed.includes(key)) this.#report(`"${key}" cannot be combined with "${kind}"`);
     const name = kind === "object" ? typeOfObject(entry.object ?? "") : (entry[kind] ?? "");
     const type = Object.hasOwn(this.#around.objects, name) ? this.#around.objects[name] : undefined;
-    if (!type) return this.#refuse(`"${entry[kind]}" names no object type of the contract`);
+    if (!type) return this.#refuse(`"${entry[kind]}" does not name an object type of the contract`);
     for (const key of ["when", "unless"] as const) this.#fromInput(key, entry[key]);
     if (entry.when !== undefined) this.#needs.push(entry.when);
     if (entry.unless !== undefined) this.#needs.push(`not ${entry.unless}`);

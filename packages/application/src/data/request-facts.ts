@@ -1,4 +1,7 @@
-/** What the ticket says about a request besides its input. Every server derives `$user`, `$new` and `$now` from it for itself. */
+/**
+ * Request data that the ticket carries besides the input. Every server derives `$user`, `$new` and `$now` from it
+ * independently.
+ */
 import { derivedId } from "../execution/derived-id.ts";
 import { sha256 } from "./hashes.ts";
 

@@ -8,12 +8,12 @@ export function compareEffects(before: ContractJson, after: ContractJson, proble
   for (const { name, kind, operation, payload } of Object.values(before.effects ?? {})) {
     const where = `effect ${name}`;
     const next = after.effects && Object.hasOwn(after.effects, name) ? after.effects[name] : undefined;
-    if (!after.effects) note(where, "", "is missing; what is in the outbox waits until a version has effects again");
-    else if (!next) note(where, "", "is missing; what is in the outbox is still delivered");
-    else if (next.kind !== kind) problem(where, "kind", `"${kind}" expected: give the new effect another name`);
+    if (!after.effects) note(where, "", "was removed; its outbox entries wait until a version declares effects again");
+    else if (!next) note(where, "", "was removed; its outbox entries are still delivered");
+    else if (next.kind !== kind) problem(where, "kind", `must stay "${kind}"; give the new effect another name`);
     else if (next.operation !== operation)
-      problem(where, "operation", `"${operation}" expected: give the new effect another name`);
+      problem(where, "operation", `must stay "${operation}"; give the new effect another name`);
     else if (kind === "webhook" && narrowings(payload, next.payload).length > 0)
-      note(where, "payload", "changed; what is in the outbox is delivered with its earlier payload");
+      note(where, "payload", "changed; existing outbox entries are delivered with their old payload");
   }
 }

@@ -35,7 +35,7 @@ describe("effects in a contract", () => {
     [{ later: { kind: "operation", operation: "show" } }, {}, '"show" is read-only'],
     [mail, { effects: { reciept: { max: 1 } } }, 'operation order effects: "reciept" is not an effect'],
     [undefined, { effects: { receipt: { max: 1 } } }, '"receipt" is not an effect'],
-    [mail, { effects: { receipt: { max: 0 } } }, "receipt.max: must be an integer from 1"],
+    [mail, { effects: { receipt: { max: 0 } } }, "receipt.max: must be a positive integer"],
     [mail, { effects: { receipt: { max: 65 } } }, "at most 64"],
     [mail, { readOnly: true, effects: { receipt: { max: 1 } } }, "a read-only operation cannot emit effects"],
   ])("names what is wrong (%#)", (effects, extra, expected) => {

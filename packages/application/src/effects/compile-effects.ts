@@ -95,7 +95,7 @@ function checkAllowances(
   for (const [name, { max }] of Object.entries(allowances)) {
     if (!declared.includes(name)) report("effects", unknownName(name, declared, "effect"));
     if (Number.isInteger(max) && max >= 1) total += max;
-    else report("effects", `${name}.max: must be an integer from 1`);
+    else report("effects", `${name}.max: must be a positive integer`);
   }
   if (total > EFFECT_LIMITS.perRequestMax)
     report("effects", `allows ${total} effects; one request can emit at most ${EFFECT_LIMITS.perRequestMax}`);

@@ -95,7 +95,7 @@ describe("emit", () => {
 describe("a compromised server", () => {
   // The writes are entry and payload of receipt (0, 1), ordered (2, 3) and later (4, 5).
   it.each([
-    ["alters a payload", patch(1, { payload: { ...MAIL, to: "eve@example.org" } }), "has another payload"],
+    ["alters a payload", patch(1, { payload: { ...MAIL, to: "eve@example.org" } }), "has an unexpected payload"],
     ["delays an effect", patch(0, { due: 9 }), "must be due at 0, not 9"],
     ["drops an effect", (writes: Write[]) => writes.slice(0, 4), '"later" is missing'],
     ["drops all effects", () => [], '"later" is missing'],

@@ -107,7 +107,8 @@ export function checkEffects({ contract, operation, record, view }: JudgedChange
     if (jsonBytes({ payload: effect.payload }) > LIMITS.effectBytesMax)
       return { check, detail: `the payload of "${effect.name}" is too large` };
     for (const { object, value } of objectsOf(effect, position, operation.name, view))
-      if (!jsonEqual(written.get(object), value)) return { check, detail: `${object} is not that of a new effect` };
+      if (!jsonEqual(written.get(object), value))
+        return { check, detail: `${object} does not have the state of a new effect` };
   }
   return undefined;
 }

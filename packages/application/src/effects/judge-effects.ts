@@ -1,4 +1,4 @@
-/** An acceptance test judges the effects of a change, or the change fails. */
+/** Checks a change's effects. A change fails if its acceptance test does not examine them. */
 import type { AcceptanceView } from "../acceptance/acceptance-view.ts";
 import type { AcceptanceRoutine, Check, CheckFailure } from "../acceptance/define-acceptance.ts";
 import { jsonEqual } from "../acceptance/json-values.ts";
@@ -38,7 +38,7 @@ function differenceOf(wanted: Effect, emitted: readonly Effect[]): string {
   const namesakes = emitted.filter(({ name }) => name === wanted.name);
   if (namesakes.length === 0) return "is missing";
   const same = namesakes.find(({ payload }) => jsonEqual(payload, wanted.payload));
-  return same ? `must be due at ${wanted.at}, not ${same.at}` : "has another payload than expected";
+  return same ? `must be due at ${wanted.at}, not ${same.at}` : "has an unexpected payload";
 }
 
 /** Runs the test of an operation that may emit. It must read `view.effects` even where it expects none. */

@@ -1,4 +1,7 @@
-/** What a contract with effects gets: the outbox's object types and operations, and access to its effects for each operation. */
+/**
+ * The built-ins that a contract with effects gets: the outbox's object types and operations, and each operation's
+ * access to its effects.
+ */
 import { LIMITS } from "@redoubt/shared";
 import type { AcceptanceView } from "../acceptance/acceptance-view.ts";
 import type { AcceptanceRoutine } from "../acceptance/define-acceptance.ts";

@@ -1,6 +1,6 @@
 /**
- * The untrusted part of an application: one handler per operation, run inside a transaction. Handlers may be asynchronous
- * and need not be deterministic; what is to be the same on every attempt comes from the context.
+ * The untrusted part of an application: one handler per operation, run inside a transaction. Handlers may be
+ * asynchronous and non-deterministic; values that must be the same on every attempt come from the context.
  */
 import type {
   ContractDefinition,

@@ -1,4 +1,4 @@
-/** Copy of a value as JSON would carry it; throws for what JSON cannot carry at all. */
+/** Copies a value through JSON, and throws if it cannot be serialised. */
 export function plainJson(value: unknown, what: string): unknown {
   let text: string | undefined;
   try {

@@ -1,7 +1,7 @@
 /**
- * Runs one operation of an application inside a transaction: reads go to the caller, writes are buffered and given back
- * with the reply. Used by the sandboxed worker process and by the test kit. It enforces no access rights: whoever receives
- * the change does (docs/PROTOCOL.md §3), because code running here shares its memory with the application and proves nothing.
+ * Runs one operation in a transaction: reads are delegated to the caller, and writes are buffered and returned with the
+ * reply. The sandboxed worker and the test kit use it. It does not enforce access rights, because it shares memory with
+ * the application and so proves nothing; whoever receives the change enforces them (docs/PROTOCOL.md §3).
  */
 import { inCanonicalOrder } from "@redoubt/shared";
 import { type AcceptanceView, viewOf } from "../acceptance/acceptance-view.ts";

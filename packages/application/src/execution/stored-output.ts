@@ -1,6 +1,6 @@
 /**
- * What an operation gave, as it is sent and stored: in the form its schemas make of it, as canonical text, in the schema version of
- * the contract. Execution servers and the test kit do it by this.
+ * Converts an operation's result to the form that is sent and stored: parsed by its schemas, as canonical JSON, tagged
+ * with the contract's schema version. Execution servers and the test kit both use it.
  */
 import { canonicalJson, composeStored, FIRST_SCHEMA_VERSION } from "@redoubt/shared";
 import type { ContractJson } from "../contract/contract-json.ts";

@@ -42,7 +42,7 @@ export class TransactionBuffer {
   }
 
   async #create(object: string, value: unknown): Promise<void> {
-    if ((await this.#get(object)) !== null) throw new Error(`${object} exists already`);
+    if ((await this.#get(object)) !== null) throw new Error(`${object} already exists`);
     this.#set(object, value);
   }
 
@@ -53,7 +53,7 @@ export class TransactionBuffer {
 
   async #append(object: string, item: unknown): Promise<void> {
     const items = (await this.#get(object)) ?? [];
-    if (!Array.isArray(items)) throw new TypeError(`${object} is no list to append to`);
+    if (!Array.isArray(items)) throw new TypeError(`${object} is not a list, so it cannot be appended to`);
     this.#set(object, [...items, item]);
   }
 

@@ -1,7 +1,7 @@
 /**
- * Every construct of zod that a contract may use, and what stands in the way of the others. A construct is kept when it can be
- * written down as data and made again from it, by the same class of zod: then it means the same in every process. What holds a
- * function of the developer's, or a value that JSON does not have, is refused when the application is bundled.
+ * The zod constructs that a contract may use, and why the others are rejected. A construct is supported if it can be
+ * serialised and rebuilt with the same zod class, so that it means the same in every process. Constructs that hold a
+ * developer's function or a non-JSON value are rejected at bundling.
  */
 import { z } from "zod";
 import * as core from "zod/v4/core";
@@ -82,31 +82,35 @@ export const KEPT: Readonly<Record<string, Maker>> = {
   ZodCheckOverwrite: core.$ZodCheckOverwrite,
 };
 
-const FUNCTION = "is a function, which no server evaluates";
+const FUNCTION = "is a function, which servers cannot run";
 const RULE =
   'write the rule in acceptance.ts, as must("name", …) or, for an input, as a refusal with the predicate that proves it';
-const CHANGE = "change the value in the handler, and let the schema say what is sent";
-const NO_JSON = "is no JSON value";
+const CHANGE = "change the value in the handler, and let the schema describe what is sent";
+const NO_JSON = "is not a JSON value";
 
 /** Why a construct is refused, and what to write instead. */
 export const REFUSED: Readonly<Record<string, readonly [name: string, why: string, instead: string]>> = {
   ZodCustom: ["refine() or custom()", FUNCTION, RULE],
   ZodInstanceOf: ["instanceof()", NO_JSON, "write a strictObject() of its fields"],
   ZodCheck: ["superRefine() or check()", FUNCTION, RULE],
-  ZodCheckProperty: ["property()", "looks at what a JSON value does not have", "write length(), min() or max()"],
-  ZodCheckProperties: ["properties()", "looks at what a JSON value does not have", "write a strictObject()"],
+  ZodCheckProperty: ["property()", "checks a property that JSON values do not have", "write length(), min() or max()"],
+  ZodCheckProperties: ["properties()", "checks a property that JSON values do not have", "write a strictObject()"],
   ZodTransform: ["transform() or preprocess()", FUNCTION, CHANGE],
   ZodPipe: [
     "transform() or pipe()",
-    "makes another value than was sent",
-    `${CHANGE}; rules of two schemas go into one`,
+    "changes the value that was sent",
+    `${CHANGE}; merge the rules of both schemas into one`,
   ],
   ZodPreprocess: ["preprocess()", FUNCTION, CHANGE],
   ZodCodec: ["codec() or stringbool()", FUNCTION, `${CHANGE}, such as z.enum(["yes", "no"])`],
-  ZodCatch: ["catch()", "would hide that a value is wrong", "write default() for a field that may be left out"],
-  ZodSuccess: ["success()", "makes another value than was sent", "write z.boolean()"],
-  ZodBigInt: ["bigint()", NO_JSON, "write z.int(), or digits as a text: z.string().regex(/^-?\\d+$/)"],
-  ZodBigIntFormat: ["int64() or uint64()", NO_JSON, "write z.int(), or digits as a text: z.string().regex(/^-?\\d+$/)"],
+  ZodCatch: ["catch()", "would hide invalid values", "write default() for a field that may be left out"],
+  ZodSuccess: ["success()", "changes the value that was sent", "write z.boolean()"],
+  ZodBigInt: ["bigint()", NO_JSON, "write z.int(), or digits in a string: z.string().regex(/^-?\\d+$/)"],
+  ZodBigIntFormat: [
+    "int64() or uint64()",
+    NO_JSON,
+    "write z.int(), or digits in a string: z.string().regex(/^-?\\d+$/)",
+  ],
   ZodDate: ["date()", NO_JSON, "write z.iso.datetime(), or milliseconds as z.int()"],
   ZodMap: ["map()", NO_JSON, "write z.record()"],
   ZodSet: ["set()", NO_JSON, "write z.array()"],

@@ -1,6 +1,6 @@
 /**
- * How the values of a contract are read: what a client sent, what an operation answers, what an object holds. One reader for
- * each schema, made when it is first needed and kept with the contract.
+ * Parsers for a contract's inputs, replies and objects. Each schema's parser is created on first use and cached with
+ * the contract.
  */
 import { inCanonicalOrder } from "@redoubt/shared";
 import { z } from "zod";
@@ -94,5 +94,5 @@ export function valueProblem(reader: ValueReader | undefined, value: unknown): s
   if (!read) return "the contract has no schema for it";
   if (!read.ok) return problemSentence(read.problems);
   if (!reader?.alters || jsonEqual(read.value, value)) return undefined;
-  return "it is not as its schema makes it: a default is missing, or a field or text is there that the schema changes";
+  return "it is not in the form that its schema produces: a default is missing, or it has a field or string that the schema would change";
 }

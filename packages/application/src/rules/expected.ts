@@ -1,4 +1,4 @@
-/** What was expected of a value, in words for the client or developer who gave it: from zod's issues, field by field. */
+/** Turns zod's issues into a description of what was expected, field by field, for clients and developers. */
 import type * as core from "zod/v4/core";
 import { describe, type FieldProblem } from "../contract/template.ts";
 
@@ -39,7 +39,7 @@ const PHRASES: Readonly<Record<string, Phrase>> = {
 /** For `safeParse`: takes the place of zod's own sentence. */
 export const expectedOf = (issue: object): string => {
   const fields = issue as Readonly<Record<string, unknown>>;
-  return PHRASES[String(fields.code)]?.(fields) ?? "a value as the contract wants it";
+  return PHRASES[String(fields.code)]?.(fields) ?? "a value that the contract allows";
 };
 
 function valuesText(values: unknown): string {

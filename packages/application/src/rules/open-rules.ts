@@ -1,7 +1,7 @@
 /**
- * Makes the written rules of a schema into the schema again, and reads values by it: regulator, replicas, acceptance tests and
- * the test kit all judge values by this code. A problem names the field, what was expected and what kind of value came; never
- * the value of a text, which may be a secret sent to the wrong place.
+ * Rebuilds a zod schema from its serialised rules and validates values with it. The regulator, replicas, acceptance
+ * tests and test kit all use this code. An error names the field, what was expected and the kind of value received, but
+ * never a string's content, which may be a secret sent to the wrong place.
  */
 import * as core from "zod/v4/core";
 import type { FieldProblem } from "../contract/template.ts";

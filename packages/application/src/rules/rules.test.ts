@@ -252,7 +252,7 @@ const REFUSED_SCHEMAS: Readonly<Record<string, readonly [schema: z.ZodType, path
   stringbool: [z.strictObject({ a: z.array(z.stringbool()) }), "a[]", /enum/],
   overwrite: [z.strictObject({ a: z.int().overwrite((a) => a + 1) }), "a", /handler/],
   "a format with a function": [z.stringFormat("even", (text) => text.length % 2 === 0), "", /regular expression/],
-  "a check with a condition": [z.string().min(2, { when: () => false } as object), "", /leave it out/],
+  "a check with a condition": [z.string().min(2, { when: () => false } as object), "", /remove it/],
   catch: [z.strictObject({ a: z.int().catch(5) }), "a", /default\(\)/],
   "a default that is always another": [z.strictObject({ at: z.int().default(() => Date.now()) }), "at", /handler/],
   bigint: [z.strictObject({ a: z.bigint().min(1n) }), "a", /z\.int\(\)/],

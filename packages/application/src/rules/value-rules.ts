@@ -1,8 +1,7 @@
 /**
- * The rules of one schema of a contract as plain data: what zod was told, construct by construct. JSON Schema, which stands
- * beside it for people, documents and comparisons, cannot say all of it (flags of a regular expression, what a default does,
- * fields that are left out). Written when an application is bundled (write-rules.ts), made into zod again wherever a value is
- * judged (open-rules.ts).
+ * A contract schema serialised as plain data, construct by construct. The JSON Schema stored beside it cannot express
+ * everything, such as regular expression flags, defaults and stripped fields. write-rules.ts creates the rules at
+ * bundling, and open-rules.ts turns them back into zod.
  */
 
 /** A value inside a definition; what JSON has no word for is a list that begins with a name. */

@@ -1,4 +1,4 @@
-/** Writes a schema of zod down as data, or says by field which construct cannot be enforced and what to write instead. */
+/** Serialises a zod schema, or reports by field which construct cannot be enforced and what to write instead. */
 import type { z } from "zod";
 import type * as core from "zod/v4/core";
 import { KEPT, REFUSED, TEXT_CHANGES, type TextChange } from "./constructs.ts";
@@ -50,7 +50,7 @@ class Writer {
   }
 
   #refuse(construct: string, path: string): void {
-    const [name, why, instead] = REFUSED[construct] ?? [construct, "is not known here", "use another schema of zod"];
+    const [name, why, instead] = REFUSED[construct] ?? [construct, "is not supported", "use another zod schema"];
     this.#report(path, `${name} ${why}; ${instead}`);
   }
 
@@ -65,7 +65,7 @@ class Writer {
     if (construct === "ZodObject") this.#object(definition, path);
     if (construct === "ZodDefault" || construct === "ZodPrefault") this.#default(definition, path);
     if (definition.when !== undefined && !isZodsCondition(part, definition))
-      this.#report(path, "when of a check is a function, which no server evaluates; leave it out");
+      this.#report(path, "the when option of a check is a function, which servers cannot run; remove it");
     const written: (readonly [string, Written])[] = [];
     // Some are getters that cannot be enumerated.
     for (const name of Object.getOwnPropertyNames(definition)) {
@@ -84,7 +84,7 @@ class Writer {
     for (const [name, field] of Object.entries(definition.shape as Readonly<Record<string, core.$ZodType>>)) {
       const isInherited = name in Object.prototype;
       if (name === "__proto__" || (isInherited && field._zod.optin !== undefined))
-        this.#report(below(path, name), "every JavaScript object has something of this name; choose another one");
+        this.#report(below(path, name), "every JavaScript object has a property of this name; choose another one");
     }
   }
 
@@ -94,7 +94,7 @@ class Writer {
     const later = Date.now() + CLOCK_STEP_MS;
     while (Date.now() < later);
     if (first === undefined || first !== JSON.stringify(definition.defaultValue))
-      this.#report(path, "default() must always give the same JSON value; set others in the handler");
+      this.#report(path, "default() must always return the same JSON value; set other values in the handler");
   }
 
   #value(value: unknown, name: string, path: string): Written {
@@ -114,14 +114,14 @@ class Writer {
       ]);
       return ["fields", fields];
     }
-    this.#report(path, `${typeof value} is no JSON value; write texts, numbers, true, false or null`);
+    this.#report(path, `${typeof value} is not a JSON value; use strings, numbers, true, false or null`);
     return null;
   }
 
   #function(given: TextChange, path: string): Written {
     for (const [name, change] of TEXT_CHANGES) if (isSameChange(given, change)) return ["change", name];
     const instead = "write a regular expression, or change the value in the handler";
-    this.#report(path, `overwrite() or stringFormat() with a function, which no server evaluates; ${instead}`);
+    this.#report(path, `overwrite() or stringFormat() with a function, which servers cannot run; ${instead}`);
     return null;
   }
 }

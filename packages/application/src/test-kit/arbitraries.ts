@@ -66,7 +66,7 @@ function build(schema: Schema, place: Place): fc.Arbitrary<unknown> {
     case undefined:
       return anything();
     default:
-      throw new Error(`a JSON Schema of type ${JSON.stringify(schema.type)} is not understood`);
+      throw new Error(`a JSON Schema of type ${JSON.stringify(schema.type)} is not supported`);
   }
 }
 
@@ -89,7 +89,7 @@ function resolve(reference: string, root: Schema): Schema {
     const name = step.replaceAll("~1", "/").replaceAll("~0", "~");
     found = isSchema(found) && Object.hasOwn(found, name) ? found[name] : undefined;
   }
-  if (!isSchema(found)) throw new Error(`the JSON Schema refers to ${reference}, which is not there`);
+  if (!isSchema(found)) throw new Error(`the JSON Schema refers to ${reference}, which does not exist`);
   return found;
 }
 

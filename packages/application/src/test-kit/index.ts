@@ -1,4 +1,4 @@
-/** `@redoubt/application/test`: tries and attacks an application without a cluster. */
+/** `redoubt/test`: tests and attacks an application without a cluster. */
 export * from "./arbitraries.ts";
 export { type AttackOptions, attack } from "./attack/attack.ts";
 export { attackFolder } from "./attack/folder.ts";

@@ -69,6 +69,6 @@ export function recordOfResult(
     writes: writes.map(({ object, value }) => ({ object, before: storedOf(object), after: value })),
     reply: `{"body":${reply.body},"status":${reply.status}}`,
   });
-  if (!record) throw new Error("a text of the trial is no JSON");
+  if (!record) throw new Error("a stored value in the test kit is not valid JSON");
   return record;
 }

@@ -1,6 +1,6 @@
 /**
- * Tries an application in memory, as its developer's unit tests do: an operation runs, its acceptance test judges the
- * change with every built-in check, and only an accepted change takes effect. No cluster, no sandbox, no concurrency.
+ * Runs an application in memory for its unit tests: an operation executes, its acceptance test and all built-in checks
+ * judge the change, and only an accepted change takes effect. There is no cluster, sandbox or concurrency.
  */
 import { canonicalJson, excessOf, parseStored } from "@redoubt/shared";
 import { ConfidentialIndex } from "../acceptance/confidential-index.ts";

@@ -4,7 +4,7 @@ import { type ContractJson, operationOf } from "../contract/contract-json.ts";
 type Report = (where: string, field: string, message: string) => void;
 
 export function compareUsers(before: ContractJson, after: ContractJson, problem: Report, note: Report): void {
-  if (before.users && !after.users) problem("contract", "users", "is missing, so end users would be refused");
+  if (before.users && !after.users) problem("contract", "users", "was removed, so end users would be refused");
   if (before.users && after.users && ![after.users.scheme, "Bearer"].includes(before.users.scheme))
     problem("contract", "users", `clients that send the scheme ${before.users.scheme} would be refused`);
   for (const { name, allow, account, secrets } of Object.values(before.operations)) {
@@ -15,11 +15,11 @@ export function compareUsers(before: ContractJson, after: ContractJson, problem:
       for (const role of ["user", "anonymous"].filter((each) => allow.includes(each) && next.allow.includes(each)))
         problem(where, "allow", `"${role}" was a client role and would now admit end users: rename the role first`);
     if (account && (account.action !== next.account?.action || account.token !== next.account.token))
-      problem(where, "account", "its action and the place of its token may not change");
+      problem(where, "account", "its action and the position of its token cannot change");
     const [was, is] = [secrets?.fields ?? [], next.secrets?.fields ?? []];
     for (const field of was.filter((each) => !is.includes(each)))
       problem(where, "input", `${field} must stay a secret(): clients send it, and it would be stored in clear text`);
     for (const field of is.filter((each) => !was.includes(each)))
-      note(where, "input", `${field} is a secret now; values sent to earlier versions stay in the journals`);
+      note(where, "input", `${field} is now a secret; values sent to earlier versions remain in the journals`);
   }
 }

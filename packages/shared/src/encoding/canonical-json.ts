@@ -1,6 +1,6 @@
 /**
- * The one JSON text of a value: keys sorted by code units, no blanks. What is hashed, stored and compared is always this
- * text. A key named `__proto__` is an ordinary key.
+ * Canonical JSON: keys sorted by code unit, no whitespace. Values are always hashed, stored and compared in this form.
+ * `__proto__` is an ordinary key.
  */
 export function canonicalJson(value: unknown): string {
   if (value === null || typeof value !== "object") return JSON.stringify(value) ?? "null";

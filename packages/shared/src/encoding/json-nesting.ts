@@ -1,7 +1,7 @@
 /**
- * How deeply a JSON text is nested, without building its value: whoever walks or copies a value by recursion (threads, too)
- * runs out of stack at some ten thousand levels, and a captured server can send that many in few bytes (drills A34, A36).
- * It does not check whether the text is JSON.
+ * Measures the nesting depth of JSON without parsing it. Recursive code, including copying between threads, overflows
+ * the stack at about ten thousand levels, and a compromised server can send that many in a few bytes (drills A34, A36).
+ * It does not validate the JSON.
  */
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;

@@ -1,7 +1,7 @@
 /**
- * An object's stored bytes know the schema version they were written in, because bytes are never rewritten: version 1 is the
- * plain canonical JSON text, a later one has its number and a colon in front (`2:{…}`), which no JSON text begins with. To
- * the protocol all of it is opaque bytes, bound by C1 as a whole.
+ * Stored values carry their schema version, because stored bytes are never rewritten. Version 1 is plain canonical
+ * JSON; later versions have a prefix such as `2:`, which no JSON starts with. The protocol treats the whole value as
+ * opaque bytes covered by C1.
  */
 export const FIRST_SCHEMA_VERSION = 1;
 const PREFIX = /^([1-9]\d{0,5}):/;

@@ -1,6 +1,6 @@
 /**
- * Words for what an application's code tried and may not (drills A19, A29, A30): seen by the worker's own watch, which
- * shares its memory with that code and can be silenced by it, or by the kernel, which cannot (ADR 0015).
+ * Sandbox violations by application code (drills A19, A29, A30). They are seen either by the worker's own monitor,
+ * which shares memory with that code and can be disabled by it, or by the kernel, which cannot (ADR 0015).
  */
 export const attemptActs = [
   "read-file",

@@ -1,5 +1,5 @@
 /**
- * Who was found guilty of a failure, and what shows it, as the regulator tells the manager and as people read it. Metadata only:
+ * Fault attribution as the regulator reports it to the manager: who caused a failure, and the evidence. It holds only
  * digests and verdicts, never inputs or replies.
  */
 import type { Digest, RequestId, ServerName } from "../ids.ts";

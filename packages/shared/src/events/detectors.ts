@@ -1,6 +1,6 @@
 /**
- * Intrusion detection systems that already watch a machine: which of their files a node agent follows, and what it found there.
- * Everything in such a file is somebody's word: it raises suspicion, and nothing is ended for it.
+ * External intrusion detection systems: the log files that a node agent follows, and the findings in them. A finding is
+ * unverified, so it marks the node as suspect but stops nothing.
  */
 
 /** Tools whose reports are understood. */

@@ -1,11 +1,8 @@
 /**
- * The console feed: every fact the cluster tells the people who run it, as one closed catalogue.
- *
- * The configuration manager numbers the events (1, 2, 3, … without holes) and keeps them; a reader remembers the last number it
- * has seen and asks from there, so a cut connection loses nothing and repeats nothing. Events are facts about the past, never
- * commands, and carry metadata only: no payload of a request is ever in the feed, so every role may read most of it.
- *
- * Traffic counters are the exception: periodic, unnumbered, and worthless once the next ones are there.
+ * The event feed: the closed catalogue of events that the cluster reports to operators. The configuration manager
+ * numbers events without gaps and stores them. A reader resumes from the last number it saw, so a reconnect neither
+ * loses nor repeats any. Events describe the past, are never commands, and carry no request payloads, so every role may
+ * read most of them. Traffic counters are the exception: they are periodic, unnumbered and superseded by the next ones.
  */
 import { z } from "zod";
 import { ATTEMPT_TARGET_LENGTH_MAX, attemptActs, attemptWitnesses } from "./attempts.ts";

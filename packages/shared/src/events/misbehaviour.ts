@@ -1,6 +1,6 @@
 /**
- * Words for what a server did that no right one does, as members and regulator report it and as people read it. A word says
- * what was seen, not who is guilty: conviction has rules of its own (docs/PROTOCOL.md §6).
+ * The kinds of misbehaviour that replicas and the regulator report. Each names what was observed, not who is at fault;
+ * confirming a fault has its own rules (docs/PROTOCOL.md §6).
  */
 export const misbehaviourActs = [
   /** Two different changes for one ticket. */

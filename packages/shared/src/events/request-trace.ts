@@ -1,6 +1,6 @@
 /**
- * What the traffic regulator saw happen to one request, hop by hop, on its own monotonic clock: for administrators, never
- * for decisions. Kept in memory for the newest requests only; a regulator that restarts begins again and says so.
+ * The trace of one request, hop by hop, on the traffic regulator's monotonic clock. It is for operators and never
+ * affects a decision. Only recent traces are kept, in memory, so a restart loses them.
  */
 import type { Verdict } from "../change.ts";
 import type { Epoch, ServerName } from "../ids.ts";

@@ -1,4 +1,4 @@
-/** The answers of servers that may be anybody's are read no further than there is use for. */
+/** Reads only the first bytes of a response, because an untrusted server may send any amount. */
 
 /** As text; closes what is left of it. */
 export async function beginningOf({ body }: Response, bytesMax: number): Promise<string> {

@@ -4,11 +4,11 @@ import { roles } from "./roles.ts";
 
 const LOOPBACK = /^(localhost|127\.\d+\.\d+\.\d+|\[::1\])$/;
 const word = (lengthMax: number) =>
-  z.string().trim().min(1, "expected something").max(lengthMax, `expected at most ${lengthMax} characters`);
+  z.string().trim().min(1, "must not be empty").max(lengthMax, `expected at most ${lengthMax} characters`);
 
 const provider = z.strictObject({
   issuer: z
-    .url({ protocol: /^https?$/, error: "expected an address that begins with https://" })
+    .url({ protocol: /^https?$/, error: "expected a URL that starts with https://" })
     .max(500)
     .refine((url) => url.startsWith("https:") || LOOPBACK.test(new URL(url).hostname), "expected https://"),
   clientId: word(300),
@@ -29,7 +29,7 @@ interface Mapping {
 const isWhole = ({ claim, roles: given }: Mapping) => (claim === undefined) === (Object.keys(given ?? {}).length === 0);
 const wholeMapping = {
   path: ["roles"],
-  message: "expected a claim and the role of at least one of its values, or neither",
+  message: "set both a claim and a role for at least one of its values, or neither",
 };
 
 export const singleSignOnSchema = provider.refine(isWhole, wholeMapping);

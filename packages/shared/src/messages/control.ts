@@ -1,6 +1,6 @@
 /**
- * Messages of operation: node agents, servers and the configuration manager among themselves. They
- * travel over the same mutual-TLS links as the request path but never reach a core of the request path.
+ * Control messages between node agents, servers and the configuration manager. They use the same mutual-TLS links as
+ * requests, but never reach a core on the request path.
  */
 import type { AttemptReport } from "../events/attempts.ts";
 import { canonicalJson } from "../encoding/canonical-json.ts";

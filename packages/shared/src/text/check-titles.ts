@@ -1,6 +1,6 @@
 /**
- * Names of checks in words. A check's name is stable and is what records, signatures and commands carry; beside it people
- * read what the check asks for. An application's own checks are named by their developers, whose words they are.
+ * Display titles of the built-in checks. Records, signatures and commands carry a check's stable name; users see the
+ * title. An application's own checks keep the names that their developers gave them.
  */
 
 /** What each built-in check asks for: it holds, or the request is quarantined. */
@@ -8,35 +8,35 @@ const titles: Readonly<Record<string, string>> = {
   // Combinators of acceptance tests.
   conserves: "the total stays the same",
   "only-changes": "nothing else is changed",
-  unchanged: "what must stay is unchanged",
-  "plain-text": "a reply in words hides nothing",
+  unchanged: "invariant fields are unchanged",
+  "plain-text": "the reply contains no encoded data",
   emits: "exactly the expected effects are emitted",
   // Built into every acceptance test.
   operation: "the operation exists",
   "access-template": "the input names its objects",
   "access-log": "only declared objects are used",
   "read-only": "a read changes nothing",
-  "reply-status": "the reply's status is a promised one",
-  "reply-schema": "the reply has the promised form",
-  "object-schema": "objects have the promised form",
-  completeness: "everything promised is changed",
-  "refusal-unknown": "a refusal is a promised one",
+  "reply-status": "the reply has a declared status",
+  "reply-schema": "the reply matches its schema",
+  "object-schema": "objects match their schemas",
+  completeness: "all required writes are made",
+  "refusal-unknown": "the refusal is declared",
   "refusal-with-writes": "a refusal changes nothing",
   "refusal-unproved": "the state proves the refusal",
   "missing-evidence": "the evidence is complete",
-  "acceptance-error": "the acceptance test ends well",
-  credential: "passwords and identities are the regulator's",
-  confidentiality: "no secret leaves with the reply",
+  "acceptance-error": "the acceptance test completes without an error",
+  credential: "credentials match those that the regulator supplied",
+  confidentiality: "the reply leaks no confidential data",
   effects: "effects are within the contract",
   "effects-unjudged": "the acceptance test judges the effects",
   outbox: "deliveries are recorded as asked",
   // Of the regulator and the replicas.
   "equal-changes": "all replicas got the same change",
   "incomplete-change": "every replica got the change",
-  deadline: "it is answered in time",
-  oversize: "it stays within the limits",
-  thrown: "its handler does not throw",
-  "process-gone": "its process survives it",
+  deadline: "the request meets its deadline",
+  oversize: "the request stays within the limits",
+  thrown: "the handler does not throw",
+  "process-gone": "the process does not crash",
 };
 
 /** "conserves" → "the total stays the same"; "reply-matches", which an application named, → "reply matches". */

@@ -1,6 +1,6 @@
 /**
- * Text that may have come from an attacker, made harmless to eyes: control characters, direction overrides and invisible characters
- * are shown as what they are. Markup is for whoever shows it to escape. Pure.
+ * Makes untrusted text safe to display by escaping control characters, direction overrides and invisible characters.
+ * Escaping markup is left to whoever renders it. Pure.
  */
 
 /** Code points nobody can see or that change how others are shown; tab and line feed are not among them. */

@@ -1,7 +1,7 @@
 /**
- * Frames of the request path: one tag byte, then the message's fields in the layout of `records.ts`. Every message an
- * execution server may send has a layout here, so nothing of a general codec ever reads its bytes. Messages of trusted
- * senders without a layout travel in the general codec of the process around (tag 0).
+ * Frames on the request path: one tag byte, then the message's fields in the layout of `records.ts`. Every message that
+ * an execution server may send has a layout here, so its bytes never reach a general-purpose codec. Other messages,
+ * from trusted senders, use the driver's general codec (tag 0).
  */
 import { ByteReader, ByteWriter } from "../encoding/bytes.ts";
 import type { Verdict } from "../change.ts";

@@ -1,7 +1,7 @@
 /**
- * Hand-laid layout of the request path's records (PERFORMANCE: several times cheaper than a general codec). Reading
- * checks shape and limits, so that whatever an execution server sends is either a well-formed value or a RangeError at
- * the edge. The same layout is what replicas journal.
+ * Hand-written binary layout of the records on the request path, several times cheaper than a general codec. Decoding
+ * checks shape and limits, so whatever an execution server sends yields either a well-formed value or a RangeError.
+ * Replicas journal the same layout.
  */
 import type { ByteReader, ByteWriter } from "../encoding/bytes.ts";
 import type {

@@ -1,8 +1,7 @@
 /**
- * Shapes of what state replicas and acceptance test servers send in frames of the general codec (ADR 0006). Up to t of them
- * may be captured, and the general codec gives whatever its bytes say: a field that is missing or of another type would end
- * the regulator or a master at the first use. A shape says that texts are texts and lists are lists, within a frame's size;
- * what values mean is judged by the cores.
+ * Validates the shape of general-codec messages from state replicas and acceptance test servers (ADR 0006). Up to t of
+ * them may be compromised, and a missing or mistyped field would otherwise crash the regulator or a master. Only types
+ * are checked here; the cores validate the values.
  */
 import { isDigest, OBJECT_CLUSTERS } from "../ids.ts";
 import { LIMITS } from "../limits.ts";

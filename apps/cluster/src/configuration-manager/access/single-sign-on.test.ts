@@ -58,7 +58,7 @@ test("settings are kept for their owner alone, the secret is never shown, and st
   const elsewhere = () => desk.set({ issuer: "https://other.example.org", clientId: "redoubt" });
   expect(elsewhere).toThrow(expect.objectContaining({ field: "secret" }));
   writeFileSync(file, '{ "issuer": "ftp://x", "clientId": "redoubt", "secret": "right" }');
-  expect(desk.show().problem).toContain("issuer: expected an address that begins with https://");
+  expect(desk.show().problem).toContain("issuer: expected a URL that starts with https://");
 });
 
 test("a test says which field the provider does not take", async () => {

@@ -1,6 +1,6 @@
 /**
- * One schema of zod as the contract keeps it: the rules, by which every server judges values, and a JSON Schema, which people,
- * documents and comparisons read. Both are tried here, once, by the code that reads them later.
+ * Compiles a zod schema into the two forms that a contract stores: the rules by which servers validate values, and a
+ * JSON Schema for documentation and version comparison. Both are loaded once here to verify them.
  */
 import { z } from "zod";
 import type * as core from "zod/v4/core";

@@ -1,6 +1,7 @@
 /**
- * Is every value of one JSON Schema also one of another? Answered by their structure, for the schemas that zod writes, and
- * cautiously: what is not understood must be equal. So "no" may be too strict, and "yes" is always right.
+ * Checks whether every value of one JSON Schema is also valid under another. The comparison is structural, covers the
+ * schemas that zod generates, and requires anything else to be equal. It may therefore answer "no" wrongly, but never
+ * "yes".
  */
 import type { JsonSchema } from "../contract-json.ts";
 
@@ -40,14 +41,14 @@ export function narrowings(inner: JsonSchema, outer: JsonSchema, path = ""): Nar
   const allowed = alternativesOf(outer);
   if (allowed) {
     const found = allowed.map((each) => narrowings(inner, each, path));
-    return found.some((each) => each.length === 0) ? [] : [{ path, message: "is none of the values allowed now" }];
+    return found.some((each) => each.length === 0) ? [] : [{ path, message: "is no longer one of the allowed values" }];
   }
   const values = valuesOf(inner);
   const others = valuesOf(outer);
   if (others) {
     const missing = values?.filter((value) => !others.includes(value));
-    if (missing === undefined) return [{ path, message: "was free and has few values now" }];
-    return missing.length === 0 ? [] : [{ path, message: `${missing.join(", ")} is not allowed any more` }];
+    if (missing === undefined) return [{ path, message: "was unrestricted and now allows only listed values" }];
+    return missing.length === 0 ? [] : [{ path, message: `${missing.join(", ")} is no longer allowed` }];
   }
   return [
     ...ofType(inner, outer, path),
@@ -103,21 +104,21 @@ function ofShape(inner: JsonSchema, outer: JsonSchema, path: string): Narrowing[
   const after = isFields(outer.properties) ? outer.properties : {};
   const required = listOf(inner.required);
   for (const name of listOf(outer.required))
-    if (!required.includes(name)) found.push({ path: `${path}/${String(name)}`, message: "is required now" });
+    if (!required.includes(name)) found.push({ path: `${path}/${String(name)}`, message: "is now required" });
   for (const [name, schema] of Object.entries(before)) {
     const other = Object.hasOwn(after, name) ? after[name] : undefined;
     if (isFields(other)) found.push(...narrowings(schema as JsonSchema, other, `${path}/${name}`));
     else if (outer.additionalProperties === false)
-      found.push({ path: `${path}/${name}`, message: "is not allowed any more" });
+      found.push({ path: `${path}/${name}`, message: "is no longer allowed" });
   }
   const open = inner.type === "object" && inner.additionalProperties !== false;
   if (open && outer.type === "object" && outer.additionalProperties === false)
-    found.push({ path, message: "further fields are not allowed any more" });
+    found.push({ path, message: "additional fields are no longer allowed" });
   if (isFields(outer.items))
     found.push(
       ...(isFields(inner.items)
         ? narrowings(inner.items, outer.items, `${path}/[]`)
-        : [{ path: `${path}/[]`, message: "items have a shape now" }]),
+        : [{ path: `${path}/[]`, message: "items are now restricted by a schema" }]),
     );
   return found;
 }

@@ -24,7 +24,7 @@ export function schemaAt(schema: JsonSchema, steps: readonly PathStep[]): Result
       current = next;
       continue;
     }
-    if (next.type !== "array" || !isSchema(next.items)) return fail(`field "${step.name}" is no array`);
+    if (next.type !== "array" || !isSchema(next.items)) return fail(`field "${step.name}" is not an array`);
     current = next.items;
   }
   return ok(current);
@@ -61,7 +61,7 @@ export function fieldAt(
     const isRequired = Array.isArray(required) && required.includes(name) && withoutNull(current) === current;
     isOptional ||= !isRequired && !("default" in field);
     const next = each ? itemsOf(withoutNull(field)) : field;
-    if (!next) return fail(`field "${name}" is no array`);
+    if (!next) return fail(`field "${name}" is not an array`);
     current = next;
   }
   return ok({ schema: withoutNull(current), isOptional });

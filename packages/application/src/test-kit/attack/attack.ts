@@ -1,7 +1,7 @@
 /**
- * Attacks an application: its honest work is forged in every way that the drills know and by every source mutant of its
- * handlers, and each forgery is put before its acceptance tests. What is accepted is told with the combinator that would have caught
- * it. It measures the acceptance tests, not the infrastructure: links, tickets, votes and orders are attacked by drills and simulator.
+ * Attacks an application: forges its correct results with every behaviour of the drills and every source mutant of its
+ * handlers, and runs each forgery through its acceptance tests. Accepted forgeries are reported with a combinator that
+ * would catch them. This measures the acceptance tests only; drills and the simulator attack the infrastructure.
  */
 
 import { jsonEqual } from "../../acceptance/json-values.ts";
