@@ -6,15 +6,15 @@ import { type FieldProblem, PROBLEM_TYPE_BASE, type RespondEffect } from "@redou
 
 const PROBLEMS = {
   "malformed-request": { status: 400, title: "The request is malformed" },
-  "encryption-required": { status: 400, title: "This door speaks HTTPS" },
+  "encryption-required": { status: 400, title: "HTTPS is required" },
   "origin-not-allowed": { status: 403, title: "Requests from this origin are not allowed" },
-  "request-timeout": { status: 408, title: "The request did not arrive in time" },
+  "request-timeout": { status: 408, title: "The request timed out" },
   "too-large": { status: 413, title: "The request is too large" },
-  "target-too-long": { status: 414, title: "The address of the request is too long" },
-  "expectation-failed": { status: 417, title: "The expectation cannot be met" },
-  "header-too-large": { status: 431, title: "The header is too large" },
-  "not-implemented": { status: 501, title: "This is not implemented" },
-  "version-not-supported": { status: 505, title: "This version of HTTP is not spoken here" },
+  "target-too-long": { status: 414, title: "The request target is too long" },
+  "expectation-failed": { status: 417, title: "The Expect header is not supported" },
+  "header-too-large": { status: 431, title: "The request headers are too large" },
+  "not-implemented": { status: 501, title: "The method or transfer coding is not implemented" },
+  "version-not-supported": { status: 505, title: "This HTTP version is not supported" },
 } as const;
 
 export interface HttpProblem {
@@ -32,7 +32,7 @@ export function httpProblemResponse({ name, ...error }: HttpProblem): Answer {
   const { status, title } = PROBLEMS[name];
   const { field, expected, got } = error;
   const errors: readonly FieldProblem[] = [error];
-  const detail = `${field}: expected ${expected}${got === undefined ? "" : `, got ${got}`}. This request was not carried out.`;
+  const detail = `${field}: expected ${expected}${got === undefined ? "" : `, got ${got}`}. This request was not executed.`;
   return {
     status,
     headers: { "content-type": "application/problem+json" },

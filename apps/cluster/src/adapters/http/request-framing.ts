@@ -22,7 +22,7 @@ export function readFraming(line: RequestLine, fields: RequestFields): Framing |
   const { host, contentLength, transferEncoding, expect } = fields;
   if (host === undefined) {
     if (!line.isHttp10) return malformed("Host", "the name of this server", "nothing");
-  } else if (!HOST.test(host)) return malformed("Host", "a name or an address, and perhaps a port", shown(host));
+  } else if (!HOST.test(host)) return malformed("Host", "a host name or address, with an optional port", shown(host));
   if (expect !== undefined && !line.isHttp10 && membersOf(expect).some((member) => member !== "100-continue"))
     return { name: "expectation-failed", field: "Expect", expected: "100-continue or nothing", got: shown(expect) };
   if (transferEncoding !== undefined) return readCodings(line, transferEncoding, contentLength);
@@ -39,13 +39,13 @@ function readCodings(
   contentLength: string | undefined,
 ): Framing | HttpProblem {
   const field = "Transfer-Encoding";
-  if (contentLength !== undefined) return malformed(field, "nothing beside Content-Length", shown(transferEncoding));
-  if (line.isHttp10) return malformed(field, "nothing in HTTP/1.0", shown(transferEncoding));
+  if (contentLength !== undefined) return malformed(field, "no such header together with Content-Length", shown(transferEncoding));
+  if (line.isHttp10) return malformed(field, "no such header in HTTP/1.0", shown(transferEncoding));
   const codings = membersOf(transferEncoding);
   if (codings.indexOf("chunked") !== codings.length - 1 || codings.length === 0)
     return malformed(field, "chunked, once and at the end", shown(transferEncoding));
   if (codings.length > 1)
-    return { name: "not-implemented", field, expected: "chunked alone", got: shown(transferEncoding) };
+    return { name: "not-implemented", field, expected: "only chunked", got: shown(transferEncoding) };
   return "chunked";
 }
 

@@ -30,7 +30,7 @@ export function readRequestLine(text: string): RequestLine | HttpProblem {
     };
   const path = readTarget(method, target);
   return path === undefined
-    ? { name: "malformed-request", field: "request line", expected: "a path or an http address", got: shown(target) }
+    ? { name: "malformed-request", field: "request line", expected: "a path or an http URL", got: shown(target) }
     : { method, target: path, isHttp10: minor === "0" };
 }
 

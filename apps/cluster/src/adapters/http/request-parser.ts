@@ -120,8 +120,8 @@ export class RequestParser {
   /** No more bytes will come: what is missing of a request that has begun. */
   end(): HttpProblem | undefined {
     if (this.isBetweenRequests || this.#stage === "over") return undefined;
-    const got = this.isInHead ? "a part of its header" : `${this.heldBytes} bytes of its body`;
-    return { name: "malformed-request", field: "request", expected: "all of it", got };
+    const got = this.isInHead ? "incomplete headers" : `${this.heldBytes} bytes of its body`;
+    return { name: "malformed-request", field: "request", expected: "a complete request", got };
   }
 
   /** Takes nothing more and lets go of what it has. */
@@ -234,7 +234,7 @@ export class RequestParser {
   #takeChunkEnd(): Step {
     const { bytes, start, length } = this.#window;
     if ((length > 0 && bytes[start] !== CR) || (length > 1 && bytes[start + 1] !== LF))
-      return this.#refuseChunk("an end of line after as many bytes as it said", "more");
+      return this.#refuseChunk("a line ending after the declared number of bytes", "more");
     if (length < 2) return "more";
     this.#window.skip(2);
     this.#stage = "chunk-line";
@@ -320,7 +320,7 @@ export class RequestParser {
     if (why === TOO_LONG) return this.#refuse({ name: tooLong, field, expected: `at most ${headerBytesMax} bytes` });
     const byte = this.#window.bytes[this.#window.start + this.#scanned] as number;
     const isTls = byte === TLS_HANDSHAKE && field === "request line" && this.#scanned === 0;
-    const got = isTls ? "TLS" : byte === LF || byte === CR ? "half an end of line" : `the byte ${byte}`;
+    const got = isTls ? "TLS" : byte === LF || byte === CR ? "an incomplete line ending" : `the byte ${byte}`;
     const expected = isTls ? "plain HTTP" : "text in lines that end with CR LF";
     return this.#refuse({ name: "malformed-request", field, expected, got });
   }

@@ -98,7 +98,7 @@ class Parser {
   parse(): unknown {
     const value = this.#value(0);
     this.#skipBlanks();
-    if (this.#at < this.#text.length) this.#fail("nothing more expected");
+    if (this.#at < this.#text.length) this.#fail("unexpected text after the value");
     return value;
   }
 
@@ -132,7 +132,7 @@ class Parser {
       case "n":
         return this.#word("null", null);
       case "":
-        return this.#fail("a value expected, but the text ends");
+        return this.#fail("a value expected, but the input ends");
       default:
         return this.#number();
     }
@@ -149,11 +149,11 @@ class Parser {
     if (!NUMBER.test(this.#text)) this.#fail("a value expected");
     const literal = this.#text.slice(this.#at, NUMBER.lastIndex);
     const value = Number(literal);
-    if (!Number.isFinite(value)) this.#fail("a number that a double can hold expected");
+    if (!Number.isFinite(value)) this.#fail("the number is too large for a double");
     if (INTEGER.test(literal)) {
       if (!Number.isSafeInteger(value)) this.#fail("an integer between -(2^53-1) and 2^53-1 expected");
     } else if (String(value) !== literal && !isKept(literal, value))
-      this.#fail(`a number that a double keeps expected, but this one would become ${value}`);
+      this.#fail(`the number would lose precision and become ${value}`);
     this.#at = NUMBER.lastIndex;
     return value;
   }
@@ -165,7 +165,7 @@ class Parser {
     let escaped = false;
     for (let at = start + 1; at < text.length; at++) {
       const code = text.charCodeAt(at);
-      if (code < FIRST_PRINTABLE) this.#fail("no control character in a text expected", at);
+      if (code < FIRST_PRINTABLE) this.#fail("unescaped control character in a string", at);
       if (code === BACKSLASH) {
         escaped = true;
         at++;
@@ -174,14 +174,14 @@ class Parser {
         return escaped ? this.#unescape(text.slice(start, at + 1), start) : text.slice(start + 1, at);
       }
     }
-    return this.#fail("a text closed by a quotation mark expected", start);
+    return this.#fail("unterminated string", start);
   }
 
   #unescape(literal: string, position: number): string {
     try {
       return JSON.parse(literal) as string;
     } catch {
-      return this.#fail("a text with valid escapes expected", position);
+      return this.#fail("invalid escape in a string", position);
     }
   }
 
@@ -214,7 +214,7 @@ class Parser {
       if (this.#peek() !== '"') this.#fail("a key in quotation marks expected");
       const keyAt = this.#at;
       const key = this.#string();
-      if (Object.hasOwn(object, key)) this.#fail(`key ${JSON.stringify(key.slice(0, KEY_SHOWN_MAX))} twice`, keyAt);
+      if (Object.hasOwn(object, key)) this.#fail(`duplicate key ${JSON.stringify(key.slice(0, KEY_SHOWN_MAX))}`, keyAt);
       if (this.#peek() !== ":") this.#fail("a colon expected");
       this.#at++;
       this.#path.push(key);
