@@ -109,9 +109,7 @@ async function assertDone(undone) {
   for (const asked of undone) {
     const reply = await soon(`the answer to ${NAMES[asked.index]}`, 30_000, async () => {
       const { status, text } = await transfer(asked);
-      return status === 200 || status === 403 || text.includes("another one may be used")
-        ? { status, text }
-        : undefined;
+      return status === 200 || status === 403 || text.includes("Retry with a new key") ? { status, text } : undefined;
     });
     if (reply.status === 200) continue;
     anew++;

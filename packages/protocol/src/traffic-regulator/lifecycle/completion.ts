@@ -183,7 +183,7 @@ export function quarantineResponse(
 }
 
 const NEVER_UNDER_THIS_KEY =
-  "It was not carried out, and will not be under this Idempotency-Key; another one may be used.";
+  "The request was not executed, and this Idempotency-Key cannot be used again. Retry with a new key.";
 
 /** Into L1 with its fact; with blame also the blocks of principal and address. */
 export function quarantineRequest(

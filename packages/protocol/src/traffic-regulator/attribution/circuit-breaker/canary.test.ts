@@ -52,7 +52,7 @@ describe("in development", () => {
     expect(bodyOf(stage, failed.exchange)).toMatchObject({
       type: "https://redoubt.dev/problems/application-fault",
       detail: expect.stringMatching(
-        /^put failed \(conserves\): conserves does not hold\n.*once the application is corrected/,
+        /^put failed \(conserves\): conserves does not hold\n.*once the application is fixed/,
       ),
     });
     expect(stage.core.isBlocked({ principal: "alice" })).toBe(false);

@@ -104,7 +104,7 @@ export function withhold(regulator: AttributionContext, request: PendingRequest,
 }
 
 const WAITS_FOR_VERSION =
-  "The application is at fault, not the request. It was not carried out; once the application is corrected, the same Idempotency-Key carries it out.";
+  "The application is at fault, not the request. It was not executed; retry with the same Idempotency-Key once the application is fixed.";
 
 function withheldResponse(
   regulator: AttributionContext,
@@ -113,7 +113,7 @@ function withheldResponse(
   const options = { requestId, retryAfterSeconds: RETRY_AFTER_SECONDS };
   if (fault && withheldFor === "thrown") return errorResponse(regulator, fault, WAITS_FOR_VERSION, requestId);
   if (fault) return faultResponse(regulator, fault, WAITS_FOR_VERSION, options);
-  const detail = "It was not carried out. Repeat the request with the same Idempotency-Key.";
+  const detail = "The request was not executed. Retry with the same Idempotency-Key.";
   return problemResponse("withheld", { ...options, detail });
 }
 

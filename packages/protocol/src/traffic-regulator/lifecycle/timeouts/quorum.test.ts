@@ -44,7 +44,7 @@ describe("when so many servers are missing that nothing can be decided", () => {
     const admitted = stage.journal.filter(({ kind }) => kind === "admitted").length;
     const fresh = stage.admit("alice", { object: "b" });
     expect(stage.status(fresh)).toBe(503);
-    expect(stage.responses.get(fresh)?.bodyText).toContain("not taken in");
+    expect(stage.responses.get(fresh)?.bodyText).toContain("not admitted");
     expect(stage.journal.filter(({ kind }) => kind === "admitted")).toHaveLength(admitted);
     const repeat = stage.admit("alice", { object: "a" }, { key: "k" });
     expect(stage.status(repeat)).toBe(503);

@@ -106,8 +106,8 @@ export function refuseBelowQuorum(
   regulator.traffic.count("rejected.below-quorum");
   const detail =
     requestId === undefined
-      ? "The request was not taken in. Send it again."
-      : "The request was taken in and may still be carried out. Repeat it with the same Idempotency-Key.";
+      ? "The request was not admitted. Send it again."
+      : "The request was admitted and may still be executed. Retry with the same Idempotency-Key.";
   const about = requestId === undefined ? {} : { requestId };
   respond(
     regulator,

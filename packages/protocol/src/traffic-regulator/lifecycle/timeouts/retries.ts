@@ -95,7 +95,7 @@ function giveUpWaiting(regulator: LifecycleContext, request: PendingRequest): vo
     exchanges.splice(index, 1);
     regulator.logs.exchanges.delete(waiting.exchange);
     regulator.traffic.count("outcome-unknown");
-    const detail = "Repeat the request with the same Idempotency-Key.";
+    const detail = "Retry with the same Idempotency-Key.";
     const answer = problemResponse("outcome-unknown", { requestId, detail, retryAfterSeconds: 1 });
     respond(regulator, waiting.exchange, answer);
     const { status } = answer;
