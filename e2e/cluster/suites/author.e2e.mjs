@@ -71,14 +71,14 @@ async function editUnderDev(place, sign) {
   const file = join(folder, "execution.ts");
   const source = readFileSync(file, "utf8");
   try {
-    await prints("the change serves (2)");
+    await prints("change deployed (version 2)");
     for (const version of [3, 4]) {
       writeFileSync(
         `${file}~`,
         source.replace("entries.push", `console.log("version ${version}", { book }); entries.push`),
       );
       renameSync(`${file}~`, file);
-      await prints(`the change serves (${version})`);
+      await prints(`change deployed (version ${version})`);
       assert.equal((await sign("small", "again")).status, 200);
       await prints(`[sign] version ${version} { book: 'small' }`);
     }

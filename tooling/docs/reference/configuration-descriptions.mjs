@@ -73,6 +73,10 @@ export const USER_VARIABLES = {
   ],
   REDOUBT_ADMIN_EMAIL: ["`admin@redoubt.local`", "E-mail address of the administrator that the first start creates."],
   REDOUBT_ADMIN_PASSWORD: ["random, shown once", "That administrator's password, of at least 12 characters."],
+  REDOUBT_POSTGRES: [
+    "`auto`",
+    "PostgreSQL build for the bundled databases: `auto`, `conda-forge`, `npm` or a folder of programs. `--postgres` takes precedence.",
+  ],
   REDOUBT_DATABASE_URL_: [
     "bundled PostgreSQL",
     "URL of an external PostgreSQL database. NAME is `MANAGER`, `AUTH`, `MASTER_1`, `MASTER_2` and so on. Unlike `--database`, it keeps the password out of the process list.",

@@ -54,7 +54,7 @@ ${table(
     ["`verified`", "Finished. `status` and `body` are the reply, which may be a refusal."],
     [
       "`held`",
-      "Quarantined and waiting for a reviewer until `heldUntil`; the call itself was answered with 202. It runs if it is released before then.",
+      "Quarantined and waiting for a reviewer until `heldUntil` (milliseconds since 1970); the call itself was answered with 202. It runs if it is released before then.",
     ],
     ["`rejected`", "Closed without taking effect."],
   ],

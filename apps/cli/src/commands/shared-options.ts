@@ -1,4 +1,6 @@
-/** Options every command has. */
+/**
+ * Flags and value parsers that the command folders share: access, application, cluster, records, security and tools.
+ */
 import { type Command, InvalidArgumentError } from "commander";
 import { readEnvironment } from "../env.ts";
 
@@ -18,7 +20,7 @@ export function withCommonOptions(command: Command): Command {
       },
       readEnvironment().data,
     )
-    .option("--json", "one line of JSON on standard output", false);
+    .option("--json", "print the result as one line of JSON", false);
 }
 
 const databaseAt = (text: string, previous: Record<string, string>): Record<string, string> => {
@@ -61,5 +63,5 @@ export function duration(text: string): number {
   const [, count = "", unit = ""] = /^(\d{1,6})([smhd])$/.exec(text) ?? [];
   const ms = Number(count) * (UNITS[unit] ?? 0);
   if (ms > 0 && ms <= 365 * 86_400_000) return ms;
-  throw new InvalidArgumentError("a time such as 90s, 10m, 2h or 7d expected, at most 365d");
+  throw new InvalidArgumentError("expected a duration such as 90s, 10m, 2h or 7d, at most 365d");
 }

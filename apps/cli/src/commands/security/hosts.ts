@@ -1,4 +1,4 @@
-/** `redoubt hosts`: who is kept out, who never is, and changing that. Every order names one client or one address and touches no other. */
+/** `redoubt hosts`: blocks and the allow list. Each command affects exactly one client, address or network. */
 import { type Command, Option } from "commander";
 import { type Administration, administer } from "../../administration.ts";
 import { print, printJson, printTable, shortened } from "../../output.ts";
@@ -24,8 +24,8 @@ const kindOf = ({ client, address }: SenderOptions): Kind | undefined =>
 const named = (sender: { readonly kind: Kind; readonly name: string }): string => `${sender.kind} ${sender.name}`;
 
 export function registerHosts(program: Command): void {
-  const hosts = program.command("hosts").description("blocked clients and addresses, and the allow list");
-  const list = hosts.command("list", { isDefault: true }).description("who is blocked, and why");
+  const hosts = program.command("hosts").description("manage blocked clients and addresses, and the allow list");
+  const list = hosts.command("list", { isDefault: true }).description("list blocks and their causes");
   withCommonOptions(list).action(async (options: CommonOptions) => {
     // What follows `hosts` and is none of its commands would else be an argument too many of this one.
     const [word] = list.args;
@@ -35,23 +35,16 @@ export function registerHosts(program: Command): void {
       return printJson(await administer(options.data, (administration) => administration.hosts.list.query()));
     printBlocks(await administer(options.data, (administration) => administration.hosts.blocks.query()));
   });
-  withCommonOptions(hosts.command("allowed").description("the allow list: whom no block keeps out")).action(
-    async (options: CommonOptions) => {
-      const { allowed } = await administer(options.data, (administration) => administration.hosts.blocks.query());
-      if (options.json) return printJson(allowed);
-      printTable(
-        ["allowed", "name", "since", "until", "by", "reason"],
-        allowed.map(({ kind, name, since, until, by, reason }) => [
-          kind,
-          name,
-          since,
-          until ?? "taken off",
-          by,
-          reason,
-        ]),
-      );
-    },
-  );
+  withCommonOptions(
+    hosts.command("allowed").description("list the allow list, whose entries override all blocks"),
+  ).action(async (options: CommonOptions) => {
+    const { allowed } = await administer(options.data, (administration) => administration.hosts.blocks.query());
+    if (options.json) return printJson(allowed);
+    printTable(
+      ["allowed", "name", "since", "until", "by", "reason"],
+      allowed.map(({ kind, name, since, until, by, reason }) => [kind, name, since, until ?? "removed", by, reason]),
+    );
+  });
   registerOrders(hosts);
   registerLifting(hosts);
 }
@@ -64,8 +57,8 @@ function printBlocks({ blocks }: Blocks): void {
       kind,
       name,
       since,
-      isAllowed ? "let in: on the allow list" : (until ?? "lifted by hand"),
-      causes.map(({ requestId }) => (requestId === null ? "an order" : shortened(requestId))).join(" "),
+      isAllowed ? "overridden by the allow list" : (until ?? "lifted manually"),
+      causes.map(({ requestId }) => (requestId === null ? "an operator" : shortened(requestId))).join(" "),
       [...new Set(causes.map(({ reason }) => reason))].join("; "),
     ]),
   );
@@ -74,16 +67,16 @@ function printBlocks({ blocks }: Blocks): void {
 const senderOptions = (command: Command, reason: string): Command =>
   withCommonOptions(
     command
-      .addOption(new Option("--client", "a client is meant").conflicts("address"))
-      .option("--address", "an address or a network is meant")
-      .option("--reason <text>", "why, for the audit log", reason),
+      .addOption(new Option("--client", "treat the name as a client").conflicts("address"))
+      .option("--address", "treat the name as an address or a network")
+      .option("--reason <text>", "reason to record in the audit log", reason),
   );
 
 function registerOrders(hosts: Command): void {
   const orderOptions = (command: Command, reason: string): Command =>
     senderOptions(command, reason)
-      .addOption(new Option("--for <time>", "how long, such as 90s, 10m, 2h or 7d (a day)").argParser(duration))
-      .addOption(new Option("--forever", "until somebody takes it back").conflicts("for"));
+      .addOption(new Option("--for <time>", "duration, such as 90s, 10m, 2h or 7d (default: 1d)").argParser(duration))
+      .addOption(new Option("--forever", "never expire").conflicts("for"));
   const orderOf = (host: string, options: OrderOptions) => ({
     host,
     kind: kindOf(options),
@@ -91,9 +84,7 @@ function registerOrders(hosts: Command): void {
     ...(options.forever ? { forMs: null } : options.for === undefined ? {} : { forMs: options.for }),
   });
   orderOptions(
-    hosts
-      .command("block <name>")
-      .description("refuse everything from a client, an address, or a network such as 192.0.2.0/24"),
+    hosts.command("block <name>").description("block a client, an address, or a network such as 192.0.2.0/24"),
     "blocked from the command line",
   ).action(async (host: string, options: OrderOptions) => {
     const block = await administer(options.data, (administration) =>
@@ -105,21 +96,21 @@ function registerOrders(hosts: Command): void {
   orderOptions(
     hosts
       .command("allow <name>")
-      .description("onto the allow list: a client, an address, or a network such as 192.0.2.0/24"),
+      .description("add a client, an address, or a network such as 192.0.2.0/24 to the allow list"),
     "allowed from the command line",
   ).action(async (host: string, options: OrderOptions) => {
     const entry = await administer(options.data, (administration) =>
       administration.hosts.allow.mutate(orderOf(host, options)),
     );
     if (options.json) return printJson(entry);
-    const end = entry.until === null ? "until it is taken off" : `until ${entry.until}`;
-    print(`no block keeps out ${named(entry)} ${end}; its requests are tested like all others`);
+    const end = entry.until === null ? "until it is removed" : `until ${entry.until}`;
+    print(`${named(entry)} is on the allow list ${end}; its requests are still tested`);
   });
 }
 
 function registerLifting(hosts: Command): void {
   senderOptions(
-    hosts.command("unblock <name>").description("lift every block of this client, or of this address, and no other"),
+    hosts.command("unblock <name>").description("lift all blocks of one client or one address"),
     "unblocked from the command line",
   ).action(async (host: string, options: SenderOptions) => {
     const { confirmedBy, lifted, stays } = await administer(options.data, (administration) =>
@@ -130,7 +121,7 @@ function registerLifting(hosts: Command): void {
     if (stays.length > 0) print(`still blocked: ${stays.map(named).join(", ")}`);
   });
   senderOptions(
-    hosts.command("disallow <name>").description("off the allow list; blocks count again"),
+    hosts.command("disallow <name>").description("remove an entry from the allow list, so that its blocks apply again"),
     "taken off the allow list from the command line",
   ).action(async (host: string, options: SenderOptions) => {
     const { confirmedBy, lifted, stays } = await administer(options.data, (administration) =>

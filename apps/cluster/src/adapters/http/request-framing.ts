@@ -39,7 +39,8 @@ function readCodings(
   contentLength: string | undefined,
 ): Framing | HttpProblem {
   const field = "Transfer-Encoding";
-  if (contentLength !== undefined) return malformed(field, "no such header together with Content-Length", shown(transferEncoding));
+  if (contentLength !== undefined)
+    return malformed(field, "no such header together with Content-Length", shown(transferEncoding));
   if (line.isHttp10) return malformed(field, "no such header in HTTP/1.0", shown(transferEncoding));
   const codings = membersOf(transferEncoding);
   if (codings.indexOf("chunked") !== codings.length - 1 || codings.length === 0)

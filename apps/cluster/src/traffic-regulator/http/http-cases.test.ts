@@ -128,7 +128,7 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
     broken("a line without a colon", get("/healthz", "nothing\r\n"), 400, "header"),
     broken("no name", get("/healthz", ": b\r\n"), 400, "header"),
     broken("a zero byte", get("/healthz", "X-A: \0\r\n"), 400, "the byte 0"),
-    broken("a carriage return alone", get("/healthz", "X-A: b\rX-B: c\r\n"), 400, "half an end of line"),
+    broken("a carriage return alone", get("/healthz", "X-A: b\rX-B: c\r\n"), 400, "an incomplete line ending"),
     broken("20 000 bytes", get("/healthz", `X-A: ${"x".repeat(20_000)}\r\n`), 431, "16384 bytes"),
     broken("two idempotency keys", post("{}", "Idempotency-Key: a\r\nIdempotency-Key: b\r\n"), 400, "Idempotency-Key"),
     broken(
@@ -156,7 +156,7 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
     broken("more than is taken", post("x".repeat(BODY_BYTES_MAX + 1)), 413, `${BODY_BYTES_MAX} bytes`),
     broken("more than a number can hold", chunked("{}", `Content-Length: ${"9".repeat(30)}\r\n`), 413, "bytes"),
     broken("more than is taken, for a page", post("x".repeat(3_000), "", "POST /healthz HTTP/1.1"), 413, "body"),
-    served("no body", post(""), refused(400, "text ends")),
+    served("no body", post(""), refused(400, "input ends")),
   ],
   "transfer codings (9112 §6.1, §7)": [
     paying("chunks", chunked('5\r\n{"amo\r\n8\r\nunt":2} \r\n0\r\n\r\n'), 2),
@@ -248,7 +248,7 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
       (garbage, index): Case => ({
         name: `${JSON.stringify(garbage)} after a transfer`,
         send: `${pay(100 + index)}${garbage}`,
-        answers: [paid(100 + index), refused(400, "This request was not carried out")],
+        answers: [paid(100 + index), refused(400, "This request was not executed")],
         pays: [100 + index],
         stays: false,
       }),
@@ -275,7 +275,7 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
       name: "and sent garbage, too",
       send: `${pay(15)}x`,
       ends: true,
-      answers: [paid(15), refused(400, "a part of its header")],
+      answers: [paid(15), refused(400, "incomplete headers")],
       pays: [15],
       stays: false,
     },

@@ -67,7 +67,7 @@ function PlacementTable({ groups }: { groups: readonly PlacementGroup[] }) {
             </Cell>
             <Cell data-label="Lease holder" className="whitespace-nowrap">
               {group.holder === "" ? (
-                <span className="text-ink-faint">nobody</span>
+                <span className="text-ink-faint">none</span>
               ) : (
                 <Link href={addressOfServer(group.holder)} className="underline-offset-2 hover:underline">
                   {group.holder}

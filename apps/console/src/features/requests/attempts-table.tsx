@@ -19,7 +19,9 @@ const verdictTones: Record<Test["verdict"], Tone> = { passed: "good", failed: "b
 
 export function AttemptsTable({ attempts, tests }: Pick<RequestHistory, "attempts" | "tests">) {
   if (attempts.length === 0)
-    return <Empty title="It was never executed">What is refused at the door reaches no execution server.</Empty>;
+    return (
+      <Empty title="It was never executed">It was refused at admission, before it reached an execution server.</Empty>
+    );
   return (
     <Table label="Attempts" stacks>
       <Head titles={["Attempt", "Executed by", { figures: "After" }, "Verdicts", "Outcome"]} />

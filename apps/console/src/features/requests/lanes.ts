@@ -152,7 +152,7 @@ class Drawing {
 
   /** Client and regulator first, then execution servers, then whoever stores and tests, then the masters. */
   finished(isUnderWay: boolean): Lane[] {
-    if (isUnderWay) for (const span of this.#open.values()) span.title = `${span.title}, under way`;
+    if (isUnderWay) for (const span of this.#open.values()) span.title = `${span.title}, in progress`;
     const rank = ({ name }: Lane) => {
       const place = order.findIndex((beginning) => name.startsWith(beginning));
       return place < 0 ? order.length : place;

@@ -111,7 +111,7 @@ describe("lanes", () => {
     const span = lost.lanes.find(({ name }) => name === "execution-server-1")?.spans[0];
     expect(span).toMatchObject({ toMs: 9, isBad: true });
     const open = timelineOf(good.slice(0, 3), 50).lanes.find(({ name }) => name === "execution-server-1")?.spans[0];
-    expect(open?.title).toContain("under way");
+    expect(open?.title).toContain("in progress");
   });
 });
 
