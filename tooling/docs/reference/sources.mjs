@@ -28,7 +28,7 @@ const initializerOf = (file, name) =>
  * @returns {any}
  */
 export function evaluate(sources, file, expression) {
-  const code = expression.replace(/\/\*[^]*?\*\/|"(?:[^"\\]|\\.)*"/g, "");
+  const code = expression.replace(/\/\*.*?\*\/|"(?:[^"\\]|\\.)*"/gs, "");
   const names = code.match(/(?<![\w.$])[A-Z][A-Z0-9_]+\b/g) ?? [];
   const scope = Object.fromEntries(
     names.flatMap((name) => {
