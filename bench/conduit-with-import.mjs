@@ -17,6 +17,7 @@ const ADDITIONS = {
   "contract.ts": [
     "  operations: {\n",
     `import: {
+      title: "Import articles",
       allow: signedIn,
       input: z.object({ articles: z.array(z.object({ id: z.string().max(64), title, description, body, tagList })).max(${IMPORT_MAX}) }),
       output: z.object({}),
