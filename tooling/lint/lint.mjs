@@ -9,10 +9,12 @@ import { projectRoot } from "../setup/workspaces.mjs";
 import { openProject } from "./project.mjs";
 import { rule as boundaries } from "./rules/boundaries.mjs";
 import { rule as citations } from "./rules/citations.mjs";
+import { rule as cycles } from "./rules/cycles.mjs";
 import { rule as dependencies } from "./rules/dependencies.mjs";
 import { rule as documents } from "./rules/documents.mjs";
 import { rule as drills } from "./rules/drills.mjs";
 import { rule as environment } from "./rules/environment.mjs";
+import { rule as folders } from "./rules/folders.mjs";
 import { rule as layers } from "./rules/layers.mjs";
 import { rule as length, linesMax, longFiles, ratchetPath } from "./rules/length.mjs";
 import { rule as modules } from "./rules/modules.mjs";
@@ -26,10 +28,12 @@ import { rule as words } from "./rules/words.mjs";
 export const rules = [
   boundaries,
   citations,
+  cycles,
   dependencies,
   documents,
   drills,
   environment,
+  folders,
   layers,
   length,
   modules,

@@ -67,6 +67,8 @@ const expectedMessages: Record<string, Record<string, string>> = {
     "in-a-package": "only in env.ts",
     "in-the-cluster": "only in env.ts",
   },
+  cycles: { "console-alias": "a.ts → b.tsx → a.ts", "three-files": "a.ts → b.ts → c.ts → a.ts" },
+  folders: { "too-many": "31 files, at most 30" },
   layers: { unlisted: "add extras to clusterLayers", upwards: "runtime may not import launch" },
   length: {
     grown: "411 lines, but at most 410",
