@@ -1,3 +1,8 @@
+/**
+ * Byzantine behaviours of execution servers and replicas, as pure functions. Only the simulator and the drills use
+ * them.
+ */
+
 export * from "./adversary.ts";
 export * from "./catalogue.ts";
 export * from "./colluding-replicas.ts";

@@ -157,7 +157,8 @@ export function judgeGenesis(
   record: Pick<AcceptanceTestEffect, "input" | "reads" | "writes" | "reply">,
 ): Verdict {
   const wrong = (detail: string): Verdict => ({ kind: "fail", check: "genesis", detail });
-  if (!application) return { kind: "unable", detail: "the version that lists the first objects is not here" };
+  if (!application)
+    return { kind: "unable", detail: "the application version that lists the genesis objects is not loaded" };
   const access = application.evaluateAccess(GENESIS_OPERATION, record.input);
   if (!access.ok) return wrong(access.error);
   if (record.reply !== GENESIS_REPLY) return wrong("the reply is not the genesis reply");
@@ -169,7 +170,8 @@ export function judgeGenesis(
     const write = written.get(object);
     if ((before === null) !== (write !== undefined))
       return wrong(`${object} must be written exactly when it is absent`);
-    if (write && write.after !== application.genesisValue(object)) return wrong(`${object} has another first value`);
+    if (write && write.after !== application.genesisValue(object))
+      return wrong(`${object} has the wrong genesis value`);
   }
   return written.size <= access.value.length ? { kind: "pass" } : wrong("it wrote objects that are not listed");
 }

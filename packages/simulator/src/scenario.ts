@@ -130,7 +130,7 @@ export function runSeed(
     if (world.time.isExhausted)
       violations.push({
         invariant: "I12",
-        detail: `no rest after ${world.time.events} events at ${world.time.now} ms`,
+        detail: `the simulation was still running after ${world.time.events} events at ${world.time.now} ms`,
       });
     const observation = world.observation();
     history = describe(observation);

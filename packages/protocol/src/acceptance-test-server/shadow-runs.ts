@@ -78,7 +78,7 @@ export class ShadowRuns {
     if (shadow.asked++ >= FETCHES_MAX || member === undefined) {
       this.#finish(engine, step, test, shadow, {
         kind: "unable",
-        detail: "no member gave the versions it starts from",
+        detail: "no replica supplied its starting versions",
       });
       return;
     }

@@ -124,7 +124,7 @@ function atRisk({ component, down = [] }: DegreeQuestion, steps: readonly Planne
   const leaving = steps.filter(({ action }) => action === "stop").map(({ server }) => server);
   const staying = down.filter((server) => !leaving.includes(server));
   if (!keepsState(component) || leaving.length === 0 || staying.length === 0) return [];
-  const sentence = `${staying.join(", ")} ${staying.length === 1 ? "does" : "do"} not work: without ${leaving.join(", ")} the group would tolerate less than it is to, and one more fault could stop the service.`;
+  const sentence = `${staying.join(", ")} ${staying.length === 1 ? "does" : "do"} not work: without ${leaving.join(", ")} the group would tolerate fewer faults than configured, and one more fault could stop the service.`;
   return [{ sentence, remedy: `Have ${staying.join(", ")} running first: redoubt server start ${staying[0]}` }];
 }
 
@@ -163,7 +163,7 @@ function stepsBetween(
     steps.push({ action: "drain", ...kept, why: reasons.drain });
     // One that does not work is not missed.
     if (!down.includes(server)) count = Math.max(0, count - 1);
-    const why = "the highest numbers stop, so that names stay dense";
+    const why = "the highest-numbered servers stop, so that numbering has no gaps";
     steps.push({ action: "stop", server, node, why, liveAfter: count, faultsToleratedAfter: tolerated() });
   }
   return steps;
@@ -174,6 +174,6 @@ function warningsOf({ component, target, wanted, live }: DegreeQuestion): string
   const warnings: string[] = [];
   if (target === current) warnings.push(`There are ${current} servers already: nothing would change.`);
   if (live < current) warnings.push(`Only ${live} of ${current} servers are up.`);
-  if (target === 1) warnings.push("With a single server every fault of it is an interruption.");
+  if (target === 1) warnings.push("With a single server, every fault causes an outage.");
   return warnings;
 }

@@ -66,7 +66,7 @@ const DETECTORS: Readonly<Record<Extract<RegulatorFact, { kind: "discardServer" 
   deadline: "a deadline passed",
   crash: "a worker crashed",
   refusal: "state replicas refused what it sent",
-  "reply-audit": "the reply is not the one the replicas vouch for",
+  "reply-audit": "the reply differs from the one the replicas confirmed",
 };
 
 export function outcomeOfFact(fact: RegulatorFact, surroundings: FactSurroundings): FactOutcome {
@@ -258,11 +258,11 @@ function breakerTripped(fact: Extract<RegulatorFact, { kind: "breakerTripped" }>
     previousVersion === undefined
       ? "this version replaced no other: correct it, and redoubt app deploy FOLDER"
       : `run redoubt app rollback (to version ${previousVersion.slice(0, HASH_SHOWN)}), or roll back in the console`;
-  const takenBack = retracted === 0 ? "" : `; ${retracted} requests that it had condemned are taken back`;
+  const takenBack = retracted === 0 ? "" : `; ${retracted} requests that it had rejected are cleared`;
   const cause = sentenceText(
     fault
       ? `${operation} is on trial, and a request failed ${check} on several servers: the application is at fault, and nobody is blamed${takenBack}. ${fault.detail}`
-      : `requests of several clients failed ${check} of ${operation}, each alone as well: they are withheld, and nobody is blamed${takenBack}`,
+      : `requests of several clients failed ${check} of ${operation}, also in isolation: the circuit breaker is open, and nobody is blamed${takenBack}`,
   );
   const report: IncidentFact = {
     key: breakerKey(fact),

@@ -87,7 +87,7 @@ describe("the next process to be replaced", () => {
     expect(next({ leeway: short, without: "configuration-manager" })).toEqual({
       kind: "postpone",
       server: "state-replica-2",
-      because: "no further state-replica may be missing at the moment",
+      because: "no further state-replica may be down at the moment",
     });
   });
 
@@ -99,7 +99,7 @@ describe("the next process to be replaced", () => {
     expect(nextRenewal({ ...question, asked: new Set() })).toEqual({
       kind: "postpone",
       server: "traffic-regulator-1",
-      because: "nobody can stand in for it: there is no free slot",
+      because: "no temporary server can replace it: there is no free slot",
     });
     expect(next({ ...options, asked: ["traffic-regulator-1"] })).toMatchObject({ server: "traffic-regulator-1" });
   });

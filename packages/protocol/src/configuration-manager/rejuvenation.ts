@@ -86,12 +86,12 @@ function stepFor(
 ): RenewalStep {
   const { now, byDesign, standIns } = leeway ?? { now: 0, byDesign: 0, standIns: "possible" };
   if (now > 1 || (now > 0 && standIns === "there")) return { kind: "renew", server };
-  const because = `no further ${component} may be missing at the moment`;
+  const because = `no further ${component} may be down at the moment`;
   // Whoever is missing already comes back first.
   if (now < Math.min(1, byDesign) || standIns === "there") return { kind: "postpone", server, because };
   // Requests do not need a manager.
   if (component === LAST) return { kind: "renew", server };
   if (standIns === "possible") return { kind: "standIn", component };
   if (byDesign > 0 || isAsked) return { kind: "renew", server };
-  return { kind: "postpone", server, because: `nobody can stand in for it: ${standIns.because}` };
+  return { kind: "postpone", server, because: `no temporary server can replace it: ${standIns.because}` };
 }

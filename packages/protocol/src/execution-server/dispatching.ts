@@ -40,7 +40,7 @@ function isOfFormer(engine: Engine, step: Step, from: ServerName, order: Dispatc
     attempt,
     ...(order.kind === "shadowRun" ? { run: order.run } : {}),
     reason: "stale",
-    detail: "the ticket is of a regulator whose place another one has taken",
+    detail: "the ticket was issued by a former primary regulator",
     alsoInside: [],
   };
   put(step, send("traffic-regulator", from, failure));
@@ -122,9 +122,9 @@ function findHindrance(
     return { reason: "refused", detail: `the ticket is for ${body.executionServer}` };
   if (step.wall > body.expiresAt + CLOCKS_APART_MS) return { reason: "stale", detail: "the ticket has expired" };
   if (digestInput(engine.dependencies.hasher, input) !== body.inputDigest)
-    return { reason: "refused", detail: "the input is not the ticket's" };
+    return { reason: "refused", detail: "the input does not match the ticket" };
   if (!engine.applications.of(body.applicationVersion))
-    return { reason: "refused", detail: "this version of the application is not here" };
+    return { reason: "refused", detail: "this application version is not loaded" };
   if (accessError !== undefined) return { reason: "thrown", detail: accessError };
   if (shadow) return undefined;
   const ended = engine.cache.enter(body);

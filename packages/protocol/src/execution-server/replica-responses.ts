@@ -35,7 +35,7 @@ export function receiveFetched(engine: Engine, step: Step, from: ServerName, mes
   );
   execution.fetch.tally.add(from, message, wanted, at, clusters);
   if (execution.shadow && execution.fetch.tally.isHopeless) {
-    failExecution(engine, step, execution, "stale", "the versions to start from are no longer there");
+    failExecution(engine, step, execution, "stale", "the starting versions are no longer available");
     return;
   }
   if (execution.shadow) adoptForShadow(execution);
@@ -53,7 +53,7 @@ export function fetchRefused(engine: Engine, step: Step, from: ServerName, messa
     execution.fetch.refusals.add(from);
     if (execution.fetch.refusals.size <= body.faultsTolerated) continue;
     const reason = message.reason === "stale-epoch" ? "stale" : "refused";
-    failExecution(engine, step, execution, reason, `members refuse the ticket: ${message.reason.slice(0, 64)}`);
+    failExecution(engine, step, execution, reason, `the replicas refused the ticket: ${message.reason.slice(0, 64)}`);
   }
 }
 
@@ -69,7 +69,7 @@ export function retryFetches(engine: Engine, step: Step): void {
   for (const execution of engine.fetching.values()) {
     if (!execution.fetch || execution.fetch.againAt > step.now) return;
     if (step.now - execution.arrivedAt > timeoutMs(engine, execution))
-      failExecution(engine, step, execution, "stale", "the members did not answer while anybody waited for it");
+      failExecution(engine, step, execution, "stale", "the fetch from the replicas timed out");
     else if (mayWait(engine, execution, step.now)) {
       checkAgainLater(engine, step, execution, execution.fetch);
       // Another request's fetch may have brought the objects.
@@ -102,7 +102,7 @@ export function refused(engine: Engine, step: Step, from: ServerName, message: R
     requestId,
     attempt,
     reason: reason === "stale-epoch" ? "stale" : "refused",
-    detail: `members refuse the change: ${reason.slice(0, 64)}`,
+    detail: `the replicas refused the change: ${reason.slice(0, 64)}`,
     alsoInside: [],
   } as const;
   engine.handled.set(attemptKey(failure), failure);

@@ -12,7 +12,7 @@ export interface EndedProcess {
   readonly isOrdered?: boolean;
 }
 
-const UNKNOWN = "ended; its node agent did not see how";
+const UNKNOWN = "exited; its node agent did not see the cause";
 
 /** Processes that have ended since `previous`, each once. */
 export function endedBetween(previous: ServerReport | undefined, next: ServerReport): EndedProcess[] {

@@ -36,7 +36,7 @@ export function judgeServer({ report, discarded, health, runningMs }: ServerEvid
       state: "discarded",
       cause: "isolated: its certificate is revoked, and it is frozen while its memory is kept",
     };
-  if (discarded) return { state: "discarded", cause: "given no more work, its certificate is revoked" };
+  if (discarded) return { state: "discarded", cause: "discarded: it gets no more work and its certificate is revoked" };
   if (report.state === "starting") return { state: "starting", cause: "its process is being started" };
   if (health === undefined) {
     return runningMs < START_LIMIT_MS

@@ -53,7 +53,7 @@ export class DamagedVotesError extends Error {
   override readonly name = "DamagedVotesError";
 
   constructor(record: number) {
-    super(`record ${record} of a master's journal is damaged: its votes cannot be trusted to be all there`);
+    super(`record ${record} of a master's journal is damaged: some of its votes may be missing`);
   }
 }
 

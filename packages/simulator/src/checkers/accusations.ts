@@ -13,5 +13,5 @@ export const checkAccusations: Checker = ({ accusations = [] }) =>
     .filter(({ component, confirmed, act }) => component === "execution-server" && confirmed && !ACCIDENTS.has(act))
     .map(({ server, act, detail }) => ({
       invariant: "bystander",
-      detail: `${server} is called guilty of ${act}: ${detail}`,
+      detail: `${server} is wrongly accused of ${act}: ${detail}`,
     }));

@@ -36,7 +36,7 @@ export const checkBoard: Checker = (observation) => {
     if (!possible.some((posts) => pageOf(posts, read.input) === canonicalJson(JSON.parse(read.replyText ?? ""))))
       violations.push({
         invariant: "I6",
-        detail: `read ${read.id} got ${read.replyText}, which no state meanwhile gives`,
+        detail: `read ${read.id} got ${read.replyText}, which matches no state during the read`,
       });
   }
   return violations;

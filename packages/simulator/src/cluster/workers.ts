@@ -85,6 +85,6 @@ export function runTest(effect: AcceptanceTestEffect): Verdict {
       ? { kind: "pass" }
       : { kind: "fail", check, detail: `${effect.operation} failed ${check}` };
   } catch {
-    return { kind: "fail", check: "malformed", detail: "reply or state is no JSON of the expected shape" };
+    return { kind: "fail", check: "malformed", detail: "reply or state is not JSON of the expected shape" };
   }
 }

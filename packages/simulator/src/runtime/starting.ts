@@ -55,5 +55,6 @@ export function compareWithReplay(
   const other = create(0);
   for (const input of [...first, ...startInputs(disk, undefined, random)]) other.step({ ...input, now: 0, wall: 0 });
   const [one, two] = [core.checkpoint?.(), other.checkpoint?.()];
-  if (one && two && !isSameState(one, two)) throw new Error("a checkpoint led to another state than the journal");
+  if (one && two && !isSameState(one, two))
+    throw new Error("restoring a checkpoint gave a different state from replaying the journal");
 }

@@ -1,6 +1,6 @@
 /**
- * Worlds made for one purpose: each puts one rule of the protocol to the test again and again, where a seed of its own choice
- * would do so once in a thousand. The checkers are the ordinary ones. Used by tests and by `npm run mutants`.
+ * Targeted scenarios for tests and `npm run mutants`. Each repeatedly exercises one protocol rule that a random seed
+ * would reach only rarely. They use the ordinary checkers.
  */
 import type { WorldPlan } from "../world-plan.ts";
 import { acquitted } from "./attacks/acquittals.ts";

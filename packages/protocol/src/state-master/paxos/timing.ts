@@ -57,5 +57,5 @@ if (PAXOS_LIMITS.restingHeartbeatMs * 2 >= PAXOS_LIMITS.contactLostMs) {
 }
 if (PAXOS_LIMITS.batchBytesMax > PAXOS_LIMITS.messageBytesMax) throw new Error("limits: a batch must fit a message");
 if (PAXOS_LIMITS.admissionSlots >= PAXOS_LIMITS.keptSlotsMax) {
-  throw new Error("limits: who is to be admitted must be able to get the last entries");
+  throw new Error("limits: a joining master must be able to fetch the last entries");
 }

@@ -86,7 +86,7 @@ export function admit(view: AdmissionView, change: ExaminedChange): Admission {
   const known = view.knownChange(body.requestId, body.attempt);
   if (known?.digest === digest) return { kind: "repeated" };
   const mine = record.links.filter((_, index) => body.clusters[index]?.members.includes(view.self));
-  if (mine.length === 0) return outOfTurn("ticket", "this member is in none of the ticket's object clusters");
+  if (mine.length === 0) return outOfTurn("ticket", "this replica is in none of the ticket's object clusters");
   const order = checkEpochs(view, mine, body.executionServer) ?? checkSerials(view, mine, record.serial);
   if (order) return order;
   if (isOfFormerRegulator(view.lease, record)) return inTurn("stale-epoch", "another regulator has taken over");
@@ -107,7 +107,7 @@ function checkEpochs(view: AdmissionView, mine: readonly ChainLink[], server: Se
     if (epoch > state.installed.epoch) return { kind: "hold", until: { kind: "epoch", epoch } };
     if (!isOpenForChanges(state)) return outOfTurn("stale-epoch", `cluster ${cluster} is being settled`);
     if (!state.installed.members.includes(view.self))
-      return outOfTurn("ticket", `this member does not keep cluster ${cluster}`);
+      return outOfTurn("ticket", `this replica does not store cluster ${cluster}`);
     // A genuine ticket too may be for another purpose: a shadow run's server holds no lease.
     if (state.installed.holder !== server)
       return outOfTurn("lease", `cluster ${cluster} is held by ${state.installed.holder}`, "foreign-lease");

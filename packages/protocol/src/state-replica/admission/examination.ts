@@ -89,7 +89,7 @@ export function examineTicket(
   const expected = memberEntry(examiner.hasher, key, ticketDigest, ticket.mastersEntry);
   return entry === expected
     ? { kind: "examined", ticketDigest }
-    : refuse("ticket", "the entry for this member is wrong", "forged-ticket");
+    : refuse("ticket", "the ticket's entry for this replica is invalid", "forged-ticket");
 }
 
 export function examineChange(
@@ -101,7 +101,8 @@ export function examineChange(
   if (flaw) return refuse("malformed", flaw, "malformed");
   const ticket = examineTicket(examiner, from, record.ticket);
   if (ticket.kind !== "examined") return ticket;
-  if (!hasRightInput(examiner.hasher, record)) return refuse("malformed", "the input is not the ticket's", "malformed");
+  if (!hasRightInput(examiner.hasher, record))
+    return refuse("malformed", "the input does not match the ticket", "malformed");
   const version = record.ticket.body.applicationVersion;
   const application = examiner.applications.of(version);
   if (!application) return { kind: "versionMissing", version };
@@ -145,7 +146,7 @@ function findOutsideScope(
     if (mode === "create" && write.parent.number !== 0) return written(`${write.object} may be created, not replaced`);
     const epoch = epochOf(write.object);
     if (epoch === undefined) return written(`${write.object} is in no object cluster of the ticket`);
-    if (write.epoch !== epoch) return written(`${write.object} is written in another epoch than the ticket's`);
+    if (write.epoch !== epoch) return written(`${write.object} is written in an epoch other than the ticket's`);
   }
   return undefined;
 }

@@ -79,6 +79,6 @@ function reportGap(replica: Replica, step: Step, { from, key, cluster }: Pick<Ga
   const waiting = replica.held.first(key);
   if (!waiting) return;
   const { requestId, attempt } = waiting.record.ticket.body;
-  const detail = `what cluster ${cluster} had before it is missing, and was not sent again`;
+  const detail = `its predecessor in cluster ${cluster} is missing and was not resent`;
   reportRefusal(replica, step, from, { requestId, attempt, reason: "gap", detail, act: "partial-multicast" });
 }

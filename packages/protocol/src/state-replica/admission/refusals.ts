@@ -96,7 +96,7 @@ export function countUnknownKeys(replica: Replica, step: Step, expired: readonly
     // A version of the application that has not come here yet says nothing against whoever runs it.
     const isUnheardOf = regulatorEpoch > replica.regulator.epoch && !replica.keys.has(regulatorEpoch);
     if (examined !== undefined || !isUnheardOf || !replica.refusals.countForged(from)) continue;
-    const detail = `nobody has made known regulator epoch ${regulatorEpoch}`;
+    const detail = `no ticket key was received for regulator epoch ${regulatorEpoch}`;
     reportRefusal(replica, step, from, { requestId, attempt, reason: "unknown-key", detail, act: "forged-ticket" });
   }
 }

@@ -44,7 +44,7 @@ export class ShadowTests {
     const { body } = record.ticket;
     replica.budgets.grant(from, body, step);
     if (run !== shadowRunName(body)) {
-      const refusal = refuse("malformed", "a result for a shadow run of another name", "fabricated-reply");
+      const refusal = refuse("malformed", "a result for a different shadow run", "fabricated-reply");
       sendRefusal(replica, step, from, body, refusal, () => ({ ticketDigest }));
       return;
     }

@@ -93,7 +93,7 @@ function answerFetch(
   }
   replica.budgets.grant(from, ticket.body, step);
   if (!hasRightInput(replica.hasher, message)) {
-    const refusal = refuse("malformed", "the input is not the ticket's", "malformed");
+    const refusal = refuse("malformed", "the input does not match the ticket", "malformed");
     sendRefusal(replica, step, from, ticket.body, refusal, () => ({ ticketDigest: examined.ticketDigest }));
     return;
   }

@@ -136,7 +136,7 @@ function abortAttempt(
 export function abortAgain(regulator: AttributionContext, request: PendingRequest): boolean {
   const { survivor, current, invalidated } = request;
   if (!current || invalidated === undefined || survivor?.digest !== invalidated) return false;
-  abortAttempt(regulator, request, current, invalidated, "a change that failed was kept");
+  abortAttempt(regulator, request, current, invalidated, "a failed change survived a settlement");
   return true;
 }
 

@@ -79,7 +79,7 @@ function problemOf(regulator: LeasesContext, domain: Domain): string | undefined
   if (domain.epoch <= regulator.epoch) return "regulator started";
   if (!regulator.leases.servers.isLive(domain.holder)) return `${domain.holder} is gone`;
   const members = wantedMembers(regulator);
-  if (members && members.join() !== (domain.wanted ?? domain.members).join()) return "other members are wanted";
+  if (members && members.join() !== (domain.wanted ?? domain.members).join()) return "the configured replicas changed";
   if (!domain.settled && regulator.step.now - domain.since > UNSETTLED_MS) return "not settled";
   return undefined;
 }

@@ -183,7 +183,7 @@ function split(regulator: LeasesContext, move: Move, domain: Domain): void {
   const isTaken = placement.domains.some(({ holder }) => holder === server);
   if (now - move.since >= MOVE_MS || isTaken || !servers.isLive(server, incarnation)) {
     move.phase = "burning";
-    requestEpochChange(regulator, domain, "its part was not moved in time");
+    requestEpochChange(regulator, domain, "a lease move timed out");
     return;
   }
   if (now - move.sentAt < REPEAT_MS) return;

@@ -119,7 +119,7 @@ function begin(regulator: LifecycleContext, { key, inputText }: GenesisRequest):
   const requestId = computeRequestId(hasher, GENESIS_PRINCIPAL, key, GENESIS_OPERATION, inputDigest);
   if (logs.which(requestId) !== undefined) return;
   const access = findAccess(regulator.applications.first, GENESIS_OPERATION, inputText, GENESIS_PRINCIPAL);
-  if ("problem" in access) throw new Error(`the contract's first objects are not in order: ${access.detail}`);
+  if ("problem" in access) throw new Error(`the contract's genesis objects are invalid: ${access.detail}`);
   const record: AdmittedRecord = {
     kind: "admitted",
     requestId,

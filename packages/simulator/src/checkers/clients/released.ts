@@ -32,10 +32,10 @@ function checkBearers({ releases, stored, faultyReplicas, operations, lostDisks 
   const flawOf = (change: Release["changes"][number]): string | undefined => {
     if (change.verified) return undefined;
     const [missing] = lacking(change.digest, change.holders);
-    if (missing !== undefined) return `${change.digest} was undecided and not on ${missing}`;
+    if (missing !== undefined) return `${change.digest} was pending and not stored on ${missing}`;
     for (const { digest, holders } of change.undecidedAncestors) {
       const [without] = lacking(digest, holders);
-      if (without !== undefined) return `${digest}, which it follows, was undecided and not on ${without}`;
+      if (without !== undefined) return `${digest}, which it follows, was pending and not stored on ${without}`;
     }
     return undefined;
   };
@@ -63,7 +63,7 @@ function checkFate(observation: Observation): Violation[] {
         decision.kind === "settled" ? decision.voided : decision.kind === "epochOpened" ? decision.invalid : [];
       for (const { digest } of dead) {
         if (released.has(digest))
-          violations.push({ invariant: "I3", detail: `${master}: ${digest} was released and is void or invalid` });
+          violations.push({ invariant: "I3", detail: `${master}: ${digest} was released but is aborted or invalid` });
       }
       if (decision.kind === "closed" && answered.has(decision.requestId))
         violations.push({ invariant: "I4", detail: `${master}: ${decision.requestId} was answered and is closed` });

@@ -21,7 +21,7 @@ export const checkRequests: Checker = (observation) => {
   const asked = new Set<string | undefined>(observation.operations.map(({ requestId }) => requestId));
   for (const { requestId, record } of verifiedChanges(observation)) {
     if (!asked.has(requestId) && record?.ticket.body.operation !== "genesis")
-      violations.push({ invariant: "I2", detail: `request ${requestId} is verified, and nobody made it` });
+      violations.push({ invariant: "I2", detail: `request ${requestId} is verified, but no client sent it` });
   }
   for (const requestId of closedRequests(observation)) {
     if (verified.has(requestId))

@@ -18,7 +18,10 @@ export const checkClosings: Checker = ({ rejections, closings, faultyReplicas })
     const needed = faultsTolerated + 1 - faultyReplicas.size;
     const fences = [...fencedBy].filter((replica) => !faultyReplicas.has(replica)).length;
     if (fences < needed)
-      violations.push({ invariant: "I4", detail: `${requestId} is closed with ${fences} fences of correct members` });
+      violations.push({
+        invariant: "I4",
+        detail: `${requestId} is closed with only ${fences} fences on correct replicas`,
+      });
   }
   return violations;
 };

@@ -8,7 +8,7 @@ export const checkAppendOnly: Checker = ({ snapshots }) => {
     const before = earlier.get(server) ?? [];
     const changed = before.findIndex((text, record) => texts[record] !== text);
     if (changed >= 0) {
-      const what = changed < texts.length ? "is another one now" : "is gone";
+      const what = changed < texts.length ? "was overwritten" : "is gone";
       violations.push({ invariant: "I1", detail: `${server}: record ${changed} of its journal ${what}` });
     }
     earlier.set(server, texts);

@@ -73,7 +73,7 @@ function checkEpochs(observation: Observation): Violation[] {
           if (history.some((later) => later.epoch > link.epoch && !later.survivors.has(decision.change.digest))) {
             violations.push({
               invariant: "I7",
-              detail: `${master}: ${decision.change.digest} of epoch ${link.epoch} verified though settled past`,
+              detail: `${master}: ${decision.change.digest} of epoch ${link.epoch} was verified after that epoch was settled`,
             });
           }
         }

@@ -18,7 +18,7 @@ describe("a server that is late", () => {
   test("could have answered when it did nothing on a machine with room", () =>
     expect(judgeLateness(question({}))).toBe("stood-still"));
 
-  test("was starved when its threads waited for a processor", () =>
+  test("was starved when its threads waited for a CPU", () =>
     expect(judgeLateness(question({ waitedMs: 1_200 }))).toBe("starved"));
 
   test("was starved when its machine had no room, since others may have kept it waiting", () =>

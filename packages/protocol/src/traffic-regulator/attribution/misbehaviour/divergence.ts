@@ -127,7 +127,7 @@ export function judgeDivergenceNow(regulator: AttributionContext, request: Pendi
   const reporter = regulator.settings.self;
   const seen = { reporter, requestId, attempt: number, changeDigests: [...changesOf(attempt)] };
   if (judgement.kind === "memberSuspected") {
-    const detail = "its answer is not what the execution server signed and t+1 members hold";
+    const detail = "its answer differs from what the execution server signed and t+1 replicas store";
     for (const member of judgement.members)
       noteMisbehaviour(regulator, {
         ...seen,
@@ -148,7 +148,7 @@ export function judgeDivergenceNow(regulator: AttributionContext, request: Pendi
     });
     return;
   }
-  const detail = "members hold different changes for one ticket";
+  const detail = "replicas store different changes for one ticket";
   if (regulator.leases.servers.isLive(server, incarnation))
     noteMisbehaviour(regulator, { ...seen, server, component: "execution-server", act: "equivocation", detail });
   const finding = { detector: "checksum-vote", check: "equal-changes", detail } as const;

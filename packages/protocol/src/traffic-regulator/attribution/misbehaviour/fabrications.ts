@@ -32,7 +32,13 @@ export function isFlooding(
   if (!process) return true;
   process.failureReports ??= new TokenBucket(FAILURE_REPORTS, regulator.step.now);
   if (process.failureReports.take(regulator.step.now)) return false;
-  discardAsFaulty(regulator, from.server, "flood", { requestId, attempt }, "more failures than it can have");
+  discardAsFaulty(
+    regulator,
+    from.server,
+    "flood",
+    { requestId, attempt },
+    "it reported more failures than it can have requests",
+  );
   return true;
 }
 
@@ -47,7 +53,7 @@ export function isInvented(
 ): boolean {
   if (!isUnheardOf(regulator, requestId)) return false;
   if (regulator.leases.link.mayBeOfFormer(regulator.step.now)) return true;
-  const detail = "it tells of a request that was never dispatched";
+  const detail = "it reported on a request that was never dispatched";
   discardAsFaulty(regulator, from.server, "fabricated-reply", { requestId, attempt }, detail);
   return true;
 }
@@ -83,7 +89,7 @@ export function onUnknownRun(
   if (!process || !wanted) return;
   process.inventedBy.add(from.server);
   if (!isVouchedFor(wanted, process.inventedBy)) return;
-  const detail = "t+1 testers were shown a result of a shadow run that was never ordered";
+  const detail = "t+1 testers received the result of a shadow run that was never started";
   discardServer(regulator, process, requestId, { detector: "refusal", check: "fabricated-reply", detail });
 }
 

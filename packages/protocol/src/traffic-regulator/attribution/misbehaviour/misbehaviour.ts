@@ -165,7 +165,7 @@ export function noteMember(
     reporter,
     requestId: null,
     attempt: 0,
-    detail: epoch === 0 ? reason : `its undecided changes in the settlement of epoch ${epoch}: ${reason}`,
+    detail: epoch === 0 ? reason : `its list of pending changes in the settlement of epoch ${epoch}: ${reason}`,
     proven: true,
   });
 }

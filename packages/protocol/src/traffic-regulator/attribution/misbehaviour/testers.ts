@@ -32,7 +32,7 @@ export function compareVotes(regulator: AttributionContext, request: PendingRequ
     const others = equals(attempt, vote.changeDigest).filter(([, other]) => other.replyDigest !== vote.replyDigest);
     if (others.length >= threshold && isOfOneMind(others))
       tell(regulator, request, attempt, member, "forged-reply", vote.changeDigest, {
-        detail: "names another reply for the change than t+1 members",
+        detail: "its reply for the change differs from that of t+1 replicas",
       });
   }
 }
@@ -92,7 +92,7 @@ export function checkReplyText(
   const { current } = request;
   if (current && regulator.wanted?.members.includes(from))
     tell(regulator, request, current, from, "forged-reply", changeDigest, {
-      detail: "its text of the reply does not have the digest it names",
+      detail: "its reply text does not match the digest it reported",
       proven: true,
     });
   return false;
@@ -108,7 +108,7 @@ export function noteWithheldVerdicts(regulator: AttributionContext, request: Pen
     const vote = attempt.votes.get(member);
     if (!vote || vote.verdict) continue;
     tell(regulator, request, attempt, member, "withheld-verdict", vote.changeDigest, {
-      detail: "it holds the change, is a tester of it, and gives no verdict",
+      detail: "it stores the change and must test it, but sent no verdict",
       tolerated: WITHHELD_TOLERATED,
     });
   }

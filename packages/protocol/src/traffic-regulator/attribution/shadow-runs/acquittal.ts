@@ -13,7 +13,7 @@ export function acquit(regulator: AttributionContext, request: PendingRequest, r
   const { blame, requestId, record } = request;
   if (blame?.areReadsVoid) {
     const { check } = blame;
-    const detail = "it passes on newer versions; those it failed on cannot be read any more";
+    const detail = "it passes on newer versions; the versions it failed on are no longer available";
     noteAttribution(regulator, request, { guilty: "network", servers: [], check, detail });
   } else {
     noteConviction(regulator, request);

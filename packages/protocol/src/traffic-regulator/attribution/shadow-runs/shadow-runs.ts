@@ -139,7 +139,7 @@ export function strikeLoneRun(regulator: AttributionContext, { server, incarnati
   run.request.strikes.set(`${server} ${incarnation}`, strikeKind("crash", PROCESS_GONE));
   run.request.hasFailedAlone = true;
   suspect(regulator, run.request);
-  const detail = "the process ended with nothing else in it";
+  const detail = "the process exited while running only this request";
   noteShadowRun(regulator, run, { kind: "malformed", check: PROCESS_GONE, detail });
 }
 

@@ -70,7 +70,7 @@ export function onDeadline(regulator: LifecycleContext, request: PendingRequest,
       failAttempt(regulator, request, {
         detector: "checksum-vote",
         check: "incomplete-change",
-        detail: "too few members received the change",
+        detail: "too few replicas received the change",
         reads: [],
       });
       return;
@@ -92,7 +92,7 @@ export function onDeadline(regulator: LifecycleContext, request: PendingRequest,
 const DID: Readonly<Record<Lateness, string>> = {
   frozen: "was stopped",
   "stood-still": "could have answered",
-  starved: "waited for a processor",
+  starved: "waited for a CPU",
 };
 
 const judgeAttempt = (regulator: LifecycleContext, attempt: Attempt): Lateness | undefined =>
