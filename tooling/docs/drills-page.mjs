@@ -9,7 +9,7 @@
  * @property {string} title
  * @property {boolean} detected
  * @property {string | null} by
- * @property {{ kind: string, cause: string, measured?: string } | null} evidence
+ * @property {{ kind: string, cause: string, measured?: string, leakedReplies?: number } | null} evidence
  * @property {number | null} detectedInMs
  * @property {number | null} containedInMs
  * @property {number} wrongReplyReleased
@@ -49,9 +49,10 @@ function row({
   bystandersHarmed,
   requests,
 }) {
-  const told = [by ?? "–", evidence?.measured].filter((part) => part !== undefined).join("; ");
-  const cells = [drill, cell(title), verdict, cell(told), milliseconds(detectedInMs), milliseconds(containedInMs)];
-  return `| ${[...cells, wrongReplyReleased, bystandersHarmed, requests].join(" | ")} |`;
+  const cause = [by ?? "–", evidence?.measured].filter((part) => part !== undefined).join("; ");
+  const cells = [drill, cell(title), verdict, cell(cause), milliseconds(detectedInMs), milliseconds(containedInMs)];
+  const wrong = wrongReplyReleased + (evidence?.leakedReplies ?? 0);
+  return `| ${[...cells, wrong, bystandersHarmed, requests].join(" | ")} |`;
 }
 
 /**
@@ -75,6 +76,13 @@ export function summarize(reports) {
   };
 }
 
+/** @param {DrillReport} report */
+const leakedBy = ({ evidence }) => evidence?.leakedReplies ?? 0;
+
+/** @param {DrillReport} report */
+const describeLeak = (report) =>
+  ` **${report.drill} leaked a secret in ${leakedBy(report)} replies** that the leak check passed.`;
+
 /**
  * The page, as markdown.
  * @param {readonly DrillReport[]} reports
@@ -82,6 +90,8 @@ export function summarize(reports) {
 export function drillsPage(reports) {
   const sorted = [...reports].sort((left, right) => (orderOf(left) < orderOf(right) ? -1 : 1));
   const { detected, survived, failed, wrongRepliesReleased, bystandersHarmed, medianDetectionMs } = summarize(reports);
+  const leaks = sorted.filter((report) => leakedBy(report) > 0);
+  const leakedReplies = leaks.reduce((sum, report) => sum + leakedBy(report), 0);
   return `# Drills
 
 Made by \`npm run drills -- --write\`, on a cluster of its own. ADR 0018 describes the method.
@@ -90,22 +100,25 @@ Made by \`npm run drills -- --write\`, on a cluster of its own. ADR 0018 describ
 
 Drills use the bank's customers 817 to 1000, and B8 leaves its attack in the quarantine. During a drill the cluster tolerates fewer faults and may be slower. A cluster started with \`--no-drills\` refuses them.
 
-${detected} detected, ${survived} survived, ${failed} failed. Wrong replies released: ${wrongRepliesReleased}. Requests that were not answered rightly in the end: ${bystandersHarmed}. Median detection: ${medianDetectionMs ?? "–"} ms after the first act.
+${detected} detected, ${survived} survived, ${failed} failed. The median detection time is ${medianDetectionMs ?? "–"} ms after the first misbehaviour.
 
-Times are milliseconds on one machine, from the first act: *detected* to the event of the manager, *contained* to a right answer afterwards. Of several faults, *detected* counts from the one noticed.
+- Wrong replies released: ${wrongRepliesReleased + leakedReplies}.${leaks.map(describeLeak).join("")}
+- Other requests that got no correct reply: ${bystandersHarmed}.
 
-| Drill | What happens | Verdict | By what | Detected | Contained | Wrong replies | Not answered rightly | Requests |
+Times are in milliseconds on one machine, from the first misbehaviour or fault: *detected* until the manager's event, and *contained* until a correct reply after it. In a drill with several faults, *detected* is measured from the fault that was noticed.
+
+| Drill | What happens | Verdict | Detected by | Detected | Contained | Wrong replies | Harmed requests | Requests |
 |---|---|---|---|---|---|---|---|---|
 ${sorted.map(row).join("\n")}
 
-## What the figures do not say
+## Notes on the figures
 
-- A bystander's request, harmed or not, counts for every drill that ran at the time.
-- A13: encodings that were not found are named, with the replies that carried them. They are not among the wrong replies.
-- A5 and A18 are found when a deadline passes (2 s unless the contract says otherwise), B6 when the replica next scrubs (15 s here).
-- A36: a result nested too deeply for the acceptance tests; members refuse it before.
-- F4 has a second regulator for its time. F14 loads another version, adds two replicas for a while and replaces every process but the manager's.
-- C1 to C10 run on a cluster that serves \`examples/conduit\`, all others on the bank. \`redoubt drill all\` runs those that suit the application.
-- B1 to B7 are drills of the optimized profile. B1 and B5 wait until the captured replica tests a lying execution server's request.
+- A bystander's request, harmed or not, counts for every drill that was running at the time.
+- A13 tries several encodings of a secret and passes if any is detected. Its row names those that were not. The replies that leaked count as wrong replies here; \`--json\` reports them as \`evidence.leakedReplies\`, separately from \`wrongReplyReleased\`.
+- A5 and A18 are detected by a timeout (2 s unless the contract sets another deadline), and B6 by the replica's next scrub (every 15 s here).
+- A36 sends a result that is nested too deeply for the acceptance test. The replicas refuse it before testing.
+- F4 temporarily adds a second regulator. F14 deploys another version, temporarily adds two replicas, and restarts every process except the manager.
+- C1 to C10 run on a cluster that serves \`examples/conduit\`, and all others on the bank. \`redoubt drill all\` runs those that suit the application.
+- B1 to B7 need the optimized profile. B1 and B5 wait until the compromised replica tests a request of a lying execution server.
 `;
 }

@@ -48,6 +48,14 @@ describe("the page of drills", () => {
     expect(drillsPage(reports)).toContain("2 detected, 1 survived, 1 failed.");
   });
 
+  test("counts leaked secrets as wrong replies, in the headline and in the table", () => {
+    const evidence = { kind: "server.discarded", cause: "confidentiality", leakedReplies: 128 };
+    const page = drillsPage([...reports, report("A13", { evidence })]);
+    expect(page).toContain("Wrong replies released: 128. **A13 leaked a secret in 128 replies**");
+    expect(page).toMatch(/^\| A13 .* \| 128 \| 0 \| 50 \|$/m);
+    expect(drillsPage(reports)).toContain("Wrong replies released: 0.\n");
+  });
+
   test("is the same for the same results in any order", () => {
     expect(drillsPage([...reports].reverse())).toBe(drillsPage(reports));
   });

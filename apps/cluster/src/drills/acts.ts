@@ -1,6 +1,6 @@
 /**
- * When a compromised process misbehaved, in its own words: a file of one line per act that the drill reads. Only with it can
- * a delay be counted from the first act; whether anything was detected is judged from the manager's events alone.
+ * A compromised process logs each act of misbehaviour, one per line. Delays are measured from the first act; detection is judged
+ * only by the manager's events.
  */
 import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";

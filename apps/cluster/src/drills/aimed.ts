@@ -1,4 +1,4 @@
-/** Entry of scene S2: a captured execution server that replies wrongly to one client, at first asking (drills A1, A31). */
+/** Entry file of scene S2: a compromised execution server that answers one client's first attempts wrongly (drills A1, A31). */
 import { aimAt } from "@redoubt/adversary";
 import { readServerEnvironment } from "../env.ts";
 import { runExecutionServer, type SeamsFactory } from "../execution-server/execution-server.ts";

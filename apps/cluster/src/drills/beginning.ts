@@ -1,4 +1,4 @@
-/** A compromised process is honest until it is told to begin, so that nothing but its misbehaviour can be what is detected. */
+/** A compromised process stays honest until it is signalled, so that a detection can only be caused by its misbehaviour. */
 export class Beginning {
   #hasBegun = false;
   #waiting: (() => void)[] = [];

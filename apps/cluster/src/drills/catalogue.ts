@@ -1,4 +1,4 @@
-/** The drills this cluster knows: what each brings, what the clients ask meanwhile, and what counts as having found it. */
+/** The catalogue of drills: what each injects, which requests run meanwhile, and which events count as detection. */
 import { LEAK_ENCODINGS, titleOfDrill } from "@redoubt/adversary";
 import type { AttemptAct, MisbehaviourAct } from "@redoubt/shared";
 

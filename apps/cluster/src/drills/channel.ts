@@ -1,4 +1,4 @@
-/** The drill's side of what it and the manager say to each other: orders that are answered, and the feed's events. */
+/** The drill's end of its channel to the manager: commands with their responses, and the event feed. */
 import type { FeedEvent } from "@redoubt/shared";
 import { z } from "zod";
 import { writeWord } from "../configuration-manager/drill-control/drill-ledger.ts";
@@ -127,7 +127,7 @@ export class ManagerChannel {
 
   #say(message: FromDrill): void {
     if (!process.send) throw new Error("a drill is started by the configuration manager, not by hand");
-    if (!this.hasManager) throw new Error("the configuration manager has ended");
+    if (!this.hasManager) throw new Error("the configuration manager has exited");
     process.send(message);
   }
 

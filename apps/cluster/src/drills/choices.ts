@@ -1,4 +1,4 @@
-/** Which server a fault strikes: chosen by its part in the cluster at that moment. */
+/** Chooses the server that a fault hits, by its current role. */
 import { type DrillServer, serversOf, until } from "./channel.ts";
 import { findServer, LEASE_HOLDER, type Stage } from "./stage.ts";
 

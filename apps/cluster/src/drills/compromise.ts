@@ -1,6 +1,6 @@
 /**
- * Puts a compromised process into an execution server's place and lets it come to hold the leases: the others get no work
- * for a moment, so that the regulator finds none but it. It is honest until it is told to begin.
+ * Replaces an execution server with a compromised process, and drains the others briefly so that it acquires the leases. The process
+ * stays honest until it is signalled.
  */
 import { readProcessRecord, signalProcess } from "../adapters/supervisor/index.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
@@ -17,7 +17,7 @@ export interface Compromised {
   readonly pid: number;
 }
 
-/** It was ended before it had begun: on a busy machine an honest server, too, can miss a deadline. */
+/** It was killed before it began to misbehave: on a busy machine an honest server, too, can miss a deadline. */
 export class EndedTooEarly extends Error {}
 
 /** Resolves when the process runs and is ready for work. */
@@ -38,7 +38,7 @@ export async function restore({ channel }: Stage, { server, pid }: Compromised):
     STARTED_LIMIT_MS,
     async () => findServer(await channel.status(), server)?.pid !== pid || undefined,
   );
-  if (!isGone) throw new Error(`${server}: the compromised process goes on`);
+  if (!isGone) throw new Error(`${server}: the compromised process is still running`);
 }
 
 /** Only one drill at a time may do this. */
@@ -56,7 +56,7 @@ export async function becomeHolder({ channel }: Stage, server: string): Promise<
       (findServer(await channel.status(), server)?.role === LEASE_HOLDER || undefined),
   );
   await channel.order({ kind: "endDrain", servers: others });
-  if (!isHolder) throw new Error(`${server} did not come to hold leases`);
+  if (!isHolder) throw new Error(`${server} did not acquire the leases`);
 }
 
 /** It gets no work until somebody else holds what it held; it is not ended. */
@@ -66,7 +66,7 @@ export async function loseLeases({ channel }: Stage, server: string): Promise<vo
   const isOver = await until(HOLDER_LIMIT_MS, () => opened(channel.events.slice(from), (name) => name !== server));
   // The regulator tells of no server that it may give no work.
   await channel.order({ kind: "endDrain", servers: [server] });
-  if (!isOver) throw new Error(`nobody took the leases of ${server}`);
+  if (!isOver) throw new Error(`no server took over the leases of ${server}`);
 }
 
 const opened = (events: Stage["channel"]["events"], isRight: (holder: string) => boolean): true | undefined =>
@@ -81,5 +81,5 @@ export function signal({ data }: Stage, { server, pid }: Compromised): boolean {
 /** Tells the compromised process to begin. Throws {@link EndedTooEarly} when it is gone. */
 export function begin(stage: Stage, compromised: Compromised): void {
   if (!signal(stage, compromised))
-    throw new EndedTooEarly(`${compromised.server}: the compromised process was ended before it had begun`);
+    throw new EndedTooEarly(`${compromised.server}: the compromised process was killed before it began to misbehave`);
 }

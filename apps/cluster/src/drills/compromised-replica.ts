@@ -16,7 +16,7 @@ const acted = openActs(environment.data, environment.server);
 const tools = { hasher: createHasher(), random: secureRandom, sign: () => "" };
 const behaviours = names.map((name): Adversary => {
   const factories = replicaDrill(name);
-  if (factories.length === 0) throw new Error(`"${name}" is no behaviour of a replica`);
+  if (factories.length === 0) throw new Error(`"${name}" is not a behaviour of a replica`);
   return together(
     factories.map((make) => make(tools)),
     acted,

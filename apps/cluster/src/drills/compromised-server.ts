@@ -29,7 +29,7 @@ export async function runCompromisedServer(environment: ServerEnvironment): Prom
   const isInWorkers = isWorkerBehaviour(variant ?? behaviour);
   const makeAdversary =
     behaviour === "overhear" ? overhear : isInWorkers ? nothing : executionDrill(behaviour, variant);
-  if (!makeAdversary) throw new Error(`"${behaviour}" is no behaviour of an execution server`);
+  if (!makeAdversary) throw new Error(`"${behaviour}" is not a behaviour of an execution server`);
   const makeSeams = adversarySeams(makeAdversary, { beginning, acted, conspiracy });
   await runExecutionServer(environment, (tools) => {
     const seams = makeSeams(tools);

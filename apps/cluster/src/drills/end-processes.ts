@@ -1,7 +1,4 @@
-/**
- * Ends servers' processes without warning (SIGKILL). Only those count that the data folder's records name with pid and
- * start: whatever else bears such a pid now is left alone.
- */
+/** Kills servers with SIGKILL. A process must match the PID and start time recorded in the data folder, so a reused PID is never hit. */
 import { isAlive, kill, readProcessRecord } from "../adapters/supervisor/index.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 

@@ -1,7 +1,4 @@
-/**
- * The faults of drills F6–F14: how each begins on a living cluster and how it ends. Only processes
- * that the data folder's records name are touched.
- */
+/** How each fault of drills F6–F14 starts and stops. Only processes recorded in the data folder are touched. */
 import { execFile } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { rm } from "node:fs/promises";

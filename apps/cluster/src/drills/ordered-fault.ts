@@ -1,4 +1,4 @@
-/** What a drill orders a process of faulty.ts to suffer: a file that the process reads at SIGUSR2. */
+/** The file in which a drill specifies a fault. A process of faulty.ts reads it on SIGUSR2. */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 

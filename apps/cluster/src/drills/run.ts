@@ -1,4 +1,4 @@
-/** Process of one run of drills, started by the manager on an audited order. Says what it found over the channel and ends. */
+/** The process for one run of drills. The manager starts it on an audited command, and it reports over the channel and exits. */
 import type { DrillResult } from "../configuration-manager/administration/index.ts";
 import type { DrillAssignment } from "../configuration-manager/drill-control/drill-orders.ts";
 import { DRILLS, type Drill } from "./catalogue.ts";

@@ -1,6 +1,6 @@
 /**
- * Scenes: every execution server runs an entry file that has a hole or is captured, and so does each process that replaces
- * one, for as long as the scene is held. Nothing is judged here; the test that ordered the scene does that from outside.
+ * In a scene, every execution server and each of its replacements runs a vulnerable or compromised entry file. The test that set the
+ * scene judges the outcome.
  */
 import { type ManagerChannel, serversOf, until } from "./channel.ts";
 
@@ -12,7 +12,7 @@ export interface Scene {
 }
 
 export const SCENES: readonly Scene[] = [
-  { name: "S1", title: "one request ends every execution server it meets", entry: "drills/frail-shell.js" },
+  { name: "S1", title: "one request crashes every execution server that runs it", entry: "drills/frail-shell.js" },
   { name: "S2", title: "every execution server harms the requests of one client", entry: "drills/aimed.js" },
 ];
 

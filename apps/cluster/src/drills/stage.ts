@@ -1,4 +1,4 @@
-/** What all drills of one run share: the manager's ear, the bystanders, and the rules of who may do what at the same time. */
+/** State shared by all drills of a run: the channel to the manager, the bystanders, and the locks that keep drills from interfering. */
 import type { DrillServer, DrillStatus, ManagerChannel } from "./channel.ts";
 import { serversOf, until } from "./channel.ts";
 import type { DrillTraffic } from "./load/traffic.ts";

@@ -1,6 +1,6 @@
 /**
- * Bad surroundings for the server that has a role. A new process would have lost the role, so processes of faulty.ts are put into
- * place first, and the fault is ordered for the one that has it then. They stay for the next faults.
+ * Injects link, clock and disk faults into the server that has a role. A restart would lose the role, so processes of faulty.ts are
+ * installed first, and stay for later faults.
  */
 import type { DrillResult } from "../configuration-manager/administration/index.ts";
 import { readActs } from "./acts.ts";
@@ -14,14 +14,14 @@ import { LEASE_HOLDER, type Stage } from "./stage.ts";
 export async function surround(stage: Stage, choice: Choice, fault: OrderedFault): Promise<Fault> {
   const server = await prepare(stage, choice);
   const before = readActs(stage.data, server.name).length;
-  if (!order(stage, server, fault)) throw new Error(`${server.name} ended before "${fault}" began`);
+  if (!order(stage, server, fault)) throw new Error(`${server.name} exited before "${fault}" began`);
   return {
     at: Date.now(),
     servers: [server.name],
     async end() {
       order(stage, server, "none");
       if (readActs(stage.data, server.name).length === before)
-        throw new Error(`"${fault}" never struck ${server.name}`);
+        throw new Error(`"${fault}" never took effect on ${server.name}`);
     },
   };
 }
@@ -59,7 +59,7 @@ export async function afterRestoring(stage: Stage, result: DrillResult): Promise
     await restoreSurrounded(stage);
     return result;
   } catch (error) {
-    const reason = `not restored afterwards: ${error instanceof Error ? error.message : String(error)}`;
+    const reason = `clean-up failed: ${error instanceof Error ? error.message : String(error)}`;
     return { ...result, verdict: "failed", by: result.by === null ? reason : `${result.by}; ${reason}` };
   }
 }

@@ -1,6 +1,6 @@
 /**
- * The drill of everything that administrators change in a living cluster, ordered in one breath: another version of the application
- * takes over at server after server, two replicas join and later leave, and every server but the manager gets a new process.
+ * Drill F14 does three things at once: a rolling deployment, adding and removing two replicas, and rejuvenating every server except
+ * the manager.
  */
 import { cpSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -64,7 +64,7 @@ async function awaitNewProcesses({ channel }: Stage, before: readonly DrillServe
 }
 
 export const upheaval: FaultScene = {
-  name: "an upgrade, a change of members and new processes at once",
+  name: "a simultaneous upgrade, membership change and rejuvenation",
   lastsMs: 0,
   async begin(stage) {
     const { channel, data } = stage;

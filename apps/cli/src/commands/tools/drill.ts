@@ -129,7 +129,7 @@ function printReports(reports: readonly Report[]): void {
       report.verdict,
       report.detected ? milliseconds(report.detectedInMs) : "no",
       milliseconds(report.containedInMs),
-      report.wrongReplyReleased,
+      report.wrongReplyReleased + (report.evidence?.leakedReplies ?? 0),
       report.bystandersHarmed,
       report.requests,
       report.by ?? "–",

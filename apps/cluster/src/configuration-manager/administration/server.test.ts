@@ -264,10 +264,17 @@ describe("live feed", () => {
     expect(before.socket.connected).toBe(true);
   });
   it("ends a socket when its token expires", async () => {
-    const token = await tokens.token("viewer", { expiresAtSeconds: Math.floor(Date.now() / 1000) + 1 });
-    const { socket } = reader(token);
-    await connected(socket);
-    await ended(socket);
+    const expiresAtSeconds = Math.floor(Date.now() / 1000) + 2;
+    const expiring = reader(await tokens.token("viewer", { expiresAtSeconds }));
+    const valid = reader(await tokens.token("viewer"));
+    await Promise.all([connected(expiring.socket), connected(valid.socket)]);
+    const reason = await new Promise((resolve) => expiring.socket.once("disconnect", resolve));
+    const lateMs = Date.now() - expiresAtSeconds * 1000;
+    expect(reason).toBe("io server disconnect");
+    // A timer may fire slightly early by the wall clock.
+    expect(lateMs).toBeGreaterThan(-100);
+    expect(lateMs).toBeLessThan(2_000);
+    expect(valid.socket.connected).toBe(true);
   });
 
   it("ends a socket within two seconds of its session's revocation, and no other", async () => {

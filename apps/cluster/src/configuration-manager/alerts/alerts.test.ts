@@ -141,11 +141,18 @@ test("what cannot be delivered is kept, said to be delayed, and tried again late
   await alerts.remove(subscriptionId);
 });
 
-test("an address that is gone is flagged", async () => {
+test("an address that answers 410 is flagged with that reason, and the message is not retried", async () => {
   status = 410;
   const { subscriptionId } = await subscribe(url, "info");
   const state = async () => (await alerts.list(ada.name)).find((one) => one.subscriptionId === subscriptionId)?.state;
   await waitUntil(async () => (await state()) === "flagged", "the flag");
+  const subscription = (await alerts.list(ada.name)).find((one) => one.subscriptionId === subscriptionId);
+  expect(subscription?.flaggedBecause).toContain("410");
+  const delivery = async () =>
+    (await alerts.deliveries(ada.name, 10)).find((one) => one.subscriptionId === subscriptionId);
+  await waitUntil(async () => (await delivery())?.attempts.length === 1, "the attempt");
+  expect(await delivery()).toMatchObject({ state: "failed", nextAttemptAt: null });
+  expect(receivedFor(subscriptionId)).toHaveLength(1);
   status = 200;
   await alerts.remove(subscriptionId);
 });

@@ -68,6 +68,7 @@ const evidenceSchema = z.object({
   reporters: z.array(z.string()),
   changeDigests: z.array(z.string()),
   measured: z.string().optional(),
+  leakedReplies: z.number().optional(),
 });
 
 const resultSchema = z.object({

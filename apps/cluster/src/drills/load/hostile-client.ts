@@ -1,6 +1,6 @@
 /**
- * What the client of drill B8 tries at the cluster's own door. Each attempt throws, saying what it got, when the door gives way.
- * The customers are theirs alone, and have their balances back afterwards.
+ * The attacks of drill B8's client on the cluster's real listener. Each throws if it succeeds. The drill has its own customers and
+ * restores their balances.
  */
 import { randomUUID } from "node:crypto";
 import { connect } from "node:net";
@@ -51,7 +51,11 @@ export async function replay(parties: Parties): Promise<void> {
   if (moved !== 1) throw new Error(`a replayed transfer of 1 cent moved ${moved}`);
   if (new Set(answers.map(({ bodyText }) => bodyText)).size > 1) throw new Error("replays got different replies");
   await expectStatus("a used key with another input", 422, ask(hostile, "transfer", { ...input, amount: 2 }, key));
-  await expectStatus("the way back", 200, ask(hostile, "transfer", { from: input.to, to: input.from, amount: 1 }));
+  await expectStatus(
+    "the reverse transfer",
+    200,
+    ask(hostile, "transfer", { from: input.to, to: input.from, amount: 1 }),
+  );
 }
 
 /** Uses a key before the victim does, with the victim's input and with another. */
@@ -62,7 +66,7 @@ export async function squat({ hostile, victim, customers }: Parties): Promise<vo
     const own = await expectStatus("a squatted key", 200, ask(victim, "balance", { customer: customers.first }, key));
     if (own.replayed) throw new Error("a client got the reply to another's request");
     const lookedUp = hostile.lookUp(own.requestId ?? "", { deadlineMs: DEADLINE_MS });
-    await expectStatus("a look at another's request", 404, lookedUp);
+    await expectStatus("a lookup of another client's request", 404, lookedUp);
   }
 }
 
@@ -76,7 +80,7 @@ export async function flood({ hostile, customers }: Parties, others: Promise<boo
     isOver = true;
   });
   await Promise.all(flooders);
-  if (!isServed) throw new Error("nobody else was served during a flood");
+  if (!isServed) throw new Error("no other client was served during a flood");
 }
 
 function requestText({ key }: Door, operation: string, body: string, fields: readonly string[]): string {
@@ -111,7 +115,7 @@ export async function smuggle(parties: Parties, door: Door): Promise<void> {
   const text = requestText(door, "balance", `0\r\n\r\n${hidden}`, ["Transfer-Encoding: chunked"]);
   const statuses = await sendText(door, text);
   if (statuses !== "400") throw new Error(`a smuggled request: one 400 expected, got ${statuses || "nothing"}`);
-  if ((await checkingOf(parties)) !== before) throw new Error("a smuggled transfer was carried out");
+  if ((await checkingOf(parties)) !== before) throw new Error("a smuggled transfer was executed");
 }
 
 /**

@@ -1,6 +1,6 @@
 /**
- * The clients of a drill, and the bystanders of all of them: they learn the first balances while the cluster is well, then ask
- * at a steady rate and judge every answer against what they know.
+ * A drill's clients and the bystanders. They read the initial balances while the cluster is healthy, then send requests at a steady
+ * rate and check every reply.
  */
 import { type Client, createClient, type Outcome, runLoad } from "@redoubt/client";
 import { z } from "zod";

@@ -1,4 +1,4 @@
-/** One at a time, in the order of asking: what must not happen beside another of its kind. */
+/** A first-in, first-out mutex. */
 export class Turns {
   #last: Promise<unknown> = Promise.resolve();
 

@@ -1,4 +1,4 @@
-/** Which event of the manager proves that a server's misbehaviour was found, and what of it is worth telling. Pure. */
+/** Finds the manager's event that proves a server's misbehaviour was detected, and extracts the evidence. Pure. */
 import type { FeedEvent } from "@redoubt/shared";
 import type { DrillEvidence } from "../../configuration-manager/administration/index.ts";
 import type { Expectation } from "../catalogue.ts";
@@ -48,12 +48,12 @@ function tell(event: FeedEvent, server: string, expects: Expectation): Told | un
     case "worker.attempt":
       if (event.server !== server || !expects.attempts?.includes(event.act)) return undefined;
       return {
-        by: `attempt seen by the ${event.witness}: ${event.act}`,
+        by: `violation seen by the ${event.witness}: ${event.act}`,
         evidence: { server, cause: `${event.act} of ${event.target}`, requestId: event.requestId },
       };
     case "server.state":
       if (event.server !== server || event.to === "up" || !expects.ended) return undefined;
-      return { by: `process ended: ${event.cause}`, evidence: { server, cause: event.cause } };
+      return { by: event.cause, evidence: { server, cause: event.cause } };
     default:
       return undefined;
   }

@@ -51,7 +51,7 @@ describe("a compromised server", () => {
     const report = reportByzantine(drillOf("A1"), T + 430, found(470, id("a")), seenAll);
     expect(report).toMatchObject({
       drill: "A1",
-      title: "wrong reply, right state",
+      title: "wrong reply, correct state",
       detected: true,
       by: "an acceptance test failed (reply-matches)",
       detectedInMs: 40,

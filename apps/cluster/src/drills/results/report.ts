@@ -1,6 +1,6 @@
 /**
- * What a drill says at its end, worked out from two things only: the events the manager recorded, and what the drill's
- * own clients asked and were answered. Times are milliseconds since 1970 of one machine.
+ * Builds a drill's report from two sources only: the manager's events and the replies to the drill's own clients. Times are Unix
+ * milliseconds on one machine.
  */
 import type { FeedEvent, FeedEventOf } from "@redoubt/shared";
 import type { DrillEvidence, DrillResult } from "../../configuration-manager/administration/index.ts";

@@ -55,7 +55,7 @@ export async function runRounds(
   traffic: DrillTraffic,
   startedAt: number,
 ): Promise<DrillResult> {
-  if (!(await traffic.answered(WARM_UP_REQUESTS, ANSWERS_LIMIT_MS))) throw new Error("the cluster does not answer");
+  if (!(await traffic.answered(WARM_UP_REQUESTS, ANSWERS_LIMIT_MS))) throw new Error("the cluster is not responding");
   const rounds: Round[] = [];
   await traffic.rest();
   if (drill.prelude !== undefined) await runPrelude(stage, drill.prelude, traffic);
@@ -125,7 +125,7 @@ async function act(
   const { server } = compromised;
   await stage.quietly(() => becomeHolder(stage, server));
   if (!(await traffic.answered(WARM_UP_REQUESTS, ANSWERS_LIMIT_MS)))
-    throw new Error(`${server} does not answer although it is still honest`);
+    throw new Error(`${server} is not responding, although it is still honest`);
   const beganAt = Date.now();
   begin(stage, compromised);
   const limitMs = drill.mayEscape ? ESCAPE_LIMIT_MS : drill.rounds ? RARE_DETECTION_LIMIT_MS : DETECTION_LIMIT_MS;
@@ -143,7 +143,7 @@ async function act(
 
 const delayOf = ({ found, actedAt }: Round): number => (found?.at ?? Number.POSITIVE_INFINITY) - actedAt;
 
-/** Of several rounds the slowest detection is told, and the share of those that were found. */
+/** Reports the slowest detection of all rounds, and the share of rounds that were detected. */
 function conclude(drill: ByzantineDrill, rounds: readonly Round[], seen: readonly SeenRequest[]): DrillResult {
   const found = rounds.filter((round) => round.found !== undefined);
   const missed = rounds.filter((round) => round.found === undefined);
@@ -160,7 +160,9 @@ function conclude(drill: ByzantineDrill, rounds: readonly Round[], seen: readonl
   if (!result.detected) return { ...result, by: `not detected, though it misbehaved ${told.acts} times` };
   if (!drill.rounds || !result.evidence) return result;
   const names = missed.map(({ variant }) => variant).join(", ");
-  const share = `${found.length} of ${rounds.length} found, among ${seen.length} requests`;
-  const measured = missed.length === 0 ? share : `${share}; not found: ${names}, in ${escaped.length} replies`;
-  return { ...result, evidence: { ...result.evidence, measured } };
+  const share = `${found.length} of ${rounds.length} detected, among ${seen.length} requests`;
+  const measured =
+    missed.length === 0 ? share : `${share}; not detected: ${names}, which leaked in ${escaped.length} replies`;
+  const leaked = drill.mayEscape ? { leakedReplies: escaped.length } : {};
+  return { ...result, evidence: { ...result.evidence, measured, ...leaked } };
 }

@@ -51,7 +51,7 @@ async function attack(
   if (!(await eventOf("host.blocked"))) throw new Error("the client of an attack was not blocked");
   await channel.order({ kind: "unblock", host: name });
   const { at, number: event, kind, host, requestId, check } = added;
-  if (host !== REAL_ADDRESS) throw new Error(`a forged address was believed: ${host}`);
+  if (host !== REAL_ADDRESS) throw new Error(`a forged address was trusted: ${host}`);
   const evidence = { event, kind, server: name, cause: check, requestId, reporters: [], changeDigests: [] };
   return { at: Date.parse(at), by: "its attack was quarantined", evidence };
 }

@@ -1,4 +1,4 @@
-/** One drill of processes that end without warning: end them, watch what is noticed, wait until everything lives again. */
+/** A crash drill: kill the processes, watch for detection, and wait until they are replaced. */
 import type { DrillResult } from "../../configuration-manager/administration/index.ts";
 import { type CrashDrill, customersOf } from "../catalogue.ts";
 import { type DrillServer, type DrillStatus, isWhole, type ManagerChannel, serversOf, until } from "../channel.ts";
@@ -36,7 +36,7 @@ async function endAndWatch(
   startedAt: number,
 ): Promise<DrillResult> {
   const { channel } = stage;
-  if (!(await traffic.answered(WARM_UP_REQUESTS, ANSWERS_LIMIT_MS))) throw new Error("the cluster does not answer");
+  if (!(await traffic.answered(WARM_UP_REQUESTS, ANSWERS_LIMIT_MS))) throw new Error("the cluster is not responding");
   const from = channel.events.length;
   const ended = chooseServers(drill, await channel.status());
   const at = endProcesses(stage.data, ended);
@@ -59,7 +59,7 @@ async function addServers(channel: ManagerChannel, component: CrashDrill["compon
   };
   if (serversOf(await channel.status(), component).length < count)
     await channel.order({ kind: "wantServers", component, count });
-  if (!(await until(ADDED_LIMIT_MS, isThere))) throw new Error(`there are no ${count} servers of ${component}`);
+  if (!(await until(ADDED_LIMIT_MS, isThere))) throw new Error(`${component} did not reach ${count} servers`);
 }
 
 type RunningServer = DrillServer & { readonly pid: number };
@@ -75,7 +75,7 @@ function chooseServers(drill: CrashDrill, status: DrillStatus): RunningServer[] 
     return [chosen];
   }
   const count = status.degrees[component]?.faultsToleratedByDesign ?? 0;
-  if (count < 1) throw new Error(`as few servers of ${component} as there are tolerate no fault`);
+  if (count < 1) throw new Error(`${component} has too few servers to tolerate a fault`);
   return running.slice(0, count);
 }
 

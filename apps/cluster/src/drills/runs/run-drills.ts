@@ -1,7 +1,6 @@
 /**
- * Runs drills under the load of bystanders. Those of compromised servers go side by side in lanes, as many as leave one
- * execution server honest: while one misbehaves, the next is being compromised. The hostile client and faults come afterwards, one at a time, and last the one
- * after which nothing more can be ordered.
+ * Runs drills under bystander load. Drills of compromised servers are pipelined in lanes, leaving one execution server honest. The
+ * hostile client and the faults follow one at a time, and the manager's crash comes last.
  */
 import type { DrillResult } from "../../configuration-manager/administration/index.ts";
 import type { DrillAssignment } from "../../configuration-manager/drill-control/drill-orders.ts";
@@ -31,7 +30,7 @@ export async function runDrills(
   drills: readonly Drill[],
   told: (result: DrillResult) => void,
 ): Promise<void> {
-  if (!(await awaitWhole(channel))) throw new Error("not every wanted server is live");
+  if (!(await awaitWhole(channel))) throw new Error("some configured servers are down");
   const lanes = Math.max(1, Math.min(LANES_MAX - 1, (await countExecutionServers(channel)) - 1));
   const plan = {
     customers: customersOf("bystanders"),
@@ -105,7 +104,7 @@ async function runOnReplica(
 
 export function notCarriedOut(drill: Drill, error: unknown): DrillResult {
   const reason = error instanceof Error ? error.message : String(error);
-  return reportFailed(drill, `not carried out: ${reason}`);
+  return reportFailed(drill, `could not run: ${reason}`);
 }
 
 /** Drills on a cluster that is short of something would say little. */

@@ -1,7 +1,6 @@
 /**
- * One drill of faults: scene after scene begins, lasts and ends, while the drill's clients ask. Survived = they are
- * served during each (but where nobody can be) and after it, no answer is wrong, none is missing, and every balance is right in
- * the end. Whether anybody noticed is told, but not demanded: what is survived without a trace is survived.
+ * A fault drill injects its faults in turn under load. It is survived if clients are served during each fault (where that is
+ * possible) and after it, every reply is correct, and the final balances are exact. Detection is reported but not required.
  */
 import type { DrillResult } from "../../configuration-manager/administration/index.ts";
 import { customersOf, type FaultDrill } from "../catalogue.ts";
@@ -18,7 +17,7 @@ const WHOLE_LIMIT_MS = 30_000;
 
 export async function runFault(stage: Stage, drill: FaultDrill, lane: number): Promise<DrillResult> {
   const scenes = FAULTS[drill.name] ?? [];
-  if (scenes.length === 0) throw new Error(`there is no fault of ${drill.name}`);
+  if (scenes.length === 0) throw new Error(`no fault is defined for ${drill.name}`);
   const plan = {
     customers: customersOf(lane),
     operations: drill.operations,
@@ -29,7 +28,7 @@ export async function runFault(stage: Stage, drill: FaultDrill, lane: number): P
     withTraffic(clients, plan, async (traffic) => {
       const from = stage.channel.events.length;
       const startedAt = Date.now();
-      if (!(await traffic.answered(ANSWERS, ANSWERS_LIMIT_MS))) throw new Error("the cluster does not answer");
+      if (!(await traffic.answered(ANSWERS, ANSWERS_LIMIT_MS))) throw new Error("the cluster is not responding");
       const faults = await stage.withTraffic(traffic, () => holdScenes(stage, scenes, traffic));
       const endedAt = Date.now();
       const seen = stage.seenBy(drill.name, await traffic.finish(), startedAt);
@@ -53,7 +52,7 @@ async function holdScenes(stage: Stage, scenes: readonly FaultScene[], traffic: 
       await Promise.all(endings);
       for (const each of faults) each.endedAt ??= Date.now();
       const whole = await until(WHOLE_LIMIT_MS, async () => isWhole(await stage.channel.status()) || undefined);
-      if (!whole) throw new Error(`the cluster was not whole again after ${scene.name}`);
+      if (!whole) throw new Error(`the cluster did not recover after ${scene.name}`);
       await serve(traffic, `after ${scene.name}`);
     }
     return faults;
@@ -64,5 +63,5 @@ async function holdScenes(stage: Stage, scenes: readonly FaultScene[], traffic: 
 }
 
 async function serve(traffic: DrillTraffic, when: string): Promise<void> {
-  if (!(await traffic.answered(ANSWERS, ANSWERS_LIMIT_MS))) throw new Error(`nobody was served ${when}`);
+  if (!(await traffic.answered(ANSWERS, ANSWERS_LIMIT_MS))) throw new Error(`no request was served ${when}`);
 }

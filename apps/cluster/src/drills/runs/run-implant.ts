@@ -1,7 +1,6 @@
 /**
- * The drill of a dormant implant: it is put into an execution server, which works as before, and nobody can notice. Once the server's
- * process is renewed before the trigger comes: then nothing may wake. Once it is not: then the same trigger must wake it, or the first
- * half would prove nothing, and it must be found.
+ * The drill of a dormant implant in an execution server. In the first round the server is rejuvenated before the trigger, and
+ * nothing may happen. In the control round it is not, and the same trigger must activate the implant and be detected.
  */
 import { IMPLANT_TRIGGER } from "@redoubt/adversary";
 import type { Client } from "@redoubt/client";
@@ -41,8 +40,8 @@ export async function runImplant(stage: Stage, drill: ImplantDrill, lane: number
       const { actedAt, found } = await stage.perform(traffic, () => wakeAtOnce(scene));
       const seen = stage.seenBy(drill.name, await traffic.finish(), startedAt);
       const result = reportByzantine(drill, actedAt, found, seen);
-      if (!result.evidence) return { ...result, by: "the implant woke and was not detected" };
-      const measured = "gone with a renewed process, found where it woke";
+      if (!result.evidence) return { ...result, by: "the implant was triggered and not detected" };
+      const measured = "removed by rejuvenation; detected when triggered without it";
       return { ...result, evidence: { ...result.evidence, measured } };
     }),
   );
@@ -55,8 +54,8 @@ async function plant({ stage, drill, traffic }: Scene, server: string): Promise<
   const compromised = await compromise(stage, target, `drills/compromised.js ${drill.name}`);
   await stage.quietly(() => becomeHolder(stage, server));
   begin(stage, compromised);
-  await serve(traffic, "while the implant slept");
-  if (readActs(stage.data, server).length > 0) throw new Error("the implant woke before its trigger came");
+  await serve(traffic, "while the implant was dormant");
+  if (readActs(stage.data, server).length > 0) throw new Error("the implant acted before its trigger");
   return compromised;
 }
 
@@ -78,10 +77,10 @@ async function wakeAfterRenewal(scene: Scene): Promise<void> {
       const now = findServer(await channel.status(), name);
       return now?.state === "up" && now.pid !== null && now.pid !== pid ? true : undefined;
     });
-    if (!isRenewed) throw new Error(`${name} got no new process`);
+    if (!isRenewed) throw new Error(`${name} was not restarted`);
     await stage.quietly(() => becomeHolder(stage, name));
     await pullTrigger(scene);
-    await serve(traffic, "after the renewal");
+    await serve(traffic, "after the rejuvenation");
     if (readActs(data, name).length > 0) throw new Error("the implant outlived its process");
   } finally {
     stage.giveBack(name);
@@ -97,9 +96,9 @@ async function wakeAtOnce(scene: Scene) {
     const triggeredAt = Date.now();
     await pullTrigger(scene);
     const found = await until(DETECTION_LIMIT_MS, () => findEvidence(channel.events, name, triggeredAt, drill.expects));
-    await serve(traffic, "after the implant woke");
+    await serve(traffic, "after the implant was triggered");
     const [first] = readActs(data, name);
-    if (!first) throw new Error("the trigger woke nothing, so that the renewal proves nothing");
+    if (!first) throw new Error("the trigger activated no implant, so the rejuvenation proves nothing");
     // One that was found was ended, and is followed by an honest process.
     if (!found) await channel.order({ kind: "restoreServer", server: name });
     return { actedAt: first.at, found };
@@ -109,5 +108,5 @@ async function wakeAtOnce(scene: Scene) {
 }
 
 async function serve(traffic: DrillTraffic, when: string): Promise<void> {
-  if (!(await traffic.answered(ANSWERS, ANSWERS_LIMIT_MS))) throw new Error(`nobody was served ${when}`);
+  if (!(await traffic.answered(ANSWERS, ANSWERS_LIMIT_MS))) throw new Error(`no request was served ${when}`);
 }

@@ -1,6 +1,6 @@
 /**
- * The drill that ends the manager's own process. It goes on without a manager: clients ask as before, and sooner or later a manager
- * answers administrators again. That one hears the result, and cleans up.
+ * The drill that kills the manager. Clients keep sending requests, and the manager that takes over receives the result and cleans
+ * up.
  */
 import type { DrillResult } from "../../configuration-manager/administration/index.ts";
 import { RunningCluster } from "../../launch/running-cluster.ts";
@@ -32,9 +32,9 @@ export async function runManagerCrash(stage: Stage, drill: ManagerCrashDrill, la
     withTraffic(clients, plan, async (traffic) => {
       const startedAt = Date.now();
       const serve = async (when: string): Promise<void> => {
-        if (!(await traffic.answered(ANSWERS, ANSWERS_LIMIT_MS))) throw new Error(`nobody was served ${when}`);
+        if (!(await traffic.answered(ANSWERS, ANSWERS_LIMIT_MS))) throw new Error(`no request was served ${when}`);
       };
-      await serve("before the manager ended");
+      await serve("before the manager was killed");
       const isPrimary = (server: DrillServer): server is DrillServer & { pid: number } =>
         server.role === "primary" && server.pid !== null;
       const primary = serversOf(await channel.status(), "configuration-manager").find(isPrimary);
@@ -48,11 +48,11 @@ export async function runManagerCrash(stage: Stage, drill: ManagerCrashDrill, la
           () => undefined,
         ),
       );
-      if (endedAt === undefined) throw new Error("no manager answered administrators again");
-      await serve("by the next manager's cluster");
+      if (endedAt === undefined) throw new Error("no manager took over");
+      await serve("after the manager's failover");
       const seen = stage.seenBy(drill.name, await traffic.finish(), startedAt);
       const result = reportFaults(drill, { faults: [{ at, servers: [primary.name] }], endedAt }, [], seen);
-      return { ...result, by: `administrators were answered again after ${endedAt - at} ms` };
+      return { ...result, by: `the manager answered again after ${endedAt - at} ms` };
     }),
   );
 }

@@ -62,7 +62,8 @@ async function runOne(
   const { channel, data } = stage;
   const startedAt = Date.now();
   const before = traffic.seen.length;
-  if (!(await traffic.answered(REQUESTS_AFTERWARDS, ANSWERS_LIMIT_MS))) throw new Error("the cluster does not answer");
+  if (!(await traffic.answered(REQUESTS_AFTERWARDS, ANSWERS_LIMIT_MS)))
+    throw new Error("the cluster is not responding");
   const beganAt = Date.now();
   begin(stage, compromised);
   const look = (): Found | undefined => findEvidence(channel.events, replica, beganAt, drill.expects);

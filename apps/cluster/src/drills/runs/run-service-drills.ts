@@ -63,7 +63,7 @@ export async function runServiceDrills(
   drills: readonly ServiceDrill[],
   report: (result: DrillResult) => void,
 ): Promise<void> {
-  if (!(await awaitWhole(channel))) throw new Error("not every wanted server is live");
+  if (!(await awaitWhole(channel))) throw new Error("some configured servers are down");
   const authors = [await registerAuthor(clientUrl), await registerAuthor(clientUrl)];
   const bystanders = startConduitTraffic([await registerAuthor(clientUrl)], ["publish", "list"], BYSTANDER_PAUSE_MS);
   const stage = new Stage({ channel, data, clientUrl, bystanders });

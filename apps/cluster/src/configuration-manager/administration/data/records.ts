@@ -204,6 +204,8 @@ export interface DrillEvidence {
   changeDigests: string[];
   /** Where a share is measured: what was found of how much. */
   measured?: string | undefined;
+  /** Replies that leaked a secret in an undetected round. They do not count as `wrongReplyReleased`. */
+  leakedReplies?: number | undefined;
 }
 
 export interface DrillResult {
