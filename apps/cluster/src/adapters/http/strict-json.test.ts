@@ -58,8 +58,8 @@ describe("strict JSON", () => {
   });
 
   test("refuses a key twice, whatever way it is spelled", () => {
-    expect(fault('{"a":1,"\\u0061":2}')?.message).toContain('"a" twice');
-    expect(fault('{"__proto__":1,"__proto__":2}')?.message).toContain("twice");
+    expect(fault('{"a":1,"\\u0061":2}')?.message).toContain('duplicate key "a"');
+    expect(fault('{"__proto__":1,"__proto__":2}')?.message).toContain("duplicate key");
     expect(value('{"toString":1}')).toEqual({ toString: 1 });
   });
 

@@ -98,7 +98,7 @@ class Parser {
   parse(): unknown {
     const value = this.#value(0);
     this.#skipBlanks();
-    if (this.#at < this.#text.length) this.#fail("unexpected text after the value");
+    if (this.#at < this.#text.length) this.#fail("end of input expected");
     return value;
   }
 
@@ -149,11 +149,11 @@ class Parser {
     if (!NUMBER.test(this.#text)) this.#fail("a value expected");
     const literal = this.#text.slice(this.#at, NUMBER.lastIndex);
     const value = Number(literal);
-    if (!Number.isFinite(value)) this.#fail("the number is too large for a double");
+    if (!Number.isFinite(value)) this.#fail("a number within the range of a double expected");
     if (INTEGER.test(literal)) {
       if (!Number.isSafeInteger(value)) this.#fail("an integer between -(2^53-1) and 2^53-1 expected");
     } else if (String(value) !== literal && !isKept(literal, value))
-      this.#fail(`the number would lose precision and become ${value}`);
+      this.#fail(`a number that fits a double expected, but this one would become ${value}`);
     this.#at = NUMBER.lastIndex;
     return value;
   }
@@ -165,7 +165,7 @@ class Parser {
     let escaped = false;
     for (let at = start + 1; at < text.length; at++) {
       const code = text.charCodeAt(at);
-      if (code < FIRST_PRINTABLE) this.#fail("unescaped control character in a string", at);
+      if (code < FIRST_PRINTABLE) this.#fail("an escape instead of the control character expected", at);
       if (code === BACKSLASH) {
         escaped = true;
         at++;
@@ -174,14 +174,14 @@ class Parser {
         return escaped ? this.#unescape(text.slice(start, at + 1), start) : text.slice(start + 1, at);
       }
     }
-    return this.#fail("unterminated string", start);
+    return this.#fail("a closing quotation mark expected", start);
   }
 
   #unescape(literal: string, position: number): string {
     try {
       return JSON.parse(literal) as string;
     } catch {
-      return this.#fail("invalid escape in a string", position);
+      return this.#fail("a valid escape sequence expected", position);
     }
   }
 
