@@ -1,7 +1,7 @@
-# A whole configuration for one cluster with the default ports: prometheus --config.file prometheus.yml
+# A complete configuration for one cluster with the default ports: prometheus --config.file prometheus.yml
 scrape_configs:
   - job_name: redoubt
-    scrape_interval: 15s
+    scrape_interval: 5s
     static_configs:
       - targets: ["127.0.0.1:7403"]
 rule_files: [redoubt.rules.yml]

@@ -1,7 +1,7 @@
-# Alert rules for Prometheus: rule_files: [redoubt.rules.yml]. They tell what nobody can tell by e-mail or messenger when the cluster
-# itself is gone; for everything else the alerts of the console say more.
+# Alert rules for Prometheus, described in docs/MONITORING.md. Rules without `for` rely on the manager, which confirms a failure first.
 groups:
   - name: redoubt
+    interval: 5s
     rules:
       - alert: RedoubtUnreachable
         expr: up{job="redoubt"} == 0
@@ -9,7 +9,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: The configuration manager of {{ $labels.instance }} does not answer
-          description: Requests may still be served; look at `redoubt status` on the machine.
+          description: Requests may still be served; run `redoubt status` on the machine.
       - alert: RedoubtNodeDown
         expr: redoubt_node_up == 0
         for: 30s
@@ -22,7 +22,60 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: The next fault of a {{ $labels.component }} stops the service
-          description: See the page Degrees of the console for what is missing.
+          description: Run `redoubt status --check` to see what is missing.
+      - alert: RedoubtOutage
+        expr: redoubt_health_state{state="outage"} == 1
+        for: 15s
+        labels: { severity: critical }
+        annotations:
+          summary: The cluster cannot serve
+      - alert: RedoubtDiskLow
+        expr: redoubt_disk_low == 1
+        labels: { severity: warning }
+        annotations:
+          summary: The disk at {{ $labels.path }} is running out of space or inodes
+      - alert: RedoubtDiskUnwritable
+        expr: redoubt_disk_writable == 0
+        labels: { severity: critical }
+        annotations:
+          summary: The disk at {{ $labels.path }} is full or read-only
+      - alert: RedoubtCertificateExpiring
+        expr: redoubt_certificate_expiring == 1
+        labels: { severity: warning }
+        annotations:
+          summary: The TLS certificate "{{ $labels.certificate }}" expires soon
+      - alert: RedoubtCertificateInvalid
+        expr: redoubt_certificate_valid == 0
+        labels: { severity: critical }
+        annotations:
+          summary: The TLS certificate "{{ $labels.certificate }}" has expired or is not valid yet
+      - alert: RedoubtCertificateFilesUnusable
+        expr: redoubt_certificate_files_usable == 0
+        labels: { severity: warning }
+        annotations:
+          summary: The files of --tls-cert and --tls-key cannot be used
+      - alert: RedoubtDatabaseDown
+        expr: redoubt_database_up == 0
+        labels: { severity: critical }
+        annotations:
+          summary: The database {{ $labels.database }} is unavailable
+      - alert: RedoubtRejuvenationBlocked
+        expr: redoubt_rejuvenation_blocked > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Processes are not rejuvenated because new ones might not start
+      - alert: RedoubtDetectorUnreadable
+        expr: redoubt_detector_readable == 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The agent of {{ $labels.node }} cannot read {{ $labels.file }}
+      - alert: RedoubtDetectorMissesLines
+        expr: increase(redoubt_detector_unparsed_lines_total[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: Lines of {{ $labels.file }} on {{ $labels.node }} were not understood
       - alert: RedoubtRequestsWait
         expr: redoubt_log_requests{log="L3"} > 1000
         for: 1m
@@ -34,4 +87,4 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Requests were quarantined
-          description: See the page Quarantine of the console.
+          description: Review them on the Quarantine page of the console.

@@ -46,7 +46,7 @@ test("@long what AIDE finds puts its node under suspicion, and raises an alert, 
     await waitUntilLive(page);
     await follow(page, "node-2", file);
     const followed = page.getByRole("table", { name: "Followed files" }).getByRole("row").filter({ hasText: file });
-    await expect(followed).toContainText("there is no such file yet");
+    await expect(followed).toContainText("the file does not exist yet");
 
     const before = await processesOf(run);
     changeAndCheck();

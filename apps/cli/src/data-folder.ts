@@ -1,7 +1,6 @@
 /** Locates a running cluster from its data folder: the manager's address and the local administration token. */
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { setInterval } from "node:timers/promises";
 import { shellWord } from "@redoubt/shared";
 import { z } from "zod";
 import { CommandFailure } from "./failure.ts";
@@ -63,37 +62,23 @@ function ownerOf(path: string): string {
   }
 }
 
-/** Its nodes' agents live: they start a manager that has ended again. */
+/** True while a node agent is alive; agents restart everything else. */
 export function isRunning(data: string): boolean {
   const run = join(data, "run");
   if (!existsSync(run) || existsSync(join(run, "ending"))) return false;
-  return readdirSync(run)
-    .filter((name) => /^node-\d+\.json$/.test(name))
-    .some((name) => isAlive((JSON.parse(readFileSync(join(run, name), "utf8")) as { pid: number }).pid));
+  return readdirSync(run).some((name) => /^node-\d+\.json$/.test(name) && isAlive(join(run, name)));
 }
 
-function isAlive(pid: number): boolean {
+/** A zombie is dead, and so is a recorded process whose pid has been reused. */
+function isAlive(recordFile: string): boolean {
   try {
-    return process.kill(pid, 0);
+    const { pid, startTicks } = JSON.parse(readFileSync(recordFile, "utf8")) as { pid: number; startTicks?: number };
+    process.kill(pid, 0);
+    if (startTicks === undefined || !existsSync("/proc/self/stat")) return true;
+    const stat = readFileSync(`/proc/${pid}/stat`, "latin1");
+    const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+    return fields[0] !== "Z" && Number(fields[19]) === startTicks;
   } catch (error) {
     return (error as NodeJS.ErrnoException).code === "EPERM";
   }
-}
-
-const LOOK_PERIOD_MS = 500;
-
-/**
- * Looks at a running cluster's folder until the signal is aborted: true when the cluster was stopped meanwhile, or the folder
- * is gone. Every stop and every start leaves the `ending` mark there for longer than a look's period.
- */
-export async function isStoppedElsewhere(folder: string, signal: AbortSignal): Promise<boolean> {
-  const run = join(resolve(folder), "run");
-  try {
-    for await (const _ of setInterval(LOOK_PERIOD_MS, undefined, { signal })) {
-      if (!existsSync(run) || existsSync(join(run, "ending"))) return true;
-    }
-  } catch (error) {
-    if (!signal.aborted) throw error;
-  }
-  return false;
 }

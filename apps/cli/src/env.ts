@@ -1,4 +1,5 @@
 /** The CLI's environment variables. No other file of the CLI reads `process.env`. */
+import { fstatSync } from "node:fs";
 import { z } from "zod";
 import { CommandFailure } from "./failure.ts";
 
@@ -31,6 +32,15 @@ export function readEnvironment(): CommandEnvironment {
     throw new CommandFailure("REDOUBT_API_URL is set, but REDOUBT_API_TOKEN is not", 2);
   return { data, apiToken, apiUrl };
 }
+
+/** systemd names the device and inode of the journal's socket in JOURNAL_STREAM. */
+export function isOutputJournal(): boolean {
+  if (process.env.JOURNAL_STREAM === undefined) return false;
+  const { dev, ino } = fstatSync(process.stdout.fd);
+  return process.env.JOURNAL_STREAM === `${dev}:${ino}`;
+}
+
+export const isAdminPasswordGiven = (): boolean => process.env.REDOUBT_ADMIN_PASSWORD !== undefined;
 
 /** For the launcher: URLs hold passwords, and the arguments of a process can be read by every user. */
 export const environmentWith = (databases: Readonly<Record<string, string>>, postgres?: string): NodeJS.ProcessEnv => ({

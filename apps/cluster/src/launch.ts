@@ -61,10 +61,8 @@ async function up(request: Request, interrupted: AbortSignal): Promise<unknown> 
     const cluster = await telling("preparing the cluster", say, () =>
       prepareCluster(options, async (planned, isNew) => {
         interrupted.throwIfAborted();
-        if (!agent) {
-          checkRoom(data, isNew);
-          await checkPorts(planned, isNew);
-        }
+        checkRoom(data, isNew);
+        if (!agent) await checkPorts(planned, isNew);
         await settleDatabases(data, planned, isNew, readDatabaseEnvironment(), say);
         await settlePostgres(data, planned, say, interrupted);
       }),

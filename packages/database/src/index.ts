@@ -1,4 +1,5 @@
 /** The databases of the state masters and the configuration manager behind repositories; nobody else imports Prisma. */
+export { connectClient } from "./connection.ts";
 export { isTransient } from "./failures.ts";
 export type {
   AlertSubscription,

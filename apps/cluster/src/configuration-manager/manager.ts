@@ -33,11 +33,12 @@ import { Degrees } from "./degrees/degrees.ts";
 import { Seating } from "./degrees/member-admission.ts";
 import { lostWithout } from "./degrees/node-loss.ts";
 import { REJUVENATION_PERIOD_MS, Rejuvenation } from "./degrees/rejuvenation.ts";
+import { restartContextOf, restartProblem } from "./degrees/restart-check.ts";
 import type { DrillRuns } from "./drill-control/drill-runs.ts";
 import { drillRunsOf } from "./drill-control/drill-tools.ts";
 import { type Effects, effectsOf } from "./effects/effects.ts";
 import { Failures } from "./health/failures.ts";
-import { tellCondition, tellNodeState, tellServerState, tellViolations } from "./health/health-events.ts";
+import { tellNodeState, tellServerState, tellViolations } from "./health/health-events.ts";
 import { HealthGate } from "./health/health-gate.ts";
 import { HealthHistory } from "./health/health-history.ts";
 import { parseServerHealth } from "./health/health-schema.ts";
@@ -164,7 +165,16 @@ export class Manager {
     });
     const periodMs = Number(cluster.settings.rejuvenationMs ?? REJUVENATION_PERIOD_MS);
     const agents = new AgentRenewal({ registry, periodMs, send: (node, order) => server.send(node, order) });
-    this.rejuvenation = new Rejuvenation({ ...common, self: environment.server, degrees, seating, agents, periodMs });
+    this.rejuvenation = new Rejuvenation({
+      ...common,
+      self: environment.server,
+      degrees,
+      seating,
+      agents,
+      periodMs,
+      restartProblem: (target) =>
+        restartProblem(target, restartContextOf(this, memory.value.applications?.known ?? [])),
+    });
     this.applications = new ApplicationVersions({ ...common, folder: layout.applications, regulator });
     this.blocks = new Blocks({ database, regulator, exemptAddresses: neverBlocked(cluster) });
     this.clients = new Clients(database, regulator, this.blocks, server);
@@ -184,6 +194,7 @@ export class Manager {
       nodes: cluster.nodes.map(({ name }) => name),
       lostWithout: (nodes) => lostWithout({ membership, degrees }, nodes),
     });
+    incidents.observe(this.alerts.direct);
     this.detectors = new Detectors({ ...common, send: (node, message) => server.send(node, message) });
     this.drills = drillRunsOf(this);
     this.effects = effectsOf(this);
@@ -209,6 +220,7 @@ export class Manager {
     if (this.#memory.existed) this.membership.resume();
     else if (isFirst) this.degrees.placeFromFile();
     this.#beat(0);
+    this.monitoring.start();
     const endBeat = inStep((lateMs) => this.#beat(lateMs), OWN_BEAT_MS);
     const housekeeping = setInterval(() => void this.incidents.closeUndecided(), HOUSEKEEPING_MS);
     this.server.onStop(async () => {
@@ -296,7 +308,7 @@ export class Manager {
       onLimitWarnings: (server, warnings) => limits.take(server, warnings),
       onViolations: (reporter, violations) =>
         tellViolations(incidents, reporter, this.#endedCertificates.take(reporter, violations)),
-      onCondition: (server, condition) => tellCondition(incidents, server, condition, this.membership.nodeOf(server)),
+      onCondition: (server, condition) => this.monitoring.conditionChanged(server, condition),
     });
   }
 

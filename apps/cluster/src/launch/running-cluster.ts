@@ -33,8 +33,14 @@ export class RunningCluster {
       signal: AbortSignal.timeout(ANSWER_LIMIT_MS),
       ...(input && { method: "POST", body: JSON.stringify({ json: input }) }),
     });
-    const { result } = (await response.json()) as { result?: { data: { json: Answer } } };
-    if (!result) throw new Error(`the configuration manager answers ${procedure} with ${response.status}`);
+    const { result, error } = (await response.json()) as {
+      result?: { data: { json: Answer } };
+      error?: { json?: { message?: string } };
+    };
+    if (!result)
+      throw new Error(
+        `the configuration manager answers ${procedure} with ${response.status}: ${error?.json?.message ?? "no reason given"}`,
+      );
     return result.data.json;
   }
 }

@@ -141,5 +141,6 @@ export async function stopCluster(data: string): Promise<number> {
     if (ended.length === 0) break;
   }
   rmSync(layout.endpoints, { force: true });
+  rmSync(layout.lastGoodCertificate, { force: true });
   return count;
 }

@@ -1,9 +1,4 @@
-/**
- * The node agent: the health monitor of one node. It starts what the manager's signed membership lists, notices
- * at once when a process ends, starts it again, and reports host and processes to the manager. It decides nothing
- * about the cluster.
- */
-
+/** The node agent starts the servers in its signed membership, restarts those that exit, and reports on them to the manager. */
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { freemem, loadavg, totalmem } from "node:os";
 import { join } from "node:path";
@@ -18,6 +13,7 @@ import type {
 } from "@redoubt/shared";
 import { generateLinkKeyPair } from "../adapters/certificates/index.ts";
 import { DetectorFeeds } from "../adapters/detectors/index.ts";
+import { tryWrite } from "../adapters/disk/file-systems.ts";
 import {
   isAlive,
   ProcessorReader,
@@ -162,8 +158,9 @@ class NodeAgent {
         this.#server.log.error("a membership that the manager did not sign was refused");
         return;
       }
-      writeMembership(this.#server.layout.membership(message.node), message);
-      this.#take(message, new Map());
+      // On a full disk no new process could start. The manager sends the membership again after each report.
+      if (tryWrite(() => writeMembership(this.#server.layout.membership(message.node), message)))
+        this.#take(message, new Map());
     }
   }
 
@@ -376,12 +373,14 @@ class NodeAgent {
   #keepReports(reports: readonly ServerReport[]): void {
     const text = JSON.stringify(reports);
     if (text === this.#kept) return;
-    this.#kept = text;
     const folder = this.#server.layout.nodeFolder(this.#server.environment.node);
-    mkdirSync(folder, { recursive: true });
     const file = join(folder, "servers.json");
-    writeFileSync(`${file}.tmp`, text);
-    renameSync(`${file}.tmp`, file);
+    tryWrite(() => {
+      mkdirSync(folder, { recursive: true });
+      writeFileSync(`${file}.tmp`, text);
+      renameSync(`${file}.tmp`, file);
+      this.#kept = text;
+    });
   }
   #kept = "";
 

@@ -14,6 +14,8 @@ export const dataLayout = (data: string) => ({
   endpoints: join(data, "run", "endpoints.json"),
   /** Beside it: where people reach the console, other than on this machine. */
   consoleUrl: join(data, "run", "console-url"),
+  /** The certificate and key that clients were last served with. Removed when the cluster stops. */
+  lastGoodCertificate: join(data, "run", "client-certificate"),
   /** Present while the cluster is being ended: nothing is to be started again. */
   ending: join(data, "run", "ending"),
   /** Socket that closes with the node's agent: node/life-line.ts. */

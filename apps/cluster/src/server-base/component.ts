@@ -5,9 +5,11 @@ import { randomInt } from "node:crypto";
 import { join } from "node:path";
 import type { ServerName } from "@redoubt/shared";
 import { z } from "zod";
+import type { CertificateFiles } from "../adapters/certificates/certificate-files.ts";
 import { type Journal, type JournalOptions, openJournal } from "../adapters/journal/index.ts";
 import { type LoadedApplication, loadApplication } from "../applications/load-application.ts";
 import type { ServerEnvironment } from "../env.ts";
+import { dataLayout } from "../runtime/data-layout.ts";
 import { createHasher } from "../runtime/hasher.ts";
 import { handleSignals, ServerProcess } from "../runtime/server-process.ts";
 import { ServedApplications } from "./served-applications.ts";
@@ -36,7 +38,7 @@ export interface CommonSettings {
   readonly profile: "optimized" | "basic";
   readonly clientAddress: string;
   readonly clientPort: number;
-  readonly clientTls: { readonly certificate: string; readonly key: string } | undefined;
+  readonly clientTls: CertificateFiles | undefined;
   readonly trustedProxies: readonly string[];
   readonly publicUrl: string | undefined;
 }
@@ -61,7 +63,10 @@ export function readCommonSettings(environment: ServerEnvironment): CommonSettin
     profile,
     clientAddress,
     clientPort: clientApiPort,
-    clientTls: certificate !== undefined && key !== undefined ? { certificate, key } : undefined,
+    clientTls:
+      certificate !== undefined && key !== undefined
+        ? { certificate, key, lastGood: dataLayout(environment.data).lastGoodCertificate }
+        : undefined,
     trustedProxies: list(parsed.data.trustedProxies),
     publicUrl: parsed.data.publicUrl,
   };

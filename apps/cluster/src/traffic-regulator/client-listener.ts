@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { type AdmitRequest, problemResponse } from "@redoubt/protocol";
-import { readCertificate, watchCertificate } from "../adapters/certificates/certificate-files.ts";
+import { readCertificateOrLastGood, watchCertificate } from "../adapters/certificates/certificate-files.ts";
 import type { ServedContract } from "../applications/served-contract.ts";
 import { doorAddresses } from "../runtime/configuration/listener-settings.ts";
 import type { UserIssuer } from "../runtime/configuration/user-issuers.ts";
@@ -95,7 +95,7 @@ export class ClientDoor {
     const { settings, current, versions, server } = this.#parts;
     const { clientAddress, clientTls, trustedProxies, clientPort } = settings;
     const [host = clientAddress, ...otherHosts] = doorAddresses(clientAddress);
-    const certificate = clientTls && readCertificate(clientTls);
+    const certificate = clientTls && readCertificateOrLastGood(clientTls);
     this.#api = await openClientApi(
       {
         host,

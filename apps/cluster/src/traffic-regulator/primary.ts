@@ -142,6 +142,7 @@ export class PrimaryRegulator {
         belowQuorum: Number(this.#core.isBelowQuorum),
         stalledMs: this.#core.stalledMs,
         ...this.#core.logs,
+        ...this.#core.requestTotals,
         ...journalCounters(this.#journal),
         firstRecord: this.#journal.statistics.firstRecord,
         ...this.#logs.lags,

@@ -99,6 +99,9 @@ export function createTrafficRegulator(
     get stalledMs() {
       return overdueMs(regulator);
     },
+    get requestTotals() {
+      return regulator.traffic.requestTotals;
+    },
     get applicationVersion() {
       return regulator.application.version;
     },

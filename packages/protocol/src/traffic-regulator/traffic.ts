@@ -46,6 +46,11 @@ export class TrafficCounters {
     return this.#totals.get(name) ?? 0;
   }
 
+  /** The totals that count requests, without the edges of the topology. */
+  get requestTotals(): Record<string, number> {
+    return Object.fromEntries([...this.#totals].filter(([name]) => !name.startsWith("edge.")));
+  }
+
   /** Everything so far plus the latencies since the last call. */
   report(gauges: Readonly<Record<string, number>>): Record<string, number> {
     const sorted = this.#latencies.sort((left, right) => left - right);

@@ -45,6 +45,8 @@ export interface DetectorReport {
   readonly lines: number;
   /** Lines that are not in the tool's format. */
   readonly unreadable: number;
+  /** The start of the last of them, with long tokens masked. */
+  readonly lastUnreadable?: string | undefined;
   /** Bytes that were passed over, because too much came at once. */
   readonly skippedBytes: number;
   readonly found?: DetectorFindings | undefined;

@@ -4,6 +4,7 @@ import { administer } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
 import { print, printJson, printTable, state } from "../../output.ts";
 import { type CommonOptions, withCommonOptions } from "../shared-options.ts";
+import { printHealth } from "./status-health.ts";
 
 interface Confined {
   readonly name: string;
@@ -31,15 +32,16 @@ const POSTGRES_SOURCES = {
 
 const CHECK_RESULTS = {
   ok: "the cluster serves and tolerates the faults it is designed for",
-  degraded: "the cluster serves, but tolerates fewer faults than it is designed for",
+  degraded: "the cluster serves, but a part of it has failed",
   outage: "the cluster cannot serve",
 } as const;
 
 /** For monitoring systems. A manager that does not answer fails the command like any other, with exit code 1. */
 async function check({ data, json }: CommonOptions): Promise<void> {
   const result = await administer(data, (administration) => administration.monitoring.check.query());
+  const lines = [...result.problems, ...(result.warnings ?? []).map((warning) => `warning: ${warning}`)];
   if (json) printJson(result);
-  else print([`${result.state.toUpperCase()}: ${CHECK_RESULTS[result.state]}`, ...result.problems].join("\n  "));
+  else print([`${result.state.toUpperCase()}: ${CHECK_RESULTS[result.state]}`, ...lines].join("\n  "));
   if (result.state !== "ok") throw new CommandFailure("the health check failed");
 }
 
@@ -47,8 +49,12 @@ export function registerStatus(program: Command): void {
   withCommonOptions(
     program
       .command("status")
-      .description("nodes, servers, replication degrees, logs and processes")
-      .option("--check", "exit 1 if the cluster cannot serve or has lost its designed fault tolerance", false),
+      .description("show servers, fault tolerance, disks, certificates and databases")
+      .option(
+        "--check",
+        "exit 1 if the cluster cannot serve, or a server, disk, database or certificate has failed",
+        false,
+      ),
   ).action(async (options: CommonOptions & { readonly check: boolean }) => {
     if (options.check) return check(options);
     const { asOf: _asOf, ...status } = await administer(options.data, (administration) =>
@@ -79,6 +85,8 @@ export function registerStatus(program: Command): void {
     for (const { version, source, programs, databases } of status.postgres ?? [])
       print(`\ndatabases ${databases.join(", ")}: PostgreSQL ${version}, ${POSTGRES_SOURCES[source]} in ${programs}`);
     print(`\nL1 ${status.logs.L1}   L2 ${status.logs.L2}   L3 ${status.logs.L3}`);
+    // A manager of an earlier version does not report it.
+    if (status.health !== undefined) printHealth(status.health);
   });
   withCommonOptions(program.command("nodes").description("nodes with their agents, slots and last heartbeat")).action(
     async (options: CommonOptions) => {

@@ -1,16 +1,15 @@
 /** `redoubt up` and `redoubt down`: the cluster as processes of this machine. */
 import { spawn } from "node:child_process";
-import { existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { shellWord } from "@redoubt/shared";
 import { type Command, InvalidArgumentError, Option } from "commander";
-import { isStoppedElsewhere } from "../../data-folder.ts";
-import { defaultClientKey } from "../../default-client.ts";
 import { environmentWith } from "../../env.ts";
 import { CommandFailure } from "../../failure.ts";
+import { watchCluster } from "../../foreground.ts";
 import { INSTALLATION_ROOT } from "../../installation-root.ts";
 import { note, print, printJson, stayWithoutReader } from "../../output.ts";
 import { type CommonOptions, wholeNumber, withCommonOptions, withDatabases } from "../shared-options.ts";
+import { type Launched, presentStart } from "./up-summary.ts";
 
 /** What is absent was not given: the data folder's record holds then, or the default at a first start. */
 interface UpOptions extends CommonOptions {
@@ -34,19 +33,6 @@ interface UpOptions extends CommonOptions {
   readonly userIssuer?: readonly string[];
   readonly database: Record<string, string>;
   readonly postgres?: string;
-}
-
-interface Launched {
-  readonly data: string;
-  /** With an earlier version, whose place this one has taken: clients were and are served. */
-  readonly wasRunning: boolean;
-  readonly clientUrl: string;
-  /** Null without `--public-url` or a certificate. */
-  readonly publicUrl: string | null;
-  readonly consoleUrl: string;
-  readonly administrator: { readonly email: string; readonly password: string } | null;
-  /** Something to try; null when the launcher could think of nothing that the application takes. */
-  readonly example: { readonly operation: string; readonly input: unknown; readonly isChange: boolean } | null;
 }
 
 function degree(text: string, previous: Record<string, number>): Record<string, number> {
@@ -182,7 +168,7 @@ export async function up(
   )) as Launched;
   try {
     interrupted.throwIfAborted();
-    await present(launched, options);
+    await presentStart(launched, options);
     interrupted.throwIfAborted();
   } catch (error) {
     if (launched.wasRunning) throw error;
@@ -193,23 +179,6 @@ export async function up(
   }
   whileServing?.(interrupted);
   if (!options.detach) await untilInterrupted(options, interrupted);
-}
-
-/** Tells the person how to use what has been started. */
-async function present(launched: Launched, options: UpOptions): Promise<void> {
-  const key = await defaultClientKey(options.data);
-  const summary = {
-    client: { url: launched.clientUrl, key, ...(launched.publicUrl && { publicUrl: launched.publicUrl }) },
-    console: {
-      url: launched.consoleUrl,
-      email: launched.administrator?.email ?? consoleEmail(options.data),
-      password: launched.administrator?.password ?? null,
-    },
-    data: launched.data,
-  };
-  if (options.json) printJson(summary);
-  else describe(summary, launched.example);
-  rememberShown(options.data, summary.console.email);
 }
 
 /** Aborted by what ends a command in front: Ctrl-C, SIGTERM, a terminal that is closed. */
@@ -252,54 +221,16 @@ export function launch(
   });
 }
 
-const shownFile = (data: string): string => join(resolve(data), "secrets", "console-admin-shown");
-
-const consoleEmail = (data: string): string =>
-  existsSync(shownFile(data)) ? readFileSync(shownFile(data), "utf8").trim() : "admin@redoubt.local";
-
-/** The first administrator's password is shown once and then nowhere kept in clear. */
-function rememberShown(data: string, email: string): void {
-  writeFileSync(shownFile(data), `${email}\n`, { mode: 0o600 });
-  rmSync(join(resolve(data), "secrets", "console-first-admin.json"), { force: true });
-}
-
-function describe(
-  summary: {
-    client: { url: string; key: string; publicUrl?: string };
-    console: { url: string; email: string; password: string | null };
-    data: string;
-  },
-  example: Launched["example"],
-): void {
-  const { client, console: page } = summary;
-  print(`
-  Console   ${page.url}
-            ${page.email}${page.password === null ? "" : `  password ${page.password}  (shown this once)`}
-  Clients   ${client.url}
-            ${client.publicUrl ? `${client.publicUrl} for others\n            ` : ""}key ${client.key}
-  Data      ${summary.data}
-
-  Try:  ${exampleCommand(client, example)}
-  Stop: redoubt down --data ${shellWord(summary.data)}
-`);
-}
-
-/** For a shell: what an application's names and texts may hold stays text. */
-function exampleCommand({ url, key }: { url: string; key: string }, example: Launched["example"]): string {
-  if (example === null) return `curl -s ${url}/v1/openapi.json`;
-  const input = JSON.stringify(example.input).replaceAll("'", "'\\''");
-  const idempotency = example.isChange ? " -H 'idempotency-key: first-try'" : "";
-  return `curl -s ${url}/v1/operations/${encodeURIComponent(example.operation)} -H 'authorization: Bearer ${key}' \\
-             -H 'content-type: application/json'${idempotency} -d '${input}'`;
-}
-
-/** Stops the cluster when it is interrupted; ends by itself when another command stopped it, so as to stop no later one. */
+/** Exits without stopping anything if another command stopped the cluster, so that it never stops a later one. */
 async function untilInterrupted({ data }: UpOptions, interrupted: AbortSignal): Promise<void> {
   note("running; Ctrl-C stops the cluster");
-  if (await isStoppedElsewhere(data, interrupted)) {
+  const ending = await watchCluster(data, interrupted);
+  if (ending === "stopped") {
     note("the cluster was stopped by another command");
     return;
   }
-  note("stopping");
+  note(ending === "died" ? "all node agents have exited; stopping the remaining processes" : "stopping");
   await launch({ command: "down", data });
+  if (ending === "died")
+    throw new CommandFailure(`the cluster has died; see the logs in ${join(resolve(data), "logs")}`);
 }

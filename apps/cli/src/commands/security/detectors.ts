@@ -57,15 +57,19 @@ async function list({ data, json }: CommonOptions): Promise<void> {
   const shown = await administer(data, (administration) => administration.detectors.show.query());
   if (json) return printJson(shown);
   printTable(
-    ["node", "tool", "file", "last line", "state"],
-    shown.feeds.map(({ node, detector, file, lastLineAt, problem }) => [
+    ["node", "tool", "file", "last line", "lines", "not understood", "state"],
+    shown.feeds.map(({ node, detector, file, lastLineAt, lines, unreadable, problem }) => [
       node,
       detector,
       file,
       lastLineAt ?? "none yet",
+      lines,
+      unreadable,
       problem ?? "followed",
     ]),
   );
+  for (const { node, file, lastUnreadable } of shown.feeds)
+    if (lastUnreadable !== undefined) print(`\nlast line not understood in ${file} on ${node}:\n  ${lastUnreadable}`);
   for (const { since, title } of shown.suspicions) print(`\nsince ${since}: ${title}`);
 }
 

@@ -1,14 +1,18 @@
 /**
- * The certificate that clients see: two PEM files of the administrator's, the certificate with its chain and the key. Whoever renews
- * them writes new files, or links to new ones; they are looked at now and then, and taken up when they fit together.
+ * The certificate of the client API: two PEM files, one with the certificate and its chain, one with the key. They are polled, and a
+ * renewed pair is used once it is valid and the two match.
  */
 import { createPrivateKey, X509Certificate } from "node:crypto";
-import { readFileSync, statSync } from "node:fs";
+import { existsSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { createSecureContext } from "node:tls";
 import { decodeTextFile } from "@redoubt/shared";
+import { tryWrite } from "../disk/file-systems.ts";
 
 export interface CertificateFiles {
   readonly certificate: string;
   readonly key: string;
+  /** Where a copy of the last usable pair is kept. */
+  readonly lastGood?: string;
 }
 
 export interface ClientCertificate {
@@ -19,10 +23,10 @@ export interface ClientCertificate {
   readonly endsAt: number;
 }
 
-const LOOK_MS = 10_000;
+const POLL_MS = 10_000;
 
 /** @throws {Error} naming the file and what is wrong with it */
-export function readCertificate({ certificate, key }: CertificateFiles, now = Date.now()): ClientCertificate {
+export function readCertificate({ certificate, key, lastGood }: CertificateFiles, now = Date.now()): ClientCertificate {
   const [cert, secret] = [read(certificate), read(key)];
   const parsed = parse(certificate, "a certificate in PEM form expected", () => new X509Certificate(cert));
   const privateKey = parse(key, "a private key in PEM form, without a passphrase, expected", () =>
@@ -31,8 +35,34 @@ export function readCertificate({ certificate, key }: CertificateFiles, now = Da
   if (!parsed.checkPrivateKey(privateKey)) throw new Error(`${key}: the key of ${certificate} expected`);
   const endsAt = Date.parse(parsed.validTo);
   if (endsAt <= now)
-    throw new Error(`${certificate}: a valid certificate expected, this one ended on ${parsed.validTo}`);
-  return { cert, key: secret, names: namesOf(parsed), endsAt };
+    throw new Error(`${certificate}: a valid certificate expected, this one expired on ${parsed.validTo}`);
+  if (now < Date.parse(parsed.validFrom))
+    throw new Error(`${certificate}: a valid certificate expected, this one is not valid before ${parsed.validFrom}`);
+  parse(certificate, "an intact chain and a key that is strong enough for TLS expected", () =>
+    createSecureContext({ cert, key: secret }),
+  );
+  const usable = { cert, key: secret, names: namesOf(parsed), endsAt };
+  if (lastGood !== undefined) keepCopy(lastGood, usable);
+  return usable;
+}
+
+/** For a server that starts: files that were broken by a renewal must not keep it from serving what its predecessor served. */
+export function readCertificateOrLastGood(files: CertificateFiles): ClientCertificate {
+  try {
+    return readCertificate(files);
+  } catch (error) {
+    if (files.lastGood === undefined || !existsSync(files.lastGood)) throw error;
+    return JSON.parse(read(files.lastGood)) as ClientCertificate;
+  }
+}
+
+function keepCopy(file: string, certificate: ClientCertificate): void {
+  const draft = `${file}.${process.pid}.tmp`;
+  const isKept = tryWrite(() => {
+    writeFileSync(draft, JSON.stringify(certificate), { mode: 0o600 });
+    renameSync(draft, file);
+  });
+  if (!isKept) tryWrite(() => rmSync(draft, { force: true }));
 }
 
 function read(file: string): string {
@@ -54,39 +84,56 @@ function parse<Parsed>(file: string, expected: string, make: () => Parsed): Pars
 const namesOf = (certificate: X509Certificate): string[] =>
   [...(certificate.subjectAltName ?? "").matchAll(/(?:DNS|IP Address):([^\s,"]+)/g)].map(([, name]) => name as string);
 
-/** Changes with the contents and with where links lead. */
-function stateOf({ certificate, key }: CertificateFiles): string {
-  const look = (file: string): string => {
-    const found = statSync(file, { throwIfNoEntry: false });
-    return found ? `${found.ino}:${found.mtimeMs}:${found.size}` : "";
-  };
-  return `${look(certificate)}/${look(key)}`;
-}
-
 export interface CertificateListeners {
   onRenewed(certificate: ClientCertificate): void;
-  /** Told once for each state of the files; what was in use stays in use. */
+  /** Called once for each reason. The previous certificate stays in use. */
   onUnusable(reason: string): void;
 }
 
-/** Returns how to stop. */
+/** Changes with the contents and with the targets of links. */
+function stateOf({ certificate, key }: CertificateFiles): string {
+  const stateOfFile = (file: string): string => {
+    try {
+      const { ino, mtimeMs, size } = statSync(file);
+      return `${ino}:${mtimeMs}:${size}`;
+    } catch {
+      return "";
+    }
+  };
+  return `${stateOfFile(certificate)}/${stateOfFile(key)}`;
+}
+
+/** Unusable files are tried again at each poll, since time or a change of permissions can fix them. Returns a function that stops. */
 export function watchCertificate(
   files: CertificateFiles,
   listeners: CertificateListeners,
-  lookMs = LOOK_MS,
+  pollMs = POLL_MS,
 ): () => void {
-  let known = stateOf(files);
+  let inUse = isUsable(files) ? stateOf(files) : undefined;
+  let reported: string | undefined;
   const timer = setInterval(() => {
     const state = stateOf(files);
-    if (state === known) return;
-    known = state;
+    if (state === inUse) return;
     try {
       listeners.onRenewed(readCertificate(files));
+      inUse = state;
+      reported = undefined;
     } catch (error) {
-      listeners.onUnusable(error instanceof Error ? error.message : String(error));
+      const reason = error instanceof Error ? error.message : String(error);
+      if (reason !== reported) listeners.onUnusable(reason);
+      reported = reason;
     }
-  }, lookMs).unref();
+  }, pollMs).unref();
   return () => clearInterval(timer);
+}
+
+function isUsable({ certificate, key }: CertificateFiles): boolean {
+  try {
+    readCertificate({ certificate, key });
+    return true;
+  } catch {
+    return false;
+  }
 }
 
 /** The URL under which clients find the certificate valid; `address` stands in when it has only wildcard names. */

@@ -6,6 +6,7 @@ import { type Detector, type DetectorReport, FINDINGS_PER_REPORT_MAX } from "@re
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { waitUntil } from "../testing/wait.ts";
 import { DetectorFeeds } from "./detector-feeds.ts";
+import { createLineReader } from "./formats.ts";
 
 let folder: string;
 let feeds: DetectorFeeds;
@@ -20,7 +21,7 @@ afterEach(() => {
 });
 
 const report = (): DetectorReport | undefined => feeds.reports[0];
-const isLookedAt = () => waitUntil(() => report()?.problem !== "it has not been looked at yet", "the first look");
+const isLookedAt = () => waitUntil(() => report()?.problem !== "it has not been opened yet", "the first look");
 const follow = (detector: Detector, file: string) => feeds.follow([{ feedId: "1", node: "node-1", detector, file }]);
 const alert = (name: string) =>
   `{"event_type":"alert","src_ip":"192.0.2.1","dest_ip":"192.0.2.2","alert":{"signature":"${name}","signature_id":1,"severity":1}}\n`;
@@ -58,6 +59,15 @@ test("of a flood only so many different findings are kept, the others counted", 
   expect(feeds.reports).toEqual([]);
 });
 
+test("lines that are not understood are counted, and the last one is shown without tokens", async () => {
+  const file = join(folder, "aide.log");
+  follow("aide", file);
+  await isLookedAt();
+  writeFileSync(file, `Summary:\nwhat is this\npassword ${"x".repeat(32)} here\n`);
+  await waitUntil(() => report()?.lines === 3, "the lines");
+  expect(report()).toMatchObject({ unreadable: 2, lastUnreadable: "password … here", found: undefined });
+});
+
 const hasAide = spawnSync("aide", ["--version"]).status === 0;
 
 test("AIDE itself finds a changed file", async ({ skip }) => {
@@ -81,4 +91,34 @@ test("AIDE itself finds a changed file", async ({ skip }) => {
   expect(report()?.found?.findings).toEqual([
     { severity: "warning", text: `changed file ${join(watched, "kept")}`, count: 1 },
   ]);
+});
+
+const LEVELS = ["minimal", "summary", "database_attributes", "list_entries", "added_removed_entries"];
+
+test("every form of AIDE's own report is understood", ({ skip }) => {
+  skip(!hasAide, "AIDE is not installed (apt install aide)");
+  const [watched, config] = [join(folder, "watched"), join(folder, "aide.conf")];
+  const rules = `database_in=file:${folder}/db\ndatabase_out=file:${folder}/db\n${watched}/ p+s+sha256+ftype\n`;
+  mkdirSync(watched);
+  for (const name of ["edited", "gone"]) writeFileSync(join(watched, name), name);
+  writeFileSync(config, rules);
+  const read = (action: string) => {
+    const lines = spawnSync("aide", ["--config", config, action], { encoding: "utf8" }).stdout.split("\n");
+    const reader = createLineReader("aide");
+    const results = lines.filter((line) => line !== "").map((line) => [line, reader(line)] as const);
+    return results.flatMap(([line, result]) => (result === "unreadable" ? `? ${line}` : (result?.text ?? []))).sort();
+  };
+  expect(read("--init")).toEqual([]);
+  expect(read("--check")).toEqual([]);
+  rmSync(join(watched, "gone"));
+  for (const name of ["edited", "new one"]) appendFileSync(join(watched, name), "more");
+  const listed = [`changed file ${watched}/edited`, `new file ${watched}/new one`, `removed file ${watched}/gone`];
+  const unlisted = ["differences found, but the report does not list the files"];
+  for (const format of ["plain", "json"])
+    for (const [index, level] of LEVELS.entries())
+      for (const flags of [0, 1, 2, 3]) {
+        const options = `report_format=${format}\nreport_level=${level}\nreport_grouped=${flags > 1}\nreport_summarize_changes=${flags % 2 === 1}\n`;
+        writeFileSync(config, options + rules);
+        expect(read("--check"), options).toEqual(index < 3 ? unlisted : listed);
+      }
 });

@@ -1,6 +1,6 @@
 /**
- * One file of an intrusion detection system: follows it and keeps what was found until the manager has it, over restarts. Equal
- * findings are counted, and only so many different ones are kept, so that a flood costs neither memory nor attention.
+ * Follows one file of an intrusion detection system, and keeps its findings across restarts until the manager acknowledges them.
+ * Equal findings are counted and the number of different ones is limited, so a flood cannot exhaust memory.
  */
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
@@ -12,20 +12,23 @@ import {
   FINDINGS_PER_REPORT_MAX,
 } from "@redoubt/shared";
 import { z } from "zod";
+import { tryWrite } from "../disk/file-systems.ts";
 import { FileFollower, positionSchema } from "./file-follower.ts";
-import { LINE_READERS } from "./formats.ts";
+import { createLineReader, type LineReader } from "./formats.ts";
 
 const LOOK_MS = 500;
-/** A portion, after which the node's agent goes on with its own work. With the pause: at most 10 MB a second. */
+/** Read at a time, so that the agent can do its other work. With the pause: at most 10 MB a second. */
 const PORTION_BYTES = 512 * 1024;
 const PAUSE_MS = 50;
+/** A line that is not understood may come from any file, so whatever looks like a key is masked. */
+const TOKEN = /[\w+=-]{20,}/g;
 
 const findingSchema = z.object({ severity: z.enum(["notice", "warning"]), text: z.string(), count: z.number() });
 const foundSchema = z.object({ number: z.number(), findings: z.array(findingSchema), more: z.number() });
 const savedSchema = z.object({
   file: z.string(),
   position: positionSchema.optional(),
-  /** Told to the manager, which has not said yet that it knows. */
+  /** Reported to the manager, but not acknowledged yet. */
   told: foundSchema.optional(),
   waiting: foundSchema,
 });
@@ -47,14 +50,16 @@ export class FollowedFeed {
   readonly feed: DetectorFeed;
   readonly #parts: FeedParts;
   readonly #follower: FileFollower;
+  readonly #reader: LineReader;
   #told: Found | undefined;
   #waiting: Found;
   #lastNumber = 0;
   #saved = "";
-  #problem: string | null = "it has not been looked at yet";
+  #problem: string | null = "it has not been opened yet";
   #lastLineAt: number | null = null;
   #lines = 0;
   #unreadable = 0;
+  #lastUnreadable: string | undefined;
   #skippedBytes = 0;
   #timer: NodeJS.Timeout | undefined;
   #isClosed = false;
@@ -62,6 +67,7 @@ export class FollowedFeed {
   constructor(parts: FeedParts) {
     this.#parts = parts;
     this.feed = parts.feed;
+    this.#reader = createLineReader(parts.feed.detector);
     const saved = readSaved(parts.stateFile, parts.feed.file);
     this.#told = saved?.told;
     this.#waiting = saved?.waiting ?? none();
@@ -84,12 +90,13 @@ export class FollowedFeed {
       lastLineAt: this.#lastLineAt,
       lines: this.#lines,
       unreadable: this.#unreadable,
+      lastUnreadable: this.#lastUnreadable?.replace(TOKEN, "…"),
       skippedBytes: this.#skippedBytes,
       found: this.#told,
     };
   }
 
-  /** The manager has what was told under this number. */
+  /** The manager has recorded the findings with this number. */
   taken(number: number): void {
     if (this.#told?.number !== number) return;
     this.#told = undefined;
@@ -106,7 +113,7 @@ export class FollowedFeed {
     let hasMore = false;
     try {
       hasMore = await this.#follower.look(PORTION_BYTES);
-      this.#problem = this.#follower.position === undefined ? "there is no such file yet" : null;
+      this.#problem = this.#follower.position === undefined ? "the file does not exist yet" : null;
     } catch (error) {
       this.#problem = error instanceof Error ? error.message : String(error);
       await this.#follower.close().catch(() => undefined);
@@ -119,15 +126,17 @@ export class FollowedFeed {
   #read(line: string): void {
     this.#lines++;
     this.#lastLineAt = Date.now();
-    const finding = LINE_READERS[this.feed.detector](line);
-    if (finding === "unreadable") this.#unreadable++;
-    else if (finding !== null) this.#note({ ...finding, text: finding.text.slice(0, FINDING_LENGTH_MAX), count: 1 });
+    const finding = this.#reader(line);
+    if (finding === "unreadable") {
+      this.#unreadable++;
+      this.#lastUnreadable = line.slice(0, FINDING_LENGTH_MAX);
+    } else if (finding !== null) this.#note({ ...finding, text: finding.text.slice(0, FINDING_LENGTH_MAX), count: 1 });
   }
 
   #skipped(bytes: number): void {
     this.#skippedBytes += bytes;
     // Whoever can write there may hide something in a flood.
-    this.#note({ severity: "warning", text: "more was written at once than can be read", count: 1 });
+    this.#note({ severity: "warning", text: "lines were skipped because too much was written at once", count: 1 });
   }
 
   #note(finding: DetectorFinding): void {
@@ -157,11 +166,13 @@ export class FollowedFeed {
     };
     const text = JSON.stringify(saved);
     if (text === this.#saved) return;
-    this.#saved = text;
     const { stateFile } = this.#parts;
-    mkdirSync(dirname(stateFile), { recursive: true });
-    writeFileSync(`${stateFile}.tmp`, text, { mode: 0o600 });
-    renameSync(`${stateFile}.tmp`, stateFile);
+    tryWrite(() => {
+      mkdirSync(dirname(stateFile), { recursive: true });
+      writeFileSync(`${stateFile}.tmp`, text, { mode: 0o600 });
+      renameSync(`${stateFile}.tmp`, stateFile);
+      this.#saved = text;
+    });
   }
 }
 

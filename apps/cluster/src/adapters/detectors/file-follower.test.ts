@@ -152,5 +152,5 @@ test("whoever writes more than can be read is not read to the end, and that is k
 
 test("what is no file is refused without waiting for it", async () => {
   mkdirSync(file);
-  await expect(follow().look(1)).rejects.toThrow("is no ordinary file");
+  await expect(follow().look(1)).rejects.toThrow("is not a regular file");
 });

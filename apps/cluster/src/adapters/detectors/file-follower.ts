@@ -184,7 +184,7 @@ async function openRegular(file: string): Promise<FileHandle | undefined> {
     if ((error as NodeJS.ErrnoException).code === "ENOENT") return undefined;
     throw error;
   }
-  throw new Error(`${file} is no ordinary file`);
+  throw new Error(`${file} is not a regular file`);
 }
 
 /** A file that was renamed keeps the beginning of its name: `eve.json`, `eve.json.1`. */

@@ -1,10 +1,10 @@
 /** Lines as the tools' own documentation describes them. */
 import type { Detector } from "@redoubt/shared";
 import { describe, expect, test } from "vitest";
-import { LINE_READERS } from "./formats.ts";
+import { createLineReader } from "./formats.ts";
 
 const read = (detector: Detector, line: unknown) =>
-  LINE_READERS[detector](typeof line === "string" ? line : JSON.stringify(line));
+  createLineReader(detector)(typeof line === "string" ? line : JSON.stringify(line));
 const warning = (text: string) => ({ severity: "warning", text });
 const notice = (text: string) => ({ severity: "notice", text });
 
@@ -14,6 +14,15 @@ describe("AIDE", () => {
     ["d-----------------: /srv/gone", "removed file /srv/gone"],
     ["f > ... ....H.. . : /etc/passwd", "changed file /etc/passwd"],
     ["f = p.. mc..H.. A : /usr/bin/a: b", "changed file /usr/bin/a: b"],
+    ["f =.... .....H.. .F: /srv/moved", "changed file /srv/moved"],
+    ["f++++++++++++++++++: /srv/0.19", "new file /srv/0.19"],
+    ["P = p..           : /srv/port", "changed file /srv/port"],
+    ["added: /srv/new file", "new file /srv/new file"],
+    ["removed: /srv/gone", "removed file /srv/gone"],
+    ["changed: /srv/a: /b", "changed file /srv/a: /b"],
+    ["changed: /srv/carriage\rreturn", "changed file /srv/carriage\rreturn"],
+    ['    "/srv/gone": "removed",', "removed file /srv/gone"],
+    ['    "/srv/moved": "f =.... .....H.. .F"', "changed file /srv/moved"],
     ['    "/etc/passwd": "f > ... ....H.. . ",', "changed file /etc/passwd"],
     ['    "/srv/with \\"quotes\\"": "f+++++++++++++++++"', 'new file /srv/with "quotes"'],
     ['    "/srv/bell\u0007": "f-----------------"', "removed file /srv/bell\u0007"],
@@ -28,6 +37,24 @@ describe("AIDE", () => {
     '    "/etc/passwd": {',
     '        "old": "f > ... ....H.. . "',
   ])("nothing: %s", (line) => expect(read("aide", line)).toBeNull());
+
+  const readAll = (lines: readonly string[]) => lines.map(createLineReader("aide")).filter((each) => each !== null);
+  const start = "Start timestamp: 2026-01-01 06:25:01 +0000 (AIDE 0.19.1)";
+  const differences = "AIDE found differences between database and filesystem!!";
+  const end = "End timestamp: 2026-01-01 06:25:02 +0000 (run time: 0m 1s)";
+  const unlisted = warning("differences found, but the report does not list the files");
+
+  test("JSON lists name the change once, before their files", () => {
+    const lines = ['  "added": [', '    "/a",', '    "/b"', "  ],", '  "removed": [', '    "/c"', "  ],"];
+    expect(readAll(lines)).toEqual(["new file /a", "new file /b", "removed file /c"].map(warning));
+  });
+
+  test("differences are a finding even if no entry is listed or understood", () => {
+    expect(readAll([differences])).toEqual([unlisted]);
+    expect(readAll([start, differences, "Report level: summary", end])).toEqual([unlisted]);
+    expect(readAll([start, differences, "modified -> /a", end])).toEqual(["unreadable", unlisted]);
+    expect(readAll([start, differences, "added: /a", end])).toEqual([warning("new file /a")]);
+  });
 });
 
 describe("auditd", () => {
@@ -48,6 +75,37 @@ describe("auditd", () => {
       warning("ANOM_PROMISCUOUS by /usr/bin/tcpdump"),
     );
     expect(read("auditd", record("CWD", 'cwd="/root"'))).toBeNull();
+  });
+
+  const hex = (text: string) => Buffer.from(text).toString("hex").toUpperCase();
+  const enriched = '\u001dARCH=x86_64 SYSCALL=openat AUID="ann" UID="root"';
+
+  test.each([
+    ["redoubt-x\u0001identity", "redoubt-x"],
+    ["identity\u0001redoubt-x", "redoubt-x"],
+    ["redoubt-x\u0001identity\u0001redoubt-y", "redoubt-x, redoubt-y"],
+    ["redoubt x", "redoubt x"],
+  ])("a rule with the keys %j, raw and enriched", (keys, shown) => {
+    for (const line of [call(hex(keys)), call(hex(keys)) + enriched, call(hex(keys)).replace("SYSCALL", "URINGOP")])
+      expect(read("auditd", line)).toEqual(warning(`${shown}: done by /usr/bin/vi (user 1000)`));
+  });
+
+  test("other keys do not count in any form", () => {
+    for (const key of [hex("identity\u0001not-redoubt"), "(null)", '"identity"'])
+      expect(read("auditd", call(key) + enriched)).toBeNull();
+  });
+
+  test.each([
+    ["INTEGRITY_POLICY_RULE", "action=measure func=BPRM_CHECK res=1", false],
+    ["INTEGRITY_STATUS", 'op=policy_update cause=completed comm="systemd" res=1 errno=0', false],
+    ["INTEGRITY_RULE", 'file="/usr/bin/ls" hash="sha256:00" comm="bash"', false],
+    ["UNKNOWN[1807]", `action=measure res=1${enriched}`, false],
+    ["UNKNOWN[1334]", "prog-id=7 op=LOAD", false],
+    ["INTEGRITY_DATA", 'op=appraise_data cause=invalid-hash comm="sh" name="/x res=1" res=0 errno=0', true],
+    ["INTEGRITY_PCR", `op=invalid_pcr cause=ToMToU comm="sh" res=0${enriched}`, true],
+    ["UNKNOWN[1703]", 'op=fifo_create comm="sh" res=0', true],
+  ])("%s %j is a finding: %s", (type, fields, isFinding) => {
+    expect(read("auditd", record(type, fields))).toEqual(isFinding ? warning(`${type} by sh`) : null);
   });
 
   test("names with a blank are in hexadecimal", () => {
@@ -108,9 +166,10 @@ test("what is in none of these formats is known for it", () => {
   const garbage = ["\u0000\ufffd", "{", "[1]", '{"alert":1', '{"event_type":"alert","alert":7}', "type=SYSCALL"];
   const notUnderstood = {
     auditd: garbage,
-    falco: garbage,
+    falco: [...garbage, '{"rule":"x","priority":"constructor"}'],
     wazuh: garbage,
-    suricata: [garbage[0], garbage[4]],
+    suricata: garbage,
+    aide: [garbage[0], garbage[2], garbage[3], garbage[5]],
   } as const;
   for (const [detector, lines] of Object.entries(notUnderstood))
     for (const line of lines) expect(read(detector as Detector, line), `${detector}: ${line}`).toBe("unreadable");

@@ -1,18 +1,16 @@
-/** How each tool writes down what it found. */
+/** The report format of each intrusion detection system. */
 import type { Detector, DetectorFinding } from "@redoubt/shared";
-import { readAide } from "./aide.ts";
+import { createAideReader } from "./aide.ts";
 import { readAuditd } from "./auditd.ts";
 import { readFalco, readSuricata, readWazuh } from "./json-lines.ts";
 
 export type Finding = Omit<DetectorFinding, "count">;
 
-/** What a line says; null: nothing that raises suspicion; `unreadable`: it is not of this tool. */
+/** Null: the line is understood and is no finding. `unreadable`: it is not in the tool's format. */
 export type LineReader = (line: string) => Finding | null | "unreadable";
 
-export const LINE_READERS: Readonly<Record<Detector, LineReader>> = {
-  aide: readAide,
-  auditd: readAuditd,
-  falco: readFalco,
-  suricata: readSuricata,
-  wazuh: readWazuh,
-};
+const STATELESS = { auditd: readAuditd, falco: readFalco, suricata: readSuricata, wazuh: readWazuh };
+
+/** A reader for the lines of one file, in their order. */
+export const createLineReader = (detector: Detector): LineReader =>
+  detector === "aide" ? createAideReader() : STATELESS[detector];

@@ -16,8 +16,10 @@ const wazuh = z.object({
   syscheck: z.object({ path: z.string() }).optional(),
 });
 
-/** A line of Suricata's that is no alert is one of thousands: it is not worth parsing. */
+/** Most of Suricata's lines are not alerts, and are not worth parsing. */
 const SURICATA_ALERT = /"event_type"\s*:\s*"alert"/;
+
+const SURICATA_EVENT = /^\{.*"event_type"\s*:/;
 
 const FALCO_SEVERITIES: Readonly<Record<string, Finding["severity"]>> = {
   emergency: "warning",
@@ -42,17 +44,19 @@ function parse<Value>(schema: z.ZodType<Value>, line: string): Value | undefined
 export const readFalco: LineReader = (line) => {
   const event = parse(falco, line);
   if (event === undefined) return "unreadable";
-  const severity = FALCO_SEVERITIES[event.priority.toLowerCase()];
-  return severity === undefined ? null : { severity, text: `${event.rule}: ${event.output}` };
+  const priority = event.priority.toLowerCase();
+  if (["informational", "info", "debug"].includes(priority)) return null;
+  const severity = Object.hasOwn(FALCO_SEVERITIES, priority) ? FALCO_SEVERITIES[priority] : undefined;
+  return severity === undefined ? "unreadable" : { severity, text: `${event.rule}: ${event.output}` };
 };
 
 export const readSuricata: LineReader = (line) => {
-  if (!SURICATA_ALERT.test(line)) return line.startsWith("{") ? null : "unreadable";
+  if (!SURICATA_ALERT.test(line)) return SURICATA_EVENT.test(line) ? null : "unreadable";
   const event = parse(suricata, line);
   if (event?.alert === undefined) return "unreadable";
   const { signature, signature_id: id, severity } = event.alert;
   const to = event.dest_port === undefined ? event.dest_ip : `${event.dest_ip} port ${event.dest_port}`;
-  // 1 is the gravest; what is beyond 2 is for statistics.
+  // 1 is the most severe; 3 and above are informational.
   if (severity > 2) return null;
   return {
     severity: severity === 1 ? "warning" : "notice",

@@ -1,6 +1,4 @@
-/**
- * Figures for Prometheus, read when somebody asks for them: in between they cost nothing.
- */
+/** Prometheus metrics that are computed on each scrape and cost nothing in between. */
 import { Counter, Gauge, Registry } from "prom-client";
 
 export interface MetricDescription {
@@ -16,15 +14,23 @@ export interface LabelledValue {
   readonly value: number;
 }
 
-/** What a metric shows when asked: a number, or one for each combination of labels. */
+/** The value of a metric at a scrape: a number, or one for each combination of labels. */
 export type ReadMetric = () => number | readonly LabelledValue[] | Promise<readonly LabelledValue[]>;
+
+/** Cumulative counts by upper limit, without the bucket for infinity. */
+interface HistogramReading {
+  readonly buckets: readonly { readonly limit: number; readonly count: number }[];
+  readonly count: number;
+  readonly sum: number;
+}
 
 const NAME = /^redoubt_[a-z0-9_]{1,80}$/;
 
 export class Metrics {
   readonly #registry = new Registry();
+  readonly #histograms: (() => string)[] = [];
 
-  /** Shows a number that only grows (until whoever counts starts again). */
+  /** A number that only grows, until its source restarts. */
   counter({ name, help, labelNames = [] }: MetricDescription, read: ReadMetric): void {
     checkName(name);
     if (!name.endsWith("_total")) throw new RangeError(`counter ${name} must end in "_total"`);
@@ -57,9 +63,25 @@ export class Metrics {
     });
   }
 
+  /** For counts that are already in buckets; prom-client's histograms take single observations only. */
+  histogram({ name, help }: MetricDescription, read: () => HistogramReading): void {
+    checkName(name);
+    this.#histograms.push(() => {
+      const { buckets, count, sum } = read();
+      return [
+        `\n# HELP ${name} ${help}`,
+        `# TYPE ${name} histogram`,
+        ...buckets.map((bucket) => `${name}_bucket{le="${bucket.limit}"} ${bucket.count}`),
+        `${name}_bucket{le="+Inf"} ${count}`,
+        `${name}_sum ${sum}`,
+        `${name}_count ${count}\n`,
+      ].join("\n");
+    });
+  }
+
   /** All metrics in Prometheus' text format. */
-  exposition(): Promise<string> {
-    return this.#registry.metrics();
+  async exposition(): Promise<string> {
+    return [await this.#registry.metrics(), ...this.#histograms.map((render) => render())].join("");
   }
 
   /** The content type of the exposition. */

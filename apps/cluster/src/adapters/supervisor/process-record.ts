@@ -16,6 +16,7 @@ import {
   writeSync,
 } from "node:fs";
 import { basename, join } from "node:path";
+import { tryWrite } from "../disk/file-systems.ts";
 import { isSameProcess, ownProcessIdentity, type ProcessIdentity } from "./process-identity.ts";
 
 /** One started process. */
@@ -110,7 +111,7 @@ export function listProcessRecords(runDirectory: string): ProcessRecord[] {
 export function removeProcessRecord(runDirectory: string, record: ProcessRecord): void {
   const current = readProcessRecord(runDirectory, record.name);
   if (current?.pid !== record.pid || current.startTicks !== record.startTicks) return;
-  rmSync(recordPath(runDirectory, record.name), { force: true });
+  tryWrite(() => rmSync(recordPath(runDirectory, record.name), { force: true }));
 }
 
 /** True if the recorded process runs: the pid exists, is no zombie, and started when the record says. */

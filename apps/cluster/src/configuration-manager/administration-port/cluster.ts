@@ -6,7 +6,7 @@ import type { Confinement, FeedEvent } from "@redoubt/shared";
 import { buildsInUse } from "../../adapters/postgres/index.ts";
 import { portsOf } from "../../runtime/ports.ts";
 import type { ClusterSettings, ClusterStatus, NodeDetail, NodeStatus, ServerStatus } from "../administration/index.ts";
-import type { NodeView, ServerView } from "../health/registry.ts";
+import { type NodeView, type ServerView, writeFaultOf } from "../health/registry.ts";
 import type { PortParts } from "./parts.ts";
 
 /** The fields in which events name a node, a server or a client. */
@@ -32,6 +32,7 @@ export class ClusterView {
       degrees: degrees.all(),
       logs: traffic.logs,
       processes: processesOf(this.#parts),
+      health: this.#parts.monitoring.health,
       postgres: buildsInUse(this.#parts.server.layout.postgresInstances),
     };
   }
@@ -99,6 +100,12 @@ function nodeStatus(parts: PortParts, node: NodeView): NodeStatus {
 
 const causeOf = ({ state, cause }: NodeView | ServerView): { cause?: string } => (state === "up" ? {} : { cause });
 
+/** A server that cannot write does no work, although its process answers. */
+function stateOf(view: ServerView): Pick<ServerStatus, "state" | "cause"> {
+  const fault = view.state === "up" ? writeFaultOf(view) : undefined;
+  return fault === undefined ? { state: view.state, ...causeOf(view) } : { state: "down", cause: fault };
+}
+
 const byName = (left: ServerView, right: ServerView): number =>
   left.component === right.component
     ? serverNumber(left.server) - serverNumber(right.server)
@@ -115,8 +122,7 @@ function serverStatus(parts: PortParts, view: ServerView): ServerStatus {
     name: view.server,
     component: view.component,
     pid: isOwn ? process.pid : (view.report?.pid ?? null),
-    state: view.state,
-    ...causeOf(view),
+    ...stateOf(view),
     role: roleOf(parts, view),
     since: new Date(view.since).toISOString(),
     ...(parts.membership.find(view.server)?.ended === undefined ? {} : { stopped: true as const }),

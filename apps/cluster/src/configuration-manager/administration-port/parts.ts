@@ -2,6 +2,7 @@
 import type { ContractJson } from "@redoubt/application";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import type { ServerProcess } from "../../runtime/server-process.ts";
+import type { ClusterHealth } from "../administration/index.ts";
 import type { Degrees } from "../degrees/degrees.ts";
 import type { Registry } from "../health/registry.ts";
 import type { StorageMarks } from "../health/storage-marks.ts";
@@ -29,4 +30,5 @@ export interface PortParts {
   readonly holders: LeaseHolders;
   readonly traffic: TrafficView;
   readonly blocks: Blocks;
+  readonly monitoring: { readonly health: ClusterHealth };
 }

@@ -72,7 +72,7 @@ export function openAdministrationPort(manager: Manager, people: People) {
     senders: alerts.senders,
     consoleAddress,
     detectors,
-    monitor: manager.monitoring.service,
+    monitor: manager.monitoring,
     heartbeat: manager.monitoring.heartbeat,
     people,
     singleSignOn: new SingleSignOnDesk({ secretsFolder: layout.secrets, console: consoleAddress }),

@@ -37,7 +37,7 @@ export interface AdministrationServer {
 
 const bodySizeMax = 256 * 1024;
 /** What needs no records: someone who looks at a cluster in trouble must not wait for a database. */
-const ALWAYS_SHOWN = "cluster.status";
+const ALWAYS_SHOWN: readonly string[] = ["cluster.status", "monitoring.check"];
 /** Other questions wait this long for the records. */
 const openingPatienceMs = 5_000;
 
@@ -51,7 +51,7 @@ export async function startAdministrationServer(options: AdministrationServerOpt
     basePath: "/trpc/",
     maxBodySize: bodySizeMax,
     async createContext({ req, info }): Promise<AdministrationContext> {
-      if (!info.calls.every(({ path }) => path === ALWAYS_SHOWN) && !(await opening.soon()))
+      if (!info.calls.every(({ path }) => ALWAYS_SHOWN.includes(path)) && !(await opening.soon()))
         throw new TRPCError({ code: "SERVICE_UNAVAILABLE", message: "The manager is starting; try in a moment." });
       const session = await authenticate(req.headers.authorization).catch((error: unknown) => {
         if (!(error instanceof AdministrationError)) throw error;

@@ -19,6 +19,8 @@ export type AlertContent = {
   readonly incident?: AlertedIncident;
   /** Set by the outbox when the message had failed and is sent again after the channel has recovered. */
   readonly resent?: true;
+  /** A critical alert that bypassed the outbox. Its messages share the id. */
+  readonly direct?: { readonly id: string; readonly isResolved: boolean };
 };
 
 export interface AlertedIncident {

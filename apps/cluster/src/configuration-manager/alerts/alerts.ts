@@ -20,6 +20,7 @@ import type { ManagerFeed } from "../storage/feed.ts";
 import { type AlertContent, AlertDeliverer } from "./alert-deliverer.ts";
 import { AlertQueue, CURSOR } from "./alert-queue.ts";
 import { AlertResender } from "./alert-resender.ts";
+import { DirectAlerts } from "./direct-alerts.ts";
 import type { Incidents } from "./incidents.ts";
 import { type MaintainedNodes, Maintenance } from "./maintenance.ts";
 import { type AlertSenderParts, AlertSenders } from "./senders/alert-senders.ts";
@@ -51,6 +52,7 @@ export class Alerts {
   readonly maintenance: Maintenance;
   readonly answers: Answers;
   readonly senders: AlertSenders;
+  readonly direct: DirectAlerts;
   readonly #channels: DeadChannels;
 
   constructor(parts: AlertsParts) {
@@ -66,6 +68,11 @@ export class Alerts {
     this.#deliverer = new AlertDeliverer({ ...parts, senders: this.senders, channels: this.#channels });
     this.silences = new Silences(parts.database);
     this.maintenance = new Maintenance(parts.database, parts);
+    this.direct = new DirectAlerts({
+      ...parts,
+      senders: this.senders,
+      isSilenced: (subjects) => this.silences.until({ subjects }) !== null,
+    });
     this.#queue = new AlertQueue({
       ...parts,
       // When a silence ends, the finding is checked again and maintenance may still apply.
@@ -185,12 +192,14 @@ export class Alerts {
         "Too many wrong codes: remove the subscription and add it again.",
         "code",
       );
+    await this.direct.refresh();
     return this.#one(subscriptionId);
   }
 
   async remove(subscriptionId: string): Promise<void> {
     const removed = await this.#parts.database.answering((store) => store.subscriptions.remove(subscriptionId));
     if (!removed) throw new AdministrationError("not-found", "There is no such subscription.", "subscriptionId");
+    await this.direct.refresh();
     this.senders.alertmanager.forget(subscriptionId);
     void this.#channels.removed(subscriptionId);
   }
@@ -203,6 +212,7 @@ export class Alerts {
       await store.outbox.reschedule(subscriptionId, afterMinutes);
     });
     this.#deliverer.wake();
+    await this.direct.refresh();
     return this.#one(subscriptionId);
   }
 

@@ -11,10 +11,16 @@ const VERDICT_LIMIT_MS = 10 * 60_000;
 const NEAR_LIMIT_QUIET_MS = 24 * 60 * 60_000;
 const OPEN_READ_MAX = 500;
 
+interface IncidentObserver {
+  reported(fact: IncidentFact): void;
+  closed(key: string): void;
+}
+
 export class Incidents {
   readonly #database: ManagerDatabase;
   readonly #feed: ManagerFeed;
   readonly #log: Logger;
+  #observer: IncidentObserver | undefined;
   #tail: Promise<void> = Promise.resolve();
 
   constructor(database: ManagerDatabase, feed: ManagerFeed, log: Logger) {
@@ -23,10 +29,16 @@ export class Incidents {
     this.#log = log;
   }
 
+  /** The observer learns of each report at once, without waiting for the database. */
+  observe(observer: IncidentObserver): void {
+    this.#observer = observer;
+  }
+
   /** One after the other, in the order of the calls; resolves when recorded. */
   report(fact: IncidentFact): Promise<void> {
+    this.#observer?.reported(fact);
+    const at = new Date();
     return this.#inOrder(async () => {
-      const at = new Date();
       const id = randomUUID();
       const { incident, opened } = await this.#database.persistently((store) =>
         store.incidents.report({ ...fact, id, at }),
@@ -47,7 +59,9 @@ export class Incidents {
   }
 
   close(key: string, text: string): Promise<void> {
-    return this.#inOrder(() => this.#close(key, text));
+    this.#observer?.closed(key);
+    const at = new Date();
+    return this.#inOrder(() => this.#close(key, text, at));
   }
 
   /** Closes every incident of this kind about this subject. */
@@ -90,8 +104,8 @@ export class Incidents {
     return open.filter((incident) => incident.kind === kind);
   }
 
-  async #close(key: string, text: string): Promise<void> {
-    const closed = await this.#database.persistently((store) => store.incidents.close(key, text, new Date()));
+  async #close(key: string, text: string, at = new Date()): Promise<void> {
+    const closed = await this.#database.persistently((store) => store.incidents.close(key, text, at));
     if (closed === null) return;
     const { id, kind, title, subject, openedAt, closedAt } = closed;
     const durationMs = Math.max(0, (closedAt ?? new Date()).getTime() - openedAt.getTime());

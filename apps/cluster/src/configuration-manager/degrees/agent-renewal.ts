@@ -27,6 +27,10 @@ export class AgentRenewal {
     return this.#parts.registry.nodes.map(({ name }) => name);
   }
 
+  get due(): string[] {
+    return this.#parts.registry.nodes.filter((node) => this.#isDue(node)).map(({ name }) => name);
+  }
+
   ask(nodes: readonly string[]): void {
     for (const node of nodes) this.#asked.add(node);
   }
@@ -40,7 +44,7 @@ export class AgentRenewal {
   }
 
   /** True while an agent is being replaced. */
-  step(): boolean {
+  step(mayRestart: (node: string) => boolean = () => true): boolean {
     const { registry, send } = this.#parts;
     if (this.#renewal) {
       const { node, pid, since } = this.#renewal;
@@ -51,7 +55,9 @@ export class AgentRenewal {
     }
     const { nodes } = registry;
     // With two of them away at once the ring that starts them again is thin.
-    const next = nodes.every(({ state }) => state === "up") ? nodes.find((node) => this.#isDue(node)) : undefined;
+    const next = nodes.every(({ state }) => state === "up")
+      ? nodes.find((node) => this.#isDue(node) && mayRestart(node.name))
+      : undefined;
     if (!next) return false;
     const { name, pid } = next;
     this.#asked.delete(name);

@@ -20,6 +20,8 @@ import type { Membership } from "../membership/membership.ts";
 import type { AgentRenewal } from "./agent-renewal.ts";
 import type { Degrees } from "./degrees.ts";
 import type { Seating } from "./member-admission.ts";
+import type { RestartTarget } from "./restart-check.ts";
+import { RestartGuard } from "./restart-guard.ts";
 import type { StandIns } from "./surge-servers.ts";
 import { type TimelineParts, ToleranceTimeline } from "./tolerance-timeline.ts";
 
@@ -42,12 +44,14 @@ export interface RejuvenationParts {
     readonly standIns: Pick<StandIns, "has" | "begin" | "end">;
   };
   readonly seating: Pick<Seating, "release" | "endRelease" | "waitsFor">;
-  readonly agents: Pick<AgentRenewal, "ask" | "step" | "names" | "isAsked" | "isUnderWay">;
+  readonly agents: Pick<AgentRenewal, "ask" | "step" | "names" | "due" | "isAsked" | "isUnderWay">;
   /** Where what was tolerated meanwhile is kept. */
   readonly memory: TimelineParts["memory"];
   readonly incidents: Pick<Incidents, "report">;
   readonly log: Logger;
   readonly periodMs: number;
+  /** Why a new process might not start. */
+  readonly restartProblem: (target: RestartTarget) => Promise<string | undefined>;
 }
 
 interface Renewal {
@@ -76,6 +80,7 @@ export class Rejuvenation {
   readonly #refused = new Map<ServerComponent, { readonly because: string; readonly until: number }>();
   readonly #rest: () => void;
   readonly #timeline: ToleranceTimeline;
+  readonly #guard: RestartGuard;
   #renewal: Renewal | undefined;
   /** Why nothing is replaced although something is due. */
   #postponed: string | undefined;
@@ -83,6 +88,7 @@ export class Rejuvenation {
 
   constructor(parts: RejuvenationParts) {
     this.#parts = parts;
+    this.#guard = new RestartGuard(parts.restartProblem);
     this.#timeline = new ToleranceTimeline({
       memory: parts.memory,
       toleratedBy: (component) => this.#toleratedBy(component),
@@ -101,7 +107,7 @@ export class Rejuvenation {
    * These get new processes as soon as each can be spared; all, and the agents of all nodes, for an empty list.
    * @param options.standIns false: no others are started to stand in for them
    */
-  ask(servers: readonly ServerName[], actor: Actor, { standIns = true } = {}): ServerName[] {
+  async ask(servers: readonly ServerName[], actor: Actor, { standIns = true } = {}): Promise<ServerName[]> {
     const { registry, membership, agents, log } = this.#parts;
     const ofAgents = servers.length === 0 ? agents.names : servers.filter((name) => agents.names.includes(name));
     const ofServers = servers.filter((name) => !ofAgents.includes(name));
@@ -114,6 +120,14 @@ export class Rejuvenation {
       throw new AdministrationError("conflict", `${ended} is stopped; starting it gives it a new process.`, "servers");
     const all = registry.servers.map(({ server }) => server).filter((server) => !isEnded(server));
     const asked = servers.length > 0 ? ofServers : all;
+    for (const target of this.#targets([...asked, ...ofAgents])) {
+      const problem = await this.#parts.restartProblem(target);
+      if (problem !== undefined)
+        throw new AdministrationError(
+          "refused",
+          `Nothing was restarted: ${target.name} might not start again: ${problem}`,
+        );
+    }
     for (const server of asked) {
       this.#asked.add(server);
       if (!standIns) this.#alone.add(server);
@@ -122,6 +136,11 @@ export class Rejuvenation {
     this.noteTolerance();
     log.info({ servers: [...asked, ...ofAgents], by: actor.name }, "rejuvenation requested");
     return [...asked, ...ofAgents];
+  }
+
+  /** Processes that are due, but are left running because a new one might not start. */
+  get blocked(): readonly { readonly name: string; readonly problem: string }[] {
+    return this.#guard.blocked;
   }
 
   /** The process of a server is being replaced. */
@@ -139,6 +158,8 @@ export class Rejuvenation {
     const dueAt = periodMs > 0 && startedAt !== undefined ? startedAt + periodMs : undefined;
     if (this.#renewal?.server === server || agents.isUnderWay(server))
       return { dueAt, now: "its process is being replaced" };
+    const problem = this.#guard.problemOf(server);
+    if (problem !== undefined) return { dueAt, now: `a new process might not start: ${problem}` };
     const isDue = this.#asked.has(server) || agents.isAsked(server) || (dueAt !== undefined && dueAt <= Date.now());
     return { dueAt, now: isDue ? (this.#postponed ?? "waiting for other servers to be replaced first") : undefined };
   }
@@ -175,8 +196,7 @@ export class Rejuvenation {
     this.#isLooking = true;
     try {
       if (this.#renewal) await this.#follow(this.#renewal);
-      // An agent that is away cannot start anything.
-      else if (!this.#parts.agents.step()) await this.#take(this.#next());
+      else await this.#startNext();
     } catch (error) {
       this.#postponed = error instanceof Error ? error.message : String(error);
       this.#parts.log.warn({ error: this.#postponed }, "rejuvenation postponed");
@@ -186,20 +206,44 @@ export class Rejuvenation {
     }
   }
 
-  #next(): RenewalStep {
-    const { self, registry, membership, degrees, periodMs } = this.#parts;
-    if (degrees.isChanging) {
-      this.#postponed = "the number of servers is being changed";
-      return { kind: "nothing" };
-    }
-    this.#postponed = undefined;
-    const servers = registry.servers
+  async #startNext(): Promise<void> {
+    const { agents, periodMs } = this.#parts;
+    const due = this.#servers().filter(
+      ({ server, startedAt }) =>
+        this.#asked.has(server) || (periodMs > 0 && startedAt !== undefined && Date.now() - startedAt >= periodMs),
+    );
+    await this.#guard.review(this.#targets([...agents.due, ...due.map(({ server }) => server)]));
+    // An agent that is being replaced cannot start anything.
+    if (!agents.step((node) => this.#guard.problemOf(node) === undefined)) await this.#take(this.#next());
+  }
+
+  #targets(names: readonly string[]): RestartTarget[] {
+    return names.map((name) => {
+      const { component = "node-agent", node = name } = this.#parts.registry.server(name) ?? {};
+      return { name, component, node };
+    });
+  }
+
+  #servers(): RenewableServer[] {
+    const { registry, membership } = this.#parts;
+    return registry.servers
       .filter(({ server }) => membership.find(server)?.ended === undefined)
       .map(({ server, component, report }) => ({
         server,
         component,
         startedAt: report?.state === "running" ? startedAtOf(report.incarnation) : undefined,
       }));
+  }
+
+  #next(): RenewalStep {
+    const { self, degrees, periodMs } = this.#parts;
+    if (degrees.isChanging) {
+      this.#postponed = "the number of servers is being changed";
+      return { kind: "nothing" };
+    }
+    this.#postponed = undefined;
+    // A blocked server keeps its process, and does not hold up the others.
+    const servers = this.#servers().filter(({ server }) => this.#guard.problemOf(server) === undefined);
     const leewayOf = (component: ServerComponent): Leeway => this.#leewayOf(component);
     return nextRenewal({ self, servers, asked: this.#asked, periodMs, wall: Date.now(), leewayOf });
   }
@@ -253,6 +297,7 @@ export class Rejuvenation {
       this.#postponed = waitsFor;
       return;
     }
+    if ((await this.#guard.checkNow({ name: server, component, node: view.node })) !== undefined) return;
     this.#forget(server);
     const incarnation = report?.incarnation ?? "";
     this.#renewal = { server, component, incarnation, since: performance.now(), isTold: false };

@@ -61,7 +61,15 @@ export interface ServerView {
   healthAtMs: number;
   /** Since when this manager has seen this process run, on the observer's clock. */
   runningSinceMs: number;
+  /** What is wrong with the file system of its journal, as the manager's disk check found. */
+  diskFault?: string | undefined;
 }
+
+/** Why a server cannot write its journal, by its own report or by the disk check. */
+export const writeFaultOf = ({ diskFault, health }: ServerView): string | undefined =>
+  diskFault ?? (health?.condition === undefined ? undefined : "its disk is full");
+
+export const isLive = (view: ServerView): boolean => view.state === "up" && writeFaultOf(view) === undefined;
 
 export interface RegistryListener {
   readonly onEnded: (view: ServerView, ended: EndedProcess) => void;
@@ -138,7 +146,7 @@ export class Registry {
   }
 
   live(component: ServerComponent): number {
-    return this.of(component).filter(({ state }) => state === "up").length;
+    return this.of(component).filter(isLive).length;
   }
 
   /** The servers there shall be. One that shall not be any more is forgotten. */

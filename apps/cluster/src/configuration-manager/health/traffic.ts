@@ -1,4 +1,5 @@
 /** The regulator's counters as the console shows them: totals and rates on the edges of Figure 1, depths of the logs, and history. */
+import { LATENCY_BINS } from "@redoubt/protocol";
 import { componentOf, type TrafficCounters, trafficEndSchema } from "@redoubt/shared";
 import { inStep } from "../../runtime/in-step.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
@@ -20,6 +21,8 @@ const EMPTY: Sample = { at: 0, counters: {} };
 
 export class TrafficView {
   readonly history: TrafficHistory;
+  /** Replies by latency since this manager started. */
+  readonly latencyBins = new Array<number>(LATENCY_BINS).fill(0);
   readonly #increases = new CounterIncreases(Date.now());
   readonly #innerEdges = new InnerEdges();
   readonly #rest: () => void;
@@ -49,6 +52,8 @@ export class TrafficView {
 
   take(counters: Readonly<Record<string, number>>): void {
     this.history.takeRecent(counters, Date.now());
+    for (const [bin, count] of this.latencyBins.entries())
+      this.latencyBins[bin] = count + (counters[`recent.latency.${bin}`] ?? 0);
     this.#previous = this.#newest;
     this.#newest = { at: Date.now(), counters };
     const { L1, L2, L3 } = this.#logs;

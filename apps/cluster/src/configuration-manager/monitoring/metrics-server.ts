@@ -1,4 +1,4 @@
-/** `GET /metrics` for Prometheus, on a port of its own that only this machine reaches. */
+/** `GET /metrics` for Prometheus, on its own loopback port. */
 import { once } from "node:events";
 import { createServer, type ServerResponse } from "node:http";
 import type { Metrics } from "../../adapters/metrics/index.ts";
@@ -10,12 +10,12 @@ export interface MetricsServer {
 
 export async function serveMetrics(metrics: Metrics, port: number): Promise<MetricsServer> {
   const server = createServer((request, response) => {
-    if (request.url !== "/metrics") say(response, 404, "text/plain", "Only /metrics is here.\n");
-    else if (request.method !== "GET") say(response, 405, "text/plain", "GET expected.\n");
+    if (request.url !== "/metrics") respond(response, 404, "text/plain", "Not found. Use /metrics.\n");
+    else if (request.method !== "GET") respond(response, 405, "text/plain", "GET expected.\n");
     else
       metrics.exposition().then(
-        (text) => say(response, 200, metrics.contentType, text),
-        () => say(response, 500, "text/plain", "The figures cannot be read.\n"),
+        (text) => respond(response, 200, metrics.contentType, text),
+        () => respond(response, 500, "text/plain", "The metrics could not be collected.\n"),
       );
   });
   server.listen({ port, host: "127.0.0.1" });
@@ -30,6 +30,6 @@ export async function serveMetrics(metrics: Metrics, port: number): Promise<Metr
   };
 }
 
-function say(response: ServerResponse, status: number, type: string, text: string): void {
+function respond(response: ServerResponse, status: number, type: string, text: string): void {
   response.writeHead(status, { "content-type": type, ...(status === 405 && { allow: "GET" }) }).end(text);
 }

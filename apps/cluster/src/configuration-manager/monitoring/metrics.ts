@@ -1,24 +1,24 @@
-/**
- * What Prometheus is shown of the whole cluster: nodes and servers as the manager sees them, the regulator's counters, open
- * incidents. One page for all servers, because who is gone cannot be asked.
- */
+/** The Prometheus metrics of the whole cluster. The manager serves them all, because a server that is down cannot be scraped. */
 import { readFileSync } from "node:fs";
+import { setTimeout } from "node:timers/promises";
+import { feedSeverities } from "@redoubt/shared";
 import { type LabelledValue, Metrics } from "../../adapters/metrics/index.ts";
 import type { Degrees } from "../degrees/degrees.ts";
-import type { NodeView, ServerView } from "../health/registry.ts";
-import type { TrafficView } from "../health/traffic.ts";
+import { isLive, type NodeView, type ServerView } from "../health/registry.ts";
 import type { RegulatorLink } from "../links/regulator-link.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
+import { addRequestMetrics, type RequestMetricsParts } from "./request-metrics.ts";
+import { addResourceMetrics, type ResourceMetricsParts } from "./resource-metrics.ts";
 
-export interface MetricsParts {
-  readonly regulator: Pick<RegulatorLink, "lagOf">;
+export interface MetricsParts extends RequestMetricsParts, ResourceMetricsParts {
+  readonly regulator: Pick<RegulatorLink, "name" | "lagOf">;
   readonly registry: { readonly nodes: readonly NodeView[]; readonly servers: readonly ServerView[] };
-  readonly traffic: Pick<TrafficView, "logs" | "latest" | "current">;
   readonly degrees: Pick<Degrees, "all">;
   readonly database: Pick<ManagerDatabase, "answering">;
 }
 
 const INCIDENTS_MAX = 500;
+const DATABASE_TIMEOUT_MS = 1_000;
 const PAGE_BYTES = 4_096;
 /** Linux counts CPU time for /proc in hundredths of a second, whatever its clock does. */
 const TICKS_PER_SECOND = 100;
@@ -26,15 +26,16 @@ const TICKS_PER_SECOND = 100;
 export function clusterMetrics(parts: MetricsParts): Metrics {
   const metrics = new Metrics();
   addFleet(metrics, parts);
-  addRequests(metrics, parts.traffic);
-  const incidents = { name: "redoubt_open_incidents", help: "Incidents that are not over", labelNames: ["severity"] };
-  metrics.gauge(incidents, () => openIncidents(parts.database));
+  addRequestMetrics(metrics, parts);
+  addResourceMetrics(metrics, parts);
+  const incidents = { name: "redoubt_open_incidents", help: "Open incidents", labelNames: ["severity"] };
+  metrics.gauge(incidents, openIncidents(parts));
   return metrics;
 }
 
 function addFleet(metrics: Metrics, { registry, degrees, regulator }: MetricsParts): void {
   const node = { labelNames: ["node"] };
-  metrics.gauge({ ...node, name: "redoubt_node_up", help: "1: the node's agent reports" }, () =>
+  metrics.gauge({ ...node, name: "redoubt_node_up", help: "1 if the node's agent reports" }, () =>
     registry.nodes.map(({ name, state }) => ({ labels: { node: name }, value: Number(state === "up") })),
   );
   metrics.gauge({ ...node, name: "redoubt_node_memory_free_bytes", help: "Free memory of the node" }, () =>
@@ -48,8 +49,8 @@ function addFleet(metrics: Metrics, { registry, degrees, regulator }: MetricsPar
       return [{ labels: { server: view.server, component: view.component, node: view.node }, value }];
     });
   metrics.gauge(
-    { ...server, name: "redoubt_server_up", help: "1: the server does its work" },
-    ofServers(({ state }) => Number(state === "up")),
+    { ...server, name: "redoubt_server_up", help: "1 if the server runs and can write its journal" },
+    ofServers((view) => Number(isLive(view))),
   );
   metrics.counter(
     { ...server, name: "redoubt_server_cpu_seconds_total", help: "CPU time of the server's process" },
@@ -67,7 +68,7 @@ function addFleet(metrics: Metrics, { registry, degrees, regulator }: MetricsPar
   const ofDegrees = (read: (status: ReturnType<Degrees["statusOf"]>) => number) => () =>
     Object.entries(degrees.all()).map(([name, status]) => ({ labels: { component: name }, value: read(status) }));
   metrics.gauge(
-    { ...component, name: "redoubt_servers_wanted", help: "Servers there shall be" },
+    { ...component, name: "redoubt_servers_wanted", help: "Configured number of servers" },
     ofDegrees(({ wanted }) => wanted),
   );
   metrics.gauge(
@@ -76,55 +77,26 @@ function addFleet(metrics: Metrics, { registry, degrees, regulator }: MetricsPar
   );
 }
 
-/** Counters of the regulator by what their names begin with. */
-const REQUESTS: readonly { readonly name: string; readonly help: string; readonly of: RegExp }[] = [
-  {
-    name: "redoubt_requests_total",
-    help: "Requests by what became of them",
-    of: /^(admitted|released|replayed|held|withheld|outcome-unknown)$/,
-  },
-  { name: "redoubt_refused_requests_total", help: "Requests refused at the door, by reason", of: /^rejected\.(.+)$/ },
-  { name: "redoubt_quarantined_requests_total", help: "Requests quarantined, by reason", of: /^quarantined\.(.+)$/ },
-];
-
-function addRequests(metrics: Metrics, traffic: MetricsParts["traffic"]): void {
-  for (const { name, help, of } of REQUESTS) {
-    const label = name === "redoubt_requests_total" ? "outcome" : "reason";
-    metrics.counter({ name, help, labelNames: [label] }, () =>
-      Object.entries(traffic.latest).flatMap(([counter, value]) => {
-        const found = of.exec(counter)?.[1];
-        return found === undefined ? [] : [{ labels: { [label]: found }, value }];
-      }),
-    );
-  }
-  const latency = { name: "redoubt_request_latency_seconds", help: "From arrival to reply, of the last second" };
-  metrics.gauge({ ...latency, labelNames: ["percentile"] }, () => {
-    const { latencyMs } = traffic.current;
-    if (!latencyMs) return [];
-    return [
-      { labels: { percentile: "50" }, value: latencyMs.p50 / 1_000 },
-      { labels: { percentile: "99" }, value: latencyMs.p99 / 1_000 },
-    ];
-  });
-  const logs = { name: "redoubt_log_requests", help: "Requests in L1 (quarantined), L2 (answered) and L3 (pending)" };
-  metrics.gauge({ ...logs, labelNames: ["log"] }, () =>
-    Object.entries(traffic.logs).map(([log, value]) => ({ labels: { log }, value })),
-  );
-}
-
-/** Nothing while the database is away: the page is shown all the same. */
-async function openIncidents(database: MetricsParts["database"]): Promise<readonly LabelledValue[]> {
-  try {
+/** No series while the database is unavailable: the rest of the page must not wait for it. */
+function openIncidents({ database }: MetricsParts): () => Promise<readonly LabelledValue[]> {
+  let reading: Promise<readonly LabelledValue[]> | undefined;
+  const read = async (): Promise<readonly LabelledValue[]> => {
     const open = await database.answering((store) => store.incidents.list({ limit: INCIDENTS_MAX, openOnly: true }));
-    const counts = new Map<string, number>();
-    for (const { severity } of open) counts.set(severity, (counts.get(severity) ?? 0) + 1);
-    return [...counts].map(([severity, value]) => ({ labels: { severity }, value }));
-  } catch {
-    return [];
-  }
+    const count = (severity: string): number => open.filter((incident) => incident.severity === severity).length;
+    return feedSeverities.map((severity) => ({ labels: { severity }, value: count(severity) }));
+  };
+  return () => {
+    // A query that hangs is shared by later scrapes, so that they do not pile up.
+    reading ??= read()
+      .catch(() => [])
+      .finally(() => {
+        reading = undefined;
+      });
+    return Promise.race([reading, setTimeout(DATABASE_TIMEOUT_MS, [], { ref: false })]);
+  };
 }
 
-/** Undefined where the process is gone, or the system has no /proc. */
+/** Undefined if the process has exited or the system has no /proc. */
 function processUse({ health }: ServerView): { cpuSeconds: number; memoryBytes: number } | undefined {
   if (!health) return undefined;
   try {

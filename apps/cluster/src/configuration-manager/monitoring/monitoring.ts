@@ -1,10 +1,15 @@
-/** Connects the service monitor and the outside heartbeat to the rest of the manager. */
+/** Connects the service monitor, the resource checks and the outside heartbeat to the rest of the manager. */
 import { existsSync } from "node:fs";
+import type { ServerCondition, ServerName } from "@redoubt/shared";
 import { inStep } from "../../runtime/in-step.ts";
-import { closeIncidentsOfRemoved } from "../health/health-events.ts";
+import type { ClusterHealth, ServiceCheck } from "../administration/index.ts";
+import { closeIncidentsOfRemoved, tellCondition } from "../health/health-events.ts";
 import type { Manager } from "../manager.ts";
 import type { MemoryFile } from "../storage/memory.ts";
 import { OutsideHeartbeat } from "./outside-heartbeat.ts";
+import { withFindings } from "./resources/finding.ts";
+import { FindingIncidents } from "./resources/finding-incidents.ts";
+import { Resources } from "./resources/resources.ts";
 import { ServiceMonitor } from "./service-monitor.ts";
 
 const SAMPLE_MS = 1_000;
@@ -12,8 +17,12 @@ const SAMPLE_MS = 1_000;
 export class Monitoring {
   readonly service: ServiceMonitor;
   readonly heartbeat: OutsideHeartbeat;
+  readonly #resources: Resources;
+  readonly #findingIncidents: FindingIncidents;
   readonly #manager: Manager;
   #servers: readonly string[] = [];
+  #conditions: Promise<void> = Promise.resolve();
+  #isOpen = false;
   #stop: (() => void) | undefined;
 
   constructor(manager: Manager, memory: MemoryFile) {
@@ -32,17 +41,26 @@ export class Monitoring {
       isPlanned: () => degrees.isChanging || manager.rejuvenation.isReplacing,
       isShuttingDown: () => existsSync(server.layout.ending),
     });
+    this.#resources = new Resources(manager);
+    this.#findingIncidents = new FindingIncidents(incidents);
     this.heartbeat = new OutsideHeartbeat({
       secretsFolder: server.layout.secrets,
       database,
       incidents,
-      isServing: () => this.service.isServing,
+      isServing: () => this.service.isServing && this.#resources.findings.every(({ level }) => level !== "outage"),
     });
   }
 
+  /** Starts the checks that need no database. */
+  start(): void {
+    this.#stop = inStep(() => this.#sample(), SAMPLE_MS);
+  }
+
+  /** To be called once the database is open. */
   async open(): Promise<void> {
     await this.service.open(performance.now());
-    this.#stop = inStep(() => this.#sample(), SAMPLE_MS);
+    this.#isOpen = true;
+    this.#findingIncidents.resume(performance.now()).catch(() => undefined);
     void this.heartbeat.open();
   }
 
@@ -52,9 +70,42 @@ export class Monitoring {
     this.heartbeat.close();
   }
 
+  /** The answer of `redoubt status --check`. */
+  check(): ServiceCheck {
+    return withFindings(this.service.check(), this.#resources.findings);
+  }
+
+  get health(): ClusterHealth {
+    const { findings, disks, certificates, databases } = this.#resources;
+    return {
+      state: withFindings(this.service.check(), findings).state,
+      findings: findings.map(({ level, title, detail }) => ({ level, title, detail })),
+      disks: [...disks.status],
+      certificates: certificates.status,
+      databases: databases.status,
+    };
+  }
+
+  /** A server reports that its journal is out of space, or no longer is. A disk that is full for all gets a single incident. */
+  conditionChanged(server: ServerName, condition: ServerCondition | undefined): void {
+    const { registry, incidents, membership } = this.#manager;
+    this.#conditions = this.#conditions.then(async () => {
+      await this.#resources.disks.check().catch(() => undefined);
+      if (condition === undefined || registry.server(server)?.diskFault === undefined)
+        tellCondition(incidents, server, condition, membership.nodeOf(server));
+    });
+  }
+
   #sample(): void {
-    const { registry, incidents } = this.#manager;
-    this.service.sample(performance.now());
+    const { server, registry, incidents, alerts } = this.#manager;
+    if (existsSync(server.layout.ending)) return;
+    const nowMs = performance.now();
+    this.#resources.poll(nowMs);
+    this.#findingIncidents.update(this.#resources.findings, nowMs);
+    if (!this.#isOpen) return;
+    this.service.sample(nowMs);
+    const database = this.#resources.databases.status.find(({ name }) => name === "manager");
+    alerts.direct.poll(typeof database?.problem === "string", Date.now());
     for (const name of this.#servers) if (registry.server(name) === undefined) closeIncidentsOfRemoved(incidents, name);
     this.#servers = registry.servers.map(({ server }) => server);
   }

@@ -14,11 +14,12 @@ export interface SamplerParts {
 }
 
 /** A suspect server is only late. A state that is merely remembered from before this manager started does not count. */
-const isWorking = ({ state, health }: ServerView): boolean =>
+const isWorking = ({ state, health, diskFault }: ServerView): boolean =>
   (state === "up" || state === "suspect") &&
   health !== undefined &&
   health.role !== "learner" &&
-  health.condition === undefined;
+  health.condition === undefined &&
+  diskFault === undefined;
 
 interface Totals {
   readonly succeeded: number;

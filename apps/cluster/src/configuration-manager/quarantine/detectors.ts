@@ -1,6 +1,6 @@
 /**
- * Intrusion detection systems of the nodes: which of their files agents follow, and what they found. That is suspicion of a node, as an
- * incident that stays open until somebody has looked. It ends no process: one witness may be wrong, or be made to lie.
+ * Manages which files of intrusion detection systems the node agents follow. A finding puts its node under suspicion, as an incident
+ * that stays open until an operator clears it. No process is stopped, because a single detector may be wrong or compromised.
  */
 import { randomUUID } from "node:crypto";
 import type { Incident, ManagerOpening } from "@redoubt/database";
@@ -82,10 +82,22 @@ export class Detectors {
     this.#parts.send(node, { kind: "findingsTaken", feedId, number });
   }
 
-  async show(): Promise<{ feeds: DetectorStatus[]; suspicions: Suspicion[] }> {
+  /** The files on which an agent has reported. */
+  get reported(): DetectorStatus[] {
+    return this.#feeds.flatMap((feed) => {
+      const report = this.#reports.get(feed.feedId);
+      return report === undefined ? [] : [statusOf(feed, report)];
+    });
+  }
+
+  async show({ withLines = false } = {}): Promise<{ feeds: DetectorStatus[]; suspicions: Suspicion[] }> {
     const incidents = await this.#open();
     return {
-      feeds: this.#feeds.map((feed) => statusOf(feed, this.#reports.get(feed.feedId))),
+      feeds: this.#feeds.map((feed) => {
+        const report = this.#reports.get(feed.feedId);
+        const lastUnreadable = withLines ? report?.lastUnreadable : undefined;
+        return { ...statusOf(feed, report), ...(lastUnreadable !== undefined && { lastUnreadable }) };
+      }),
       suspicions: incidents.map(({ subject, title, severity, openedAt, timeline }) => ({
         node: subject,
         title,
@@ -143,7 +155,7 @@ export class Detectors {
 
 const statusOf = (feed: DetectorFeed, report: DetectorReport | undefined): DetectorStatus => ({
   ...feed,
-  problem: report === undefined ? "its agent has not said anything of it yet" : report.problem,
+  problem: report === undefined ? "its agent has not reported on it yet" : report.problem,
   lastLineAt: report?.lastLineAt ? new Date(report.lastLineAt).toISOString() : null,
   lines: report?.lines ?? 0,
   unreadable: report?.unreadable ?? 0,

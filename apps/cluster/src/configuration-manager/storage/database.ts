@@ -27,6 +27,8 @@ const START_RETRY_MS = 1_000;
 const BACKGROUND_AFTER_MS = 400;
 const RETRY_FIRST_MS = 50;
 const RETRY_MAX_MS = 2_000;
+/** About nine seconds of retries. */
+const PERSISTENT_FAILURES = 10;
 /** A person waits this long for a database that is just being started again. */
 const ANSWER_PATIENCE_MS = 5_000;
 /** Events whose sources a starting manager reads: more than can be under way in the moment one is killed. */
@@ -42,6 +44,7 @@ export class ManagerDatabase {
   #store: ManagerStore | undefined;
   /** Opened while another manager kept the database. */
   #rehearsed: { readonly url: string; readonly store: ManagerStore } | undefined;
+  readonly #retrying = new Map<symbol, { readonly failures: number; readonly error: unknown }>();
   #closed = false;
 
   constructor(server: DatabaseSurroundings, port: number, externalUrl: string | undefined) {
@@ -114,15 +117,28 @@ export class ManagerDatabase {
   /** Repeats the work until the database takes it. Only for work that may be done twice. */
   async persistently<Value>(work: (store: ManagerStore) => Promise<Value>): Promise<Value> {
     const store = await this.#opened;
-    for (let pauseMs = RETRY_FIRST_MS; ; pauseMs = Math.min(pauseMs * 2, RETRY_MAX_MS)) {
-      try {
-        return await work(store);
-      } catch (error) {
-        if (this.#closed || !isTransient(error)) throw error;
-        this.#keeper.reportFailure();
-        await pause(pauseMs);
+    const call = Symbol();
+    try {
+      for (let pauseMs = RETRY_FIRST_MS; ; pauseMs = Math.min(pauseMs * 2, RETRY_MAX_MS)) {
+        try {
+          return await work(store);
+        } catch (error) {
+          if (this.#closed || !isTransient(error)) throw error;
+          this.#retrying.set(call, { failures: (this.#retrying.get(call)?.failures ?? 0) + 1, error });
+          this.#keeper.reportFailure();
+          await pause(pauseMs);
+        }
       }
+    } finally {
+      this.#retrying.delete(call);
     }
+  }
+
+  /** The error of background work that keeps failing, also on a database that accepts connections. */
+  get persistentFailure(): string | undefined {
+    const stuck = [...this.#retrying.values()].find(({ failures }) => failures >= PERSISTENT_FAILURES);
+    const text = stuck?.error instanceof Error ? stuck.error.message.trim().split("\n").at(-1) : undefined;
+    return stuck && `queries keep failing (${text?.slice(0, 200) ?? "unknown error"})`;
   }
 
   /** For an answer to a person: a database that stays away is said, not waited for. */

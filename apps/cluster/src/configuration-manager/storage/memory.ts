@@ -7,6 +7,7 @@ import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "
 import { dirname, join } from "node:path";
 import { DETECTORS, nodeStateSchema, SERVER_COMPONENTS, serverStateSchema } from "@redoubt/shared";
 import { z } from "zod";
+import { tryWrite } from "../../adapters/disk/file-systems.ts";
 
 const component = z.enum(SERVER_COMPONENTS);
 
@@ -91,6 +92,7 @@ const memorySchema = z.object({
 export type ManagerMemory = z.infer<typeof memorySchema>;
 
 const WRITE_DELAY_MS = 100;
+const WRITE_RETRY_MS = 1_000;
 
 const fresh = (): ManagerMemory => ({
   format: 1,
@@ -128,13 +130,16 @@ export class MemoryFile {
     this.#timer ??= setTimeout(() => this.write(), WRITE_DELAY_MS);
   }
 
-  /** Written when it returns: for what must not be forgotten once others have been told. */
+  /** Writes at once. On a full disk it retries until there is space: a manager that exited then could not start again. */
   write(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
-    mkdirSync(dirname(this.#file), { recursive: true });
-    writeFileSync(`${this.#file}.tmp`, JSON.stringify(this.value), { mode: 0o600, flush: true });
-    renameSync(`${this.#file}.tmp`, this.#file);
+    const isWritten = tryWrite(() => {
+      mkdirSync(dirname(this.#file), { recursive: true });
+      writeFileSync(`${this.#file}.tmp`, JSON.stringify(this.value), { mode: 0o600, flush: true });
+      renameSync(`${this.#file}.tmp`, this.#file);
+    });
+    if (!isWritten) this.#timer = setTimeout(() => this.write(), WRITE_RETRY_MS).unref();
   }
 }
 

@@ -12,13 +12,17 @@ const DAY_MS = 86_400_000;
 
 export async function writeCertificate(
   name: string,
-  { folder = mkdtempSync(join(tmpdir(), "redoubt-certificate-")), endsAt = Date.now() + DAY_MS } = {},
+  {
+    folder = mkdtempSync(join(tmpdir(), "redoubt-certificate-")),
+    endsAt = Date.now() + DAY_MS,
+    lifetimeMs = 30 * DAY_MS,
+  } = {},
 ): Promise<CertificateFiles> {
   x509.cryptoProvider.set(webcrypto as never);
   const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
   const certificate = await x509.X509CertificateGenerator.createSelfSigned({
     name: `CN=${name}`,
-    notBefore: new Date(endsAt - 30 * DAY_MS),
+    notBefore: new Date(endsAt - lifetimeMs),
     notAfter: new Date(endsAt),
     signingAlgorithm: ALGORITHM,
     keys: keys as never,

@@ -80,7 +80,7 @@ test("files that do not fit together are named, and change nothing", async () =>
 
 test("certificates are refused by what is wrong with them", async () => {
   const ended = await writeCertificate("old.example", { endsAt: Date.now() - 1_000 });
-  expect(() => readCertificate(ended)).toThrow("a valid certificate expected, this one ended on");
+  expect(() => readCertificate(ended)).toThrow("a valid certificate expected, this one expired on");
   expect(() => readCertificate({ certificate: ended.key, key: ended.key })).toThrow(
     `${ended.key}: a certificate in PEM form expected`,
   );

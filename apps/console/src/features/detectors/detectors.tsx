@@ -155,7 +155,7 @@ function FeedsTable({ feeds, mayEnd }: { feeds: readonly DetectorStatus[]; mayEn
   );
 }
 
-function FeedState({ feed: { problem, lines, unreadable, skippedBytes } }: { feed: DetectorStatus }) {
+function FeedState({ feed: { problem, lines, unreadable, lastUnreadable, skippedBytes } }: { feed: DetectorStatus }) {
   if (problem !== null)
     return (
       <Status tone="warn" wrap>
@@ -171,9 +171,14 @@ function FeedState({ feed: { problem, lines, unreadable, skippedBytes } }: { fee
   // A file of another tool, or in another of its formats, would be quiet for ever.
   if (unreadable > 0)
     return (
-      <Status tone="warn" wrap>
-        {formatCount(unreadable)} of {formatCount(lines)} lines could not be parsed
-      </Status>
+      <>
+        <Status tone="warn" wrap>
+          {formatCount(unreadable)} of {formatCount(lines)} lines could not be parsed
+        </Status>
+        {lastUnreadable !== undefined && (
+          <p className="mt-0.5 break-all font-mono text-ink-faint text-xs">Last: {inert(lastUnreadable)}</p>
+        )}
+      </>
     );
   return <Status tone="good">Followed</Status>;
 }

@@ -20,6 +20,7 @@ import { Isolation } from "./isolation";
 import { nodeStateTones } from "./node-tones";
 import { orderByTrouble, troublesOf } from "./order";
 import { Rejuvenation } from "./rejuvenation";
+import { Resources } from "./resources";
 import { ServersTable } from "./servers-table";
 import { InMaintenance, Suspected, Why } from "./state-notes";
 
@@ -46,6 +47,7 @@ export function NodesPanel() {
           <Section id="servers" title="Servers" className="mt-6">
             <ServersTable nodes={orderByTrouble(data)} stale={stale} />
           </Section>
+          <Resources className="mt-6" />
           <Health className="mt-6" />
           <Rejuvenation />
           <Isolation className="mt-6" />

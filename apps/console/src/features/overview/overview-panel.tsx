@@ -7,6 +7,7 @@ import { beatMs } from "@/live/freshness";
 import { useLive } from "@/live/live-provider";
 import { problemOf } from "@/live/problem";
 import { useTRPC } from "@/live/trpc";
+import type { Answers } from "@/live/types";
 import { inert } from "@/text/inert";
 import { Banner } from "@/ui/banner";
 import { CommandLine } from "@/ui/hash";
@@ -32,7 +33,8 @@ export function OverviewPanel() {
   const open = useOpenItems();
   const stale = useStale(status?.asOf ?? neverAsked);
   if (status === undefined) return <Unavailable error={error} />;
-  const headline = headlineOf(status.degrees);
+  const { findings } = status.health;
+  const headline = withFailure(headlineOf(status.degrees), findings);
   return (
     <>
       <PageHeader
@@ -49,7 +51,7 @@ export function OverviewPanel() {
         }
       />
       {!stale && <Attention open={open} />}
-      {!stale && <Troubles nodes={status.nodes} isGrave={headline.tone === "bad"} />}
+      {!stale && <Troubles nodes={status.nodes} findings={findings} isGrave={headline.tone === "bad"} />}
       <Traffic stale={stale} />
       {/* Two columns where the whole topology has room in the first. */}
       <div className="mt-6 grid grid-cols-[minmax(0,1fr)] gap-x-6 gap-y-6 min-[1420px]:grid-cols-[minmax(0,1fr)_minmax(0,470px)]">
@@ -82,11 +84,26 @@ export function OverviewPanel() {
   );
 }
 
-/** What is wrong with nodes and their servers, and why. */
-function Troubles({ nodes, isGrave }: { nodes: readonly ShownNode[]; isGrave: boolean }) {
+type Findings = Answers["cluster"]["status"]["health"]["findings"];
+type Headline = ReturnType<typeof headlineOf>;
+
+/** A cluster with all its servers is not healthy while a disk, a certificate or a database has failed. */
+function withFailure(headline: Headline, findings: Findings): Headline {
+  const outage = findings.find(({ level }) => level === "outage");
+  if (outage !== undefined) return { tone: "bad", sentence: `${inert(outage.title)}.` };
+  const failure = headline.tone === "good" ? findings.find(({ level }) => level === "degraded") : undefined;
+  return failure === undefined ? headline : { tone: "warn", sentence: `${inert(failure.title)}.` };
+}
+
+/** What is wrong with nodes, their servers and what these depend on. */
+function Troubles({ nodes, findings, isGrave }: { nodes: readonly ShownNode[]; findings: Findings; isGrave: boolean }) {
   const trpc = useTRPC();
   const { data } = useQuery({ ...trpc.detectors.show.queryOptions(), refetchInterval: beatMs });
-  const troubles = [...troublesOf(nodes), ...(data?.suspicions ?? []).map(({ title }) => title)];
+  const troubles = [
+    ...findings.map(({ title }) => title),
+    ...troublesOf(nodes),
+    ...(data?.suspicions ?? []).map(({ title }) => title),
+  ];
   if (troubles.length === 0) return null;
   return (
     <Banner

@@ -40,6 +40,25 @@ const ADVICE: Readonly<Record<string, Advice>> = {
     asks: "Free disk space.",
     path: "/nodes",
   },
+  "disk-low": { did: "", asks: "Free disk space before writes fail.", path: "/nodes" },
+  "disk-unwritable": {
+    did: "Servers on this disk acknowledge no writes until it is writable again.",
+    asks: "Free disk space or repair the file system.",
+    path: "/nodes",
+  },
+  "database-down": { did: "", asks: "Check the database and its log.", path: "/nodes" },
+  "certificate-expiring": { did: "", asks: "Renew the certificate.", path: "/nodes" },
+  "certificate-invalid": { did: "", asks: "Install a valid certificate, or correct the clock.", path: "/nodes" },
+  "certificate-files": {
+    did: "The previous certificate stays in use.",
+    asks: "Install a valid certificate with its key.",
+    path: "/nodes",
+  },
+  "restart-unsafe": {
+    did: "The process keeps running.",
+    asks: "Fix the cause; rejuvenation then resumes.",
+    path: "/nodes",
+  },
   "nodes-needed": { did: "The other servers keep running.", asks: "Add nodes or slots.", path: "/degrees" },
   "acceptance-test-suspect": {
     did: "No client is blocked for these failures.",

@@ -1,5 +1,6 @@
 /** Plain data about nodes, servers, degrees and traffic as the administration interface shows it. Times are ISO 8601 UTC. */
 import type { Component, Confinement, DegreeChangeState, FeedComponent, NodeState, ServerState } from "@redoubt/shared";
+import type { ClusterHealth } from "./monitoring.ts";
 
 export interface ServerStatus {
   name: string;
@@ -81,6 +82,7 @@ export interface ClusterStatus {
   degrees: Partial<Record<FeedComponent, DegreeStatus>>;
   logs: { L1: number; L2: number; L3: number };
   processes: { name: string; pid: number }[];
+  health: ClusterHealth;
   /** The builds that run the bundled databases. External databases are not listed. */
   postgres: PostgresBuildStatus[];
 }

@@ -26,6 +26,8 @@ export interface DetectorStatus extends NewDetectorFeed {
   lines: number;
   /** Lines that are not in the tool's format. */
   unreadable: number;
+  /** The last of them, with long tokens masked. Only for those who may configure detectors. */
+  lastUnreadable?: string;
   /** Passed over, because too much came at once. */
   skippedBytes: number;
 }

@@ -2,6 +2,7 @@
 import { DETECTORS } from "@redoubt/shared";
 import { z } from "zod";
 import { identifierInput, nameInput, reasonInput } from "../inputs.ts";
+import { isAllowed } from "../permissions.ts";
 import { change, read, router } from "../trpc.ts";
 
 const followInput = z.object({
@@ -17,7 +18,9 @@ const feedInput = z.object({ feedId: identifierInput });
 const clearInput = z.object({ node: nameInput, reason: reasonInput });
 
 export const detectorProcedures = router({
-  show: read("metadata.read").query(({ ctx }) => ctx.port.detectors.show()),
+  show: read("metadata.read").query(({ ctx }) =>
+    ctx.port.detectors.show({ withLines: isAllowed(ctx.actor.role, "alert.configure") }),
+  ),
   follow: change("alert.configure", followInput, ({ node, file }) => ({ subject: `${node} ${file}` })).mutation(
     ({ ctx, input }) => ctx.port.detectors.follow(input, ctx.actor),
   ),

@@ -63,12 +63,12 @@ export class AlertmanagerSender {
   }
 
   #alertOf({ id, message, createdAt }: Message): AlertmanagerAlert {
-    const { incident, event, subject, text } = message as unknown as AlertContent;
+    const { incident, event, direct, subject, text } = message as unknown as AlertContent;
     return {
-      id: incident?.id ?? id,
+      id: incident?.id ?? direct?.id ?? id,
       cluster: this.#parts.clusterName,
-      severity: incident?.severity ?? event?.severity ?? "info",
-      isResolved: incident?.stage === "over",
+      severity: incident?.severity ?? event?.severity ?? (direct ? "critical" : "info"),
+      isResolved: incident?.stage === "over" || direct?.isResolved === true,
       subject: inert(subject),
       text: inert(text),
       link: `${this.#parts.console.url}${incident?.path ?? ""}`,

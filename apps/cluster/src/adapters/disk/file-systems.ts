@@ -1,0 +1,105 @@
+/** Finds the file systems that hold a set of folders, and checks whether each has space and accepts writes. */
+import { constants } from "node:fs";
+import { access, open, realpath, stat, statfs } from "node:fs/promises";
+import { dirname } from "node:path";
+
+export interface FileSystemReading {
+  /** The mount point, or the folder itself if only that folder is not writable. */
+  readonly path: string;
+  readonly folders: readonly string[];
+  readonly sizeBytes: number;
+  /** Available to unprivileged users. */
+  readonly freeBytes: number;
+  /** 0 on file systems without a fixed number of inodes. */
+  readonly inodes: number;
+  readonly freeInodes: number;
+  /** Why a write fails, as in "the disk is full"; null if it succeeds. */
+  readonly fault: string | null;
+}
+
+const FULL = "is full";
+const FAULTS: Readonly<Record<string, string>> = {
+  ENOSPC: FULL,
+  EDQUOT: "is over its quota",
+  EROFS: "is read-only",
+  EACCES: "is not writable for this user",
+  EPERM: "is not writable for this user",
+  EIO: "reports I/O errors",
+};
+/** Below this, a small test write may still succeed while real ones fail. */
+const FULL_BELOW_BYTES = 1024 * 1024;
+/** Linux's O_TMPFILE. The file has no name, so backups and journals never see it. */
+const UNNAMED_FILE = 0o20000000 | constants.O_DIRECTORY | constants.O_WRONLY;
+const BLOCK = Buffer.alloc(4096);
+
+const faultOf = (error: unknown): string | null => FAULTS[(error as NodeJS.ErrnoException).code ?? ""] ?? null;
+
+/** Runs a write that a process can do without for a while. Returns false if the disk refused it; other errors are thrown. */
+export function tryWrite(write: () => void): boolean {
+  try {
+    write();
+    return true;
+  } catch (error) {
+    if (faultOf(error) === null) throw error;
+    return false;
+  }
+}
+
+/** Follows symbolic links. Folders that do not exist are left out. */
+export async function readFileSystems(folders: readonly string[]): Promise<FileSystemReading[]> {
+  const groups = new Map<string, { first: string; folders: string[]; denied: string | null }>();
+  for (const folder of folders) {
+    const device = await stat(folder).then(
+      ({ dev }) => dev,
+      () => undefined,
+    );
+    const denied = await access(folder, constants.W_OK).then(() => null, faultOf);
+    if (device === undefined && denied === null) continue;
+    const key = `${device} ${denied}`;
+    const group = groups.get(key) ?? { first: folder, folders: [], denied };
+    group.folders.push(folder);
+    groups.set(key, group);
+  }
+  const readings: FileSystemReading[] = [];
+  for (const { first, folders: held, denied } of groups.values()) {
+    const reading = await readOne(first, denied).catch((error: unknown) => {
+      const fault = faultOf(error);
+      return fault === null ? undefined : { path: first, sizeBytes: 0, freeBytes: 0, inodes: 0, freeInodes: 0, fault };
+    });
+    if (reading !== undefined) readings.push({ ...reading, folders: held });
+  }
+  return readings;
+}
+
+async function readOne(folder: string, denied: string | null): Promise<Omit<FileSystemReading, "folders">> {
+  const { bsize, blocks, bavail, bfree, files, ffree } = await statfs(folder);
+  const usableBytes = (process.getuid?.() === 0 ? bfree : bavail) * bsize;
+  const refused = denied ?? (await testWrite(folder)) ?? (blocks > 0 && usableBytes < FULL_BELOW_BYTES ? FULL : null);
+  return {
+    path: denied === null ? await mountPointOf(folder) : folder,
+    sizeBytes: blocks * bsize,
+    freeBytes: bavail * bsize,
+    inodes: files,
+    freeInodes: ffree,
+    fault: denied === null && files > 0 && ffree === 0 ? "has no free inodes" : refused,
+  };
+}
+
+/** Null also where the system has no unnamed files; the free space then decides alone. */
+async function testWrite(folder: string): Promise<string | null> {
+  if (process.platform !== "linux") return null;
+  try {
+    const file = await open(folder, UNNAMED_FILE, 0o600);
+    await file.write(BLOCK).finally(() => file.close());
+    return null;
+  } catch (error) {
+    return faultOf(error);
+  }
+}
+
+async function mountPointOf(folder: string): Promise<string> {
+  let path = await realpath(folder);
+  const { dev } = await stat(path);
+  while (dirname(path) !== path && (await stat(dirname(path))).dev === dev) path = dirname(path);
+  return path;
+}

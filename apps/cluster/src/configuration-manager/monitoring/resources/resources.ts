@@ -1,0 +1,98 @@
+/** Checks disks, certificates and databases. The results are kept in memory, so they can be shown while any of these is broken. */
+import { serverNumber } from "@redoubt/protocol";
+import { databasesOf, databaseUrl } from "../../../runtime/databases.ts";
+import { portsOf } from "../../../runtime/ports.ts";
+import type { Manager } from "../../manager.ts";
+import { Certificates } from "./certificates.ts";
+import { Databases, type WatchedDatabase } from "./databases.ts";
+import { detectorFindings } from "./detector-findings.ts";
+import { Disks } from "./disks.ts";
+import { type Finding, messageOf, type ResourceCheck } from "./finding.ts";
+
+/** As long as `redoubt up` waits for a cluster. */
+const CLUSTER_START_MS = 240_000;
+const MASTER_START_MS = 20_000;
+const HUNG_MS = 20_000;
+
+export class Resources {
+  readonly disks: Disks;
+  readonly certificates: Certificates;
+  readonly databases: Databases;
+  readonly #manager: Manager;
+  /** Checks that are running, with the number of polls they have missed. */
+  readonly #running = new Map<ResourceCheck, number>();
+
+  constructor(manager: Manager) {
+    const { server, cluster, registry, consoleAddress } = manager;
+    this.#manager = manager;
+    this.disks = new Disks({ data: server.environment.data, registry });
+    this.certificates = new Certificates({
+      files: cluster.door?.tls,
+      clientPort: portsOf(cluster.portBase).clientApi,
+      publicUrl: cluster.door?.publicUrl,
+      consoleUrl: () => consoleAddress.url,
+    });
+    this.databases = new Databases(() => this.#watchedDatabases());
+  }
+
+  get findings(): Finding[] {
+    return [
+      ...this.#hungDisk(),
+      ...this.disks.findings,
+      ...this.certificates.findings,
+      ...this.databases.findings,
+      ...this.#manager.rejuvenation.blocked.map(restartFinding),
+      ...detectorFindings(this.#manager.detectors.reported),
+    ];
+  }
+
+  /** To be called once a second. */
+  poll(nowMs: number): void {
+    for (const check of [this.disks, this.certificates, this.databases]) {
+      const missed = this.#running.get(check);
+      this.#running.set(check, missed === undefined ? 0 : missed + 1);
+      if (missed !== undefined) continue;
+      void check
+        .poll(nowMs)
+        .catch((error: unknown) => this.#manager.server.log.warn({ error: messageOf(error) }, "a health check failed"))
+        .finally(() => this.#running.delete(check));
+    }
+  }
+
+  #hungDisk(): Finding[] {
+    if ((this.#running.get(this.disks) ?? 0) * 1_000 < HUNG_MS) return [];
+    const title = "A disk of the data folder does not respond";
+    const detail = `checking it has taken more than ${HUNG_MS / 1_000} s`;
+    return [{ kind: "disk-unwritable", subject: "data", level: "degraded", severity: "critical", title, detail }];
+  }
+
+  /** The database of a master that is down is left out: a master stops its bundled database when it exits. */
+  #watchedDatabases(): WatchedDatabase[] {
+    const { server, cluster, registry, degrees, database } = this.#manager;
+    const { data } = server.environment;
+    const masters = registry.of("state-master");
+    const count = Math.max(0, ...masters.map((view) => serverNumber(view.server)));
+    const now = Date.now();
+    const isStarting = now - cluster.startedAt < CLUSTER_START_MS;
+    return databasesOf({ ...cluster, degrees: { ...cluster.degrees, "state-master": count } }).flatMap((each) => {
+      const { name } = each;
+      const url = (): string | undefined => databaseUrl(data, each);
+      if (each.schema !== "master") {
+        const writeProblem = name === "manager" ? database.persistentFailure : undefined;
+        return [{ name, url, mayBeStarting: isStarting, writeProblem }];
+      }
+      const master = registry.server(`state-${name}`);
+      if (master?.state !== "up" && master?.state !== "suspect") return [];
+      return [{ name, url, mayBeStarting: isStarting || degrees.isChanging || now - master.since < MASTER_START_MS }];
+    });
+  }
+}
+
+const restartFinding = ({ name, problem }: { name: string; problem: string }): Finding => ({
+  kind: "restart-unsafe",
+  subject: name,
+  level: "warning",
+  severity: "warning",
+  title: `${name} is not rejuvenated, because a new process might not start`,
+  detail: problem,
+});
