@@ -75,7 +75,7 @@ describe("a later start of a data folder", () => {
     for (const count of [2, 7])
       await expect(prepareCluster(options({ degrees: { "execution-server": count } }), accept)).resolves.toBeDefined();
     await expect(prepareCluster(options({ degrees: { "execution-server": 4 } }), accept)).rejects.toThrow(
-      "--degree execution-server=4: 7 expected, as was ordered since",
+      "--degree execution-server=4: 7 expected, which an administrator has set since",
     );
   });
 });

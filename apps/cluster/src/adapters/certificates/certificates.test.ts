@@ -131,7 +131,7 @@ describe("parsePeerIdentity", () => {
       [["spiffe://test/state-replica/Name"], false, "expected exactly one"],
       [["spiffe://test/state-replica/-"], false, "unusable name"],
       [[`${good}, URI:spiffe://test/state-master/state-master-1`], false, "expected exactly one"],
-      [["spiffe://other/state-replica/state-replica-1"], false, "of cluster other"],
+      [["spiffe://other/state-replica/state-replica-1"], false, "belongs to cluster other"],
       [[good], true, "CA certificate"],
     ] as const;
     for (const [names, isAuthority, reason] of cases) {

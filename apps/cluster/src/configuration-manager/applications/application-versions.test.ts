@@ -56,7 +56,9 @@ test("a version is deployed once, and one step leads back to the one before", as
   await expect(versions.rollBack(undefined, actor)).rejects.toThrow("no previous version");
   const deployed = await versions.deploy({ hash: second.hash, trialRequests: 0 }, actor);
   expect(deployed).toMatchObject({ hash: second.hash, state: "current", deployedBy: "ada" });
-  await expect(versions.deploy({ hash: second.hash, trialRequests: 0 }, actor)).rejects.toThrow("more than 2 expected");
+  await expect(versions.deploy({ hash: second.hash, trialRequests: 0 }, actor)).rejects.toThrow(
+    "must be greater than 2",
+  );
   const { current, versions: shown, rollback } = await versions.overview();
   expect(current).toBe(second.hash);
   expect(shown.map(({ state }) => state)).toEqual(["current", "previous"]);
