@@ -269,7 +269,9 @@ test("a disk is a warning before it is full, and an outage after", async ({ anno
   await recovered();
   expect((await callUntilAnswered(caller, "balance", { customer: 1 })).status).toBe(200);
   await eventually("the recorded incident", LIMIT_MS, async () =>
-    expect(await incidents(place)).toContainEqual(expect.objectContaining({ kind: "disk-unwritable" })),
+    expect(await incidents(place)).toContainEqual(
+      expect.objectContaining({ title: `The disk at ${inside.data} is full` }),
+    ),
   );
 });
 

@@ -14,7 +14,7 @@ async function setUp(subscriptions: readonly object[], isAccepted = () => true) 
     database: { store: { subscriptions: { active: async () => rows } } } as unknown as DirectAlertParts["database"],
     senders: {
       send: async ({ subscription, message }) => {
-        sent.push(`${second} ${subscription.id} ${(message as AlertContent).subject}`);
+        sent.push(`${second} ${subscription.id} ${(message as unknown as AlertContent).subject}`);
         return { kind: isAccepted() ? "sent" : "retry", reply: "" };
       },
     },
