@@ -62,7 +62,7 @@ const expectedMessages: Record<string, Record<string, string>> = {
     "unlisted-decision": "docs/adr/README.md does not list it",
     "unclear-test": "reply.test.ts must match the end of exactly one path",
   },
-  drills: { "imports-a-drill": "./drills/lying-replica.ts is misbehaviour" },
+  drills: { "imports-a-drill": "./drills/lying-replica.ts is fault-injection code" },
   environment: {
     "in-a-package": "only in env.ts",
     "in-the-cluster": "only in env.ts",

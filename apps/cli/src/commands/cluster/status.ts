@@ -88,21 +88,21 @@ export function registerStatus(program: Command): void {
     // A manager of an earlier version does not report it.
     if (status.health !== undefined) printHealth(status.health);
   });
-  withCommonOptions(program.command("nodes").description("nodes with their agents, slots and last heartbeat")).action(
-    async (options: CommonOptions) => {
-      const nodes = await administer(options.data, (administration) => administration.cluster.nodes.query());
-      if (options.json) return printJson(nodes);
-      printTable(
-        ["node", "address", "agent pid", "state", "slots used", "last heartbeat"],
-        nodes.map((node) => [
-          node.name,
-          node.address,
-          node.pid ?? "–",
-          state(node.state),
-          `${node.slotsUsed}/${node.slots}`,
-          node.lastHeartbeatAt ?? "never",
-        ]),
-      );
-    },
-  );
+  withCommonOptions(
+    program.command("nodes").description("list nodes with their agents, slots and last heartbeat"),
+  ).action(async (options: CommonOptions) => {
+    const nodes = await administer(options.data, (administration) => administration.cluster.nodes.query());
+    if (options.json) return printJson(nodes);
+    printTable(
+      ["node", "address", "agent pid", "state", "slots used", "last heartbeat"],
+      nodes.map((node) => [
+        node.name,
+        node.address,
+        node.pid ?? "–",
+        state(node.state),
+        `${node.slotsUsed}/${node.slots}`,
+        node.lastHeartbeatAt ?? "never",
+      ]),
+    );
+  });
 }

@@ -1,4 +1,4 @@
-/** `redoubt up` and `redoubt down`: the cluster as processes of this machine. */
+/** `redoubt up` and `redoubt down`: start and stop a cluster's processes on this machine. */
 import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -57,47 +57,53 @@ export function registerUp(program: Command): void {
   withCommonOptions(
     withDatabases(program.command("up"))
       .description("start a cluster with its console and the protected application")
-      .option("--app <folder>", "application to protect (first start: the bank in examples/)")
-      .addOption(new Option("--profile <name>", "first start: optimized").choices(["optimized", "basic"]))
-      .option("--strict-paper", "blame and block at once, as the paper does, without a shadow run first")
-      .option("--port-base <n>", "first of a block of 100 ports (first start: 7400)", wholeNumber(0))
-      .option("--nodes <n>", "number of nodes, loopback addresses (first start: 5)", wholeNumber(1))
-      .option("--degree <component=n>", "number of servers of a component at the first start (repeatable)", degree, {})
-      .option(
-        "--setting <name=n>",
-        "setting of replicas, masters or testers at the first start (repeatable; metadataRetentionMs at any)",
-        setting,
-        {},
+      .option("--app <folder>", "folder of the application to protect (default: examples/bank)")
+      .addOption(
+        new Option(
+          "--profile <name>",
+          "where acceptance tests run: on the replicas (optimized, the default) or on separate servers (basic)",
+        ).choices(["optimized", "basic"]),
       )
+      .option(
+        "--strict-paper",
+        "blame and block a request after its first failed test, without a shadow run, as in the paper",
+      )
+      .option("--port-base <n>", "first port of a block of 100 (default: 7400)", wholeNumber(0))
+      .option("--nodes <n>", "number of nodes, each with its own loopback address (default: 5)", wholeNumber(1))
+      .option("--degree <component=n>", "initial number of servers of a component (repeatable)", degree, {})
+      .option("--setting <name=n>", "a setting from docs/CONFIGURATION.md (repeatable)", setting, {})
       .option(
         "--client-address <address>",
-        "where clients reach the service, 0.0.0.0: everywhere (first start: 127.0.0.1)",
+        "address on which the client API listens; 0.0.0.0 for all (default: 127.0.0.1)",
       )
-      .option("--tls-cert <file>", "certificate with its chain (PEM) shown to clients; read again when it changes")
-      .option("--tls-key <file>", "its private key (PEM)")
+      .option("--tls-cert <file>", "TLS certificate chain (PEM) for the client API; reloaded when the file changes")
+      .option("--tls-key <file>", "private key (PEM) of that certificate")
       .option(
         "--trust-proxy <network>",
-        "believe proxies from there about clients' addresses (repeatable)",
+        "a proxy, or a network of proxies, whose X-Forwarded-For or Forwarded header is trusted (repeatable)",
         several,
         [],
       )
-      .option("--public-url <url>", "the URL by which clients know the service, for links in its replies")
+      .option("--public-url <url>", "public URL of the service, for links in its replies")
       .option(
         "--user-issuer <issuer=audience>",
-        "accept end users' tokens from this OpenID Connect issuer (repeatable; none: no issuer)",
+        "accept end users' tokens from this OpenID Connect issuer (repeatable; none clears the list)",
         several,
         [],
       )
-      .option("--no-drills", "refuse drills in this cluster")
-      .option("--production", "with --app: its first version is not on trial, and clients are not told of its faults")
-      .option("--detach", "return when everything is ready; the cluster goes on", false)
-      .option("--debug", "log every detail", false)
+      .option("--no-drills", "disable drills in this cluster")
+      .option(
+        "--production",
+        "with --app: skip the first version's trial period, and hide the details of application errors from clients",
+      )
+      .option("--detach", "return when the cluster is ready and leave it running in the background", false)
+      .option("--debug", "enable debug logging", false)
       .addHelpText(
         "after",
-        "\nWhat a cluster is, is said at its first start and recorded in its data folder: later only --data is needed.",
+        "\nThe configuration is set at the first start and saved in the data folder. Later starts need only --data.",
       ),
   ).action((options: UpOptions) => up(options));
-  withCommonOptions(program.command("down").description("stop the cluster of a data folder; its data stays")).action(
+  withCommonOptions(program.command("down").description("stop a cluster and keep its data")).action(
     async (options: CommonOptions) => {
       const { ended } = (await launch({ command: "down", data: options.data })) as { ended: number };
       if (options.json) printJson({ ended });
