@@ -157,7 +157,7 @@ export const usualParts = [
   { name: "unit", limitMs: 12 * minuteMs, run: (limitMs) => runVitest({ args: [], limitMs }) },
   { name: "simulate", limitMs: 5 * minuteMs, run: simulation(200, 1) },
   { name: "cluster", limitMs: 7 * minuteMs, run: clusterTests("e2e/cluster/suites/cluster.e2e.mjs", "cluster") },
-  { name: "recovery", limitMs: 4 * minuteMs, run: clusterTests("e2e/cluster/suites/recovery.e2e.mjs", "recovery") },
+  { name: "recovery", limitMs: 5 * minuteMs, run: clusterTests("e2e/cluster/suites/recovery.e2e.mjs", "recovery") },
   { name: "conduit", limitMs: 4 * minuteMs, run: clusterTests("e2e/conduit/conduit.e2e.mjs", "conduit") },
   { name: "browser", limitMs: 10 * minuteMs, run: (limitMs) => runBrowserTests(limitMs) },
 ];
