@@ -15,11 +15,11 @@
  */
 
 export { advance, enter } from "./advance.ts";
-export { isAdmitting, quarantineRequest, quarantineResponse, replyResponse } from "./completion.ts";
+export { isAdmitting, replyResponse } from "./completion.ts";
 export { onPrimaryIs, onStream } from "./decisions.ts";
 export { dispatchWaiting, enterWaiting } from "./dispatch.ts";
 export { createLifecycleEntry, type LifecycleEntry } from "./entry.ts";
-export { endHold, heldResponse, heldView, holdTerms } from "./holding.ts";
+export { endHold, heldResponse, heldView } from "./holding.ts";
 export { isPastWindow, makePending, readmit, startRequest } from "./intake.ts";
 export { KeyQuota } from "./key-quota.ts";
 export { chooseHolder } from "./loads.ts";
@@ -28,6 +28,5 @@ export { onOutcomes } from "./outcomes.ts";
 export { judgeAndAct, onAcceptance, onAnswer } from "./release/answers.ts";
 export { onTesterAsked } from "./release/designations.ts";
 export { createLifecycleState, type LifecycleState } from "./state.ts";
-export { answerBelowQuorum, overdueMs, refuseBelowQuorum } from "./timeouts/quorum.ts";
+export { overdueMs, refuseBelowQuorum } from "./timeouts/quorum.ts";
 export { markActivity, runDueTimers, runMaintenance } from "./timeouts/retries.ts";
-export { schedule } from "./timeouts/timers.ts";
