@@ -90,9 +90,9 @@ type Headline = ReturnType<typeof headlineOf>;
 /** A cluster with all its servers is not healthy while a disk, a certificate or a database has failed. */
 function withFailure(headline: Headline, findings: Findings): Headline {
   const outage = findings.find(({ level }) => level === "outage");
-  if (outage !== undefined) return { tone: "bad", sentence: `${inert(outage.title)}.` };
+  if (outage !== undefined) return { ...headline, tone: "bad", sentence: `${inert(outage.title)}.` };
   const failure = headline.tone === "good" ? findings.find(({ level }) => level === "degraded") : undefined;
-  return failure === undefined ? headline : { tone: "warn", sentence: `${inert(failure.title)}.` };
+  return failure === undefined ? headline : { ...headline, tone: "warn", sentence: `${inert(failure.title)}.` };
 }
 
 /** What is wrong with nodes, their servers and what these depend on. */
