@@ -46,6 +46,8 @@ export const LIMITS = {
   idempotencyWindowsKept: 7,
   /** Requests per client in one idempotency window; more get 429 `quota-used-up`. @limit Rate limits */
   requestsPerClientPerWindowMax: 20_000_000,
+  /** Idempotency keys of writes within one window, of all clients together. */
+  idempotencyKeysMax: 32_000_000,
   /** Object name. */
   objectNameBytesMax: 512,
   /**

@@ -127,6 +127,7 @@ export class PrimaryRegulator {
       },
       onLookUp: (request) => driver.input({ kind: "lookUp", ...request }),
       onAbandoned: (exchange) => driver.input({ kind: "abandoned", exchange }),
+      clientOf: (credentialDigest) => core.clientOf(credentialDigest),
       isReady: () => core.ready && !core.isBelowQuorum && !journal.shortage,
     };
   }

@@ -101,8 +101,9 @@ export interface Engine {
   names: number;
 }
 
+/** A request that is admitted again counts its attempts from 1, so the admission time is part of the key. */
 export const handledKey = ({ ticket, shadow }: Pick<Execution, "ticket" | "shadow">): string =>
-  shadow ? `run:${shadow.run}` : attemptKey(ticket.body);
+  shadow ? `run:${shadow.run}` : `${attemptKey(ticket.body)}@${ticket.body.now}`;
 
 /**
  * Lines of executions for objects. Transactions run optimistically; one that lost a conflict queues up for all objects it

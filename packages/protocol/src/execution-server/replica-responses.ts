@@ -10,9 +10,8 @@ import {
   type RefusedMessage,
   type ServerName,
 } from "@redoubt/shared";
-import { attemptKey } from "../attempt-key.ts";
 import { put, send } from "../core.ts";
-import type { Engine, Execution, Step } from "./engine.ts";
+import { handledKey, type Engine, type Execution, type Step } from "./engine.ts";
 import { isBackingOff, isStillWaiting } from "./fetch-backoff.ts";
 import { adoptForShadow, adoptIntoCache, checkAgainLater, clustersOfMembers, NOTHING } from "./fetching.ts";
 import { failExecution, PROMPT_FETCHES_MAX, proceed } from "./scheduler.ts";
@@ -105,7 +104,7 @@ export function refused(engine: Engine, step: Step, from: ServerName, message: R
     detail: `the replicas refused the change: ${reason.slice(0, 64)}`,
     alsoInside: [],
   } as const;
-  engine.handled.set(attemptKey(failure), failure);
+  engine.handled.set(handledKey({ ticket: sent.record.ticket, shadow: undefined }), failure);
   put(step, send("traffic-regulator", engine.regulator, failure));
   const { body } = sent.record.ticket;
   engine.cache.doubt(body);

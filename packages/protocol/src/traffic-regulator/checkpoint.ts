@@ -52,7 +52,7 @@ interface Pending {
   readonly attempt: number;
 }
 
-/** The last part is {@link CarefulState} with the ids seen; see {@link isSameState}. */
+/** The second part is {@link CarefulState} with the ids seen, and any further ones are key tables; see {@link isSameState}. */
 export function takeCheckpoint(regulator: RegulatorState): Checkpoint {
   const { logs, orders } = regulator;
   const { quarantine } = regulator.attribution;
@@ -88,7 +88,7 @@ export function takeCheckpoint(regulator: RegulatorState): Checkpoint {
   };
   const memory = new ByteWriter(64 * 1024).text(JSON.stringify(careful));
   logs.seen.save(memory);
-  return { through: regulator.records, parts: [writer.finish(), memory.finish()] };
+  return { through: regulator.records, parts: [writer.finish(), memory.finish(), ...logs.evictedKeys.save()] };
 }
 
 /** Into a regulator that has taken nothing in yet. Throws on bytes that are no checkpoint of this version. */
@@ -97,7 +97,7 @@ export function restoreCheckpoint(
   parts: readonly Uint8Array[],
   through: RecordNumber,
 ): void {
-  const [main, memory] = parts;
+  const [main, memory, ...keyTables] = parts;
   assert(main && memory, "a checkpoint has two parts");
   const reader = new ByteReader(main);
   assert(reader.text() === FORMAT, "a checkpoint of this version");
@@ -118,6 +118,7 @@ export function restoreCheckpoint(
     request.attempt = attempt;
     logs.admit(request);
   }
+  logs.evictedKeys.restore(keyTables);
   logs.restoreVerified(reader);
   for (const entry of readEntries<Parameters<typeof logs.restoreMalformed>[0]>(reader)) logs.restoreMalformed(entry);
   reader.end();

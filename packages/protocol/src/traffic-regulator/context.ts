@@ -21,6 +21,7 @@ export interface Settings {
   readonly clientDeadlineMs: number;
   /** How long replies are remembered, milliseconds since admission. */
   readonly windowMs: number;
+  readonly keysMax: number;
   readonly pendingRequestsMax: number;
   readonly pendingRequestsPerClientMax: number;
 }

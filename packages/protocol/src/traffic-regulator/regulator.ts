@@ -32,6 +32,7 @@ import {
   markActivity,
   onAcceptance,
   onAnswer,
+  onForgottenRequest,
   onOutcomes,
   onPrimaryIs,
   onStream,
@@ -118,6 +119,7 @@ export function createTrafficRegulator(
       const log = regulator.logs.which(requestId);
       return log && { log, state: regulator.logs.pending(requestId)?.state ?? "ended" };
     },
+    clientOf: (credentialDigest) => regulator.admission.clients.find({ credentialDigest, address: "" })?.id,
     isBlocked: ({ principal, address }) =>
       (principal !== undefined &&
         regulator.attribution.quarantine.isPrincipalBlocked(principal, regulator.step.wall)) ||
@@ -223,8 +225,10 @@ function routeMessage(
       if (message.kind === "answer") onAnswer(regulator, from, message);
       else if (message.kind === "askTicketKey") onKeyAsked(regulator, from.server, message);
       else if (message.kind === "askTester") onTesterAsked(regulator, from.server, message);
-      else if (message.kind === "refusalReport") onRefusalReport(regulator, refusals, from, message);
-      else if (message.kind === "evidenceReport") onEvidence(regulator, from, message);
+      else if (message.kind === "refusalReport") {
+        onForgottenRequest(regulator, refusals, from.server, message);
+        onRefusalReport(regulator, refusals, from, message);
+      } else if (message.kind === "evidenceReport") onEvidence(regulator, from, message);
       else if (message.kind === "shadowVerdict") onShadowVerdict(regulator, from, message);
       return;
     case "acceptance-test-server":

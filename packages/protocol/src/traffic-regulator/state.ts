@@ -39,6 +39,7 @@ const settingsOf = (configuration: TrafficRegulatorConfiguration): Settings => (
   self: configuration.self,
   managers: configuration.managers ?? ["configuration-manager-1"],
   windowMs: configuration.windowMs ?? LIMITS.idempotencyWindowMs,
+  keysMax: configuration.keysMax ?? LIMITS.idempotencyKeysMax,
   clientDeadlineMs: configuration.clientDeadlineMs ?? CLIENT_DEADLINE_MS,
   pendingRequestsMax: configuration.pendingRequestsMax ?? LIMITS.pendingRequestsMax,
   pendingRequestsPerClientMax: configuration.pendingRequestsPerClientMax ?? LIMITS.pendingRequestsPerClientMax,
@@ -62,7 +63,11 @@ export function createRegulatorState(
     demoted: false,
     traffic: new TrafficCounters(),
     records: 0,
-    logs: new RequestLogs(dependencies.hasher, configuration.verifiedInMemoryMax ?? VERIFIED_IN_MEMORY_MAX),
+    logs: new RequestLogs(
+      dependencies.hasher,
+      configuration.verifiedInMemoryMax ?? VERIFIED_IN_MEMORY_MAX,
+      settings.windowMs,
+    ),
     leases: createLeasesState(dependencies, masters, configuration.overload),
     attribution: createAttributionState({
       advance: (request, event) => advance(regulator, request, event),

@@ -147,6 +147,8 @@ export interface VerifiedRecord {
   readonly status: number;
   readonly bodyText: string;
   readonly at: number;
+  /** The first admission, if the reply was fetched again for a retry. */
+  readonly admittedAt?: number;
 }
 
 /** L3 → L1, or straight into L1 when a signature or rule matched. */
@@ -348,6 +350,8 @@ export interface TrafficRegulatorConfiguration {
   readonly overload?: OverloadRules;
   /** Replies kept in memory; older ones are fetched from the replicas again. Default 50 000. */
   readonly verifiedInMemoryMax?: number;
+  /** Default `LIMITS.idempotencyKeysMax`. */
+  readonly keysMax?: number;
 }
 
 export type LogName = "L1" | "L2" | "L3";
@@ -357,6 +361,8 @@ export interface TrafficRegulator
     RegulatorStatus {
   /** Which log holds the request, and the state of its attempt while in L3. */
   describe(requestId: RequestId): { readonly log: LogName; readonly state: string } | undefined;
+  /** The id of the client that has this key. */
+  clientOf(credentialDigest: string): string | undefined;
   isBlocked(who: { readonly principal?: string; readonly address?: string }): boolean;
   placement(): readonly DomainRecord[];
 }

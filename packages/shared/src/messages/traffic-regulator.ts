@@ -57,6 +57,13 @@ export type RefusalReportMessage = {
   /** Digests of what was refused, where it could be read. */
   readonly ticketDigest?: Digest;
   readonly changeDigest?: Digest;
+  /** The verified change that this member holds from an earlier admission of the same request. */
+  readonly earlier?: {
+    readonly attempt: number;
+    readonly changeDigest: Digest;
+    readonly replyDigest: Digest;
+    readonly admittedAt: number;
+  };
 };
 /**
  * Member → regulator: a change this member holds or has refused, and its sender's signature over it. The summary proves

@@ -160,6 +160,7 @@ const SHAPES: Readonly<Record<string, Shape>> = {
     act: optional(oneOf(...misbehaviourActs)),
     ticketDigest: optional(digest),
     changeDigest: optional(digest),
+    earlier: optional(object({ attempt: integer, changeDigest: digest, replyDigest: digest, admittedAt: integer })),
   }),
   evidenceReport: object({
     requestId: digest,

@@ -14,7 +14,7 @@ import type { Needs } from "../storage/object-store.ts";
 import { type Admission, type AdmissionView, admit, type HoldReason } from "./admission.ts";
 import { type ExaminedChange, examineChange } from "./examination.ts";
 import { type HeldChange, HOLD_MS, holdKeyOf } from "./held-changes.ts";
-import { type RefusedDigests, sendRefusal } from "./refusals.ts";
+import { type RefusedDigests, refuseRepeat, sendRefusal } from "./refusals.ts";
 
 export const viewOf = (replica: Replica): AdmissionView => {
   const { store, confirmations } = replica;
@@ -129,6 +129,14 @@ function refuseExamined(
   const known = view.knownChange(body.requestId, body.attempt);
   const entry =
     known && (replica.store.byRequest(body.requestId, new Set()) ?? replica.confirmations.get(known.digest));
+  if (
+    refusal.reason === "obsolete-request" &&
+    entry?.status === "verified" &&
+    entry.record.ticket.body.now < body.now
+  ) {
+    refuseRepeat(replica, step, from, body, entry);
+    return;
+  }
   const isRival = entry !== undefined && digestTicket(replica.hasher, entry.record.ticket.body) === ticketDigest;
   const act = isRival
     ? "equivocation"

@@ -15,6 +15,7 @@ import {
 import { put, send } from "../../core.ts";
 import type { Replica, Step } from "../context.ts";
 import type { Refusal } from "./examination.ts";
+import type { ChangeEntry } from "../storage/change-entry.ts";
 
 const REPORTS_PER_SECOND_MAX = 64;
 /** Of each kind, whatever else there is; reasons and acts are few words of this program. */
@@ -124,4 +125,30 @@ export function reportRefusal(replica: Replica, step: Step, from: ServerName, re
   const what = { requestId, attempt, reason, detail: report.detail.slice(0, DETAIL_MAX), ...digests?.() };
   const message = { kind: "refusalReport", executionServer: from, ...what, ...(act ? { act } : {}) } as const;
   put(step, send("traffic-regulator", replica.regulator.server, message));
+}
+
+/**
+ * The regulator admitted a request again that is verified here, so the sender did nothing wrong. The report is not rate limited:
+ * it takes a genuine ticket, and the regulator needs it to answer the client.
+ */
+export function refuseRepeat(
+  replica: Replica,
+  step: Step,
+  from: ServerName,
+  { requestId, attempt }: TicketBody,
+  { record, digest: changeDigest, replyDigest }: ChangeEntry,
+): void {
+  const reason = "obsolete-request";
+  const { attempt: earlierAttempt, now: admittedAt } = record.ticket.body;
+  const report = {
+    kind: "refusalReport",
+    executionServer: from,
+    requestId,
+    attempt,
+    reason,
+    detail: "the request was verified before",
+    earlier: { attempt: earlierAttempt, changeDigest, replyDigest, admittedAt },
+  } as const;
+  put(step, send("traffic-regulator", replica.regulator.server, report));
+  put(step, send("execution-server", from, { kind: "refused", requestId, attempt, reason }));
 }

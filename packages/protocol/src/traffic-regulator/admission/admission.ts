@@ -59,7 +59,8 @@ function admitScreened(regulator: AdmissionContext, request: AdmitRequest, clien
   const inputDigest = digestInput(dependencies.hasher, inputText);
   const requestId = computeRequestId(dependencies.hasher, client.id, key, operation, inputDigest);
   if (answerKnown(regulator, exchange, requestId)) return;
-  if (isKeyReused(logs.idOfKey(client.id, key), requestId)) {
+  const use = request.key === undefined ? undefined : logs.evictedKeys.useOf({ clientId: client.id, key, requestId });
+  if (use === "other-request" || isKeyReused(logs.idOfKey(client.id, key), requestId)) {
     refuse(regulator, request, { problem: "key-reused", counted: "key-reused", clientId: client.id });
     return;
   }
@@ -87,7 +88,8 @@ function admitScreened(regulator: AdmissionContext, request: AdmitRequest, clien
     refuseBelowQuorum(regulator, exchange);
     return;
   }
-  const refusal = screenCapacity(regulator, client.id, address);
+  const refusal =
+    screenCapacity(regulator, client.id, address) ?? (use === "unused" ? screenNewKey(regulator, record) : undefined);
   const used = regulator.lifecycle.quota.isUsedUp(client.id, regulator.step.wall);
   const access =
     refusal ?? (used ? overQuota(regulator) : findAccess(regulator.application, operation, inputText, client.id));
@@ -119,6 +121,24 @@ function screenCapacity(
       pendingOfClientMax: settings.pendingRequestsPerClientMax,
     })
   );
+}
+
+/** End users may fill this part of the key index; the rest is kept for clients with a key. */
+const END_USERS_SHARE_OF_KEYS = 0.75;
+
+/** No key is forgotten within its window, so a write with a new key is refused when there is no room for it. */
+function screenNewKey(
+  { logs, settings, application, step }: AdmissionContext,
+  record: AdmittedRecord,
+): Refusal | undefined {
+  const keysMax = settings.keysMax * (isEndUser(record.clientId) ? END_USERS_SHARE_OF_KEYS : 1);
+  if (logs.evictedKeys.size < keysMax || application.isReadOnly(record.operation)) return undefined;
+  return {
+    problem: "overloaded",
+    counted: "overload",
+    detail: "The service cannot store more idempotency keys until older ones expire. The request was not executed.",
+    retryAfterSeconds: Math.max(1, Math.ceil((logs.evictedKeys.nextExpiry - step.wall) / 1_000)),
+  };
 }
 
 const overQuota = ({ lifecycle: { quota }, step: { wall } }: AdmissionContext): Refusal => ({

@@ -204,8 +204,13 @@ function onRaceLost(
 ): void {
   if (!attempt.sawOutage && ++request.softFailures > SOFT_FAILURES_MAX) {
     request.softFailures = 0;
-    failAttempt(regulator, request, { detector: "refusal", check: reason, detail, reads: [] });
-    return;
+    if (!request.isFenced) {
+      failAttempt(regulator, request, { detector: "refusal", check: reason, detail, reads: [] });
+      return;
+    }
+    // It was closed before, and the masters have forgotten that.
+    request.disposition = "condemn";
+    request.blamed = false;
   }
   loseAttempt(regulator, request);
   const domain = regulator.leases.placement.domainOf(request.home);

@@ -69,6 +69,7 @@ function endVerified(
     status,
     bodyText,
     at: Math.trunc(regulator.step.wall),
+    ...(request.firstAdmittedAt === undefined ? {} : { admittedAt: request.firstAdmittedAt }),
   };
   append(regulator, verified);
   regulator.logs.verify(verified);
@@ -94,7 +95,11 @@ function endVerified(
   }
   noteAnswered(regulator, request, replyResponse({ requestId, status, bodyText }, false).status, ending.by);
   for (const { exchange, repeated } of request.exchanges)
-    respond(regulator, exchange, replyResponse({ requestId, status, bodyText }, repeated));
+    respond(
+      regulator,
+      exchange,
+      replyResponse({ requestId, status, bodyText }, repeated || request.firstAdmittedAt !== undefined),
+    );
 }
 
 function noteAnswered(

@@ -30,3 +30,4 @@ export { onTesterAsked } from "./release/designations.ts";
 export { createLifecycleState, type LifecycleState } from "./state.ts";
 export { overdueMs, refuseBelowQuorum } from "./timeouts/quorum.ts";
 export { markActivity, runDueTimers, runMaintenance } from "./timeouts/retries.ts";
+export { onForgottenRequest } from "./forgotten.ts";

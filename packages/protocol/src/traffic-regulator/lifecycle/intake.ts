@@ -68,6 +68,8 @@ export function makePending(
     computedAlone: 0,
     failures: 0,
     softFailures: 0,
+    isFenced: false,
+    firstAdmittedAt: undefined,
     untestable: 0,
     invalidated: undefined,
     onTrial,

@@ -11,12 +11,22 @@ import { isPastWindow, readmit } from "./intake.ts";
 import { applyVerified } from "./release/answers.ts";
 import type { LifecycleContext } from "./state.ts";
 
+/** If the outcome is of an earlier admission, the reply is a replay and the window counts from then. */
+export function applyOutcome(
+  regulator: LifecycleContext,
+  request: PendingRequest,
+  outcome: Extract<RequestOutcome, { kind: "verified" }>,
+): void {
+  if (outcome.admittedAt !== request.record.admittedAt) request.firstAdmittedAt = outcome.admittedAt;
+  applyVerified(regulator, request, outcome);
+}
+
 export function onOutcomes(regulator: LifecycleContext, { outcomes }: OutcomesMessage): void {
   for (const { requestId, outcome } of outcomes) {
     const request = pendingAfter(regulator, requestId, outcome.kind);
     if (!request) continue;
     if (isExpired(regulator, request, outcome)) expire(regulator, request);
-    else if (outcome.kind === "verified") applyVerified(regulator, request, outcome);
+    else if (outcome.kind === "verified") applyOutcome(regulator, request, outcome);
     else if (outcome.kind === "closed") closedByMasters(regulator, requestId);
     else advance(regulator, request, "unknown");
   }

@@ -7,6 +7,7 @@ import { assert, type ByteReader, type ByteWriter, isEndUser, type RequestId } f
 import type { Hasher } from "../../core.ts";
 import type { Hold, InvalidRequestRecord, LogName, QuarantinedRecord, VerifiedRecord } from "../types.ts";
 import { EventOutbox } from "./event-outbox.ts";
+import { KeyIndex } from "./key-index.ts";
 import type { PendingRequest } from "./request.ts";
 import { SeenFilter } from "./seen-filter.ts";
 import { Traces } from "./traces.ts";
@@ -105,6 +106,8 @@ export class HeldRequests {
 
 export class RequestLogs {
   readonly seen = new SeenFilter();
+  /** Keys of writes that were evicted within their window. */
+  readonly evictedKeys: KeyIndex;
   /** Exchanges that wait for the answer to a request in L3. */
   readonly exchanges = new Map<string, PendingRequest>();
   /** Of requests that have left L3. */
@@ -125,7 +128,8 @@ export class RequestLogs {
   #malformedBytes = 0;
   #unqualifiedCount = 0;
 
-  constructor(hasher: Hasher, verifiedMax: number) {
+  constructor(hasher: Hasher, verifiedMax: number, windowMs: number) {
+    this.evictedKeys = new KeyIndex(hasher, windowMs);
     this.#verified = new VerifiedLog(hasher);
     this.#verifiedMax = verifiedMax;
   }
@@ -188,9 +192,10 @@ export class RequestLogs {
   /** L3 → L2. */
   verify(record: VerifiedRecord): void {
     const pending = this.#leave(record.requestId);
-    const { clientId, key, operation, admittedAt } = pending.record;
-    const { requestId, status, bodyText, at } = record;
-    this.#verified.add({ requestId, clientId, key, operation, status, bodyText, admittedAt, at });
+    const { clientId, key, operation } = pending.record;
+    const { requestId, status, bodyText, at, admittedAt = pending.record.admittedAt } = record;
+    const entry = { requestId, clientId, key, operation, status, bodyText, admittedAt, at };
+    this.#verified.add(pending.readOnly ? { ...entry, readOnly: true } : entry);
     this.#freeKey(clientId, key, requestId);
     this.#trimVerified();
   }
@@ -203,6 +208,7 @@ export class RequestLogs {
 
   /** Replies of requests admitted before this time go from memory, a few at a time; their ids are remembered as seen. */
   forgetBefore(admittedAt: number, countMax: number): void {
+    this.evictedKeys.forgetBefore(admittedAt);
     for (let count = 0; count < countMax && (this.#verified.oldest?.admittedAt ?? admittedAt) < admittedAt; count++)
       this.#evictVerified();
   }
@@ -263,12 +269,16 @@ export class RequestLogs {
   }
 
   #trimVerified(): void {
-    while (this.#verified.size > this.#verifiedMax || this.#verified.bytes > VERIFIED_BYTES_MAX) this.#evictVerified();
+    while (this.#verified.size > this.#verifiedMax || this.#verified.bytes > VERIFIED_BYTES_MAX) {
+      const evicted = this.#evictVerified();
+      if (evicted && !evicted.readOnly) this.evictedKeys.add(evicted, evicted.admittedAt);
+    }
   }
 
-  #evictVerified(): void {
+  #evictVerified(): VerifiedEntry | undefined {
     const oldest = this.#verified.forgetOldest();
     if (oldest) this.seen.add(oldest.requestId);
+    return oldest;
   }
 
   #evictMalformed(): void {
@@ -277,6 +287,7 @@ export class RequestLogs {
     this.#malformed.delete(oldest.requestId);
     this.#malformedBytes -= oldest.inputText.length;
     this.#forgetKey(oldest.clientId, oldest.key, oldest.requestId);
+    this.evictedKeys.add(oldest, oldest.at);
   }
 
   #forgetKey(clientId: string, key: string, requestId: RequestId): void {

@@ -225,6 +225,10 @@ export interface PendingRequest {
   computedAlone: number;
   failures: number;
   softFailures: number;
+  /** t+1 members have fenced its id, so no attempt can succeed. */
+  isFenced: boolean;
+  /** When it was first admitted, if this is a retry of a request whose reply had left memory. */
+  firstAdmittedAt: number | undefined;
   /** One of the first requests of a version that replaced another. */
   onTrial: boolean;
   /** Its principal was in the suspect lane, for other reasons, when it was dispatched first. */

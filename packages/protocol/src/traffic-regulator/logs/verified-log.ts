@@ -17,6 +17,7 @@ export interface VerifiedEntry {
   /** Milliseconds since 1970. */
   readonly admittedAt: number;
   readonly at: number;
+  readonly readOnly?: true;
 }
 
 const ENTRIES_PER_PAGE = 64;
