@@ -88,3 +88,24 @@ groups:
         annotations:
           summary: Requests were quarantined
           description: Review them on the Quarantine page of the console.
+  - name: redoubt-backups
+    rules:
+      - alert: RedoubtBackupFailed
+        expr: redoubt_backup_failed == 1
+        labels: { severity: warning }
+        annotations:
+          summary: The last scheduled backup failed
+          description: Run `redoubt backup status` for the cause.
+      - alert: RedoubtBackupOverdue
+        expr: redoubt_backup_overdue == 1
+        labels: { severity: critical }
+        annotations:
+          summary: The scheduled backup is overdue
+          description: Run `redoubt backup status`, and check the backup folder.
+      # For backups that are started by hand or by cron. Adjust the age to your interval.
+      - alert: RedoubtBackupOld
+        expr: redoubt_backup_age_seconds > 2 * 86400 and redoubt_backup_scheduled == 0
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: There is no backup from the last two days, and none is scheduled

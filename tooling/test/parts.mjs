@@ -186,6 +186,11 @@ export const furtherParts = [
   { name: "wipe", limitMs: 3 * minuteMs, run: clusterTests("e2e/cluster/suites/wipe.e2e.mjs", "wipe") },
   { name: "users", limitMs: 5 * minuteMs, run: clusterTests("e2e/cluster/suites/users.e2e.mjs", "users") },
   { name: "backup", limitMs: 8 * minuteMs, run: clusterTests("e2e/cluster/suites/backup.e2e.mjs", "backup") },
+  {
+    name: "backup-layouts",
+    limitMs: 15 * minuteMs,
+    run: clusterTests("e2e/cluster/suites/backup-layouts.e2e.ts", "backup-layouts"),
+  },
   { name: "upgrade", limitMs: 20 * minuteMs, run: clusterTests("e2e/cluster/suites/upgrade.e2e.mjs", "upgrade") },
   {
     name: "upgrade-742ba4d",

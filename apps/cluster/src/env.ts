@@ -141,6 +141,14 @@ export function readPostgresEnvironment(): PostgresEnvironment {
   };
 }
 
+/**
+ * The PostgreSQL client takes defaults from PGSSLMODE, PGOPTIONS, PGPASSWORD and the like. Servers never inherit them, so a command
+ * that must see the databases as the servers do removes them from its own environment.
+ */
+export function dropPostgresEnvironment(): void {
+  for (const name of Object.keys(process.env)) if (name.startsWith("PG")) delete process.env[name];
+}
+
 const PROXY_VARIABLES = ["HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY"].flatMap((name) => [name, name.toLowerCase()]);
 
 /** The proxies for outbound HTTP; "" where none is set. As in curl, a lower-case variable takes precedence. */

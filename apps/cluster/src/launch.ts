@@ -9,6 +9,8 @@
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { shellWord } from "@redoubt/shared";
+import type { BackupRequest } from "./backup/commands.ts";
+import { withProgress } from "./backup/progress.ts";
 import { readAdministratorEnvironment, readDatabaseEnvironment } from "./env.ts";
 import { runsThisBuild } from "./launch/build.ts";
 import { checkPorts } from "./launch/check-ports.ts";
@@ -16,7 +18,7 @@ import { DATA_FORMAT, migrationsOf } from "./launch/data-format.ts";
 import { exampleRequest } from "./launch/example-request.ts";
 import { settleDatabases } from "./launch/external-databases.ts";
 import { lockFolder } from "./launch/folder-lock.ts";
-import { checkOptions, checkPortBase } from "./launch/options.ts";
+import { checkOptions } from "./launch/options.ts";
 import { settlePostgres, warnAboutNpmBuild } from "./launch/postgres-build.ts";
 import { firstAdministrator, prepareCluster } from "./launch/prepare.ts";
 import { servingContract } from "./launch/recorded.ts";
@@ -30,12 +32,8 @@ import { publicUrl } from "./runtime/configuration/listener-settings.ts";
 import { dataLayout } from "./runtime/data-layout.ts";
 import { portsOf } from "./runtime/ports.ts";
 
-interface Request {
-  readonly command: "up" | "down" | "backup" | "restore";
-  readonly data: string;
-  /** Of `backup` and `restore`. */
-  readonly file?: string;
-  readonly portBase?: number;
+interface Request extends BackupRequest {
+  readonly command: "up" | "down" | "backup" | "verify" | "restore";
   readonly options?: object;
   readonly debug?: boolean;
   /** Standard input is a pipe that ends with the command that asked. */
@@ -47,6 +45,10 @@ const say = (line: string): void => void process.stderr.write(`${line}\n`);
 async function up(request: Request, interrupted: AbortSignal): Promise<unknown> {
   const data = resolve(request.data);
   const options = checkOptions({ ...request.options, data });
+  if (existsSync(dataLayout(data).restoreMarker))
+    throw new RefusedError(
+      `the restore into ${data} has not finished; if it was interrupted, run redoubt restore again`,
+    );
   const unlock = await lockFolder(data, "up", say);
   try {
     const [agent] = runningAgents(data);
@@ -116,24 +118,23 @@ async function down(request: Request): Promise<unknown> {
   if (!existsSync(dataLayout(data).run)) return { ended: 0 };
   const unlock = await lockFolder(data, "down", say);
   try {
-    return { ended: await stopCluster(data) };
+    return { ended: await withProgress(say, () => stopCluster(data), "stopping the cluster") };
   } finally {
     unlock();
   }
 }
 
-async function backup({ data, file = "" }: Request, interrupted: AbortSignal): Promise<unknown> {
-  const { takeBackup } = await import("./backup/take.ts");
-  return takeBackup(resolve(data), resolve(file), say, interrupted);
-}
+/** Loaded on demand: `up` and `down` do not need this code. */
+const backupCommand = (name: "backup" | "verify" | "restore") => async (request: Request, interrupted: AbortSignal) =>
+  (await import("./backup/commands.ts"))[name](request, say, interrupted);
 
-async function restore({ data, file = "", portBase }: Request, interrupted: AbortSignal): Promise<unknown> {
-  const { restoreBackup } = await import("./backup/restore.ts");
-  const place = { data: resolve(data), portBase: checkPortBase(portBase), databases: readDatabaseEnvironment() };
-  return restoreBackup(resolve(file), place, say, interrupted);
-}
-
-const COMMANDS = { up, down, backup, restore };
+const COMMANDS = {
+  up,
+  down,
+  backup: backupCommand("backup"),
+  verify: backupCommand("verify"),
+  restore: backupCommand("restore"),
+};
 
 /** Aborted by whatever a person or a system ends a command with. */
 function interruption({ isAttached }: Request): AbortSignal {

@@ -67,6 +67,11 @@ export class DatabaseMoment {
     return inOrder(rows);
   }
 
+  async count(table: string): Promise<number> {
+    const { rows } = await this.#client.query<{ count: string }>(`SELECT count(*) FROM ${quoted(table)}`);
+    return Number(rows[0]?.count);
+  }
+
   /** Each row as a JSON string; batches of a few hundred. */
   async *rows(table: string): AsyncGenerator<string[], void> {
     const name = quoted(table);

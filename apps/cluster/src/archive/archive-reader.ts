@@ -1,71 +1,59 @@
-/** Reads a backup's file entry by entry and compares all of it with its checksums. */
+/** Reads a backup entry by entry and compares every entry with its checksum. */
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
+import { pipeline } from "node:stream";
 import { createGunzip } from "node:zlib";
-import { RefusedError } from "../runtime/command-errors.ts";
+import { ByteReader, collect } from "./byte-reader.ts";
+import { type BackupKey, decrypt } from "./encryption.ts";
+import { fileError } from "./file-errors.ts";
 import { ABOUT_FILE, type About, damagedFile, foreignFile, readAbout, SUMS_FILE } from "./format.ts";
 import { BLOCK_BYTES, decodeTarHeader, paddingOf } from "./tar.ts";
 
-/** More than the longest text of ours. */
+/** Limit for the manifest and the checksums. */
 const TEXT_BYTES_MAX = 256 * 1024 * 1024;
-
-/** Bytes in the portions in which they are asked for. */
-class Bytes {
-  readonly #source: AsyncIterator<Buffer>;
-  #rest: Buffer = Buffer.alloc(0);
-
-  constructor(source: AsyncIterable<Buffer>) {
-    this.#source = source[Symbol.asyncIterator]();
-  }
-
-  /** The next `size` bytes in pieces; fewer only at the end. */
-  async *take(size: number): AsyncGenerator<Buffer, void> {
-    for (let missing = size; missing > 0; ) {
-      if (this.#rest.length === 0) {
-        const next = await this.#source.next();
-        if (next.done) return;
-        this.#rest = next.value;
-      }
-      const piece = this.#rest.subarray(0, missing);
-      this.#rest = this.#rest.subarray(piece.length);
-      missing -= piece.length;
-      yield piece;
-    }
-  }
-
-  async whole(size: number): Promise<Buffer> {
-    const pieces: Buffer[] = [];
-    for await (const piece of this.take(size)) pieces.push(piece);
-    return Buffer.concat(pieces);
-  }
-}
+/** Two empty blocks end an archive; `tar` pads them to a record of 20. */
+const END_BYTES = { min: 2 * BLOCK_BYTES, max: 22 * BLOCK_BYTES };
+const PIECE_BYTES = 256 * 1024;
 
 export interface ArchiveVisitor {
   /** Called first. */
   about(about: About): Promise<void>;
-  /** One file; all of `pieces` must be read. */
-  file(name: string, pieces: AsyncIterable<Buffer>): Promise<void>;
+  /** Must read all of `pieces`. */
+  file(name: string, pieces: AsyncIterable<Buffer>, size: number): Promise<void>;
 }
 
-/** Reads all of it and does nothing: whoever restores it should know first that it is whole. */
-export const verifyArchive = (file: string): Promise<About> =>
-  readArchive(file, {
-    about: async () => undefined,
-    async file(_name, pieces) {
-      for await (const _piece of pieces);
-    },
-  });
+export interface ReadOptions {
+  readonly key?: BackupKey | undefined;
+  readonly signal?: AbortSignal;
+  /** Called with the size of each piece that is read from the file. */
+  readonly onBytes?: (bytes: number) => void;
+}
 
 /**
- * Resolves when everything was there and as it was written.
- * @throws RefusedError that says what is wrong with the file
+ * Resolves if every entry is present and unchanged.
+ * @throws RefusedError that describes what is wrong with the file
  */
-export async function readArchive(file: string, visitor: ArchiveVisitor): Promise<About> {
-  const source = createReadStream(file);
-  const plain = source.pipe(createGunzip());
-  source.once("error", (error) => plain.destroy(error));
+export async function readArchive(file: string, visitor: ArchiveVisitor, options: ReadOptions = {}): Promise<About> {
+  const source = createReadStream(file, { highWaterMark: PIECE_BYTES });
+  async function* stored(): AsyncGenerator<Buffer, void> {
+    try {
+      for await (const piece of source as AsyncIterable<Buffer>) {
+        options.signal?.throwIfAborted();
+        options.onBytes?.(piece.length);
+        yield piece;
+      }
+    } catch (error) {
+      throw fileError(error, "read", file);
+    }
+  }
+  // An error destroys the last stream, and so reaches its reader.
+  const plain = pipeline(
+    decrypt(file, stored(), options.key),
+    createGunzip({ chunkSize: PIECE_BYTES }),
+    () => undefined,
+  );
   try {
-    return await visit(file, new Bytes(plain), visitor);
+    return await visit(file, new ByteReader(plain), visitor);
   } catch (error) {
     throw explained(file, error);
   } finally {
@@ -76,62 +64,65 @@ export async function readArchive(file: string, visitor: ArchiveVisitor): Promis
 
 function explained(file: string, error: unknown): unknown {
   const { code, message } = error as NodeJS.ErrnoException;
-  if (code === "ENOENT") return new RefusedError(`${file} does not exist`);
-  if (code === "EISDIR") return new RefusedError(`${file} is a folder; a backup's file expected`);
-  if (code === "Z_BUF_ERROR") return damagedFile(file, "its end is missing");
-  if (code?.startsWith("Z_")) return /header/.test(message) ? foreignFile(file) : damagedFile(file, message);
+  if (code === "Z_BUF_ERROR") return damagedFile(file, "it is truncated");
+  if (String(code).startsWith("Z_")) return /header/.test(message) ? foreignFile(file) : damagedFile(file, message);
   return error;
 }
 
-async function visit(file: string, bytes: Bytes, visitor: ArchiveVisitor): Promise<About> {
+async function visit(file: string, reader: ByteReader, visitor: ArchiveVisitor): Promise<About> {
   const sums = new Map<string, string>();
   let about: About | undefined;
   for (;;) {
-    const header = await bytes.whole(BLOCK_BYTES);
+    const header = await reader.read(BLOCK_BYTES);
     const entry = decodeTarHeader(header);
     if (!about && entry?.name !== ABOUT_FILE) throw foreignFile(file);
-    if (!entry)
-      throw damagedFile(
-        file,
-        header.length < BLOCK_BYTES ? "its end is missing" : "what follows is not what was saved",
-      );
+    if (!entry) throw damagedFile(file, noEntryBecause(header));
     const { name, size } = entry;
     const isText = name === ABOUT_FILE || name === SUMS_FILE;
-    if (sums.has(name) || (isText && size > TEXT_BYTES_MAX)) throw damagedFile(file, `${name} cannot be so`);
+    if (sums.has(name)) throw damagedFile(file, `${name} occurs twice`);
+    if (isText && size > TEXT_BYTES_MAX) throw damagedFile(file, `${name} is too large`);
     const hash = createHash("sha256");
     let read = 0;
     async function* pieces(): AsyncGenerator<Buffer, void> {
-      for await (const piece of bytes.take(size)) {
+      for await (const piece of reader.take(size)) {
         read += piece.length;
         hash.update(piece);
         yield piece;
       }
-      if (read < size) throw damagedFile(file, "its end is missing");
+      if (read < size) throw damagedFile(file, "it is truncated");
+    }
+    if (name === SUMS_FILE && about) {
+      compare(file, sums, (await collect(pieces())).toString());
+      await reader.read(paddingOf(size));
+      const end = await reader.read(END_BYTES.max + 1);
+      if (end.length < END_BYTES.min || end.length > END_BYTES.max || !isEmpty(end))
+        throw damagedFile(file, `the archive does not end after ${SUMS_FILE}`);
+      return about;
     }
     if (isText) {
-      const text = (await bytes.whole(size)).toString();
-      hash.update(text);
-      if (name === SUMS_FILE && about) {
-        compare(file, sums, text);
-        await bytes.whole(paddingOf(size));
-        if ((await bytes.whole(2 * BLOCK_BYTES + 1)).length !== 2 * BLOCK_BYTES)
-          throw damagedFile(file, "its end is not its end");
-        return about;
-      }
-      about = readAbout(file, text);
+      about = readAbout(file, (await collect(pieces())).toString());
       await visitor.about(about);
-    } else await visitor.file(name, pieces());
-    await bytes.whole(paddingOf(size));
+    } else await visitor.file(name, pieces(), size);
+    await reader.read(paddingOf(size));
     sums.set(name, hash.digest("hex"));
   }
+}
+
+const isEmpty = (bytes: Buffer): boolean => bytes.every((byte) => byte === 0);
+
+function noEntryBecause(header: Buffer): string {
+  if (header.length < BLOCK_BYTES) return "it is truncated";
+  return isEmpty(header) ? `${SUMS_FILE} is missing` : "an entry has an invalid header";
 }
 
 function compare(file: string, sums: ReadonlyMap<string, string>, text: string): void {
   const expected = new Map(
     text.split("\n").flatMap((line) => (line === "" ? [] : [[line.slice(66), line.slice(0, 64)]])),
   );
-  for (const [name, sum] of expected)
-    if (sums.get(name) !== sum) throw damagedFile(file, `${name} is not what was saved`);
+  for (const [name, sum] of expected) {
+    if (!sums.has(name)) throw damagedFile(file, `${name} is missing`);
+    if (sums.get(name) !== sum) throw damagedFile(file, `${name} does not match its checksum`);
+  }
   const added = [...sums.keys()].find((name) => !expected.has(name));
-  if (added !== undefined) throw damagedFile(file, `${added} was added to it`);
+  if (added !== undefined) throw damagedFile(file, `${added} has no checksum`);
 }

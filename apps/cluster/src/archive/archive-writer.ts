@@ -1,59 +1,46 @@
-/** Writes a backup's file: one piece in memory at a time, there whole or not at all, readable by its owner only. */
+/** Writes an archive as a stream. The file appears complete or not at all, and only its owner can read it. */
 import { createHash } from "node:crypto";
-import {
-  createReadStream,
-  createWriteStream,
-  existsSync,
-  openSync,
-  renameSync,
-  rmSync,
-  statSync,
-  type WriteStream,
-} from "node:fs";
+import { createWriteStream, lstatSync, openSync, renameSync, rmSync, statSync, type WriteStream } from "node:fs";
+import { open } from "node:fs/promises";
+import { dirname } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { constants, createGzip } from "node:zlib";
 import { RefusedError } from "../runtime/command-errors.ts";
+import { type BackupKey, encrypt } from "./encryption.ts";
+import { fileError } from "./file-errors.ts";
 import { SUMS_FILE } from "./format.ts";
 import { BLOCK_BYTES, encodeTarHeader, paddingOf } from "./tar.ts";
 
-/** So many bytes, as they are read. */
+/** An entry of known size that is read when it is its turn. */
 export interface ReadContent {
   readonly name: string;
   readonly size: number;
   readonly read: () => AsyncIterable<Buffer>;
 }
 
-/** A file that does not change any more, a text, or what is read. */
-export type Content =
-  | { readonly name: string; readonly path: string }
-  | { readonly name: string; readonly text: string }
-  | ReadContent;
+export type Content = { readonly name: string; readonly text: string } | ReadContent;
 
-const sizeOf = (content: Content): number => {
-  if ("size" in content) return content.size;
-  return "path" in content ? statSync(content.path).size : Buffer.byteLength(content.text);
-};
-
-function piecesOf(content: Content, size: number): AsyncIterable<Buffer> | readonly Buffer[] {
-  if ("text" in content) return [Buffer.from(content.text)];
-  if (size === 0) return [];
-  return "read" in content ? content.read() : createReadStream(content.path, { end: size - 1 });
+export interface WriteOptions {
+  readonly key?: BackupKey | undefined;
+  /** Called with the finished draft. If it rejects, the draft is removed. */
+  readonly check?: (draft: string) => Promise<unknown>;
 }
 
 async function* tarOf(contents: AsyncIterable<Content> | Iterable<Content>): AsyncGenerator<Uint8Array, void> {
   const sums: string[] = [];
   const now = Date.now();
   async function* entry(content: Content): AsyncGenerator<Uint8Array, void> {
-    const size = sizeOf(content);
+    const size = "text" in content ? Buffer.byteLength(content.text) : content.size;
     yield encodeTarHeader({ name: content.name, size }, now);
     const hash = createHash("sha256");
     let read = 0;
-    for await (const piece of piecesOf(content, size)) {
+    const pieces = "text" in content ? [Buffer.from(content.text)] : size === 0 ? [] : content.read();
+    for await (const piece of pieces) {
       read += piece.length;
       hash.update(piece);
       yield piece;
     }
-    if (read !== size) throw new Error(`${content.name} had another size when it was read`);
+    if (read !== size) throw new Error(`${content.name} changed its size while it was read`);
     yield Buffer.alloc(paddingOf(size));
     sums.push(`${hash.digest("hex")}  ${content.name}\n`);
   }
@@ -62,29 +49,57 @@ async function* tarOf(contents: AsyncIterable<Content> | Iterable<Content>): Asy
   yield Buffer.alloc(2 * BLOCK_BYTES);
 }
 
-/** There when this returns: whoever removes it after a failure removes it for good. */
+/** Creates the file synchronously, so that a clean-up after a failure cannot race with its creation. */
 export const newFile = (path: string, mode: number): WriteStream =>
   createWriteStream(path, { fd: openSync(path, "wx", mode), flush: true });
 
+/** Makes the names in a folder durable, on file systems that support it. */
+export async function syncFolder(folder: string): Promise<void> {
+  const handle = await open(folder, "r").catch(() => undefined);
+  try {
+    await handle?.sync();
+  } catch (error) {
+    if (!["EINVAL", "ENOTSUP"].includes((error as NodeJS.ErrnoException).code ?? "")) throw error;
+  } finally {
+    await handle?.close();
+  }
+}
+
+/** A dangling link counts too. */
+export function refuseExisting(file: string): void {
+  if (lstatSync(file, { throwIfNoEntry: false })) throw new RefusedError(`${file} already exists; choose another name`);
+}
+
+export const draftOf = (file: string): string => `${file}.part`;
+
 /**
  * @returns the size of the file
- * @throws RefusedError when there is a file of that name
+ * @throws RefusedError if the file exists or cannot be written
  */
 export async function writeArchive(
   file: string,
   contents: AsyncIterable<Content> | Iterable<Content>,
   signal?: AbortSignal,
+  { key, check }: WriteOptions = {},
 ): Promise<number> {
-  if (existsSync(file)) throw new RefusedError(`${file} exists already; name another file`);
-  const draft = `${file}.part`;
-  rmSync(draft, { force: true });
+  const draft = draftOf(file);
+  let output: WriteStream | undefined;
   try {
+    refuseExisting(file);
+    rmSync(draft, { force: true });
+    output = newFile(draft, 0o600);
     const packed = createGzip({ level: constants.Z_BEST_SPEED });
-    await pipeline(tarOf(contents), packed, newFile(draft, 0o600), { ...(signal && { signal }) });
+    const seal = (source: AsyncIterable<Uint8Array>) => (key ? encrypt(source, key) : source);
+    await pipeline(tarOf(contents), packed, seal, output, { ...(signal && { signal }) });
+    await check?.(draft);
+    refuseExisting(file);
     renameSync(draft, file);
+    await syncFolder(dirname(file));
     return statSync(file).size;
   } catch (error) {
-    rmSync(draft, { force: true });
-    throw error;
+    if (output) rmSync(draft, { force: true });
+    const { syscall = "" } = error as NodeJS.ErrnoException;
+    // Errors of the sources are not the target's.
+    throw syscall === "read" ? error : fileError(error, "write", file);
   }
 }

@@ -1,6 +1,6 @@
 /**
- * The frame of a backup: a tar archive, so that `tar` can open it too on the day when nothing else can. Plain files only, with
- * names of letters, digits, ".", "-", "_" and "/" that lead nowhere else.
+ * Tar headers, so that `tar` can open an archive too. Only regular files are supported, and their names may contain only letters,
+ * digits, ".", "-", "_" and "/". No part of a name starts with a dot, so an entry cannot point outside its folder.
  */
 
 export const BLOCK_BYTES = 512;
@@ -14,7 +14,9 @@ export interface TarEntry {
   readonly size: number;
 }
 
-/** What follows a file's bytes up to the next block. */
+export const fitsInArchive = (name: string): boolean => NAME.test(name) && name.length <= NAME_BYTES;
+
+/** The padding from the end of a file to the next block. */
 export const paddingOf = (size: number): number => (BLOCK_BYTES - (size % BLOCK_BYTES)) % BLOCK_BYTES;
 
 function checksumOf(header: Buffer): number {
@@ -47,7 +49,7 @@ export function encodeTarHeader({ name, size }: TarEntry, modifiedAtMs: number):
   return header;
 }
 
-/** Undefined for what is no header of a plain file that {@link encodeTarHeader} could have made. */
+/** Undefined unless it is a valid header of a regular file with an allowed name. */
 export function decodeTarHeader(header: Buffer): TarEntry | undefined {
   const text = (at: number, length: number): string => header.toString("latin1", at, at + length).replace(/\0.*$/s, "");
   const isWhole = header.length === BLOCK_BYTES && Number.parseInt(text(148, 8), 8) === checksumOf(header);

@@ -1,75 +1,150 @@
-import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, renameSync, rmSync, symlinkSync, truncateSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { openJournal } from "../adapters/journal/index.ts";
-import { readJournalDirectory } from "../adapters/journal/recovery.ts";
+import { openJournal, readJournalDirectory } from "../adapters/journal/index.ts";
 import { type TemporaryDirectory, temporaryDirectory } from "../adapters/testing/temporary-directory.ts";
-import { dataLayout } from "../runtime/data-layout.ts";
-import { filesBelow, holdFiles } from "./held-files.ts";
+import { waitUntil } from "../adapters/testing/wait.ts";
+import { collect } from "../archive/byte-reader.ts";
+import { checkCompleteness, describeGap } from "./completeness.ts";
+import { HeldFiles } from "./held-files.ts";
+import {
+  entriesOf,
+  put,
+  RECORDS,
+  SEGMENT_BYTES,
+  writeJournal,
+  writeMemory,
+  writeStoredCluster,
+} from "./stored-cluster.test-support.ts";
+
+const REPLICA = "nodes/node-1/state-replica-1";
+const JOURNAL = `${REPLICA}/journal`;
 
 let scratch: TemporaryDirectory;
-beforeEach(() => {
+let data: string;
+const at = (name: string): string => join(data, name);
+
+beforeEach(async () => {
   scratch = temporaryDirectory();
+  data = join(scratch.path, "data");
+  await writeStoredCluster(data);
 });
 afterEach(() => scratch.remove());
 
-const SEGMENT_BYTES = 4096;
-
-async function records(directory: string): Promise<string[]> {
-  const found: string[] = [];
-  for await (const { payload } of readJournalDirectory(directory)) found.push(Buffer.from(payload ?? []).toString());
-  return found;
+function check() {
+  const held = new HeldFiles(data);
+  held.addBundles();
+  const { fatal, gaps, warnings } = checkCompleteness(held.inventory, held.files, held.unreadable);
+  held.release();
+  return { fatal, gaps: gaps.map(describeGap), warnings: [...held.warnings, ...warnings] };
 }
 
-test("a journal is held as it is now, while it is written, compressed and held again", async () => {
-  const [data, held] = [join(scratch.path, "data"), join(scratch.path, "held")];
-  const directory = dataLayout(data).journal("node-1", "state-replica-1");
-  const journal = await openJournal({ directory, segmentBytes: SEGMENT_BYTES, keepSegments: 1 });
-  const expected: string[] = [];
-  const append = (count: number): Promise<void> =>
-    new Promise((resolve) => {
-      for (let each = 1; each <= count; each++) {
-        expected.push(`record ${expected.length} ${"x".repeat(50)}`);
-        journal.append(Buffer.from(expected.at(-1) as string), "synced", each === count ? () => resolve() : undefined);
-      }
-    });
-  await append(100);
-  holdFiles(data, held);
-  await append(300);
-  holdFiles(data, held);
-  const moment = [...expected];
-  await append(300);
+test("a journal stays as it was held while it is appended to and compressed", async () => {
+  const held = new HeldFiles(data);
+  const journal = await openJournal({ directory: at(JOURNAL), segmentBytes: SEGMENT_BYTES, keepSegments: 0 });
+  for (let number = 0; number < RECORDS; number++) journal.append(Buffer.alloc(56, 255), "synced");
+  await waitUntil(() => !existsSync(at(`${JOURNAL}/0000000001.segment`)), "the first segment is compressed");
   await journal.close();
-  const copy = dataLayout(held).journal("node-1", "state-replica-1");
-  expect(await records(copy)).toEqual(moment);
-  expect(await records(directory)).toEqual(expected);
-  expect(filesBelow(copy).some((name) => name.endsWith("lock") || name.endsWith("tmp"))).toBe(false);
+  const copy = join(scratch.path, "copy");
+  for (const { name, read } of held.contents(() => undefined)) {
+    mkdirSync(dirname(join(copy, name)), { recursive: true });
+    writeFileSync(join(copy, name), await collect(read()));
+  }
+  held.release();
+  const firstBytes = [];
+  for await (const { payload } of readJournalDirectory(join(copy, JOURNAL))) firstBytes.push(payload?.[0]);
+  expect(firstBytes).toEqual([...Array(RECORDS).keys()]);
+  expect(check()).toEqual({ fatal: [], gaps: [], warnings: [] });
 });
 
-test("keys and the cluster's record are held, drafts and certificates of servers are not", () => {
-  const [data, held] = [join(scratch.path, "data"), join(scratch.path, "held")];
-  const write = (name: string): void => {
-    mkdirSync(dirname(join(data, name)), { recursive: true });
-    writeFileSync(join(data, name), name);
-  };
-  const kept = [
-    "ca/key.pem",
-    "cluster.json",
-    "nodes/node-1/configuration-manager-1/memory.json",
-    "secrets/admin-token",
-  ];
-  for (const name of kept) write(name);
+test.each([
+  "nodes",
+  "nodes/node-1",
+  REPLICA,
+  JOURNAL,
+  `${JOURNAL}/0000000001.segment`,
+  "nodes/node-1/configuration-manager-1",
+  "secrets",
+  "secrets/user-key",
+  "ca/key.pem",
+  "applications",
+  "cluster.json",
+])("the backup is the same when %s is moved away and linked back", async (name) => {
+  const before = await entriesOf(data);
+  renameSync(at(name), join(scratch.path, "moved"));
+  symlinkSync(join(scratch.path, "moved"), at(name));
+  expect(await entriesOf(data)).toEqual(before);
+});
+
+test("spare servers, drafts, server certificates and the URLs of external databases are left out", async () => {
+  const before = await entriesOf(data);
+  await writeJournal(at("nodes/node-2/state-replica-4/journal"));
   for (const name of [
     "secrets/smtp.json.tmp",
     "secrets/databases.json",
-    "nodes/node-1/state-master-1/tls/private-key.pem",
-    "logs/a.log",
+    `${REPLICA}/tls/private-key.pem`,
+    "backups.json",
   ])
-    write(name);
-  write("nodes/node-1/membership.json");
-  holdFiles(data, held);
-  expect(filesBelow(held)).toEqual(kept);
-  for (const name of kept) expect(readFileSync(join(held, name), "utf8")).toBe(name);
-  expect(statSync(join(held, "secrets/admin-token")).mode & 0o777).toBe(0o600);
-  expect(existsSync(join(held, "logs"))).toBe(false);
+    put(data, name, "x");
+  expect(await entriesOf(data)).toEqual(before);
+});
+
+test("a foreign file among the secrets, and a copy of the backup's key, are left out with a warning", () => {
+  put(data, "secrets/.user-key.swp", "x");
+  put(data, "secrets/copy", "the secret of the backup\n");
+  const held = new HeldFiles(data);
+  held.omitCopiesOf(Buffer.from("the secret of the backup"));
+  expect([...held.files.keys()].filter((name) => /copy|swp/.test(name))).toEqual([]);
+  expect(held.warnings).toEqual([expect.stringContaining(".user-key.swp"), expect.stringContaining("secrets/copy")]);
+  held.release();
+});
+
+function replaceWithLink(name: string, target: string): void {
+  rmSync(at(name), { recursive: true });
+  symlinkSync(target, at(name));
+}
+
+test.each<[string, () => unknown, string]>([
+  [
+    "a dangling link",
+    () => replaceWithLink(REPLICA, "/no/such/disk"),
+    `${REPLICA} is a broken symbolic link (to /no/such/disk)`,
+  ],
+  ["a link loop", () => replaceWithLink(JOURNAL, "journal"), `${JOURNAL} is a broken symbolic link (to journal)`],
+  ["an unmounted disk", () => rmSync(at(JOURNAL), { recursive: true }), `${JOURNAL}: it does not exist`],
+  ["no first segment", () => rmSync(at(`${JOURNAL}/0000000001.segment`)), "0000000001.segment is missing"],
+  ["no middle segment", () => rmSync(at(`${JOURNAL}/0000000002.segment`)), "0000000002.segment is missing"],
+  ["no last segment", () => rmSync(at(`${JOURNAL}/0000000003.segment`)), "has 84 records, but the server reported 100"],
+  ["a short segment", () => truncateSync(at(`${JOURNAL}/0000000002.segment`), 999), "0000000002.segment is truncated"],
+])("%s is a gap in one replica that the others can fill", (_name, damage, problem) => {
+  damage();
+  expect(check()).toEqual({ fatal: [], gaps: [expect.stringContaining(problem)], warnings: [] });
+});
+
+test("a replica that is being rebuilt does not count towards the majority", () => {
+  writeMemory(data, { "state-replica-2": "lost" });
+  expect(check()).toMatchObject({ fatal: [], warnings: [expect.stringContaining("state-replica-2")] });
+  rmSync(at(JOURNAL), { recursive: true });
+  expect(check().fatal).toEqual([expect.stringContaining("only 1 of 3 state-replica journals")]);
+});
+
+test("a replica that is being added needs no journal yet", () => {
+  writeMemory(data, { "state-replica-1": "changing" });
+  rmSync(at(JOURNAL), { recursive: true });
+  expect(check()).toEqual({ fatal: [], gaps: [], warnings: [] });
+});
+
+test.each([
+  ["nodes/node-2/traffic-regulator-1", "primary traffic regulator"],
+  ["nodes/node-1/state-master-1", "only 0 of 1 state-master journals"],
+  ["secrets/user-key", "secrets/user-key is missing"],
+  ["ca", "ca/key.pem is missing"],
+])("without %s no backup is possible", (name, problem) => {
+  rmSync(at(name), { recursive: true });
+  expect(check().fatal[0]).toContain(problem);
+});
+
+test.each(["secrets", "secrets/user-key", "applications", "nodes"])("a dangling link at %s is named", (name) => {
+  replaceWithLink(name, "/no/such/disk");
+  expect(check).toThrow(`${at(name)} is a broken symbolic link`);
 });

@@ -1,25 +1,25 @@
 /**
- * One moment of a running cluster: every process that keeps something durable is stopped by a signal, for as long as it takes to
- * hold fast what is on the disk, and then goes on. What is held is what a power cut at that moment would have left (ADR 0025).
+ * A consistent snapshot of a running cluster: every process with durable state is paused with SIGSTOP while the files are captured.
+ * The snapshot equals what a power cut at that moment would have left (ADR 0025).
  */
 import { spawn } from "node:child_process";
 import { isAlive, listProcessRecords, type ProcessRecord, signalProcess } from "../adapters/supervisor/index.ts";
 import { isStopped } from "../adapters/supervisor/process-identity.ts";
 import { RefusedError } from "../runtime/command-errors.ts";
 
-/** Agents too: they would start a server that has ended. */
+/** Agents are paused too, because they would restart a server that has exited. */
 const KEEPERS = /^(node-\d+|(state-replica|state-master|traffic-regulator|configuration-manager)-\d+)$/;
 /** Far below the time after which a silent server is suspected. */
 const MOMENT_MS_MAX = 2_000;
-/** Whatever becomes of this process, the cluster goes on after this. */
+/** The servers resume after this time even if this process is killed. */
 const GUARD_SECONDS = 4;
 const TRIES_MAX = 5;
 
-/** The living processes that keep something durable: without any, the cluster is stopped. */
+/** The running processes with durable state. If there are none, the cluster is stopped. */
 export const keepers = (run: string): ProcessRecord[] =>
   listProcessRecords(run).filter((record) => KEEPERS.test(record.name) && isAlive(record));
 
-/** A process of its own, out of reach of the terminal, that thaws them if we do not. */
+/** Starts a detached process that resumes the servers if this one does not. */
 function guard(records: readonly ProcessRecord[]): () => void {
   const pids = records.map(({ pid }) => String(pid));
   const script = `sleep ${GUARD_SECONDS}; for pid in "$@"; do kill -CONT "$pid"; done`;
@@ -38,8 +38,8 @@ async function stopped(records: readonly ProcessRecord[], until: number): Promis
 }
 
 /**
- * Does the work while nothing durable changes; tries again when the machine was too slow, or a server was just being started.
- * @returns for how many milliseconds the servers stood still
+ * Does the work while the servers are paused. Retries if that took too long, or if a server was started meanwhile.
+ * @returns the length of the pause in milliseconds
  */
 export async function atOneMoment(run: string, work: () => Promise<void>): Promise<number> {
   for (let tries = 1; tries <= TRIES_MAX; tries++) {
@@ -59,7 +59,7 @@ export async function atOneMoment(run: string, work: () => Promise<void>): Promi
     await new Promise((resume) => setTimeout(resume, MOMENT_MS_MAX));
   }
   throw new RefusedError(
-    `the disk is too busy, or servers keep being started: nothing was still for long enough in ${TRIES_MAX} tries. Try again later, or stop the cluster first`,
+    `no snapshot was taken in ${TRIES_MAX} attempts: the machine is overloaded or servers keep restarting. Try again later, or stop the cluster first`,
   );
 }
 

@@ -1,171 +1,171 @@
-/** Saves everything a cluster cannot make again into one file, while it runs or while it is stopped. */
-import { existsSync, mkdirSync, readdirSync, rmSync } from "node:fs";
+/** Saves everything that a cluster cannot recreate into one file, while it runs or while it is stopped (ADR 0025). */
+import { accessSync, constants, mkdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { DatabaseMoment } from "@redoubt/database/dump";
-import { startPostgres } from "../adapters/postgres/index.ts";
 import { takeLock } from "../adapters/supervisor/process-lock.ts";
-import { type Content, writeArchive } from "../archive/archive-writer.ts";
-import { ABOUT_FILE, type About, BACKUP_FORMAT, ROWS_FOLDER } from "../archive/format.ts";
+import { type Content, refuseExisting, writeArchive } from "../archive/archive-writer.ts";
+import { checkTargetFolder, readKeyOutside } from "../archive/backup-places.ts";
+import type { BackupKey } from "../archive/encryption.ts";
+import { fileError } from "../archive/file-errors.ts";
+import { ABOUT_FILE, type About, BACKUP_FORMAT } from "../archive/format.ts";
 import { lockFolder } from "../launch/folder-lock.ts";
 import { RefusedError } from "../runtime/command-errors.ts";
-import { type ClusterFile, readClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
-import { type ClusterDatabase, databasesOf, databaseUrl, externalDatabases } from "../runtime/databases.ts";
-import { filesBelow, holdFiles } from "./held-files.ts";
+import { checkCompleteness, describeGap } from "./completeness.ts";
+import { HeldFiles } from "./held-files.ts";
 import { atOneMoment, keepers } from "./one-moment.ts";
+import type { Progress } from "./progress.ts";
+import { SourceDatabases } from "./source-databases.ts";
+import { listProblems, rebuiltAfterRestore, verifyBackup } from "./verify.ts";
 
-type Say = (line: string) => void;
-
-const BUNDLE = /^[0-9a-f]{64}$/;
-const ROWS_TEXT = 1024 * 1024;
+export interface BackupOrder {
+  readonly data: string;
+  readonly file: string;
+  readonly keyFile: string | undefined;
+  /** A minority of the replicas' or masters' journals may be missing. */
+  readonly allowsDegraded: boolean;
+}
 
 export interface Backup {
   readonly file: string;
   readonly bytes: number;
   readonly cluster: string;
-  /** Everything acknowledged before is in it. */
+  /** Everything acknowledged before this time is in the backup. */
   readonly moment: string;
-  /** How long the servers stood still; 0 of a cluster that was stopped. */
+  /** How long the servers were paused; 0 for a stopped cluster. */
+  readonly stillMs: number;
+  readonly isEncrypted: boolean;
+  readonly warnings: readonly string[];
+}
+
+/** Runs in reverse order when the backup ends. */
+type CleanUps = (() => unknown)[];
+
+interface Snapshot {
+  readonly held: HeldFiles;
+  readonly databases: SourceDatabases;
+  readonly moment: string;
   readonly stillMs: number;
 }
 
-interface OpenDatabase extends ClusterDatabase {
-  readonly moment: DatabaseMoment;
-}
-
-/** @throws RefusedError when there is no such cluster, it is being saved already, or databases are away */
-export async function takeBackup(data: string, file: string, say: Say, interrupted: AbortSignal): Promise<Backup> {
-  const cluster = readClusterFile(data);
-  if (!cluster) throw new RefusedError(`${data} holds no cluster; name its folder with --data`);
-  if (existsSync(file)) throw new RefusedError(`${file} exists already; name another file`);
-  if (!existsSync(dirname(file))) throw new RefusedError(`there is no folder ${dirname(file)} for ${file}`);
-  const layout = dataLayout(data);
-  mkdirSync(layout.run, { recursive: true });
-  const lock = takeLock(join(layout.run, "backup.lock"), "backup");
-  if (!lock.taken) throw new RefusedError(`process ${lock.holder.pid} is saving this cluster already`);
-  const held = join(data, "backup-held");
-  const ends: (() => unknown)[] = [lock.release, () => rmSync(held, { recursive: true, force: true })];
+/** @throws RefusedError unless a complete backup was written and read back */
+export async function takeBackup(order: BackupOrder, progress: Progress, interrupted: AbortSignal): Promise<Backup> {
+  const { data, file, keyFile } = order;
+  const placeWarning = checkTarget(data, file);
+  const key = keyFile === undefined ? undefined : readKeyOutside(data, keyFile);
+  const { run } = dataLayout(data);
+  mkdirSync(run, { recursive: true });
+  const lock = takeLock(join(run, "backup.lock"), "backup");
+  if (!lock.taken) throw new RefusedError(`another backup of this cluster is running (pid ${lock.holder.pid})`);
+  const cleanUps: CleanUps = [lock.release];
   try {
-    // Nobody starts it while it is saved as a stopped one.
-    if (keepers(layout.run).length === 0) ends.push(await lockFolder(data, "backup", say));
-    const isRunning = keepers(layout.run).length > 0;
-    say(isRunning ? "the cluster runs, and goes on meanwhile" : "the cluster is stopped: starting its databases");
-    const databases = await openDatabases(data, cluster, isRunning, ends, say);
-    interrupted.throwIfAborted();
-    rmSync(held, { recursive: true, force: true });
-    holdFiles(data, held);
-    const hold = async (): Promise<void> => {
-      const holding = Promise.all(databases.map(({ moment }) => moment.hold()));
-      holding.catch(() => undefined);
-      holdFiles(data, held);
-      await holding;
-    };
-    const stillMs = isRunning ? Math.ceil(await atOneMoment(layout.run, hold)) : await hold().then(() => 0);
-    const moment = new Date().toISOString();
-    say(
-      `everything acknowledged before ${moment} is in this backup${isRunning ? ` (the servers stood still for ${stillMs} ms)` : ""}`,
-    );
+    // Earlier versions left this copy behind when they were killed.
+    rmSync(join(data, "backup-held"), { recursive: true, force: true });
+    const { held, databases, moment, stillMs } = await takeSnapshot(data, cleanUps, progress, interrupted);
+    const { omitted, warnings } = checkSnapshot(order, held, key);
+    const cluster = held.inventory.cluster.name;
     const about: About = {
       kind: "redoubt-backup",
       format: BACKUP_FORMAT,
-      cluster: cluster.name,
+      cluster,
       moment,
-      databases: {},
+      databases: await databases.describe(),
+      files: [...held.files.keys()].sort(),
+      omitted,
     };
-    for (const { name, schema, moment: rows } of databases)
-      about.databases[name] = { schema, migrations: await rows.migrations() };
-    const bytes = await writeArchive(file, contents(data, held, about, databases, say, interrupted));
-    return { file, bytes, cluster: cluster.name, moment, stillMs };
+    const bytes = await writeArchive(file, contents(about, databases, held, progress), interrupted, {
+      key,
+      check: (draft) => verifyBackup(draft, { key, progress, interrupted }),
+    });
+    warnings.push(...databases.warnings, ...(placeWarning === undefined ? [] : [placeWarning]));
+    return { file, bytes, cluster, moment, stillMs, isEncrypted: key !== undefined, warnings };
   } finally {
-    for (const end of ends.reverse()) await end();
+    for (const cleanUp of cleanUps.reverse()) await cleanUp();
   }
 }
 
-/** Of masters' databases a majority will do: a master without one copies it from the others. */
-async function openDatabases(
-  data: string,
-  cluster: ClusterFile,
-  isRunning: boolean,
-  ends: (() => unknown)[],
-  say: Say,
-): Promise<OpenDatabase[]> {
-  const opened: OpenDatabase[] = [];
-  for (const each of databasesOf(cluster)) {
-    try {
-      const url = isRunning ? databaseUrl(data, each) : await startDatabase(data, each, ends);
-      if (url === undefined) throw new Error("it has not been made yet");
-      const moment = await DatabaseMoment.open(url);
-      ends.push(() => moment.close());
-      opened.push({ ...each, moment });
-    } catch (error) {
-      const why = `the database ${each.name} does not answer: ${error instanceof Error ? error.message : error}`;
-      if (each.schema !== "master") throw new RefusedError(why);
-      say(`${why}; its master will copy it from the others`);
-    }
+function checkTarget(data: string, file: string): string | undefined {
+  try {
+    accessSync(dirname(file), constants.W_OK);
+    refuseExisting(file);
+    return checkTargetFolder(data, dirname(file));
+  } catch (error) {
+    throw fileError(error, "write", file);
   }
-  const masters = opened.filter(({ schema }) => schema === "master").length;
-  if (masters * 2 <= cluster.degrees["state-master"])
-    throw new RefusedError("most of the masters' databases do not answer: see redoubt masters status");
-  return opened;
 }
 
-async function startDatabase(
+async function takeSnapshot(
   data: string,
-  { name, port, database }: ClusterDatabase,
-  ends: (() => unknown)[],
-): Promise<string> {
-  const external = externalDatabases(data)[name];
-  if (external !== undefined) return external;
-  const dataDirectory = dataLayout(data).postgres(name);
-  if (!existsSync(dataDirectory)) throw new Error("it has not been made yet");
-  const postgres = await startPostgres({ dataDirectory, port, databases: [database], name, dieWithParent: true });
-  ends.push(() => postgres.stop());
-  return postgres.url(database);
+  cleanUps: CleanUps,
+  progress: Progress,
+  interrupted: AbortSignal,
+): Promise<Snapshot> {
+  const { run } = dataLayout(data);
+  // A stopped cluster must not start during the backup.
+  if (keepers(run).length === 0) cleanUps.push(await lockFolder(data, "backup", progress.say));
+  const isRunning = keepers(run).length > 0;
+  // A first pass finds errors early and fills the page cache, which shortens the pause.
+  let held = new HeldFiles(data);
+  const databases = new SourceDatabases(data);
+  cleanUps.push(
+    () => databases.close(),
+    () => held.release(),
+  );
+  progress.step(isRunning ? "connecting to the databases" : "starting the databases of the stopped cluster");
+  await databases.open(held.inventory, isRunning);
+  interrupted.throwIfAborted();
+  const hold = async (): Promise<void> => {
+    const holding = databases.hold();
+    holding.catch(() => undefined);
+    held.release();
+    held = new HeldFiles(data);
+    await holding;
+  };
+  progress.step("taking a snapshot");
+  let moment = new Date().toISOString();
+  const stillMs = !isRunning
+    ? await hold().then(() => 0)
+    : await atOneMoment(run, () => {
+        moment = new Date().toISOString();
+        return hold();
+      });
+  if (isRunning) progress.say(`the servers were paused for ${Math.ceil(stillMs)} ms`);
+  return { held, databases, moment, stillMs: Math.ceil(stillMs) };
+}
+
+function checkSnapshot(
+  { data, allowsDegraded }: BackupOrder,
+  held: HeldFiles,
+  key: BackupKey | undefined,
+): { omitted: string[]; warnings: string[] } {
+  held.addBundles();
+  if (key) held.omitCopiesOf(key.secret);
+  const { fatal, gaps, warnings } = checkCompleteness(held.inventory, held.files, held.unreadable);
+  if (fatal.length > 0 || (gaps.length > 0 && !allowsDegraded)) {
+    const remedy = fatal.length > 0 ? "" : "\nRepair this, or pass --allow-degraded to back up the remaining copies.";
+    throw new RefusedError(
+      `no backup was written, because data is missing from ${data}:${listProblems([...fatal, ...gaps.map(describeGap)])}${remedy}`,
+    );
+  }
+  for (const { journal } of gaps) held.release(journal.folder);
+  return {
+    omitted: gaps.map(({ journal }) => journal.server),
+    warnings: [...held.warnings, ...warnings, ...gaps.map(rebuiltAfterRestore)],
+  };
 }
 
 async function* contents(
-  data: string,
-  held: string,
   about: About,
-  databases: readonly OpenDatabase[],
-  say: Say,
-  interrupted: AbortSignal,
+  databases: SourceDatabases,
+  held: HeldFiles,
+  progress: Progress,
 ): AsyncGenerator<Content, void> {
   yield { name: ABOUT_FILE, text: `${JSON.stringify(about, undefined, 2)}\n` };
-  for (const database of databases) {
-    say(`saving the database ${database.name}`);
-    for (const table of await database.moment.tables())
-      for await (const content of rowsOf(database, table)) {
-        interrupted.throwIfAborted();
-        yield content;
-      }
-    await database.moment.close();
-  }
-  const { applications } = dataLayout(data);
-  const bundles = readdirSync(applications).filter((name) => BUNDLE.test(name));
-  say(`saving ${bundles.length} application bundles`);
-  for (const bundle of bundles)
-    for (const name of filesBelow(join(applications, bundle)))
-      yield { name: `applications/${bundle}/${name}`, path: join(applications, bundle, name) };
-  say("saving journals and keys");
-  for (const name of filesBelow(held)) {
-    interrupted.throwIfAborted();
-    yield { name, path: join(held, name) };
-  }
-}
-
-async function* rowsOf({ name, moment }: OpenDatabase, table: string): AsyncGenerator<Content, void> {
-  let text = "";
-  let number = 0;
-  const content = (): Content => ({
-    name: `${ROWS_FOLDER}/${name}/${table}/${String(number++).padStart(8, "0")}.json`,
-    text,
-  });
-  for await (const rows of moment.rows(table)) {
-    text += `${rows.join("\n")}\n`;
-    if (text.length < ROWS_TEXT) continue;
-    yield content();
-    text = "";
-  }
-  if (text !== "") yield content();
+  yield* databases.contents(progress);
+  const files = held.contents((bytes) => progress.add(bytes));
+  progress.step(
+    "saving journals, keys and applications",
+    files.reduce((sum, { size }) => sum + size, 0),
+  );
+  yield* files;
+  held.release();
 }

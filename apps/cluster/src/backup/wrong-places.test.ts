@@ -1,10 +1,12 @@
-import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { type TemporaryDirectory, temporaryDirectory } from "../adapters/testing/temporary-directory.ts";
-import { restoreBackup } from "./restore.ts";
-import { takeBackup } from "./take.ts";
+import { checkTargetFolder } from "../archive/backup-places.ts";
+import { dropPostgresEnvironment } from "../env.ts";
+import { backup, restore } from "./commands.ts";
+import { put, writeStoredCluster } from "./stored-cluster.test-support.ts";
 
 let scratch: TemporaryDirectory;
 const at = (name: string): string => join(scratch.path, name);
@@ -13,27 +15,61 @@ const { signal } = new AbortController();
 
 beforeEach(() => {
   scratch = temporaryDirectory();
-  mkdirSync(at("used"));
-  writeFileSync(at("used/file"), "");
+  put(scratch.path, "used/file", "");
   writeFileSync(at("text"), "no backup");
   writeFileSync(at("archive"), gzipSync("no backup"));
+  symlinkSync(at("unmounted"), at("dangling"));
 });
 afterEach(() => scratch.remove());
 
 test.each([
-  ["text", "new", "text is no backup of Redoubt"],
-  ["archive", "new", "archive is no backup of Redoubt"],
-  ["nothing", "new", "nothing does not exist"],
-  ["archive", "used", "used is there already"],
-  ["archive", "text", "text is there already"],
+  ["text", "new", "text is not a Redoubt backup"],
+  ["archive", "new", "archive is not a Redoubt backup"],
+  ["nothing", "new", "nothing: it does not exist"],
+  ["archive", "used", "used is not empty (it contains file)"],
+  ["archive", "text", "text is a file"],
+  ["archive", "dangling", "dangling is a broken symbolic link"],
 ])("restoring %s to %s is refused, and leaves everything as it was", async (file, data, message) => {
   const before = readdirSync(scratch.path);
-  const place = { data: at(data), portBase: undefined, databases: {} };
-  await expect(restoreBackup(at(file), place, ignore, signal)).rejects.toThrow(message);
+  await expect(restore({ data: at(data), file: at(file) }, ignore, signal)).rejects.toThrow(message);
   expect(readdirSync(scratch.path)).toEqual(before);
 });
 
-test("what is no cluster is not saved", async () => {
-  await expect(takeBackup(at("used"), at("saved"), ignore, signal)).rejects.toThrow("used holds no cluster");
-  expect(readdirSync(scratch.path)).toEqual(["archive", "text", "used"]);
+test("a folder without a cluster is not backed up", async () => {
+  await expect(backup({ data: at("used"), file: at("saved") }, ignore, signal)).rejects.toThrow(
+    "there is no cluster in",
+  );
+  expect(readdirSync(at("used"))).toEqual(["file"]);
+});
+
+test.each([
+  ["text", undefined, "text already exists"],
+  ["dangling", undefined, "dangling already exists"],
+  ["dangling/saved", undefined, "dangling is a broken symbolic link"],
+  ["missing/saved", undefined, "missing: it does not exist"],
+  ["data/secrets/saved", undefined, "backups cannot be stored in"],
+  ["saved", "data/secrets/user-key", "is inside the data folder"],
+  ["saved", "text", "must be a file of 32 to 4096 bytes"],
+])("a backup to %s with the key %s is refused, and recorded for the audit log", async (file, key, message) => {
+  await writeStoredCluster(at("data"));
+  const request = { data: at("data"), file: at(file), ...(key && { keyFile: at(key) }) };
+  await expect(backup(request, ignore, signal)).rejects.toThrow(message);
+  const records = readdirSync(at("data/backup-runs")).map((name) =>
+    readFileSync(at(`data/backup-runs/${name}`), "utf8"),
+  );
+  expect(records.map((text) => JSON.parse(text).result.error)).toEqual([expect.stringContaining(message)]);
+});
+
+test("a target inside the data folder is recognised through a link, and a neighbour is not mistaken for one", () => {
+  for (const folder of ["data/backups", "data-2"]) mkdirSync(at(folder), { recursive: true });
+  symlinkSync(at("data/backups"), at("link"));
+  expect(checkTargetFolder(at("data"), at("link"))).toContain("is inside the data folder");
+  expect(checkTargetFolder(at("data"), at("data-2"))).toBeUndefined();
+});
+
+test("every PG variable is dropped, and no other", () => {
+  for (const name of ["PGSSLMODE", "PGOPTIONS", "PGCLIENT_ENCODING", "GPG_TTY"]) vi.stubEnv(name, "x");
+  dropPostgresEnvironment();
+  expect(Object.keys(process.env).filter((name) => /^PG|^GPG_TTY$/.test(name))).toEqual(["GPG_TTY"]);
+  vi.unstubAllEnvs();
 });

@@ -23,6 +23,7 @@ import { ConsoleSessions } from "./access/sessions.ts";
 import { administrationRouter } from "./administration/router.ts";
 import { startAdministrationServer } from "./administration/server.ts";
 import { openAdministrationPort } from "./administration-port/port.ts";
+import { addBackupMetrics } from "./backups/backup-metrics.ts";
 import { Manager } from "./manager.ts";
 import { clusterMetrics } from "./monitoring/metrics.ts";
 import { serveMetrics } from "./monitoring/metrics-server.ts";
@@ -196,9 +197,12 @@ async function servePeople(manager: Manager): Promise<void> {
     await sessions.close();
   });
   server.onStop(() => manager.traffic.history.save(Date.now()));
-  const metrics = await serveMetrics(clusterMetrics(manager), ports.metrics);
+  const series = clusterMetrics(manager);
+  addBackupMetrics(series, port.backups);
+  const metrics = await serveMetrics(series, ports.metrics);
   server.onStop(() => metrics.close());
   await opened;
   logInAudit.start();
+  port.backups.start(port.audit);
   log.info({ url: administration.url }, "the administration API is ready");
 }

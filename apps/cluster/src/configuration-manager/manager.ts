@@ -27,6 +27,7 @@ import { Incidents } from "./alerts/incidents.ts";
 import { LimitIncidents } from "./alerts/limit-incidents.ts";
 import { ConsoleAddress } from "./alerts/senders/console-address.ts";
 import { ApplicationVersions } from "./applications/application-versions.ts";
+import { StoredData } from "./backups/stored-data.ts";
 import { AgentRenewal } from "./degrees/agent-renewal.ts";
 import { DegreeAdvice } from "./degrees/degree-advice.ts";
 import { Degrees } from "./degrees/degrees.ts";
@@ -107,6 +108,7 @@ export class Manager {
   readonly storage: StorageEvents;
   readonly history: HealthHistory;
   readonly monitoring: Monitoring;
+  readonly storedData: StoredData;
   readonly #memory: MemoryFile;
   readonly #certificates: CertificateDesk;
   readonly #control: ProcessControl;
@@ -199,6 +201,7 @@ export class Manager {
     this.drills = drillRunsOf(this);
     this.effects = effectsOf(this);
     this.monitoring = new Monitoring(this, memory);
+    this.storedData = new StoredData(this, memory);
     this.isolation = new Isolation({
       ...common,
       folder: layout.isolated,
@@ -237,6 +240,7 @@ export class Manager {
         this.drills,
         this.effects,
         this.monitoring,
+        this.storedData,
       ])
         part.close();
       this.#memory.write();
@@ -263,6 +267,7 @@ export class Manager {
     this.isolation.open(opening);
     await this.alerts.open(opening);
     await this.monitoring.open();
+    this.storedData.open();
     // A drill may end a manager, and be heard by the next.
     void this.drills.resume();
     // For a look at the state explorer only: nobody waits for it.

@@ -3,7 +3,7 @@
  * captured process may have read more of them than it was given: wherever one occurs, in memory, files or logs, zeros stand instead.
  */
 import { createPrivateKey } from "node:crypto";
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 
 /** Shorter ones would be found where they are not meant. */
@@ -33,7 +33,8 @@ export function secretsIn(folders: readonly string[]): Buffer[] {
   const found = new Map<string, Buffer>();
   for (const folder of folders.filter((path) => existsSync(path)))
     for (const entry of readdirSync(folder, { withFileTypes: true })) {
-      if (!entry.isFile()) continue;
+      // A secret may be a symbolic link to another disk.
+      if (!statSync(join(folder, entry.name), { throwIfNoEntry: false })?.isFile()) continue;
       for (const form of formsIn(readFileSync(join(folder, entry.name), "utf8")))
         if (form.length >= LENGTH_MIN) found.set(form.toString("latin1"), form);
     }

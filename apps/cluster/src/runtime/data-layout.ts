@@ -22,6 +22,11 @@ export const dataLayout = (data: string) => ({
   lifeLine: (node: string) => join(data, "run", `${node}.alive`),
   /** Not in backups: it tells that entries were cut, and a restored log may end earlier. */
   auditHead: join(data, "audit-head.json"),
+  /** The backup schedule, and runs that await their audit entry: archive/backup-records.ts. */
+  backupState: join(data, "backups.json"),
+  backupRuns: join(data, "backup-runs"),
+  /** Exists until a restore into this folder is complete. */
+  restoreMarker: join(data, "restore-incomplete"),
   logs: join(data, "logs"),
   applications: join(data, "applications"),
   /** What was kept of isolated servers; not in backups. */

@@ -127,8 +127,8 @@ export async function openServerJournal(server: ServerProcess, retention: Journa
 
 /** What health reports say of a journal. */
 export function journalCounters(journal: Journal): Record<string, number> {
-  const { records, archivedSegments, pendingBytes, storedBytes, syncs, syncMs } = journal.statistics;
-  return { records, archivedSegments, pendingBytes, storedBytes, syncs, syncMs };
+  const { records, durableRecords, archivedSegments, pendingBytes, storedBytes, syncs, syncMs } = journal.statistics;
+  return { records, durableRecords, archivedSegments, pendingBytes, storedBytes, syncs, syncMs };
 }
 
 /** Uniform numbers in [0, 1) that no peer can guess. */

@@ -143,6 +143,8 @@ export interface PlacementEntry {
   readonly joining: readonly ServerName[];
   /** … those among them that lost their journals. */
   readonly struckOff: readonly ServerName[];
+  /** Members that lost their journals and have not been evicted, for example because too few others are left. */
+  readonly lostMembers?: readonly ServerName[];
   /** Seats among the t faulty ones that nobody has. */
   readonly vacant: number;
 }

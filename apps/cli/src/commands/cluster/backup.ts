@@ -1,54 +1,195 @@
-/** `redoubt backup` and `redoubt restore`: everything a cluster knows in one file, and a cluster made of it. */
+/** `redoubt backup` and `redoubt restore`: create, verify, schedule and restore backups. */
 import { resolve } from "node:path";
-import { shellWord } from "@redoubt/shared";
-import type { Command } from "commander";
-import { print, printJson } from "../../output.ts";
-import { type CommonOptions, wholeNumber, withCommonOptions, withDatabases } from "../shared-options.ts";
+import { formatDuration, shellWord } from "@redoubt/shared";
+import { type Command, InvalidArgumentError, Option } from "commander";
+import { type Administration, administer } from "../../administration.ts";
+import { CommandFailure } from "../../failure.ts";
+import { note, print, printJson, printTable } from "../../output.ts";
+import { type CommonOptions, duration, wholeNumber, withCommonOptions, withDatabases } from "../shared-options.ts";
 import { launch, whenInterrupted } from "./up.ts";
 
-const MEGABYTE = 1_000_000;
+const KEEP_DEFAULT = 7;
 
-interface Backup {
+type BackupStatus = Awaited<ReturnType<Administration["backups"]["show"]["query"]>>;
+
+/** What the launcher's three commands have in common. */
+interface Outcome {
+  readonly moment: string;
+  readonly warnings: readonly string[];
+}
+
+interface Saved extends Outcome {
   readonly file: string;
+  readonly cluster: string;
   readonly bytes: number;
-  readonly moment: string;
+  readonly isEncrypted: boolean;
 }
 
-interface Restored {
-  readonly data: string;
-  readonly portBase: number;
-  readonly moment: string;
+interface Verified extends Saved {
+  readonly journals: readonly string[];
+  readonly databases: readonly string[];
+  readonly rows: number;
 }
 
-interface RestoreOptions extends CommonOptions {
+interface FileOptions extends CommonOptions {
+  readonly keyFile?: string;
+  readonly allowDegraded?: boolean;
   readonly portBase?: number;
-  readonly database: Record<string, string>;
   readonly postgres?: string;
+  readonly database?: Record<string, string>;
+}
+
+interface ScheduleOptions extends CommonOptions {
+  readonly every?: number;
+  readonly at?: string;
+  readonly folder?: string;
+  readonly keep: number;
+  readonly keyFile?: string;
+  readonly off?: boolean;
+}
+
+const megabytes = (bytes: number): string => `${(bytes / 1_000_000).toFixed(1)} MB`;
+
+/** An empty value, as from an unset shell variable, must not mean the current folder or no encryption. */
+function path(text: string): string {
+  if (text === "") throw new InvalidArgumentError("expected a path");
+  return resolve(text);
+}
+
+function timeOfDay(text: string): string {
+  if (!/^([01]?\d|2[0-3]):[0-5]\d$/.test(text)) throw new InvalidArgumentError("expected a time of day such as 02:30");
+  return text.padStart(5, "0");
+}
+
+async function run<Result extends Outcome>(
+  command: string,
+  file: string,
+  { data, json, keyFile, allowDegraded, portBase, database, postgres }: FileOptions,
+  describe: (result: Result) => string,
+): Promise<void> {
+  const request = { command, data, file, keyFile, allowsDegraded: allowDegraded, portBase };
+  const result = (await launch(request, whenInterrupted(), database, postgres)) as Result;
+  for (const warning of result.warnings) note(`warning: ${warning}`);
+  if (json) printJson(result);
+  else print(describe(result));
 }
 
 export function registerBackup(program: Command): void {
+  const backup = program
+    .command("backup")
+    .description("create, verify and schedule backups")
+    .addHelpText("after", "\n`redoubt backup FILE` is short for `redoubt backup create FILE`.");
   withCommonOptions(
-    program
-      .command("backup")
-      .description("save everything of a cluster into one file, while it runs; the file holds its secrets")
-      .argument("<file>", "file to make"),
-  ).action(async (file: string, { data, json }: CommonOptions) => {
-    const saved = (await launch({ command: "backup", data, file: resolve(file) }, whenInterrupted())) as Backup;
-    if (json) return printJson(saved);
-    print(`saved in ${saved.file} (${(saved.bytes / MEGABYTE).toFixed(1)} MB): everything acknowledged before ${saved.moment}
-It holds the cluster's keys and passwords; only you can read it (0600). Keep it so.`);
-  });
+    backup
+      .command("create", { isDefault: true })
+      .description("back up a running or stopped cluster into one file, which contains its secrets")
+      .argument("<file>", "file to create", path)
+      .option("--key-file <file>", "encrypt the backup with the key in this file", path)
+      .option("--allow-degraded", "accept that a minority of the replicas' or masters' journals is missing"),
+  ).action((file: string, options: FileOptions) => run("backup", file, options, describeSaved));
+  withCommonOptions(
+    backup
+      .command("verify")
+      .description("check that a backup is undamaged and complete; exit 1 if it is not")
+      .argument("<file>", "the backup", path)
+      .option("--key-file <file>", "the key of an encrypted backup", path),
+  ).action((file: string, options: FileOptions) => run("verify", file, options, describeVerified));
+  registerSchedule(backup);
   withCommonOptions(
     withDatabases(program.command("restore"))
-      .description("make a cluster's data folder of a backup")
-      .argument("<file>", "file that redoubt backup has made")
-      .option("--port-base <n>", "first of its block of 100 ports (as saved when absent)", wholeNumber(0)),
-  ).action(async (file: string, { data, json, portBase, database, postgres }: RestoreOptions) => {
-    const request = { command: "restore", data, file: resolve(file), portBase };
-    const restored = (await launch(request, whenInterrupted(), database, postgres)) as Restored;
-    if (json) return printJson(restored);
-    print(`${restored.data} is the cluster as it was at ${restored.moment}, with the same authority, clients, keys and users;
-databases and certificates of servers are new. Never run it beside the one that was saved for the same clients.
-Start it with: redoubt up --data ${shellWord(restored.data)}`);
+      .description("restore a backup into a new or empty data folder")
+      .argument("<file>", "the backup", path)
+      .option("--key-file <file>", "the key of an encrypted backup", path)
+      .option("--port-base <n>", "first of the cluster's 100 ports (default: as in the backup)", wholeNumber(0)),
+  ).action((file: string, options: FileOptions) => run("restore", file, options, describeRestored));
+}
+
+const describeSaved = ({ file, bytes, moment, isEncrypted }: Saved): string =>
+  `saved and verified ${file} (${megabytes(bytes)}): everything acknowledged before ${moment}
+${isEncrypted ? "It is encrypted and cannot be restored without the key file." : "It is not encrypted and contains the cluster's keys and passwords; only you can read it (0600)."}`;
+
+const describeVerified = ({ file, cluster, moment, journals, databases, rows }: Verified): string =>
+  `${file} is a valid backup of ${cluster} at ${moment}: ${journals.length} journals, ${databases.length} databases, ${rows} rows`;
+
+const describeRestored = ({ data, moment }: Outcome & { readonly data: string }): string =>
+  `restored the state of ${moment} into ${data}
+Never let the restored and the original cluster serve the same clients. A backup schedule is not restored: set it again.
+Start the cluster with: redoubt up --data ${shellWord(data)}`;
+
+function registerSchedule(backup: Command): void {
+  withCommonOptions(
+    backup
+      .command("schedule")
+      .description("back up regularly, starting now; replaces the previous schedule")
+      .addOption(new Option("--every <time>", "interval, such as 30m, 6h or 1d").argParser(duration).conflicts("at"))
+      .option("--at <hh:mm>", "every day at this time, in UTC", timeOfDay)
+      .option("--folder <dir>", "where the backups are stored; created if it is missing", path)
+      .option("--keep <n>", "number of backups to keep", wholeNumber(1, 1_000), KEEP_DEFAULT)
+      .option("--key-file <file>", "encrypt the backups with the key in this file", path)
+      .addOption(
+        new Option("--off", "stop scheduled backups; existing files stay").conflicts([
+          "every",
+          "at",
+          "folder",
+          "keyFile",
+        ]),
+      ),
+  ).action(async (options: ScheduleOptions) => {
+    const schedule = options.off ? null : scheduleOf(options);
+    show(await administer(options.data, ({ backups }) => backups.setSchedule.mutate(schedule)), options);
   });
+  withCommonOptions(
+    backup.command("status").alias("list").description("show the schedule and the most recent backups"),
+  ).action(async (options: CommonOptions) =>
+    show(await administer(options.data, ({ backups }) => backups.show.query()), options),
+  );
+}
+
+function scheduleOf({ every, at, folder, keep, keyFile }: ScheduleOptions): NonNullable<BackupStatus["schedule"]> {
+  if (folder === undefined || (every === undefined && at === undefined))
+    throw new CommandFailure("expected --folder with --every or --at, or else --off", 2);
+  if (every !== undefined && every < 60_000) throw new CommandFailure("--every: expected at least 1m", 2);
+  const intervalSeconds = every === undefined ? null : every / 1_000;
+  return { folder, keep, intervalSeconds, dailyAt: at ?? null, keyFile: keyFile ?? null };
+}
+
+/** The lines that `redoubt status` prints too. */
+export function describeBackups(summary: Omit<BackupStatus, "schedule" | "lastGood" | "history"> | undefined): string {
+  if (summary === undefined) return "last good backup: none; no schedule";
+  const { lastGoodAt, ageSeconds, nextAt, isRunning, isOverdue, failure } = summary;
+  const last = ageSeconds === null ? "none" : `${formatDuration(Math.max(1, ageSeconds) * 1_000)} ago (${lastGoodAt})`;
+  const next = isRunning ? "a backup is running" : nextAt === null ? "no schedule" : `next at ${nextAt}`;
+  return [
+    `last good backup: ${last}; ${next}`,
+    ...(isOverdue ? ["the scheduled backup is OVERDUE"] : []),
+    ...(failure === null ? [] : [`the last scheduled backup FAILED: ${failure}`]),
+  ].join("\n");
+}
+
+function show(status: BackupStatus, { json }: CommonOptions): void {
+  if (json) {
+    printJson(status);
+    return;
+  }
+  const { schedule, history } = status;
+  if (schedule !== null) {
+    const { intervalSeconds, dailyAt, folder, keep, keyFile } = schedule;
+    const when =
+      intervalSeconds === null ? `daily at ${dailyAt} UTC` : `every ${formatDuration(intervalSeconds * 1_000)}`;
+    print(
+      `schedule: ${when} into ${folder}, keeping ${keep}, ${keyFile ? `encrypted with ${keyFile}` : "not encrypted"}`,
+    );
+  }
+  print(describeBackups(status));
+  if (history.length === 0) return;
+  print("");
+  printTable(
+    ["started", "kind", "file", "result"],
+    history.map(({ startedAt, action, isScheduled, file, error, bytes, warnings }) => [
+      startedAt,
+      action === "backup.restore" ? "restore" : isScheduled ? "scheduled" : "manual",
+      file,
+      error === null ? [`ok, ${megabytes(bytes)}`, ...warnings].join("\n") : `failed: ${error}`,
+    ]),
+  );
 }

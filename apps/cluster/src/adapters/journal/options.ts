@@ -42,6 +42,8 @@ export interface JournalStatistics {
   readonly firstRecord: number;
   readonly appendedRecords: number;
   readonly appendedBytes: number;
+  /** The records that would survive a power cut. */
+  readonly durableRecords: number;
   readonly writes: number;
   readonly syncs: number;
   /** How long they took together. */

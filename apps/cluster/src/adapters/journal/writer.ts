@@ -98,6 +98,7 @@ export class JournalWriter {
 
   get counters() {
     return {
+      durableRecords: this.#syncedThrough + 1,
       appendedRecords: this.#appendedRecords,
       appendedBytes: this.#appendedBytes,
       writes: this.#writes,

@@ -25,6 +25,7 @@ export class ClusterView {
 
   async status(): Promise<ClusterStatus> {
     const { cluster, registry, degrees, traffic } = this.#parts;
+    const backup = this.#parts.storedData.backups.summary();
     return {
       asOf: new Date().toISOString(),
       cluster: { name: cluster.name, profile: cluster.profile, startedAt: new Date(cluster.startedAt).toISOString() },
@@ -34,6 +35,7 @@ export class ClusterView {
       processes: processesOf(this.#parts),
       health: this.#parts.monitoring.health,
       postgres: buildsInUse(this.#parts.server.layout.postgresInstances),
+      ...((backup.lastGoodAt ?? backup.nextAt ?? backup.failure) !== null && { backup }),
     };
   }
 
@@ -142,6 +144,7 @@ const confinementOf = ({ health, report }: ServerView): readonly Confinement[] =
 /** An execution server may say of itself what it likes: who holds leases is the masters' to say. */
 function roleOf(parts: PortParts, { server, component, state, report, health }: ServerView): string {
   if (server === parts.server.environment.server) return "primary";
+  if (parts.registry.hasLostData(server)) return "lost its data";
   if (state === "starting") return "starting";
   if (component === "execution-server") return parts.holders.has(server) ? "lease holder" : "spare";
   return health !== undefined && health.incarnation === report?.incarnation ? health.role : "unknown";

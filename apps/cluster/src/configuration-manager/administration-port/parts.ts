@@ -3,6 +3,7 @@ import type { ContractJson } from "@redoubt/application";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import type { ServerProcess } from "../../runtime/server-process.ts";
 import type { ClusterHealth } from "../administration/index.ts";
+import type { StoredData } from "../backups/stored-data.ts";
 import type { Degrees } from "../degrees/degrees.ts";
 import type { Registry } from "../health/registry.ts";
 import type { StorageMarks } from "../health/storage-marks.ts";
@@ -31,4 +32,5 @@ export interface PortParts {
   readonly traffic: TrafficView;
   readonly blocks: Blocks;
   readonly monitoring: { readonly health: ClusterHealth };
+  readonly storedData: StoredData;
 }

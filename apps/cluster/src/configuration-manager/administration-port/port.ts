@@ -74,6 +74,7 @@ export function openAdministrationPort(manager: Manager, people: People) {
     detectors,
     monitor: manager.monitoring,
     heartbeat: manager.monitoring.heartbeat,
+    backups: manager.storedData.backups,
     people,
     singleSignOn: new SingleSignOnDesk({ secretsFolder: layout.secrets, console: consoleAddress }),
     drills,

@@ -4,6 +4,7 @@ export * from "./data/actor.ts";
 export type * from "./data/alerts.ts";
 export { alertChannels } from "./data/alerts.ts";
 export type * from "./data/applications.ts";
+export type * from "./data/backups.ts";
 export type * from "./data/cluster.ts";
 export type * from "./data/detectors.ts";
 export { detectorTitles } from "./data/detectors.ts";

@@ -50,6 +50,7 @@ export const permissions = {
   "server.isolate": admin,
   /** Damage to a replica's disk, to see it found and repaired. */
   "state.corrupt": admin,
+  "backup.schedule": admin,
   "cluster.shutdown": admin,
   "audit.read": ["admin", "auditor"],
   /** Who may enter the console, and who is in it. */

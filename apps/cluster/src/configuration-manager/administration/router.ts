@@ -2,6 +2,7 @@
 import { maintenanceProcedures, silenceProcedures, subscriptionProcedures } from "./procedures/alerts.ts";
 import { applicationProcedures } from "./procedures/applications.ts";
 import { auditProcedures } from "./procedures/audit.ts";
+import { backupProcedures } from "./procedures/backups.ts";
 import { clientProcedures } from "./procedures/clients.ts";
 import { clusterProcedures } from "./procedures/cluster.ts";
 import { hostProcedures, incidentProcedures, signatureProcedures } from "./procedures/defence.ts";
@@ -43,6 +44,7 @@ export const administrationRouter = router({
   maintenance: maintenanceProcedures,
   senders: senderProcedures,
   monitoring: monitoringProcedures,
+  backups: backupProcedures,
   detectors: detectorProcedures,
   people: peopleProcedures,
   audit: auditProcedures,

@@ -92,6 +92,7 @@ export class Registry {
   readonly #clock = new ObserverClock(TICK_MS);
   readonly #rest: () => void;
   #listener: RegistryListener | undefined;
+  #lostData: ReadonlySet<ServerName> = new Set();
 
   constructor(cluster: ClusterFile, memory: MemoryFile) {
     this.#memory = memory;
@@ -147,6 +148,15 @@ export class Registry {
 
   live(component: ServerComponent): number {
     return this.of(component).filter(isLive).length;
+  }
+
+  /** These servers do not count as up until they have been rebuilt. */
+  setLostData(servers: ReadonlySet<ServerName>): void {
+    this.#lostData = servers;
+  }
+
+  hasLostData(server: ServerName): boolean {
+    return this.#lostData.has(server);
   }
 
   /** The servers there shall be. One that shall not be any more is forgotten. */
@@ -246,7 +256,9 @@ export class Registry {
     const waiting = verdict.state === "unknown" || (verdict.state === "starting" && health === undefined);
     const remembered = waiting && view.state === "up" && this.#isRemembered(view);
     if (remembered && now - view.runningSinceMs < 6 * REPORT_PERIOD_MS) return;
-    this.#enterServer(view, verdict.state, verdict.cause);
+    if (this.hasLostData(view.server) && (verdict.state === "up" || verdict.state === "suspect"))
+      this.#enterServer(view, "starting", "it has lost its data and must copy it from the other servers");
+    else this.#enterServer(view, verdict.state, verdict.cause);
   }
 
   /** What was remembered is of the process that ran then: one that was started since has to report for itself. */

@@ -101,6 +101,8 @@ const placementSchema = z.array(
     joining: z.array(z.string()).default([]),
     /** Lost their journals: they are not the members they were. */
     struckOff: z.array(z.string()).default([]),
+    /** Lost their journals, but remain members because too few others are left. */
+    lostMembers: z.array(z.string()).optional(),
     /** Seats among the t faulty ones that nobody has. */
     vacant: z.number().default(0),
     /** When the epoch was opened, milliseconds since 1970. */

@@ -11,6 +11,17 @@ import { tryWrite } from "../../adapters/disk/file-systems.ts";
 
 const component = z.enum(SERVER_COMPONENTS);
 
+/** What each server with a journal last reported, by server. Backups are checked against it. */
+export const journalReportsSchema = z.record(
+  z.string(),
+  z.object({
+    /** `changing`: it is being added or removed. `behind`: it has its journal, but is not a member at present. */
+    state: z.enum(["complete", "changing", "behind", "lost"]),
+    records: z.number(),
+  }),
+);
+export type JournalReport = z.infer<typeof journalReportsSchema>[string];
+
 const memorySchema = z.object({
   format: z.literal(1),
   membershipVersion: z.number().int(),
@@ -78,6 +89,7 @@ const memorySchema = z.object({
       regulator: z.string().optional(),
     })
     .optional(),
+  journals: journalReportsSchema.optional(),
   nodes: z.record(z.string(), z.object({ state: nodeStateSchema, since: z.number() })),
   servers: z.record(
     z.string(),

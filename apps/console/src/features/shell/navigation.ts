@@ -6,6 +6,7 @@ import {
   Bell,
   BookLock,
   Boxes,
+  DatabaseBackup,
   KeyRound,
   Landmark,
   Layers,
@@ -27,6 +28,7 @@ export const navigation = [
       { href: "/degrees", title: "Degrees", Icon: Layers },
       { href: "/masters", title: "Masters", Icon: Landmark },
       { href: "/applications", title: "Applications", Icon: Package },
+      { href: "/backups", title: "Backups", Icon: DatabaseBackup },
     ],
   },
   {

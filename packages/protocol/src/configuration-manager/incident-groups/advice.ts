@@ -93,6 +93,12 @@ const ADVICE: Readonly<Record<string, Advice>> = {
     asks: "Check the destination, then retry the failed deliveries.",
     path: "/effects",
   },
+  "backup-failed": {
+    did: "The backup is retried within five minutes. No older backup was deleted.",
+    asks: "Fix the cause; redoubt backup status shows it.",
+    path: "/backups",
+  },
+  "backup-overdue": { did: "", asks: "Run redoubt backup status, and check the backup folder.", path: "/backups" },
   "heartbeat-failed": {
     did: "The outside monitor may report this cluster as down.",
     asks: "Check the heartbeat URL and the network.",

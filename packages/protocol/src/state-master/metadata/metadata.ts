@@ -43,7 +43,13 @@ export function applyCommand(state: MetadataState, command: MasterCommand, slot:
 function describeSeats(state: MetadataState, { members, vacant, wanted }: EpochTerms) {
   const without = wanted.members.filter((server) => !members.includes(server));
   const isLost = (server: string): boolean => state.standings.get(server)?.state === "lost";
-  return { joining: without, struckOff: without.filter(isLost), vacant };
+  const lostMembers = members.filter(isLost);
+  return {
+    joining: without,
+    struckOff: without.filter(isLost),
+    ...(lostMembers.length > 0 && { lostMembers }),
+    vacant,
+  };
 }
 
 /** Clusters grouped by their epochs, ascending by first cluster. */

@@ -74,8 +74,12 @@ export function toMastersStatus(masters: readonly HealthView[], replicas: readon
   };
 }
 
-const counterOf = ({ state, health }: HealthView, name: string): number | null =>
-  state === "up" ? (health?.counters[name] ?? null) : null;
+/** A server that is being rebuilt is not up, but reports its progress. */
+const isReporting = ({ state, health }: HealthView): boolean =>
+  state === "up" || (state === "starting" && health?.role === "learner");
+
+const counterOf = (view: HealthView, name: string): number | null =>
+  isReporting(view) ? (view.health?.counters[name] ?? null) : null;
 
 const ROLES: Readonly<Record<string, MasterStatus["role"]>> = {
   primary: "leader",
@@ -93,7 +97,7 @@ function toMaster(view: HealthView): MasterStatus {
     server,
     node,
     state,
-    role: state === "up" ? (ROLES[health?.role ?? ""] ?? "unknown") : "unknown",
+    role: isReporting(view) ? (ROLES[health?.role ?? ""] ?? "unknown") : "unknown",
     since: new Date(since).toISOString(),
     decidedThrough: decided,
     appliedSlot,
@@ -133,7 +137,7 @@ function toScrub(view: HealthView): ScrubStatus {
     server,
     node,
     state,
-    gatheredBytes: state === "up" && health?.role === "learner" ? (counterOf(view, "transferBytes") ?? 0) : null,
+    gatheredBytes: isReporting(view) && health?.role === "learner" ? (counterOf(view, "transferBytes") ?? 0) : null,
     passes,
     lastPassMs: ofLastPass("scrubLastPassMs"),
     lastPassBytes: ofLastPass("scrubLastPassBytes"),

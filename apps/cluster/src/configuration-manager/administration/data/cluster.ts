@@ -1,5 +1,6 @@
 /** Plain data about nodes, servers, degrees and traffic as the administration interface shows it. Times are ISO 8601 UTC. */
 import type { Component, Confinement, DegreeChangeState, FeedComponent, NodeState, ServerState } from "@redoubt/shared";
+import type { BackupSummary } from "./backups.ts";
 import type { ClusterHealth } from "./monitoring.ts";
 
 export interface ServerStatus {
@@ -85,6 +86,8 @@ export interface ClusterStatus {
   health: ClusterHealth;
   /** The builds that run the bundled databases. External databases are not listed. */
   postgres: PostgresBuildStatus[];
+  /** Absent until there is a good backup or a schedule. */
+  backup?: BackupSummary;
 }
 
 export interface PostgresBuildStatus {

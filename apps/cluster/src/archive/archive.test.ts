@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { type TemporaryDirectory, temporaryDirectory } from "../adapters/testing/temporary-directory.ts";
-import { readArchive } from "../archive/archive-reader.ts";
-import { type Content, writeArchive } from "../archive/archive-writer.ts";
-import { ABOUT_FILE, type About, BACKUP_FORMAT } from "../archive/format.ts";
+import { readArchive } from "./archive-reader.ts";
+import { type Content, writeArchive } from "./archive-writer.ts";
+import { ABOUT_FILE, type About, BACKUP_FORMAT } from "./format.ts";
 
 const about: About = {
   kind: "redoubt-backup",
@@ -26,11 +26,9 @@ beforeEach(() => {
 afterEach(() => scratch.remove());
 
 async function write(first: object = about): Promise<void> {
-  const large = join(scratch.path, "large");
-  writeFileSync(large, Buffer.alloc(300_000, "0123456789"));
   async function* contents(): AsyncGenerator<Content> {
     yield { name: ABOUT_FILE, text: JSON.stringify(first) };
-    yield { name: "nodes/node-1/state-replica-1/journal/0000000001.segment", path: large };
+    yield { name: "nodes/node-1/state-replica-1/journal/0000000001.segment", text: "0123456789".repeat(30_000) };
     yield { name: BUNDLE, text: "" };
     yield { name: "databases/auth/user/00000000.json", text: '"é"\n' };
   }
@@ -72,8 +70,14 @@ test("a backup that fails leaves no file, and none is written over", async () =>
   await expect(writeArchive(file, failing())).rejects.toThrow("the database went away");
   expect([existsSync(file), existsSync(`${file}.part`)]).toEqual([false, false]);
   writeFileSync(file, "mine");
-  await expect(write()).rejects.toThrow("exists already");
+  await expect(write()).rejects.toThrow("already exists");
   expect(readFileSync(file, "utf8")).toBe("mine");
+});
+
+test("a draft that fails its check never gets the name of a backup", async () => {
+  const check = (draft: string) => Promise.reject(new Error(`${statSync(draft).size > 0 && draft} is wrong`));
+  await expect(writeArchive(file, [], undefined, { check })).rejects.toThrow(`${file}.part is wrong`);
+  expect([existsSync(file), existsSync(`${file}.part`)]).toEqual([false, false]);
 });
 
 test("a file that is cut anywhere is refused", async () => {
@@ -81,9 +85,7 @@ test("a file that is cut anywhere is refused", async () => {
   const whole = readFileSync(file);
   for (const length of [0, 5, 200, Math.floor(whole.length / 2), whole.length - 30, whole.length - 1]) {
     writeFileSync(file, whole.subarray(0, length));
-    await expect(read(), `${length} of ${whole.length} bytes`).rejects.toThrow(
-      /its end is missing|no backup of Redoubt/,
-    );
+    await expect(read(), `${length} of ${whole.length} bytes`).rejects.toThrow(/it is truncated|not a Redoubt backup/);
   }
 });
 
@@ -101,9 +103,9 @@ test("a flipped byte is found, wherever it is", async () => {
 });
 
 test.each([
-  ["some text", "no backup of Redoubt"],
-  [gzipSync("some text"), "no backup of Redoubt"],
-  [gzipSync(Buffer.alloc(10_240)), "no backup of Redoubt"],
+  ["some text", "not a Redoubt backup"],
+  [gzipSync("some text"), "not a Redoubt backup"],
+  [gzipSync(Buffer.alloc(10_240)), "not a Redoubt backup"],
 ])("a foreign file is refused as such", async (content, message) => {
   writeFileSync(file, content);
   await expect(read()).rejects.toThrow(message);
@@ -113,7 +115,7 @@ test("one of a newer version is refused by its format; a missing one and a folde
   await write({ ...about, format: BACKUP_FORMAT + 1 });
   await expect(read()).rejects.toThrow(`newer version of Redoubt (format ${BACKUP_FORMAT + 1}`);
   file = join(scratch.path, "nothing");
-  await expect(read()).rejects.toThrow(`${file} does not exist`);
+  await expect(read()).rejects.toThrow(`${file}: it does not exist`);
   file = scratch.path;
   await expect(read()).rejects.toThrow("is a folder");
 });

@@ -1,0 +1,121 @@
+/** The launcher's `backup`, `verify` and `restore` commands: progress, the record for the audit log, and pruning. */
+import { randomUUID } from "node:crypto";
+import { existsSync } from "node:fs";
+import { userInfo } from "node:os";
+import { resolve } from "node:path";
+import { setTimeout } from "node:timers/promises";
+import { recordOwnProcess } from "../adapters/supervisor/index.ts";
+import { ownProcessIdentity } from "../adapters/supervisor/process-identity.ts";
+import { type RunRecord, readBackupState, runFile, writeRunRecord } from "../archive/backup-records.ts";
+import { type BackupKey, readKeyFile } from "../archive/encryption.ts";
+import { brokenLink, fileError, messageOf } from "../archive/file-errors.ts";
+import { dropPostgresEnvironment, readDatabaseEnvironment } from "../env.ts";
+import { checkPortBase } from "../launch/options.ts";
+import { RefusedError } from "../runtime/command-errors.ts";
+import { readClusterFile } from "../runtime/configuration/cluster-file.ts";
+import { dataLayout } from "../runtime/data-layout.ts";
+import { keepers } from "./one-moment.ts";
+import { withProgress } from "./progress.ts";
+import { prune } from "./prune.ts";
+import { type Restored, restoreBackup } from "./restore.ts";
+import { type Backup, takeBackup } from "./take.ts";
+import { type Verified, verifyBackup } from "./verify.ts";
+
+const AUDIT_WAIT_MS = 5_000;
+const AUDIT_POLL_MS = 100;
+
+export interface BackupRequest {
+  readonly data: string;
+  readonly file?: string;
+  readonly keyFile?: string;
+  readonly allowsDegraded?: boolean;
+  readonly portBase?: number;
+  /** Set by the configuration manager. */
+  readonly scheduled?: { readonly id: string; readonly keep: number };
+}
+
+type Say = (line: string) => void;
+
+const keyOf = ({ keyFile }: BackupRequest): BackupKey | undefined =>
+  keyFile === undefined ? undefined : readKeyFile(keyFile);
+
+function userName(): string {
+  try {
+    return userInfo().username;
+  } catch {
+    return `uid ${process.getuid?.()}`;
+  }
+}
+
+const newRecord = (action: RunRecord["action"], { file = "", keyFile, scheduled }: BackupRequest): RunRecord => ({
+  id: scheduled?.id ?? randomUUID(),
+  action,
+  file: resolve(file),
+  isScheduled: scheduled !== undefined,
+  isEncrypted: keyFile !== undefined,
+  user: userName(),
+  startedAt: new Date().toISOString(),
+  process: ownProcessIdentity(),
+});
+
+export async function backup(request: BackupRequest, say: Say, interrupted: AbortSignal): Promise<Backup> {
+  dropPostgresEnvironment();
+  const { keyFile, allowsDegraded = false, scheduled } = request;
+  const data = resolve(request.data);
+  const layout = dataLayout(data);
+  if (!readClusterFile(data))
+    throw new RefusedError(
+      brokenLink(layout.clusterFile) ?? `there is no cluster in ${data}; pass its folder with --data`,
+    );
+  const record = newRecord("backup.create", request);
+  const { file } = record;
+  const finish = async (result: Omit<NonNullable<RunRecord["result"]>, "endedAt">, forgotten: string[] = []) => {
+    try {
+      writeRunRecord(data, { ...record, forgotten, result: { ...result, endedAt: new Date().toISOString() } });
+      if (!scheduled && !interrupted.aborted) await untilAudited(data, record.id);
+    } catch (error) {
+      say(`warning: the outcome could not be recorded: ${messageOf(error)}`);
+    }
+  };
+  try {
+    writeRunRecord(data, record);
+    // So that `redoubt down` stops it.
+    if (scheduled) recordOwnProcess(layout.run, "scheduled-backup");
+    const order = { data, file, keyFile, allowsDegraded };
+    const earlier = scheduled ? readBackupState(data).scheduledFiles : [];
+    const saved = await withProgress(say, (progress) => takeBackup(order, progress, interrupted));
+    const pruned = prune(earlier, file, scheduled?.keep ?? 0);
+    const warnings = [...saved.warnings, ...pruned.warnings];
+    await finish({ error: null, moment: saved.moment, bytes: saved.bytes, warnings }, pruned.forgotten);
+    return saved;
+  } catch (thrown) {
+    const error = interrupted.aborted ? interrupted.reason : fileError(thrown, "write", layout.run);
+    await finish({ error: messageOf(error), moment: null, bytes: 0, warnings: [] });
+    throw error;
+  }
+}
+
+/** Lets `redoubt audit` and `redoubt status` show the backup as soon as the command has returned. */
+async function untilAudited(data: string, id: string): Promise<void> {
+  if (keepers(dataLayout(data).run).length === 0) return;
+  const deadline = performance.now() + AUDIT_WAIT_MS;
+  while (existsSync(runFile(data, id)) && performance.now() < deadline) await setTimeout(AUDIT_POLL_MS);
+}
+
+export function verify(request: BackupRequest, say: Say, interrupted: AbortSignal): Promise<Verified> {
+  const key = keyOf(request);
+  return withProgress(say, (progress) => verifyBackup(resolve(request.file ?? ""), { key, progress, interrupted }));
+}
+
+export function restore(request: BackupRequest, say: Say, interrupted: AbortSignal): Promise<Restored> {
+  const record = newRecord("backup.restore", request);
+  const key = keyOf(request);
+  const place = {
+    data: resolve(request.data),
+    portBase: checkPortBase(request.portBase),
+    databases: readDatabaseEnvironment(),
+  };
+  // Only now, because the variables complete the URLs of external databases.
+  dropPostgresEnvironment();
+  return withProgress(say, (progress) => restoreBackup(record, place, { key, progress, interrupted }));
+}

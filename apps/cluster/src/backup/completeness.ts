@@ -1,0 +1,109 @@
+/** Compares a set of files with what their cluster says it holds. `backup`, `backup verify` and `restore` all use this check. */
+import { decodeSegmentHeader, segmentFileName } from "../adapters/journal/segments/segment-format.ts";
+import { scanRecords } from "../adapters/journal/segments/segment-scan.ts";
+import { BUNDLE_FILES } from "../applications/load-application.ts";
+import { type ExpectedJournal, type Inventory, names } from "./inventory.ts";
+
+/** `redoubt up` would replace a missing key with a new one, which invalidates whatever depended on the old one. */
+const KEYS = [
+  "ca/key.pem",
+  "ca/certificate.pem",
+  "ca/membership-key.pem",
+  "ca/membership-key.pem.pub",
+  "secrets/auth-secret",
+];
+const USER_KEY_SINCE_FORMAT = 8;
+
+export const SEGMENT_FILE = /^(\d{10})\.(segment|archive)$/;
+export const CHECKPOINT_FILE = /^\d{16}\.checkpoint$/;
+
+export interface SavedFile {
+  readonly size: number;
+  /** Needed only for the last segment of a journal. */
+  readonly bytes?: Buffer | undefined;
+}
+
+export type SavedFiles = ReadonlyMap<string, SavedFile>;
+
+export interface Gap {
+  readonly journal: ExpectedJournal;
+  readonly problem: string;
+}
+
+export interface Completeness {
+  /** Problems that make a restore impossible. */
+  readonly fatal: readonly string[];
+  /** Journals that are missing or incomplete. Unless there is a fatal problem, the others can rebuild them. */
+  readonly gaps: readonly Gap[];
+  readonly warnings: readonly string[];
+}
+
+/** @param unreadable why a server's journal could not be read, by server */
+export function checkCompleteness(
+  inventory: Inventory,
+  files: SavedFiles,
+  unreadable: ReadonlyMap<string, string> = new Map(),
+): Completeness {
+  const { cluster, applications, journals } = inventory;
+  const required = [
+    ...KEYS,
+    ...(cluster.dataFormat >= USER_KEY_SINCE_FORMAT ? [names.userKey] : []),
+    ...applications.flatMap((hash) =>
+      ["manifest.json", ...BUNDLE_FILES].map((name) => `${names.applications}/${hash}/${name}`),
+    ),
+  ];
+  const fatal = required.filter((name) => !files.has(name)).map((name) => `${name} is missing`);
+  const gaps = journals.flatMap((journal): Gap[] => {
+    const problem = unreadable.get(journal.server) ?? journalProblem(journal, files);
+    return problem === undefined ? [] : [{ journal, problem }];
+  });
+  const isIntact = (journal: ExpectedJournal): boolean => !gaps.some((gap) => gap.journal === journal);
+  const counted = journals.filter(({ report }) => report?.state !== "changing");
+  const behind = counted.filter(({ report }) => report !== undefined && report.state !== "complete");
+  for (const component of ["state-replica", "state-master"]) {
+    const group = counted.filter((journal) => journal.component === component);
+    const usable = group.filter((journal) => isIntact(journal) && !behind.includes(journal)).length;
+    if (usable * 2 <= group.length)
+      fatal.push(
+        `only ${usable} of ${group.length} ${component} journals are complete, and a restore needs a majority`,
+      );
+  }
+  const regulators = journals.filter(({ component }) => component === "traffic-regulator");
+  const primary = regulators.filter(({ report }) => report !== undefined);
+  const hasRegulator = (primary.length > 0 ? primary : regulators).some(isIntact);
+  if (!hasRegulator) fatal.push("the journal of the primary traffic regulator is not complete");
+  // A server that is just being added, or a standby regulator, copies its journal from the others anyway.
+  const matters = ({ journal }: Gap): boolean =>
+    journal.component === "traffic-regulator" ? !hasRegulator : counted.includes(journal);
+  const warnings = behind.map(({ server }) => `${server} had not caught up with its group when the backup was taken`);
+  return { fatal, gaps: gaps.filter(matters), warnings };
+}
+
+export const describeGap = ({ journal, problem }: Gap): string => `${journal.server}: ${problem}`;
+
+function journalProblem({ component, folder, report }: ExpectedJournal, files: SavedFiles): string | undefined {
+  const entries = [...files.keys()].flatMap((name) =>
+    name.startsWith(`${folder}/`) ? [name.slice(folder.length + 1)] : [],
+  );
+  const numbers = new Set(entries.flatMap((name) => SEGMENT_FILE.exec(name)?.[1] ?? []).map(Number));
+  if (numbers.size === 0) return `${folder} has no segments`;
+  const sorted = [...numbers].sort((left, right) => left - right);
+  const last = sorted.at(-1) as number;
+  // Masters and regulators delete the segments before a checkpoint; replicas keep everything.
+  const mayBeCut = component !== "state-replica" && entries.some((name) => CHECKPOINT_FILE.test(name));
+  const pathOf = (number: number): string => `${folder}/${segmentFileName(number)}`;
+  for (let number = mayBeCut ? (sorted[0] as number) : 1; number < last; number++)
+    if (!numbers.has(number)) return `${pathOf(number)} is missing`;
+  const bytes = files.get(pathOf(last))?.bytes;
+  if (bytes === undefined) return `${pathOf(last + 1)} is missing`;
+  const header = decodeSegmentHeader(bytes);
+  if (header === undefined) return `${pathOf(last)} has a damaged header`;
+  const short = sorted
+    .slice(0, -1)
+    .find((number) => (files.get(pathOf(number))?.size ?? Infinity) < header.segmentBytes);
+  if (short !== undefined) return `${pathOf(short)} is truncated`;
+  const reported = report?.records ?? 0;
+  let records = header.firstRecord;
+  for (const _record of scanRecords(bytes, header, undefined)) if (++records >= reported) break;
+  return records < reported ? `${folder} has ${records} records, but the server reported ${reported}` : undefined;
+}

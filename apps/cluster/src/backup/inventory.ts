@@ -1,0 +1,70 @@
+/**
+ * What a cluster says it holds. The configuration manager keeps this in its `memory.json`: which servers exist and where, how many
+ * durable records each has reported, and which application versions were deployed. The file is part of every backup.
+ */
+import { z } from "zod";
+import { journalReportsSchema } from "../configuration-manager/storage/memory.ts";
+import { type ClusterFile, clusterFileSchema } from "../runtime/configuration/cluster-file.ts";
+import { RefusedError } from "../runtime/command-errors.ts";
+import { dataLayout } from "../runtime/data-layout.ts";
+
+/** Paths relative to the data folder, which are also the names in a backup. */
+export const names = dataLayout("");
+
+const WITH_JOURNAL = ["state-replica", "state-master", "traffic-regulator"] as const;
+
+const memorySchema = z.object({
+  placement: z.array(z.object({ server: z.string(), component: z.string(), node: z.string() })).min(1),
+  applications: z.object({ known: z.array(z.string()) }).optional(),
+  journals: journalReportsSchema.optional(),
+});
+
+export interface ExpectedJournal {
+  readonly server: string;
+  readonly component: (typeof WITH_JOURNAL)[number];
+  readonly folder: string;
+  /** Absent in the folders of earlier versions, and for regulators other than the primary. */
+  readonly report: z.infer<typeof journalReportsSchema>[string] | undefined;
+}
+
+export interface Inventory {
+  readonly cluster: ClusterFile;
+  readonly memoryFile: string;
+  readonly journals: readonly ExpectedJournal[];
+  readonly applications: readonly string[];
+}
+
+/**
+ * @param read returns a file by its path in the data folder
+ * @throws RefusedError if one of the two files is missing or invalid
+ */
+export function readInventory(read: (name: string) => Buffer | undefined): Inventory {
+  const parse = <Value>(name: string, schema: z.ZodType<Value>): Value => {
+    const bytes = read(name);
+    if (bytes === undefined) throw new RefusedError(`${name} is missing`);
+    try {
+      return schema.parse(JSON.parse(bytes.toString()));
+    } catch {
+      throw new RefusedError(`${name} is invalid`);
+    }
+  };
+  const cluster = parse(names.clusterFile, clusterFileSchema);
+  const memoryFile = `${names.managerMemory(cluster.nodes[0]?.name ?? "")}/memory.json`;
+  const { placement, applications, journals: reports } = parse(memoryFile, memorySchema);
+  const journals = WITH_JOURNAL.flatMap((component) =>
+    placement
+      .filter((placed) => placed.component === component)
+      .map(({ server, node }) => ({
+        server,
+        component,
+        folder: names.journal(node, server),
+        report: reports?.[server],
+      })),
+  );
+  return {
+    cluster,
+    memoryFile,
+    journals,
+    applications: [...new Set([cluster.application, ...(applications?.known ?? [])])],
+  };
+}

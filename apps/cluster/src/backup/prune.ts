@@ -1,0 +1,34 @@
+/** Deletes old scheduled backups. It runs only after a new backup has been written and verified. */
+import { lstatSync, rmSync } from "node:fs";
+import { dirname } from "node:path";
+import type { BackupState } from "../archive/backup-records.ts";
+import { fileError, messageOf } from "../archive/file-errors.ts";
+
+export interface Pruned {
+  /** Deleted, gone, or replaced by a different file. */
+  readonly forgotten: string[];
+  readonly warnings: string[];
+}
+
+/**
+ * Only files that a schedule of this cluster wrote into this folder are candidates, and only if their size is unchanged.
+ * @param earlier oldest first
+ * @param keep includes the new file
+ */
+export function prune(earlier: BackupState["scheduledFiles"], newFile: string, keep: number): Pruned {
+  const pruned: Pruned = { forgotten: [], warnings: [] };
+  let kept = 1;
+  for (const { file, bytes } of [...earlier].reverse()) {
+    if (file === newFile || dirname(file) !== dirname(newFile)) continue;
+    try {
+      const stats = lstatSync(file, { throwIfNoEntry: false });
+      const isOurs = stats?.isFile() === true && stats.size === bytes;
+      if (isOurs && ++kept <= keep) continue;
+      if (isOurs) rmSync(file);
+      pruned.forgotten.push(file);
+    } catch (error) {
+      pruned.warnings.push(`an old backup was not deleted: ${messageOf(fileError(error, "write", file))}`);
+    }
+  }
+  return pruned;
+}

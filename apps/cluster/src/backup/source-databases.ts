@@ -1,0 +1,134 @@
+/** Opens the databases of a cluster for a backup, and turns their rows into archive entries. */
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { DatabaseMoment } from "@redoubt/database/dump";
+import { startPostgres } from "../adapters/postgres/index.ts";
+import type { Content } from "../archive/archive-writer.ts";
+import { brokenLink, messageOf } from "../archive/file-errors.ts";
+import { type About, ROWS_FOLDER } from "../archive/format.ts";
+import { RefusedError } from "../runtime/command-errors.ts";
+import { dataLayout } from "../runtime/data-layout.ts";
+import { type ClusterDatabase, databasesOf, databaseUrl, externalDatabases } from "../runtime/databases.ts";
+import type { Inventory } from "./inventory.ts";
+import type { Progress } from "./progress.ts";
+
+const ENTRY_CHARACTERS = 1024 * 1024;
+
+interface OpenDatabase {
+  readonly name: string;
+  readonly schema: ClusterDatabase["schema"];
+  readonly moment: DatabaseMoment;
+}
+
+/** The databases of the masters that the cluster has now, which need not be those of its first start. */
+function currentDatabases({ cluster, journals }: Inventory): ClusterDatabase[] {
+  const masters = journals.filter(({ component }) => component === "state-master");
+  const changing = masters.filter(({ report }) => report?.state === "changing").map(({ server }) => server);
+  return databasesOf({ ...cluster, degrees: { ...cluster.degrees, "state-master": masters.length } }).filter(
+    ({ name }) => !changing.includes(`state-${name}`),
+  );
+}
+
+const failure = (name: string, error: unknown): RefusedError =>
+  new RefusedError(`cannot read the database ${name}: ${messageOf(error)}`);
+
+export class SourceDatabases {
+  readonly warnings: string[] = [];
+  readonly #data: string;
+  readonly #open: OpenDatabase[] = [];
+  readonly #closers: (() => Promise<void>)[] = [];
+
+  constructor(data: string) {
+    this.#data = data;
+  }
+
+  /** A majority of the masters' databases is enough: each has all rows, and a master without one copies another's. */
+  async open(inventory: Inventory, isRunning: boolean): Promise<void> {
+    const wanted = currentDatabases(inventory);
+    const failures: string[] = [];
+    for (const database of wanted) {
+      const { name, schema } = database;
+      try {
+        const moment = await DatabaseMoment.open(await this.#urlOf(database, isRunning));
+        this.#closers.push(() => moment.close());
+        this.#open.push({ name, schema, moment });
+      } catch (error) {
+        if (schema !== "master") throw failure(name, error);
+        failures.push(failure(name, error).message);
+      }
+    }
+    if (failures.length * 2 >= wanted.filter(({ schema }) => schema === "master").length)
+      throw new RefusedError(`a majority of the masters' databases is needed: ${failures.join("; ")}`);
+    this.warnings.push(...failures.map((text) => `${text}; after a restore its master copies it from the others`));
+  }
+
+  /** Fixes the snapshot that every later read sees. */
+  async hold(): Promise<void> {
+    await Promise.all(
+      this.#open.map(({ name, moment }) => moment.hold().catch((error) => Promise.reject(failure(name, error)))),
+    );
+  }
+
+  async describe(): Promise<About["databases"]> {
+    const described: About["databases"] = {};
+    for (const { name, schema, moment } of this.#open) {
+      try {
+        const rows: Record<string, number> = {};
+        for (const table of await moment.tables()) rows[table] = await moment.count(table);
+        described[name] = { schema, migrations: await moment.migrations(), rows };
+      } catch (error) {
+        throw failure(name, error);
+      }
+    }
+    return described;
+  }
+
+  async *contents(progress: Progress): AsyncGenerator<Content, void> {
+    for (const database of this.#open) {
+      progress.step(`saving the database ${database.name}`);
+      try {
+        for (const table of await database.moment.tables()) yield* rowsOf(database, table, progress);
+      } catch (error) {
+        throw failure(database.name, error);
+      }
+      await database.moment.close();
+    }
+  }
+
+  async close(): Promise<void> {
+    for (const close of this.#closers.reverse()) await close();
+  }
+
+  async #urlOf(source: ClusterDatabase, isRunning: boolean): Promise<string> {
+    const { name, port, database } = source;
+    const dataDirectory = dataLayout(this.#data).postgres(name);
+    const url = isRunning ? databaseUrl(this.#data, source) : externalDatabases(this.#data)[name];
+    if (url !== undefined) return url;
+    // Starting it in an empty folder, such as the mount point of a missing disk, would create a new database.
+    if (isRunning || !["location", "cluster"].some((entry) => existsSync(join(dataDirectory, entry))))
+      throw new Error(brokenLink(dataDirectory) ?? `there is no database in ${dataDirectory}`);
+    const postgres = await startPostgres({ dataDirectory, port, databases: [database], name, dieWithParent: true });
+    this.#closers.push(() => postgres.stop());
+    return postgres.url(database);
+  }
+}
+
+async function* rowsOf(
+  { name, moment }: OpenDatabase,
+  table: string,
+  progress: Progress,
+): AsyncGenerator<Content, void> {
+  let text = "";
+  let number = 0;
+  const content = (): Content => {
+    progress.add(text.length);
+    return { name: `${ROWS_FOLDER}/${name}/${table}/${String(number++).padStart(8, "0")}.json`, text };
+  };
+  for await (const rows of moment.rows(table)) {
+    text += `${rows.join("\n")}\n`;
+    if (text.length < ENTRY_CHARACTERS) continue;
+    yield content();
+    text = "";
+  }
+  if (text !== "") yield content();
+}

@@ -1,0 +1,165 @@
+/** Reads a whole backup and checks it against its checksums, its manifest, and what its cluster said it held. Changes nothing. */
+import { statSync } from "node:fs";
+import { basename, dirname } from "node:path";
+import { readArchive } from "../archive/archive-reader.ts";
+import { collect } from "../archive/byte-reader.ts";
+import type { BackupKey } from "../archive/encryption.ts";
+import { fileError, messageOf } from "../archive/file-errors.ts";
+import { type About, damagedFile, ROWS_FOLDER } from "../archive/format.ts";
+import { RefusedError } from "../runtime/command-errors.ts";
+import { checkCompleteness, describeGap, type Gap, type SavedFile } from "./completeness.ts";
+import { type Inventory, readInventory } from "./inventory.ts";
+import type { Progress } from "./progress.ts";
+
+const TOP_LEVEL = ["cluster.json", "ca", "secrets", "first-start", "nodes", "applications", ROWS_FOLDER];
+/** Limits for what is kept in memory; a segment has 8 MiB, and a cluster has at most a few dozen journals. */
+const KEPT_BYTES_MAX = 64 * 1024 * 1024;
+const JOURNALS_MAX = 128;
+const PROBLEMS_SHOWN = 12;
+const NEWLINE = 0x0a;
+
+export interface Reading {
+  readonly key: BackupKey | undefined;
+  readonly progress: Progress;
+  readonly interrupted: AbortSignal;
+}
+
+export interface Inspection {
+  readonly about: About;
+  readonly inventory: Inventory;
+  readonly bytes: number;
+  readonly files: number;
+  readonly rows: number;
+  /** Journals that the restored cluster has to rebuild from the others. */
+  readonly gaps: readonly Gap[];
+  readonly warnings: readonly string[];
+}
+
+export interface Verified {
+  readonly file: string;
+  readonly cluster: string;
+  readonly moment: string;
+  readonly bytes: number;
+  readonly isEncrypted: boolean;
+  readonly files: number;
+  readonly rows: number;
+  readonly journals: readonly string[];
+  readonly databases: readonly string[];
+  readonly warnings: readonly string[];
+}
+
+export function listProblems(problems: readonly string[]): string {
+  const more = problems.length > PROBLEMS_SHOWN ? [`and ${problems.length - PROBLEMS_SHOWN} more`] : [];
+  return [...problems.slice(0, PROBLEMS_SHOWN), ...more].map((problem) => `\n  ${problem}`).join("");
+}
+
+const incomplete = (file: string, problems: readonly string[]): RefusedError =>
+  new RefusedError(`${file} is incomplete and cannot be restored:${listProblems(problems)}`);
+
+/** Collects what the checks need while the archive streams past. */
+class Contents {
+  readonly files = new Map<string, SavedFile>();
+  /** By `database/table`. */
+  readonly rows = new Map<string, number>();
+  /** The last segment so far, by journal folder. */
+  readonly #lastSegments = new Map<string, string>();
+
+  async add(file: string, name: string, pieces: AsyncIterable<Buffer>, size: number): Promise<void> {
+    const [top = "", database, table] = name.split("/");
+    if (!TOP_LEVEL.includes(top)) throw damagedFile(file, `${name} does not belong in a backup`);
+    if (top === ROWS_FOLDER) return this.#countRows(`${database}/${table}`, pieces);
+    const isDescription = name === "cluster.json" || basename(name) === "memory.json";
+    const isKept = isDescription || this.#becomesLastSegment(name);
+    if (isKept && (size > KEPT_BYTES_MAX || this.#lastSegments.size > JOURNALS_MAX))
+      throw damagedFile(file, `${name} exceeds the limits of a cluster`);
+    if (!isKept) for await (const _piece of pieces);
+    this.files.set(name, { size, bytes: isKept ? await collect(pieces) : undefined });
+  }
+
+  async #countRows(table: string, pieces: AsyncIterable<Buffer>): Promise<void> {
+    let count = this.rows.get(table) ?? 0;
+    for await (const piece of pieces)
+      for (let at = piece.indexOf(NEWLINE); at !== -1; at = piece.indexOf(NEWLINE, at + 1)) count++;
+    this.rows.set(table, count);
+  }
+
+  #becomesLastSegment(name: string): boolean {
+    const before = this.#lastSegments.get(dirname(name));
+    if (!name.endsWith(".segment") || (before !== undefined && before > name)) return false;
+    if (before !== undefined) this.files.set(before, { size: this.files.get(before)?.size ?? 0 });
+    this.#lastSegments.set(dirname(name), name);
+    return true;
+  }
+}
+
+function manifestProblems(about: About, { files, rows }: Contents): string[] {
+  const problems = (about.files ?? []).filter((name) => !files.has(name)).map((name) => `${name} is missing`);
+  const schemas = Object.values(about.databases).map(({ schema }) => schema);
+  for (const schema of ["master", "manager", "auth"] as const)
+    if (!schemas.includes(schema)) problems.push(`there is no ${schema} database`);
+  for (const [database, saved] of Object.entries(about.databases))
+    for (const [table, expected] of Object.entries(saved.rows ?? {})) {
+      const found = rows.get(`${database}/${table}`) ?? 0;
+      if (found !== expected) problems.push(`table ${table} of database ${database} has ${found} of ${expected} rows`);
+    }
+  return problems;
+}
+
+function sizeOf(file: string): number {
+  try {
+    return statSync(file).size;
+  } catch (error) {
+    throw fileError(error, "read", file);
+  }
+}
+
+/** @throws RefusedError unless a working cluster can be restored from the file */
+export async function inspectBackup(file: string, { key, progress, interrupted }: Reading): Promise<Inspection> {
+  const bytes = sizeOf(file);
+  progress.step(`verifying ${file}`, bytes);
+  const contents = new Contents();
+  const about = await readArchive(
+    file,
+    { about: async () => undefined, file: (name, pieces, size) => contents.add(file, name, pieces, size) },
+    { key, signal: interrupted, onBytes: (count) => progress.add(count) },
+  );
+  const problems = manifestProblems(about, contents);
+  if (problems.length > 0) throw incomplete(file, problems);
+  let inventory: Inventory;
+  try {
+    inventory = readInventory((name) => contents.files.get(name)?.bytes);
+  } catch (error) {
+    throw incomplete(file, [messageOf(error)]);
+  }
+  const { fatal, gaps, warnings } = checkCompleteness(inventory, contents.files);
+  if (fatal.length > 0) throw incomplete(file, [...fatal, ...gaps.map(describeGap)]);
+  const rows = [...contents.rows.values()].reduce((sum, count) => sum + count, 0);
+  return { about, inventory, bytes, files: contents.files.size, rows, gaps, warnings };
+}
+
+export const rebuiltAfterRestore = ({ journal }: Gap): string =>
+  `the journal of ${journal.server} is not in the backup; a restored cluster rebuilds it from the other servers`;
+
+/** Stricter than a restore: a journal may be missing only if it was left out on purpose. */
+export async function verifyBackup(file: string, reading: Reading): Promise<Verified> {
+  const { about, inventory, bytes, files, rows, gaps, warnings } = await inspectBackup(file, reading);
+  const unexpected = gaps.filter(({ journal }) => !about.omitted?.includes(journal.server));
+  if (unexpected.length > 0)
+    throw new RefusedError(
+      `${file} is incomplete, though enough copies remain for a restore:${listProblems(unexpected.map(describeGap))}`,
+    );
+  return {
+    file,
+    cluster: about.cluster,
+    moment: about.moment,
+    bytes,
+    isEncrypted: reading.key !== undefined,
+    files,
+    rows,
+    journals: inventory.journals
+      .filter((each) => !gaps.some((gap) => gap.journal === each))
+      .map(({ server }) => server),
+    databases: Object.keys(about.databases),
+    warnings: [...warnings, ...gaps.map(rebuiltAfterRestore)],
+  };
+}

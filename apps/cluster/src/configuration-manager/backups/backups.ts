@@ -1,0 +1,287 @@
+/**
+ * The manager's part of backups: it starts scheduled ones, audits every run that a command has recorded (archive/backup-records.ts),
+ * and opens an incident while the schedule fails or is overdue. It never waits for the backup folder, which may be a hung mount.
+ */
+import { randomUUID } from "node:crypto";
+import { constants, existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { access, mkdir, rm } from "node:fs/promises";
+import { join } from "node:path";
+import type { Logger } from "pino";
+import { isSameProcess } from "../../adapters/supervisor/index.ts";
+import { draftOf } from "../../archive/archive-writer.ts";
+import { checkTargetFolder, readKeyOutside } from "../../archive/backup-places.ts";
+import {
+  type BackupSchedule,
+  type BackupState,
+  emptyState,
+  type FinishedRun,
+  finishedRun,
+  parseRunRecord,
+  type RunRecord,
+  type RunResult,
+  readBackupState,
+  runFile,
+  writeBackupState,
+} from "../../archive/backup-records.ts";
+import { fileError, messageOf } from "../../archive/file-errors.ts";
+import { RefusedError } from "../../runtime/command-errors.ts";
+import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
+import { dataLayout } from "../../runtime/data-layout.ts";
+import { inStep } from "../../runtime/in-step.ts";
+import {
+  type Actor,
+  AdministrationError,
+  type AuditRecord,
+  type BackupStatus,
+  type BackupSummary,
+} from "../administration/index.ts";
+import type { AuditLog } from "../administration-port/audit/audit.ts";
+import type { Incidents } from "../alerts/incidents.ts";
+import { runBackupProcess } from "./backup-process.ts";
+import { isOverdue, nextStartAt } from "./due-times.ts";
+
+const POLL_MS = 1_000;
+const HISTORY_MAX = 20;
+const FAILED = "backup-failed";
+const OVERDUE = "backup-overdue";
+
+export interface BackupParts {
+  readonly data: string;
+  readonly cluster: Pick<ClusterFile, "name" | "startedAt">;
+  readonly incidents: Pick<Incidents, "report" | "close">;
+  readonly log: Pick<Logger, "warn">;
+  /** False while the cluster starts or shuts down. */
+  readonly mayStart: () => boolean;
+  readonly runProcess?: typeof runBackupProcess;
+}
+
+type Audit = Pick<AuditLog, "append">;
+type Run = Omit<RunRecord, "process">;
+
+const failure = (error: string): RunResult => ({
+  endedAt: new Date().toISOString(),
+  error,
+  moment: null,
+  bytes: 0,
+  warnings: [],
+});
+
+export class Backups {
+  readonly #parts: BackupParts;
+  #state: BackupState = emptyState();
+  /** Why the stored state could not be read. */
+  #stateProblem: string | null = null;
+  /** The run that this manager has started, until its outcome is recorded. */
+  #started: { readonly run: Run; exit?: string } | undefined;
+  #hasLiveRun = false;
+  #isPolling = false;
+  /** The last problem reported for each kind of incident; null when it was closed. */
+  readonly #reported = new Map<string, string | null>();
+  #stop: (() => void) | undefined;
+
+  constructor(parts: BackupParts) {
+    this.#parts = parts;
+    try {
+      this.#state = readBackupState(parts.data);
+    } catch (error) {
+      this.#stateProblem = messageOf(error);
+    }
+  }
+
+  start(audit: Audit): void {
+    this.#stop = inStep(() => void this.poll(audit), POLL_MS);
+  }
+
+  close(): void {
+    this.#stop?.();
+  }
+
+  get isRunning(): boolean {
+    return this.#hasLiveRun || this.#started !== undefined;
+  }
+
+  summary(): BackupSummary {
+    const { schedule, lastGood, lastScheduled } = this.#state;
+    const now = Date.now();
+    const moment = lastGood?.moment ?? null;
+    return {
+      lastGoodAt: moment,
+      ageSeconds: moment === null ? null : Math.max(0, Math.floor((now - Date.parse(moment)) / 1_000)),
+      nextAt: schedule && new Date(Math.max(now, nextStartAt(schedule, this.#state, now))).toISOString(),
+      isRunning: this.isRunning,
+      isOverdue: schedule !== null && isOverdue(schedule, this.#state, this.#parts.cluster.startedAt, now),
+      failure: this.#stateProblem ?? lastScheduled?.error ?? null,
+    };
+  }
+
+  show(): BackupStatus {
+    const { schedule, lastGood, history } = this.#state;
+    return { ...this.summary(), schedule, lastGood, history };
+  }
+
+  /** Null turns the schedule off. Existing backups stay. */
+  async setSchedule(schedule: BackupSchedule | null, actor: Actor): Promise<BackupStatus> {
+    // A schedule writes every secret to a path of the caller's choice.
+    if (actor.via !== "local")
+      throw new AdministrationError(
+        "refused",
+        "Set the backup schedule on the cluster's machine, without an API token.",
+      );
+    try {
+      if (schedule !== null) await this.#prepare(schedule);
+      const state = {
+        ...this.#state,
+        schedule,
+        scheduledAt: Date.now(),
+        lastScheduled: null,
+        lastScheduledGoodAt: null,
+      };
+      writeBackupState(this.#parts.data, state);
+      this.#state = state;
+      this.#stateProblem = null;
+    } catch (thrown) {
+      const error = fileError(thrown, "write", schedule?.folder ?? this.#parts.data);
+      throw error instanceof RefusedError ? new AdministrationError("refused", error.message) : error;
+    }
+    return this.show();
+  }
+
+  async #prepare({ folder, keyFile }: BackupSchedule): Promise<void> {
+    const { data } = this.#parts;
+    // Asynchronous, so that a hung mount blocks this request and not the manager.
+    await access(folder).catch(() => undefined);
+    const warning = checkTargetFolder(data, folder);
+    if (warning !== undefined) throw new RefusedError(`${warning}; choose another folder`);
+    if (keyFile !== null) readKeyOutside(data, keyFile);
+    await mkdir(folder, { recursive: true, mode: 0o700 });
+    await access(folder, constants.W_OK);
+  }
+
+  /** Called every second. */
+  async poll(audit: Audit): Promise<void> {
+    if (this.#isPolling) return;
+    this.#isPolling = true;
+    try {
+      await this.#collectRuns(audit);
+      this.#startIfDue();
+    } catch (error) {
+      this.#parts.log.warn({ error: messageOf(error) }, "a backup could not be recorded; retrying");
+    } finally {
+      this.#isPolling = false;
+      this.#reportIncidents();
+    }
+  }
+
+  async #collectRuns(audit: Audit): Promise<void> {
+    const { data } = this.#parts;
+    const exit = this.#started?.exit;
+    const records = readRunRecords(data);
+    this.#hasLiveRun = records.some(({ result }) => result === undefined);
+    for (const record of records) {
+      if (record.result === undefined) continue;
+      // Still there if the state could not be written last time.
+      if (!this.#state.history.some(({ id }) => id === record.id)) await this.#record(record, record.result, audit);
+      this.#save();
+      rmSync(runFile(data, record.id), { force: true });
+    }
+    if (this.#started === undefined || exit === undefined) return;
+    await this.#record(this.#started.run, failure(exit), audit);
+    this.#save();
+  }
+
+  /** An unreadable state file stays until somebody sets the schedule again, so that the problem survives a restart. */
+  #save(): void {
+    if (this.#stateProblem === null) writeBackupState(this.#parts.data, this.#state);
+  }
+
+  async #record(record: Run, result: RunResult, audit: Audit): Promise<void> {
+    const run = finishedRun(record, result);
+    const entry = await audit.append(auditRecordOf(run));
+    await entry.finish({ outcome: run.error === null ? "succeeded" : "failed", error: run.error ?? undefined });
+    if (this.#started?.run.id === run.id) this.#started = undefined;
+    const state = this.#state;
+    state.history = [run, ...state.history].slice(0, HISTORY_MAX);
+    if (run.action !== "backup.create") return;
+    if (run.error === null) state.lastGood = run;
+    if (!run.isScheduled) return;
+    if (run.error === null) {
+      const others = state.scheduledFiles.filter(({ file }) => file !== run.file && !record.forgotten?.includes(file));
+      state.scheduledFiles = [...others, { file: run.file, bytes: run.bytes }];
+    } else void rm(draftOf(run.file), { force: true }).catch(() => undefined);
+    const startedAt = Date.parse(run.startedAt);
+    // It began under an earlier schedule, unless the clock has been set back since.
+    if (startedAt < state.scheduledAt && state.scheduledAt <= Date.now()) return;
+    state.lastScheduled = run;
+    if (run.error === null) state.lastScheduledGoodAt = startedAt;
+  }
+
+  #startIfDue(): void {
+    const { data, cluster, mayStart, runProcess = runBackupProcess } = this.#parts;
+    const { schedule } = this.#state;
+    const now = Date.now();
+    if (schedule === null || this.isRunning || now < nextStartAt(schedule, this.#state, now) || !mayStart()) return;
+    const startedAt = new Date(now).toISOString();
+    const { folder, keep, keyFile } = schedule;
+    const file = join(folder, `${cluster.name}-${startedAt.replace(/[-:]|\.\d+/g, "")}.backup`);
+    const id = randomUUID();
+    const isEncrypted = keyFile !== null;
+    const run: Run = { id, action: "backup.create", file, isScheduled: true, isEncrypted, user: "", startedAt };
+    const started: { run: Run; exit?: string } = { run };
+    this.#started = started;
+    void runProcess({ data, file, keyFile: keyFile ?? undefined, scheduled: { id, keep } }).then((exit) => {
+      started.exit = exit;
+    });
+  }
+
+  #reportIncidents(): void {
+    const { failure, isOverdue, lastGoodAt } = this.summary();
+    const last = lastGoodAt === null ? "there is no good backup" : `the last good backup is from ${lastGoodAt}`;
+    this.#setIncident(FAILED, "The scheduled backup failed", "warning", failure);
+    this.#setIncident(OVERDUE, "The scheduled backup is overdue", "critical", isOverdue ? last : null);
+  }
+
+  #setIncident(kind: string, title: string, severity: "warning" | "critical", problem: string | null): void {
+    const { incidents } = this.#parts;
+    const { schedule, lastScheduledGoodAt } = this.#state;
+    // A changed schedule has not proved anything yet.
+    const isUndecided = problem === null && schedule !== null && lastScheduledGoodAt === null;
+    if (isUndecided || this.#reported.get(kind) === problem) return;
+    this.#reported.set(kind, problem);
+    if (problem === null) {
+      void incidents.close(kind, schedule === null ? "the schedule was turned off" : "a scheduled backup succeeded");
+      return;
+    }
+    const text = problem.slice(0, 2_000);
+    const evidence = { folder: schedule?.folder ?? null };
+    void incidents.report({ key: kind, kind, title, severity, subject: "backups", detail: text, text, evidence });
+  }
+}
+
+/** Oldest first. A run whose process is gone without a result gets one. */
+function readRunRecords(data: string): RunRecord[] {
+  const folder = dataLayout(data).backupRuns;
+  const files = existsSync(folder) ? readdirSync(folder).filter((name) => name.endsWith(".json")) : [];
+  const records = files.flatMap((name): RunRecord[] => {
+    const read = () => parseRunRecord(readFileSync(join(folder, name), "utf8"));
+    const record = read();
+    if (record === undefined) return [];
+    if (record.result !== undefined || isSameProcess(record.process)) return [record];
+    // It may have finished between the two checks.
+    return [{ result: failure("the backup process was killed before it finished"), ...(read() ?? record) }];
+  });
+  return records.sort((left, right) => left.startedAt.localeCompare(right.startedAt));
+}
+
+function auditRecordOf(run: FinishedRun): AuditRecord {
+  const { id, action, file, isScheduled, isEncrypted, user, startedAt, moment, bytes } = run;
+  const verb = action === "backup.restore" ? "Restore the cluster from" : "Back up the cluster to";
+  return {
+    actor: { name: isScheduled ? "backup schedule" : `${user} (command line)`, role: "admin", via: "local" },
+    at: new Date(startedAt),
+    action,
+    subject: file,
+    reason: null,
+    detail: JSON.stringify({ id, isEncrypted, moment, bytes }),
+    summary: `${verb} ${file} (${isEncrypted ? "encrypted" : "not encrypted"})`,
+  };
+}
