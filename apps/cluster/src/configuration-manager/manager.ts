@@ -148,8 +148,7 @@ export class Manager {
     const common = { cluster, database, memory, membership, registry, feed, incidents, log };
     this.history = new HealthHistory({ self: environment.server, database, registry, log });
     this.regulator = new RegulatorLink({ cluster, server, memory, membership, registry });
-    const { regulator } = this;
-    const certificates = this.#certificates;
+    const [regulator, certificates] = [this.regulator, this.#certificates];
     this.#control = new ProcessControl({ server, memory, membership, registry, certificates, regulator });
     this.state = new StateLink(server, membership, registry);
     this.holders = new LeaseHolders(this.state);

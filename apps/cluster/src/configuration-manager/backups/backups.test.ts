@@ -2,6 +2,7 @@ import { randomUUID } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { checkMetrics, firingAlerts, NO_PROMTOOL } from "../../../../../tooling/test/promtool.ts";
 import { Metrics } from "../../adapters/metrics/index.ts";
 import { ownProcessIdentity } from "../../adapters/supervisor/process-identity.ts";
 import { type TemporaryDirectory, temporaryDirectory } from "../../adapters/testing/temporary-directory.ts";
@@ -176,6 +177,21 @@ test("a backup that hangs becomes overdue after half an interval, until the sche
   await backups.setSchedule(null, admin);
   await pollAt(32 * MINUTE);
   expect([...open]).toEqual([]);
+});
+
+test("the shipped rules fire for a failed and for an overdue backup", async ({ skip }) => {
+  skip(NO_PROMTOOL !== null, NO_PROMTOOL ?? "");
+  const metrics = new Metrics();
+  addBackupMetrics(metrics, backups);
+  const pages = [await metrics.exposition()];
+  await backups.setSchedule(schedule, admin);
+  await pollAt(0);
+  await finish("its disk is full");
+  await pollAt(HOUR);
+  pages.push(await metrics.exposition());
+  checkMetrics(pages[0] ?? "");
+  expect(firingAlerts(pages.slice(0, 1))).toEqual([]);
+  expect(firingAlerts(pages)).toEqual(["RedoubtBackupFailed", "RedoubtBackupOverdue"]);
 });
 
 test("a damaged state file is reported instead of silently ending the schedule", async () => {
