@@ -13,6 +13,7 @@ const CHANGES = [
   "the manager's database gets a table of health history (20260501000000_health_figures)",
   "state masters compress the rows that they write from now on",
   "the manager's database gets reviews, audit outcomes, API tokens and traffic history (20261225000003_review_and_audit, 20261225000004_api_tokens_and_traffic)",
+  "the regulator's checkpoints keep idempotency keys, and the folder records its PostgreSQL major version",
 ];
 
 export const DATA_FORMAT = CHANGES.length + 1;
