@@ -168,7 +168,7 @@ beforeAll(async () => {
   await write();
 });
 
-const audited = async (action: string) => (await redoubt("audit", "list", "--action", action)).entries;
+const audited = (action: string) => redoubt("audit", "list", "--action", action);
 const metrics = async () => (await fetch(`http://127.0.0.1:${root.portBase + 3}/metrics`)).text();
 const journalOf = (server: string) =>
   namespace.shell("dirname $(ls $DATA/nodes/*/$SERVER/journal/0000000001.segment)", { DATA: data, SERVER: server });
