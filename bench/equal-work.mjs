@@ -1,4 +1,6 @@
-/** Systems compare only when the same computation costs them the same, which depends on how V8 has compiled it in each. */
+/**
+ * Systems are comparable only if the same computation costs the same in each, which depends on how V8 has compiled it.
+ */
 
 /** Below this, what a request costs without computation counts too much. */
 const JUDGED_FROM_MS = 10;

@@ -1,10 +1,10 @@
 /**
- * `npm run bench:execution`: do calibrated amounts of CPU work in handlers use all cores? First the workers
- * alone, then the whole path of a cluster of its own, loaded through HTTP. Work is an amount of computation, never a time:
- * it is calibrated once, by what the kernel says it costs, and is the same in both parts.
+ * `npm run bench:execution`: measures whether CPU-bound handlers use all cores, first with the workers alone, then
+ * through HTTP on a dedicated cluster. Work is an amount of computation, not a duration: it is calibrated once against
+ * the kernel's CPU accounting, and is the same in both parts.
  *
- * `shareOfIdeal` is throughput over what all cores could do of the bare work in that time, which on a machine with
- * neighbours says as much of them. `shareOfReceived` divides by the CPU time that this run was given instead.
+ * `shareOfIdeal` is throughput relative to what all cores could do of the bare work in that time, so on a shared
+ * machine it also reflects other load. `shareOfReceived` instead divides by the CPU time that this run received.
  */
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";

@@ -1,7 +1,8 @@
 /**
- * `npm run bench:explorer`: how long the state explorer's searches take among many versions: by object, request id, execution server and time,
- * in a state master's own Postgres, filled the way a master fills it. Progress goes to standard error, one line of JSON to standard output.
- * The data is in a temporary folder, which goes at the end; ten million versions take about 6 GB.
+ * `npm run bench:explorer`: measures the state explorer's searches by object, request ID, execution server and time
+ * among many versions, in a state master's Postgres filled as a master would fill it. Progress goes to standard error,
+ * and one line of JSON to standard output. The data is in a temporary folder that is removed at the end; ten million
+ * versions take about 6 GB.
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";

@@ -1,6 +1,6 @@
 /**
- * Restate and etcd, which only `--peers` measures: fetched by npm and Debian's package manager into a folder of their own, which the next
- * run uses again. Nothing of it is installed on the machine, and none of it is a dependency of the project.
+ * Downloads Restate and etcd, which only `--peers` measures, with npm and Debian's package manager into a folder that
+ * later runs reuse. Neither is installed on the machine or is a dependency of the project.
  */
 import {
   existsSync,

@@ -1,4 +1,4 @@
-/** Reading the flags of a measurement: what is wrong is said with the usage, and the exit code is 2. */
+/** Parses a benchmark's flags. An error is printed with the usage, and the exit code is 2. */
 import { parseArgs } from "node:util";
 
 /** @typedef {{ type: "string", default: string } | { type: "boolean", default: boolean }} Flag */

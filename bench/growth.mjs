@@ -1,6 +1,7 @@
 /**
- * `npm run bench -- --growth --requests 1000000`: whether a request costs more after so many of them than in a young cluster. Both
- * clusters run at the same time and are measured in turn, so that what a neighbour on the machine does falls on both.
+ * `npm run bench -- --growth --requests 1000000`: measures whether a request costs more after that many requests than
+ * in a new cluster. Both clusters run at the same time and are measured alternately, so that other load on the machine
+ * affects both.
  */
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";

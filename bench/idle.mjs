@@ -1,6 +1,6 @@
 /**
- * `npm run bench -- --idle`: what a cluster costs that nobody asks anything, after so many requests: processor time by component,
- * read from the kernel over a while, memory, and how often its processes are woken.
+ * `npm run bench -- --idle`: measures the cost of an idle cluster after a given number of requests: CPU time per
+ * component, read from the kernel over an interval, memory, and process wake-ups.
  */
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";

@@ -1,7 +1,7 @@
 /**
- * Keeps what a request costs by component in a file, and compares a later run with it. CPU time is compared, since rates say as much of
- * the neighbours on a machine as of the program; and both runs are measured by the unprotected server in the same run, so that a
- * slower machine is not taken for a slower program.
+ * Saves the cost of a request per component to a file, and compares a later run with it. It compares CPU time, because
+ * rates depend as much on other load as on the program. Each run is normalised by its own unprotected server, so that a
+ * slower machine is not mistaken for a slower program.
  */
 import { execFileSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";

@@ -1,7 +1,8 @@
 /**
- * A process that calls a service and costs little while doing so, since it shares the machine with what it measures. Each caller has
- * one kept-alive connection and sends its next request when the last one is answered. It takes orders from its parent
- * ({@link Order}) and answers each with a {@link Result}. Every answer is checked: its status, and that it is that request's.
+ * A load generator process. It must be cheap, because it shares the machine with the system under test. Each caller has
+ * one keep-alive connection and sends its next request when the last is answered. The process takes commands from its
+ * parent ({@link Order}) and answers each with a {@link Result}. It checks every response's status, and that it belongs
+ * to its request.
  */
 import { connect } from "node:net";
 import { workloads } from "./workloads.mjs";

@@ -1,4 +1,7 @@
-/** Measures systems in turn under the same load, several times over, so that what a neighbour on the machine does falls on all of them. */
+/**
+ * Measures systems alternately under the same load, for several rounds, so that other load on the machine affects all
+ * of them.
+ */
 import { fork } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { cpuBetween, cpuOf } from "./processes.mjs";

@@ -1,4 +1,7 @@
-/** What measurements of a running cluster share: the `redoubt` command on its data, and what its processes have cost. */
+/**
+ * Helpers for measuring a running cluster: the `redoubt` command on its data folder, and the resource use of its
+ * processes.
+ */
 import { execFile } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";

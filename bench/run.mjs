@@ -1,7 +1,7 @@
 /**
- * `npm run bench`: what a request costs, by component, and how fast a cluster answers, beside servers that do the same work without
- * its protection, in the same run and under the same load. Progress goes to standard error, tables to standard output; with
- * `--json` the last line is one line of JSON.
+ * `npm run bench`: measures a request's cost per component and a cluster's speed, against servers that do the same work
+ * without its protection, in the same run and under the same load. This folder has all the benchmarks. Progress goes to
+ * standard error and tables to standard output; with `--json` the last line is JSON.
  */
 import { writeFileSync } from "node:fs";
 import { cpus } from "node:os";

@@ -1,4 +1,7 @@
-/** The systems of one benchmark run: started in folders and on ports of their own, measured in turn, and all ended at the end, however it comes. */
+/**
+ * The systems of one benchmark run. Each gets its own folder and ports, they are measured alternately, and all are
+ * stopped at the end, however the run ends.
+ */
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { freePortBlock } from "../tooling/setup/ports.mjs";

@@ -1,10 +1,11 @@
 /**
- * `npm run bench:state`: what one state replica can do and what it costs: versions per second, CPU per request with few and with many
- * objects, and how long a restart takes and how much memory it needs with many versions. Changes go straight into the replica's
- * core and journal (no links, no HTTP, no acceptance test); the time of making them is left out.
+ * `npm run bench:state`: measures one state replica: versions per second, CPU per request with few and with many
+ * objects, and restart time and memory with many versions. Changes go straight into the replica's core and journal (no
+ * links, HTTP or acceptance test), and the time to generate them is excluded.
  *
- * A restart is measured on a copy of what is on the disk while the replica runs, so after a kill: no checkpoint of a clean stop helps it.
- * Progress goes to standard error, one line of JSON to standard output. The data is in a temporary folder, which goes at the end.
+ * A restart is measured on a copy of the disk taken while the replica runs, as after a kill, so no checkpoint from a
+ * clean shutdown helps it. Progress goes to standard error, and one line of JSON to standard output. The data is in a
+ * temporary folder that is removed at the end.
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";

@@ -1,6 +1,6 @@
 /**
- * What is measured, each started on its own and ended with everything it started: a cluster, and the servers it is measured beside
- * (bench/src/peers).
+ * Starts and stops the systems under test, each separately and with all its child processes: a cluster, and the
+ * baseline servers (bench/src/peers).
  */
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";

@@ -1,4 +1,6 @@
-/** What the load generator asks, by name: `next` makes a caller's next request, `isRight` checks its answer. */
+/**
+ * The load generator's workloads, by name: `next` builds a caller's next request, and `isRight` checks the response.
+ */
 import { randomBytes } from "node:crypto";
 
 /**

@@ -1,4 +1,4 @@
-/** Where the time of a single request goes, as the cluster itself tells its story (`redoubt request show`). */
+/** The latency breakdown of a single request, from the cluster's own trace (`redoubt request show`). */
 import { median } from "../measure.mjs";
 import { redoubtOn } from "../processes.mjs";
 

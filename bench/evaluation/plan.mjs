@@ -1,7 +1,7 @@
 /**
- * The measurements that the design of this system was published with, made again: latency by size of request and reply, throughput by
- * clients and objects, where the time of a request goes, and handlers that compute. Beside the cluster in its two configurations: a
- * server without protection, and a group whose replicas execute every request in the same order.
+ * Repeats the measurements published with this system's design: latency by request and reply size, throughput by
+ * clients and objects, a request's latency breakdown, and CPU-bound handlers. The cluster's two configurations are
+ * compared with an unprotected server, and with a group whose replicas execute every request in the same order.
  */
 export const SIZES = /** @type {const} */ ([
   [10_000, 10_000],

@@ -1,8 +1,8 @@
 /**
- * What `npm run bench:execution` runs for the workers alone: a pool of worker processes, confined as in a cluster, executes an
- * operation with a given amount of work in a closed loop, with one worker up to one for each core. First it calibrates:
- * how many units of work take the wanted CPU time, as the kernel counts it. Arguments: application's folder, scratch
- * folder, CPU milliseconds of work (comma-separated), seconds for each point. One line of JSON to standard output.
+ * The workers-only part of `npm run bench:execution`. A pool of worker processes, confined as in a cluster, runs an
+ * operation with a given amount of work in a closed loop, with from one worker up to one per core. It first calibrates
+ * how many units of work take the target CPU time, as the kernel counts it. Arguments: application folder, scratch
+ * folder, CPU milliseconds of work (comma-separated), seconds per point. Prints one line of JSON to standard output.
  */
 import { availableParallelism } from "node:os";
 import type { LoadedApplication } from "@redoubt/cluster/bench";

@@ -1,10 +1,11 @@
 /**
- * What `npm run bench:explorer` runs: fills a state master's database as a master does, batch by batch, with invented but
- * complete versions, and measures the state explorer's searches in it. The database is an embedded Postgres in a folder
- * of its own with production's settings. Arguments: folder, versions, versions per slot, objects. Progress goes to
- * standard error, one line of JSON to standard output. Then half of it is reduced as beyond the retention window.
+ * The program behind `npm run bench:explorer`. It fills a state master's database in batches, as a master does, with
+ * synthetic but complete versions, and measures the state explorer's searches. It then compacts half of the data as if
+ * it were past the retention window. The database is an embedded Postgres in its own folder, with production settings.
+ * Arguments: folder, versions, versions per slot, objects. Progress goes to standard error, one line of JSON to
+ * standard output.
  *
- * It measures a master's part: what the manager and its links add is not in it, and nothing else runs on the database.
+ * Only the master's part is measured: the manager and its links are not included, and the database has no other load.
  */
 import { createHash } from "node:crypto";
 import { join } from "node:path";

@@ -1,6 +1,7 @@
 /**
- * Makes the changes that measurements of one replica feed it: transfers between two accounts as an honest execution server would send
- * them, with everything a member checks (ticket entry, chain, serials, versions read), and the masters' decisions that verify them.
+ * Generates the input for single-replica benchmarks: transfers between two accounts as an honest execution server would
+ * send them, with everything that a replica checks (ticket entry, chain, serials, versions read), and the masters'
+ * decisions that verify them.
  */
 import {
   absent,

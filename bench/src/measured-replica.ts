@@ -1,6 +1,6 @@
 /**
- * A state replica as its process has it (core, journal with its archive, checkpoints, the index of confidential texts), without links
- * and without the acceptance tests' thread. For measurements.
+ * A state replica for benchmarks, assembled as in its real process (core, journal and archive, checkpoints, index of
+ * confidential strings) but without links or the acceptance test thread.
  */
 import { join } from "node:path";
 import {

@@ -1,10 +1,13 @@
 /**
- * The process that `npm run bench:state` measures: one state replica. Orders are JSON, one a line, on standard input; answers and progress are JSON,
- * one a line, on standard output. The first order says what it is for:
+ * The process that `npm run bench:state` measures: one state replica. Commands are JSON lines on standard input;
+ * answers and progress are JSON lines on standard output. The first command sets its purpose:
  *
- *   {"do":"open","folder":F,"application":HASH,"objects":N,"grows":BOOL}   opens the replica; without an application's hash it makes a bundle of the bank
- *   {"do":"touch"}                     writes every object once, two in a request
- *   {"do":"transfers","requests":N,"among":M}   transfers between random ones of the first M objects; default: of all
+ *   {"do":"open","folder":F,"application":HASH,"objects":N,"grows":BOOL}
+ *       opens the replica; without an application's hash it bundles the bank
+ *   {"do":"touch"}
+ *       writes every object once, two per request
+ *   {"do":"transfers","requests":N,"among":M}
+ *       transfers between random objects among the first M (default: all)
  */
 import { join } from "node:path";
 import { createInterface } from "node:readline";

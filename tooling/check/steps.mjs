@@ -1,6 +1,6 @@
 /**
- * The quick checks of sources: format, lint, types. Each is one program run to its end; its output matters only when it
- * fails. The types of the packages' own sources are checked by building them, which the set-up has done before.
+ * The quick source checks: format, lint and types. Each runs one program to completion, and its output matters only on
+ * failure. The packages' own sources are type-checked by the build, which the setup has already run.
  */
 import { existsSync } from "node:fs";
 import { join } from "node:path";

@@ -1,6 +1,6 @@
 /**
- * Runs vitest and counts its tests. A test may leave itself out while it runs, where a program that it needs is not installed (a lint
- * rule allows no other way): it counts as neither passed nor failed.
+ * Runs vitest and counts its tests. A test may skip itself at run time if a program that it needs is not installed (a
+ * lint rule forbids other skips); it counts as neither passed nor failed.
  */
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,6 +1,6 @@
 /**
- * docs/DRILLS.md, made from what `redoubt drill all --json` reported: nothing in it is written by hand but the words around the
- * table. No date and no host: the same results give the same page.
+ * Generates docs/DRILLS.md from the output of `redoubt drill all --json`; only the text around the table is
+ * handwritten. The page has no date or host, so the same results give the same page.
  */
 
 /**

@@ -1,6 +1,6 @@
 /**
- * Finds what a source imports. Looks for the words in the bare text, where no string or comment can imitate them, and
- * reads the names of modules from the same positions of the text with strings.
+ * Finds a source file's imports. It searches for the keywords in the stripped text, where no string or comment can
+ * imitate them, and reads the module names from the same positions in the text with strings.
  */
 import { lineAt } from "./source.mjs";
 

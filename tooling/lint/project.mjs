@@ -1,6 +1,6 @@
 /**
- * What the rules look at: every text file of a checkout that people write, with its source stripped on demand, and the
- * manifests of its packages. Generated and installed files and the failing fixtures of this linter are left out.
+ * The input of the lint rules: every handwritten text file of a checkout, with its source stripped on demand, and the
+ * package manifests. Generated and installed files and this linter's failing fixtures are excluded.
  */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";

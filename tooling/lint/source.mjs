@@ -1,8 +1,8 @@
 /**
- * Blanks out comments and the contents of strings, so that rules can look for words of the language without a parser.
- * Line breaks stay where they are, so positions keep their line numbers. It tells a regular expression from a division
- * by what stands before it, which is right for formatted code; a string that is not closed ends with its line, which
- * keeps an apostrophe in the text of a page from swallowing the rest of the file.
+ * Blanks out comments and the contents of strings, so that rules can search for keywords without a parser. Line breaks
+ * are preserved, so positions keep their line numbers. A regular expression is distinguished from a division by what
+ * precedes it, which is correct for formatted code. An unclosed string ends with its line, so that an apostrophe in a
+ * page's text does not swallow the rest of the file.
  */
 
 const interesting = /["'`/{}]/g;

@@ -1,4 +1,4 @@
-/** Bundles the simulator with a mutant's sources in the place of the right ones; nothing in the checkout is touched. */
+/** Bundles the simulator with a mutant's sources in place of the originals, without modifying the checkout. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { build } from "esbuild";

@@ -1,6 +1,6 @@
 /**
- * Mutants as patch files: `patches/<name>.patch`. The first line says what is wrong, `world` lines say where it must show,
- * then come the changes, a block per place:
+ * Mutants as patch files: `patches/<name>.patch`. The first line describes the bug, and `world` lines name the worlds
+ * that must detect it. The changes follow, one block per location:
  *
  *     The reply leaves when t+1 members hold the change, not all
  *     world ambush 1-4
@@ -8,8 +8,8 @@
  *     -  if (missing.length > 0) return …
  *     +  if (missing.length > question.faultsTolerated) return …
  *
- * Lines that begin with a space or a minus are looked for as they stand, one after the other; they have to be in the file
- * exactly once. In their place come those that begin with a space or a plus. `@@` parts two places in one file.
+ * Lines that begin with a space or a minus are matched literally and consecutively; they have to be in the file
+ * exactly once. In their place come those that begin with a space or a plus. `@@` separates two places in one file.
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,7 +1,8 @@
 /**
- * `npm run mutants`: every rule of the protocol is broken once, in the sources, and the simulator has to notice. First the
- * right sources run in every world that any mutant names and must pass; then each mutant runs in its worlds until a checker
- * finds something. Two processes at a time, 60 s for each mutant. The last line is JSON: {mutants, caught, missed}.
+ * `npm run mutants`: mutation testing. Each protocol rule is broken once in the sources, and the simulator must detect
+ * it. First the original sources must pass in every world that any mutant names; then each mutant runs in its worlds
+ * until a checker finds a violation. Two processes run at a time, with 60 s per mutant. The last line is JSON:
+ * {mutants, caught, missed}.
  */
 import { spawn } from "node:child_process";
 import { mkdtempSync, rmSync } from "node:fs";

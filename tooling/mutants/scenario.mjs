@@ -1,6 +1,6 @@
 /**
- * What is bundled with a mutant's sources: runs one scenario in a process of its own, until the first seed with a violation,
- * and prints what it found as one JSON line. `node <bundle> <world> <first seed> <last seed>`
+ * The entry point that is bundled with a mutant's sources. It runs one scenario in its own process until the first seed
+ * with a violation, and prints the result as one line of JSON. `node <bundle> <world> <first seed> <last seed>`
  */
 import { createHash, createHmac } from "node:crypto";
 import { runSeed, WORLDS } from "@redoubt/simulator";

@@ -1,6 +1,6 @@
 /**
- * The console's standalone build without links, which npm does not pack. Next reaches some packages by names of its own
- * (`pg-587764f78a6c7a9c`) that are links to them; in the copy they are called by their names.
+ * Copies the console's standalone build without symbolic links, which npm does not pack. Next refers to some packages
+ * by aliases (`pg-587764f78a6c7a9c`) that are links; the copy uses their real names.
  */
 import { cpSync, readdirSync, readFileSync, readlinkSync, writeFileSync } from "node:fs";
 import { join, relative } from "node:path";

@@ -1,6 +1,4 @@
-/**
- * The licences of everybody whose code the package carries in its programs and its console.
- */
+/** The licences of all third-party code in the package's programs and console. */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 

@@ -1,5 +1,6 @@
 /**
- * `npm run package`: writes `redoubt-<version>.tgz`, which `npm install` takes anywhere. Ends with a line of JSON when asked to.
+ * `npm run package`: writes `redoubt-<version>.tgz`, which `npm install` can install anywhere. On request, its last
+ * line is JSON.
  */
 import { cpSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,5 +1,5 @@
 /**
- * npm's `prepare` script: builds what a package holds, when npm makes one of a clone (`npm install git+file:///…`). A
+ * npm's `prepare` script: builds the package's contents when npm installs from a clone (`npm install git+file:///…`). A
  * developer's own `npm install` does not run it (`ignore-scripts` in .npmrc).
  */
 import { requireNode } from "../setup/node-version.mjs";

@@ -1,6 +1,6 @@
 /**
- * The package's programs: what `redoubt` and its clusters run, joined with the packages of others that they use. Each file
- * lies as deep below the package's `dist` as below the checkout, so that programs find each other by the same paths.
+ * Bundles the programs that `redoubt` and its clusters run, with their third-party dependencies. Each file is as deep
+ * below the package's `dist` as below the checkout, so that programs find each other by the same relative paths.
  */
 import { relative } from "node:path";
 import { ownPlaces } from "@redoubt/cluster/own-places";

@@ -1,7 +1,6 @@
 /**
- * Generates the Prisma clients and builds the workspace packages whose sources changed since the last time. Turbo knows
- * how to build in order and what it has built before; asking it costs seconds, so our own fingerprints decide first
- * whether there is anything to ask.
+ * Generates the Prisma clients and builds the workspace packages whose sources have changed. Turbo handles build order
+ * and caching, but calling it takes seconds, so fingerprints decide first whether it is needed.
  */
 import { existsSync } from "node:fs";
 import { join } from "node:path";

@@ -1,6 +1,6 @@
 /**
- * Child processes of the tooling. The set-up owes standard output to the script it prepares for, so nothing a child
- * prints here ever reaches it: output goes to standard error, or is kept and shown only when the child fails.
+ * Runs the tooling's child processes. Standard output belongs to the script that the setup prepares for, so a child's
+ * output never goes there: it goes to standard error, or is buffered and shown only if the child fails.
  */
 import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";

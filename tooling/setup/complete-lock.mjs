@@ -1,10 +1,10 @@
 /**
- * Adds to package-lock.json the optional programs for other platforms that npm left out, and says which.
+ * Adds to package-lock.json the optional binaries for other platforms that npm left out, and lists them.
  *
- * A registry mirror may hold such programs for some platforms only. npm then writes a lock file without the others,
- * and `npm ci` refuses that lock file everywhere. An entry needs only the version (which its parent names exactly) and
- * the platform (which its name tells); npm never fetches an entry for another platform. Run after a change of versions:
- * `node tooling/setup/complete-lock.mjs`.
+ * A registry mirror may have such binaries for only some platforms. npm then writes a lock file without the others,
+ * which `npm ci` rejects everywhere. An entry needs only the version, which its parent pins, and the platform, which is
+ * in its name; npm never fetches an entry for another platform. Run after changing versions: `node
+ * tooling/setup/complete-lock.mjs`.
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,7 +1,7 @@
 /**
- * Fingerprints of files by content, to tell what is stale. Times of change are not used: a fresh clone, a switch of
- * branches and a copy all keep the content and change the times. The sources are a few megabytes, so reading them all
- * costs a fraction of a second.
+ * Content fingerprints of files, to detect what is stale. Modification times are not used, because a fresh clone, a
+ * branch switch and a copy all change them without changing the content. The sources are a few megabytes, so reading
+ * all of them takes a fraction of a second.
  */
 import { createHash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";

@@ -1,5 +1,6 @@
 /**
- * Gives what root made in somebody else's checkout to that somebody, who otherwise could not set up or build there again.
+ * Transfers files that root created in another user's checkout to that user, who otherwise could not set up or build
+ * there again.
  */
 import { existsSync, lchownSync, lstatSync, readdirSync } from "node:fs";
 import { join } from "node:path";

@@ -1,8 +1,8 @@
 /**
- * Free blocks of 100 ports for clusters in tests and scratch runs. A block is free when every port can be listened on,
- * on the client address (127.0.0.1) and on the addresses of the first nodes (127.0.1.x). All of it lies below 32768,
- * where the system hands out no ports of its own accord. A block given away is reserved by a small file until its
- * process ends, so that two test processes do not take the same one before either has listened.
+ * Finds free blocks of 100 ports for test and scratch clusters. A block is free when every port can be bound on the
+ * client address (127.0.0.1) and on the first nodes' addresses (127.0.1.x). All ports are below 32768, outside the
+ * ephemeral range. A small file reserves an allocated block until its process exits, so that two test processes cannot
+ * take the same block before either listens.
  */
 import { randomInt } from "node:crypto";
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";

@@ -1,6 +1,6 @@
 /**
- * The command behind run.mjs. Set-up speaks on standard error; the program inherits all three streams and its exit code
- * is ours. Nothing is printed after the program, whose last line may be JSON that somebody reads.
+ * The command behind run.mjs. The setup prints to standard error; the program inherits all three streams, and its exit
+ * code is passed on. Nothing is printed after the program, because a caller may parse its last line as JSON.
  */
 import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";

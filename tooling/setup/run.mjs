@@ -1,7 +1,8 @@
 #!/usr/bin/env node
 /**
- * Every npm script: `node tooling/setup/run.mjs <script> [its flags]` prepares the checkout, then runs the script's
- * program. Only looks at the version of Node here, so that an old one prints a remedy and not a syntax error.
+ * The entry point of every npm script: `node tooling/setup/run.mjs <script> [its flags]` prepares the checkout, then
+ * runs the script's program. This file only checks the Node version, so that an old Node prints advice instead of a
+ * syntax error.
  */
 import { requireNode } from "./node-version.mjs";
 

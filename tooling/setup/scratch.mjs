@@ -1,6 +1,6 @@
 /**
- * A place for one throw-away cluster: a data folder and a block of ports of its own. Whatever still runs there at the
- * end is shut down by the `redoubt` command, which knows its processes; the folder is removed.
+ * A data folder and a block of ports for one throwaway cluster. At the end, the `redoubt` command, which knows the
+ * cluster's processes, stops any that still run, and the folder is removed.
  */
 import { chmodSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,6 +1,6 @@
 /**
- * The flags of an npm script: read before anything is built or started, so that `--help` answers at once and a wrong flag costs
- * nothing. Scripts whose program explains itself say nothing here, and are asked.
+ * Parses an npm script's flags before anything is built or started, so that `--help` and invalid flags return
+ * immediately. A script whose program has its own help declares nothing here, and the program is asked instead.
  */
 import { parseArgs } from "node:util";
 

@@ -1,6 +1,4 @@
-/**
- * What the set-up has already done, kept inside node_modules so that whoever removes that folder starts afresh.
- */
+/** Records the completed setup steps. The record is inside node_modules, so removing that folder resets it. */
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 

@@ -1,6 +1,4 @@
-/**
- * What a part of the test suite says about itself, and how the parts add up.
- */
+/** The result counts of one part of the test suite, and their totals. */
 
 /**
  * @typedef {object} Count

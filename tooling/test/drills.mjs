@@ -1,7 +1,7 @@
 /**
- * `npm run drills -- [names] [--requests <n>] [--write]`: brings up a cluster of its own, orders all drills (or those named) in one run and judges
- * what each reports. The drills of services (C…) get a second cluster, which serves examples/conduit.
- * `--write` makes docs/DRILLS.md of it. Ends with a line of JSON with the counts.
+ * `npm run drills -- [names] [--requests <n>] [--write]`: starts its own cluster, runs all drills (or the named ones)
+ * in one run and checks each report. The service drills (C…) get a second cluster, which serves examples/conduit.
+ * `--write` generates docs/DRILLS.md from the results. The last line is JSON with the counts.
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";

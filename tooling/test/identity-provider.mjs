@@ -1,4 +1,4 @@
-/** An identity provider of a test's own, on this machine: the certified one of `oidc-provider`, which lets in whoever a test names. */
+/** A local identity provider for tests: the certified `oidc-provider`, which logs in whichever user a test names. */
 import { generateKeyPairSync } from "node:crypto";
 import { once } from "node:events";
 import { createServer } from "node:http";

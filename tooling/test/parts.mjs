@@ -1,6 +1,6 @@
 /**
- * The parts of the test suite, in their order. Each has a time limit of its own and answers with a count; a part whose
- * program is missing has failed, since a suite that quietly leaves something out proves nothing.
+ * The parts of the test suite, in order. Each has its own timeout and returns a count. A part whose program is missing
+ * fails, because a suite that silently skips something proves nothing.
  */
 import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -1,6 +1,6 @@
 /**
- * Runs one program with a time limit, in a process group of its own, so that everything it started ends with it. The
- * programs of a detached cluster leave that group on purpose; the scratch folder's `redoubt down` sees to them.
+ * Runs one program with a timeout in its own process group, so that everything it started is killed with it. The
+ * processes of a detached cluster leave that group on purpose; the scratch folder's `redoubt down` stops them.
  */
 import { spawn } from "node:child_process";
 import { projectRoot } from "../setup/workspaces.mjs";

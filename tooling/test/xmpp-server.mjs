@@ -1,6 +1,7 @@
 /**
- * As much of an XMPP server as alerts need: accounts that log in with their password, messages between them, and an error for whoever
- * does not exist. It reads what our client writes, not XML. A test may be somebody without a client: what comes for them is kept.
+ * A minimal XMPP server for testing alerts: password login, messages between accounts, and an error for an unknown
+ * recipient. It parses only what Redoubt's client writes, not general XML. A test can act as an account without a
+ * client; that account's messages are stored.
  */
 import { once } from "node:events";
 import { createServer } from "node:net";

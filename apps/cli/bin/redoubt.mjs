@@ -1,7 +1,8 @@
 #!/usr/bin/env node
 /**
- * Committed plain JavaScript, so that the command exists before anything is built: `npx redoubt` in a fresh clone finds it by
- * the root's package.json, and sets the clone up first, as every npm script does. An installed package is built already.
+ * The `redoubt` executable. It is committed as plain JavaScript, so that it exists before any build: in a fresh clone,
+ * `npx redoubt` finds it through the root package.json and sets the clone up first, as every npm script does. An
+ * installed package is already built.
  */
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";

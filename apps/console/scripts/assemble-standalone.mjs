@@ -1,6 +1,6 @@
 /**
- * Next leaves the browser's files out of its standalone folder; the server there expects them beside itself. Copies them, so that
- * `node .next/standalone/apps/console/server.js` is the whole console.
+ * Copies the static files that Next leaves out of its standalone folder to where the server expects them, so that `node
+ * .next/standalone/apps/console/server.js` runs the complete console.
  */
 import { existsSync } from "node:fs";
 import { cp, rm, stat } from "node:fs/promises";

@@ -1,4 +1,4 @@
-/** Runs once when the server starts, before it answers. */
+/** Runs once when the server starts, before it handles requests. */
 export async function register(): Promise<void> {
   // Next also compiles this file for its edge runtime, and drops the import only if it sees the variable itself.
   if (process.env.NEXT_RUNTIME === "nodejs") {

@@ -1,9 +1,10 @@
 /**
- * In front of every page: the content security policy, and the way to the configuration manager.
+ * Runs before every page: sets the content security policy, and proxies calls to the configuration manager.
  *
- * Calls under /api/trpc and sockets under /live are passed to the manager's primary of this moment with a five-minute token in place
- * of the cookie; the manager authorises every one of them again, so nothing depends on this file alone. A socket upgrade is never
- * answered here, not even to refuse it (the client would hang): without a token the manager's handshake rejects it.
+ * Calls under /api/trpc and sockets under /live go to the current primary manager, with a five-minute token instead of
+ * the cookie. The manager authorises each of them again, so nothing depends on this file alone. A socket upgrade is
+ * never answered here, even to refuse it, because the client would hang; without a token, the manager's handshake
+ * rejects it.
  */
 import { type NextRequest, NextResponse } from "next/server";
 import { managerToken } from "./server/auth";

@@ -1,6 +1,6 @@
 /**
- * What the evaluation measures: an operation that reads and writes as many records as asked, each of ten whole numbers, with a text of
- * any size in the request and in the reply, and a given amount of computation.
+ * The evaluation's workload: an operation that reads and writes a given number of records of ten integers each, with a
+ * string of any size in the request and in the reply, and a given amount of computation.
  */
 import { defineContract } from "@redoubt/application";
 import { z } from "zod";

@@ -1,4 +1,4 @@
-/** The accounts with which the servers begin that do the bank's transfer in a way of their own. */
+/** The initial accounts for the baseline servers that implement the bank's transfer themselves. */
 import type { ContractJson } from "@redoubt/application";
 
 export interface Balance {

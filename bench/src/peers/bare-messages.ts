@@ -1,4 +1,4 @@
-/** The processes of bare-way.ts by their numbers on the links, and what they tell each other. */
+/** The numbers that identify the processes of bare-way.ts on their links, and the messages that they exchange. */
 import type { ServiceReply } from "./http-service.ts";
 import type { OrderedRequest } from "./ordered-link.ts";
 

@@ -1,4 +1,4 @@
-/** The executor or a replica of bare-way.ts, with which it ends. */
+/** The executor or a replica of bare-way.ts. It exits when that process does. */
 import { fdatasyncSync, openSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { type BareMessage, DOOR, EXECUTOR, REPLICAS } from "./bare-messages.ts";

@@ -1,9 +1,10 @@
 /**
- * The way of a request with nothing done on it: from a door to a process that executes, to three that sync the change to their disks,
- * and back. No tickets, checksums, tests, masters, logs of requests, confinement or encryption: it protects against no intruder, and
- * shows what a cluster would cost if all of that were free.
+ * The unchecked baseline: the request path with no processing. A request goes from an HTTP listener to an executor, to
+ * three replicas that sync the change to disk, and back. There are no tickets, checksums, tests, masters, request logs,
+ * confinement or encryption. It stops no intruder, and shows what a cluster would cost if all of those were free.
  *
- * This process is the door. Arguments: the application's bundle, a folder, number of threads, the port, and five more for the links.
+ * This process is the listener. Arguments: the application's bundle, a folder, the number of threads, the port, and
+ * five more ports for the links.
  */
 import { fork } from "node:child_process";
 import { randomBytes } from "node:crypto";

@@ -1,6 +1,7 @@
 /**
- * Accounts in etcd, asked by its JSON gateway. A balance is known with the revision that wrote it, so that a transfer is one round trip:
- * when somebody else was quicker, the same answer says what holds now, and it is tried again.
+ * Accounts in etcd, accessed through its JSON gateway. A balance is cached with the revision that wrote it, so a
+ * transfer takes one round trip. On a conflict, the same response returns the current values and the transfer is
+ * retried.
  */
 import { Agent, request } from "node:http";
 import type { Balance } from "./bank.ts";

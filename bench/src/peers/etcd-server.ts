@@ -1,7 +1,7 @@
 /**
- * SmallBank's transfer as a service on etcd would do it, to be measured beside a cluster: three nodes, and one transaction that writes the
- * request's key and both balances if that key is new and nobody has changed the balances. Arguments: the bank's bundle, the
- * `etcd` program, a folder for the data, the port of the service, and six more for the nodes. All of it ends with this process.
+ * A baseline that implements SmallBank's transfer on etcd: three nodes, and one transaction that writes the request's
+ * key and both balances if the key is new and the balances are unchanged. Arguments: the bank's bundle, the `etcd`
+ * program, a data folder, the service's port, and six more ports for the nodes. The nodes exit with this process.
  */
 import { openingBalances } from "./bank.ts";
 import { EtcdBank } from "./etcd-bank.ts";

@@ -1,6 +1,6 @@
 /**
- * The HTTP part of the servers that a cluster is measured beside: `POST /v1/operations/<name>` with JSON in and out, the input
- * checked against the contract's schema as any honest service would, and nothing else of what the cluster's own door does.
+ * The HTTP layer of the baseline servers: `POST /v1/operations/<name>` with JSON in and out. It validates the input
+ * against the contract's schema, as any service would, and does nothing else that the cluster's own listener does.
  */
 import { readFileSync } from "node:fs";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";

@@ -1,9 +1,10 @@
 /**
- * A service kept correct in the other way there is: 3f+1 replicas agree on the order of all requests (prepare and commit, as PBFT does
- * while nothing fails), each executes every one of them, one after the other, and f+1 equal replies count. In memory, and without
- * changes of the leader: less than such a group would need, and so no slower than one.
+ * A baseline that uses Byzantine state machine replication: 3f+1 replicas agree on the order of all requests (prepare
+ * and commit, as in PBFT's normal case), each executes all of them sequentially, and f+1 equal replies count. It runs
+ * in memory and has no view changes, so it does less than a real group and is no slower than one.
  *
- * This process serves HTTP and is the group's only client. Arguments: the application's bundle, the port, and five more for the group.
+ * This process serves HTTP and is the group's only client. Arguments: the application's bundle, the port, and five more
+ * ports for the group.
  */
 import { type ChildProcess, fork } from "node:child_process";
 import { randomBytes } from "node:crypto";

@@ -1,6 +1,7 @@
 /**
- * Connections between the processes of a measured group: every process listens, and sends over connections it made. What one turn
- * of the event loop has for somebody leaves as one frame: length, HMAC under the key of the two, JSON.
+ * Connections between the processes of a baseline group. Every process listens, and sends over connections that it
+ * opened. The messages to one peer from one turn of the event loop form one frame: length, HMAC under the pair's key,
+ * JSON.
  */
 import { createHmac, timingSafeEqual } from "node:crypto";
 import { connect, createServer, type Server, type Socket } from "node:net";

@@ -1,8 +1,8 @@
 /**
- * SmallBank's transfer as a service on Postgres would do it, to be measured beside a cluster: one transaction with an idempotency
- * key, acknowledged when the log is on the disks of a primary and of its one synchronous standby. The transaction is a
- * function in the database, so that it costs one round trip. Arguments: the bank's bundle, folder for the data, ports of
- * the service, the primary and the standby. All of it ends with this process.
+ * A baseline that implements SmallBank's transfer on Postgres: one transaction with an idempotency key, acknowledged
+ * when the log is on the disks of a primary and its one synchronous standby. The transaction is a database function, so
+ * it takes one round trip. Arguments: the bank's bundle, a data folder, and the ports of the service, the primary and
+ * the standby. Both databases exit with this process.
  */
 import { execFileSync } from "node:child_process";
 import { rmSync, writeFileSync } from "node:fs";

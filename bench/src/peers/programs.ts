@@ -1,4 +1,7 @@
-/** Programs of others that run as long as this process: what they say goes into a file and is shown only when one does not get ready. */
+/**
+ * Runs third-party programs for the lifetime of this process. Their output goes to a file, and is shown only if one
+ * fails to become ready.
+ */
 import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync, mkdirSync, openSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";

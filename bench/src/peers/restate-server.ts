@@ -1,8 +1,9 @@
 /**
- * SmallBank's transfer as a service on Restate would do it, to be measured beside a cluster: a virtual object for each account takes the
- * money and sends it on, in a message that is delivered once; the request's idempotency key is Restate's. Clients ask
- * Restate, which calls this process. Arguments: the bank's bundle, the `restate-server` program, a folder with its SDK, one for the
- * data, and four ports: for clients, administration, other servers of its kind, and this process. All of it ends with this process.
+ * A baseline that implements SmallBank's transfer on Restate: one virtual object per account withdraws the money and
+ * forwards it in a message that is delivered once. Restate handles the request's idempotency key. Clients call Restate,
+ * which calls this process. Arguments: the bank's bundle, the `restate-server` program, a folder with its SDK, a data
+ * folder, and four ports: for clients, administration, other Restate servers, and this process. Restate exits with this
+ * process.
  */
 import { Console } from "node:console";
 import { once } from "node:events";

@@ -1,6 +1,6 @@
 /**
- * The server that a cluster is measured beside: an application's own handlers behind `node:http`, on objects in memory, in one
- * process that protects nothing. Arguments: the application's bundle, port, number of threads.
+ * The unprotected baseline: an application's own handlers behind `node:http`, on objects in memory, in one process.
+ * Arguments: the application's bundle, port, number of threads.
  */
 import { contractOf, serveOverHttp } from "./http-service.ts";
 import { openState } from "./unprotected-state.ts";

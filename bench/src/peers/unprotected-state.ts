@@ -1,6 +1,6 @@
 /**
- * An application's objects in memory, and its handlers on them. Without threads handlers run where they are called, the fastest for
- * short ones; handlers that compute get a thread for each core.
+ * An application's objects in memory, and its handlers. Without threads, handlers run inline, which is fastest for
+ * short ones; CPU-bound handlers get one thread per core.
  */
 import { Worker } from "node:worker_threads";
 import { type ContractJson, evaluateAccess } from "@redoubt/application";

@@ -1,4 +1,4 @@
-/** One of the threads of unprotected-state.ts: runs handlers on the objects it is given and says what they wrote. */
+/** A worker thread of unprotected-state.ts: runs handlers on the objects it is given and returns their writes. */
 import { parentPort, workerData } from "node:worker_threads";
 import { contractOf } from "./http-service.ts";
 import { loadHandlers } from "./unprotected-execution.ts";

@@ -1,6 +1,6 @@
 /**
- * Compromised execution servers that look where they have no business, or say less than they read (drills A10, A11, A38) in the
- * form that shows at once. The tickets are their own and genuine.
+ * Compromised execution servers that read outside their scope, or declare fewer reads than they made (drills A10, A11,
+ * A38), in a form that shows immediately. Their tickets are their own and genuine.
  */
 import type { ChangeRecord, ServerName } from "@redoubt/shared";
 import { anyOf, type SeededAdversaryFactory, type SeededAdversaryTools } from "./adversary.ts";

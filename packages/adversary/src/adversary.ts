@@ -1,7 +1,7 @@
 /**
- * What a compromised execution server can do, as pure functions between an honest shell and the world: bend what its
- * worker computed, or change, multiply and swallow what the shell sends. The simulator and the drills use the same
- * ones; nothing in production may import them.
+ * The interface of a compromised execution server's behaviour: pure functions between an honest shell and the network.
+ * They tamper with the worker's result, or alter, duplicate and drop the shell's messages. The simulator and the drills
+ * share them; production code must not import them.
  */
 import type { Hasher, Random } from "@redoubt/protocol";
 import type { AnyMessage, Component, Digest, ServerName } from "@redoubt/shared";

@@ -1,4 +1,4 @@
-/** What the simulator chooses from: every misbehaviour that it can show, by the name of its drill. */
+/** The catalogue of misbehaviours that the simulator chooses from, by drill name. */
 import type { ServerName } from "@redoubt/shared";
 import type { SeededAdversaryFactory } from "./adversary.ts";
 import {

@@ -1,7 +1,8 @@
 /**
- * Replicas in league with a compromised execution server: they know every story it tells and stand up for the one that
- * does harm. They confirm what only they hold, swear in promises to what nobody saw, report in its favour and vouch for
- * digests of changes they never had. Inside is an honest core, as in `replica-adversaries.ts`.
+ * Replicas that collude with a compromised execution server. They know every version of a change that it sends, and
+ * back the harmful one. They confirm changes that only they hold, list changes in promises that nobody saw, report in
+ * the server's favour, and vote for digests of changes they never had. The core inside is honest, as in
+ * `replica-adversaries.ts`.
  */
 import { digestText } from "@redoubt/protocol";
 import type { AnswerMessage, AnyMessage, PromisedMessage, ReportMessage, ServerName, Verdict } from "@redoubt/shared";

@@ -1,6 +1,7 @@
 /**
- * What compromised processes of one world share: tickets that passed through any of them, what an execution server told
- * whom, and which replicas are in it. A perfect side channel, the worst case of the fault model (docs/PROTOCOL.md §1).
+ * State shared by the compromised processes of one world: the tickets that any of them saw, what an execution server
+ * sent to whom, and which replicas collude. It is a perfect side channel, the worst case of the fault model
+ * (docs/PROTOCOL.md §1).
  */
 import { digestChange, type Hasher, summarize } from "@redoubt/protocol";
 import type { ChangeRecord, ChangeSummary, Digest, ServerName, Ticket } from "@redoubt/shared";

@@ -1,6 +1,6 @@
 /**
- * The behaviours by the names under which drills order them: the same functions the simulator mixes, some of them in the
- * form that shows at once. Those of execution servers, then those of replicas.
+ * Maps drill names to behaviours, first for execution servers and then for replicas. They are the functions that the
+ * simulator mixes, some in a form that shows immediately.
  */
 import { hideReads, omitFromResult, readOutsideScope } from "./access-adversaries.ts";
 import type { Adversary, SeededAdversaryFactory } from "./adversary.ts";

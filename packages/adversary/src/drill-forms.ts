@@ -1,6 +1,6 @@
 /**
- * Behaviours in the form a drill wants: they show with the first request, where the simulator's wait for their chance. And
- * those that need real time, which pure worlds of messages have no use for.
+ * Behaviours adapted for drills: they act on the first request, whereas the simulator's wait for an opportunity. Also
+ * has the behaviours that need real time, which the simulator cannot use.
  */
 import { digestText } from "@redoubt/protocol";
 import { type AnyMessage, type ChangeRecord, type RequestId, type ServerName, ZERO_DIGEST } from "@redoubt/shared";

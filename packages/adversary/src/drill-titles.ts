@@ -1,4 +1,4 @@
-/** Names and titles of everything a drill can bring about, for those who list and order drills. */
+/** Names and titles of all drill behaviours, for code that lists and starts drills. */
 
 export interface DrillTitle {
   readonly name: string;

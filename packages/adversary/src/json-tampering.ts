@@ -1,4 +1,4 @@
-/** Small lies in JSON texts that stay well-formed and schema-valid: a number is one more than it should be. */
+/** Tampers with JSON while keeping it well-formed and schema-valid: one number is increased by one. */
 
 /** Undefined for what is no JSON: another behaviour may have been at the text before. */
 export function parseOrUndefined(text: string): unknown {

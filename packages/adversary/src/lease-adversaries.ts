@@ -1,4 +1,4 @@
-/** Compromised execution servers that do not let go of what was theirs (drills A25, A35). */
+/** Compromised execution servers that keep using a lease after losing it (drills A25, A35). */
 import type { AnyMessage, Epoch, ServerName } from "@redoubt/shared";
 import { chance, type SeededAdversaryFactory } from "./adversary.ts";
 import { isApplicationChange } from "./multicast-adversaries.ts";

@@ -1,6 +1,6 @@
 /**
- * Compromised execution servers that tell members different things, too little, or too much (drills A4, A5, A6, A16, A17, A22),
- * differently for every change, as the seed decides. What they tell is known to the conspiracy.
+ * Compromised execution servers that equivocate, or send replicas too little or too much (drills A4, A5, A6, A16, A17,
+ * A22). The seed picks the behaviour for each change. Colluding processes know what was sent.
  */
 
 import { digestChange, digestEvidence, summarize } from "@redoubt/protocol";

@@ -1,7 +1,7 @@
 /**
- * The simulator's execution servers that send too much, too slowly, or as somebody else (drills A18, A20, A21, A28).
- * Floods have a budget per process (drills have unbounded ones): what counts is that they are refused and told, not
- * that the simulator is busy.
+ * Simulated execution servers that send too much, too slowly, or under another identity (drills A18, A20, A21, A28).
+ * Floods have a budget per process, unlike in drills: the point is that they are refused and reported, not to load the
+ * simulator.
  */
 import { digestText } from "@redoubt/protocol";
 import { type AnyMessage, type Component, type ServerName, ZERO_DIGEST } from "@redoubt/shared";

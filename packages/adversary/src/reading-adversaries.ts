@@ -1,6 +1,6 @@
 /**
- * Compromised execution servers that look where they must not, or do not say where they looked, and put what they saw into
- * replies (drills A10–A13). Members deny and log what lies outside a request's scope; the acceptance test sees the log.
+ * Compromised execution servers that read outside their scope or hide their reads, and leak the data in replies (drills
+ * A10–A13). Replicas deny and log reads outside a request's scope, and the acceptance test sees the log.
  */
 import type { AnyMessage, ChangeRecord } from "@redoubt/shared";
 import type { ExecutionOutcome } from "./adversary.ts";

@@ -1,7 +1,8 @@
 /**
- * Faulty state replicas: an honest core whose messages are bent on their way out. What it tells the regulator, the masters,
- * execution servers and other members may be any lie; at most t members of an object cluster may tell such. They are named
- * as their drills where there is one. The simulator chooses from {@link REPLICA_ADVERSARIES}; nothing in production may import them.
+ * Byzantine state replicas: an honest core whose outgoing messages are tampered with. Such a replica may send any lie
+ * to the regulator, the masters, execution servers and other replicas; at most t replicas of an object cluster may do
+ * so. Each is named after its drill, if it has one. The simulator chooses from {@link REPLICA_ADVERSARIES}; production
+ * code must not import them.
  */
 import { digestText, type Random } from "@redoubt/protocol";
 import type { AnswerMessage, AnyMessage, Digest, StoredVersion, Verdict } from "@redoubt/shared";

@@ -1,6 +1,6 @@
 /**
- * Compromised execution servers that speak as if they were somebody else, with the certificate they have (drill A28), and those
- * that send bytes which are no message at all (A34).
+ * Compromised execution servers that impersonate another server using their own certificate (drill A28), or send bytes
+ * that are not a valid message (A34).
  */
 import type { AnyMessage, ChangeRecord, Component, ServerName } from "@redoubt/shared";
 import type { SeededAdversaryFactory, SeededAdversaryTools } from "./adversary.ts";

@@ -1,7 +1,7 @@
 /**
- * Compromised execution servers whose changes have another shape than they should: objects too many or left out, sizes,
- * nesting, names and numbers that hurt careless code (drills A14, A34, A38). Links let through what the wire's schemas
- * allow; what is here is within them.
+ * Compromised execution servers that send malformed changes: extra or missing objects, and sizes, nesting, names and
+ * numbers that break careless code (drills A14, A34, A38). All of them satisfy the wire schemas, so links let them
+ * through.
  */
 import { type AnyMessage, type ChangeRecord, LIMITS, ZERO_DIGEST } from "@redoubt/shared";
 import type { ExecutionOutcome } from "./adversary.ts";

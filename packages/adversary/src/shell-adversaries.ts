@@ -1,6 +1,6 @@
 /**
- * Compromised shells that break the order of things: versions, epochs, scope, whose request it is. What they
- * send is the same lie to every member, so no two members can be played off against each other with it.
+ * Compromised shells that violate the rules on versions, epochs, scope and request ownership. They send the same lie to
+ * every replica, so they cannot make two replicas disagree.
  */
 import { type ChangeRecord, ZERO_DIGEST } from "@redoubt/shared";
 import type { Adversary, AdversaryFactory, ExecutionOutcome } from "./adversary.ts";

@@ -1,6 +1,6 @@
 /**
- * An intruder that changes its ways: of the behaviours it has, some are at work for a while, then others, or none. Changes of
- * mind come in the middle of a multicast, too: then members were told a change by one behaviour and by another.
+ * An intruder that switches behaviours: some are active for a while, then others, or none. It can switch during a
+ * multicast, so that replicas receive one change as altered by different behaviours.
  */
 import type { Random } from "@redoubt/protocol";
 import type { Adversary } from "./adversary.ts";

@@ -1,6 +1,6 @@
 /**
- * Compromised execution servers that work without a ticket of their own: invented, old, somebody else's, or in another
- * client's name (drills A23, A24, A26, A27). The honest changes go out beside the forged ones.
+ * Compromised execution servers that use an invalid ticket: forged, old, another server's, or in another client's name
+ * (drills A23, A24, A26, A27). They send the honest changes as well as the forged ones.
  */
 import { digestText } from "@redoubt/protocol";
 import type { AnyMessage, ChangeRecord, RequestId, ServerName, Ticket, TicketBody } from "@redoubt/shared";

@@ -1,6 +1,6 @@
 /**
- * Several behaviours in one process, one behind the other: what one makes of a message is what the next one gets. Each is
- * credited only with what it really changed, so that a run can prove that a behaviour took place.
+ * Chains several behaviours in one process: each receives the previous one's output. Each is credited only with what it
+ * really changed, so that a run can prove that a behaviour occurred.
  */
 import type { AnyMessage, ServerName } from "@redoubt/shared";
 import type { Adversary, ExecutionContext, ExecutionOutcome } from "./adversary.ts";

@@ -1,4 +1,7 @@
-/** Compromised execution servers that touch the past: versions overwritten, deleted, skipped, rolled back (drills A7, A8). */
+/**
+ * Compromised execution servers that rewrite history: they overwrite, delete, skip or roll back versions (drills A7,
+ * A8).
+ */
 import type { AnyMessage, ChangeRecord, VersionWrite } from "@redoubt/shared";
 import { ZERO_DIGEST } from "@redoubt/shared";
 import { anyOf, chance, type SeededAdversaryFactory, type SeededAdversaryTools } from "./adversary.ts";

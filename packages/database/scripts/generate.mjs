@@ -1,6 +1,6 @@
 /**
- * Generates the three Prisma clients (`npm run generate -w @redoubt/database`) without any download, in parallel, and
- * only when a schema or Prisma's version changed. Says nothing when all is well; on failure shows what Prisma said.
+ * Generates the three Prisma clients (`npm run generate -w @redoubt/database`) in parallel, without any download, and
+ * only when a schema or Prisma's version changed. Prints nothing on success, and Prisma's output on failure.
  */
 import { spawn } from "node:child_process";
 import { createHash } from "node:crypto";

@@ -1,4 +1,6 @@
-/** The databases of the state masters and the configuration manager behind repositories; nobody else imports Prisma. */
+/**
+ * Repositories for the databases of the state masters and the configuration manager. No other package imports Prisma.
+ */
 export { connectClient } from "./connection.ts";
 export { isTransient } from "./failures.ts";
 export type {

@@ -1,3 +1,5 @@
-/** Names an attempt in maps. Nearly all are first ones, for which no text has to be made, hashed and kept. */
+/**
+ * The map key of an attempt. Nearly all are first attempts, which need no new string to be built, hashed and stored.
+ */
 export const attemptKey = ({ requestId, attempt }: { readonly requestId: string; readonly attempt: number }): string =>
   attempt === 1 ? requestId : `${requestId}/${attempt}`;

@@ -1,11 +1,11 @@
 /**
- * A little bank for the simulator, written as data and pure functions so that a seed decides everything. Every write
- * leaves the request's own stamp in the account and every reply tells the stamps it saw, so that a checker can work out
- * from outside which version each reply was based on.
+ * A small bank application for the simulator, written as data and pure functions so that the seed determines
+ * everything. Every write leaves the request's stamp in the account and every reply lists the stamps it read, so a
+ * checker can determine externally which version each reply was based on.
  *
- * Two operations carry attacks: "plunder" makes any execution server produce a wrong state (a malformed request), and
- * "crash" kills the worker that runs it. Accounts after the first may be opened, once each, by scripts of a world. A "bet" is a
- * deposit whose acceptance test is wrong about every other balance: what fails at first may pass later.
+ * Two operations are attacks: "plunder" makes any execution server produce a wrong state (a malformed request), and
+ * "crash" kills the worker that runs it. A world's script may open further accounts, once each. A "bet" is a deposit
+ * whose acceptance test is wrong for every other balance, so it may fail at first and pass later.
  */
 import { type ApplicationPort, GENESIS_OPERATION, type Hasher, objectClusterOf } from "@redoubt/protocol";
 import { fail, ok } from "@redoubt/shared";

@@ -1,6 +1,6 @@
 /**
- * Cores that are broken on purpose, each in one rule of the protocol. A simulator that lets one of them pass for long is
- * itself broken.
+ * Deliberately broken cores, each violating one protocol rule. A simulator that does not soon catch each one is itself
+ * broken.
  */
 import type { AnswerMessage, Component } from "@redoubt/shared";
 import type { WrapCore } from "./cluster/cluster.ts";

@@ -1,6 +1,6 @@
 /**
- * From a seed to a verdict: chooses shape, clients, faults and intruders, runs the world and asks every checker. The
- * same seed gives the same run to the last event.
+ * Runs one seed to a verdict: chooses topology, clients, faults and intruders, runs the world, then runs every checker.
+ * The same seed gives the same run, event for event.
  */
 import { digestText, type Hasher } from "@redoubt/protocol";
 import type { Digest } from "@redoubt/shared";

@@ -1,6 +1,6 @@
 /**
- * A digest of everything that every core of a world took in and put out, in the order in which it happened. Two builds
- * that give the same one for a seed did the same to the last byte.
+ * A digest of all inputs and outputs of every core in a world, in order. Two builds with the same digest for a seed
+ * behaved identically, byte for byte.
  */
 import { digestText, type Hasher } from "@redoubt/protocol";
 import type { Digest } from "@redoubt/shared";

@@ -1,4 +1,4 @@
-/** What is settled about a world before it runs. */
+/** The parameters of a world that are fixed before it runs. */
 import type { SeededAdversaryFactory } from "@redoubt/adversary";
 import type { Hasher } from "@redoubt/protocol";
 import type { ServerName } from "@redoubt/shared";

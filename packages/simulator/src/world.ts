@@ -1,7 +1,6 @@
 /**
- * One seed, one world: the real cores of a whole cluster in virtual time, with clients, a scripted manager, a faulty
- * network, crashing hosts and intruders. Nothing in here decides what is right; it only lets things happen and writes
- * down what can be seen from outside.
+ * The world of one seed: the real cores of a whole cluster in virtual time, with clients, a scripted manager, a faulty
+ * network, crashing hosts and intruders. It checks nothing; it only runs events and records what is externally visible.
  */
 import type { Adversary } from "@redoubt/adversary";
 import type {

@@ -1,6 +1,6 @@
 /**
- * Comments and documents cite only what a reader can open: a page of this repository, a section that it has, a decision that
- * is there, an RFC. A number of a list that is elsewhere says nothing: the reason stands in a sentence instead.
+ * Comments and documents may cite only what a reader can open: an existing page, section or decision of this
+ * repository, or an RFC. An item number from an external list explains nothing; state the reason instead.
  */
 import { existsSync } from "node:fs";
 import { join } from "node:path";

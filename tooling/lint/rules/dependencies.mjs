@@ -1,7 +1,7 @@
 /**
- * Dependencies are exact, explained and complete: every version is one version and not a range, every direct dependency
- * stands with that version in docs/DEPENDENCIES.md, and the lock file has an entry for every optional package, without
- * which npm refuses it on every machine.
+ * Dependencies are exact, documented and complete. Every version is pinned, every direct dependency is listed with that
+ * version in docs/DEPENDENCIES.md, and the lock file has an entry for every optional package, without which npm rejects
+ * it on every machine.
  */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,6 +1,6 @@
 /**
- * What the documents name is there: files, sections, and for each guarantee a test. Files may be named by the end of their
- * path, which outlives most moves.
+ * Everything that the documents refer to must exist: files, sections, and a test for each guarantee. A file may be
+ * named by a suffix of its path, which survives most moves.
  */
 import { existsSync } from "node:fs";
 import { join, posix } from "node:path";

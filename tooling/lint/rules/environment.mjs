@@ -1,6 +1,6 @@
 /**
- * The environment is parsed once, in the env.ts of each program; everything else gets values from there. Tests,
- * the tools of developers and configuration files start other programs and may look.
+ * The environment is parsed once, in each program's env.ts; all other code gets its values from there. Tests, developer
+ * tools and configuration files start other programs, and may read it directly.
  */
 import { findAll } from "../project.mjs";
 

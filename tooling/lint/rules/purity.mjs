@@ -1,7 +1,7 @@
 /**
- * Purity of the cores, the simulator and the misbehaviours: the same inputs give the same outputs, so they have no clock,
- * no chance, no promises and no way out. The compiler refuses most of this as well; `Date`, `Math.random` and `async`
- * are part of the language and only refused here. Imports of `node:` modules are refused by the boundaries.
+ * The cores, the simulator and the misbehaviours must be pure: the same inputs give the same outputs, so they use no
+ * clock, randomness, promises or I/O. The compiler rejects most of this too, but `Date`, `Math.random` and `async` are
+ * part of the language and are rejected only here. The boundaries rule rejects imports of `node:` modules.
  */
 import { findAll } from "../project.mjs";
 

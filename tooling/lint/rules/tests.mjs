@@ -1,5 +1,6 @@
 /**
- * Tests run, all of them, and never sleep: a test that waits for a time is slow when it works and wrong when it does not.
+ * No test is disabled, and none sleeps: a test that waits for a fixed time is slow when it works and wrong when it does
+ * not.
  */
 import { findAll } from "../project.mjs";
 

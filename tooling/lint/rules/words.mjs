@@ -1,6 +1,5 @@
 /**
- * Nothing is left half done in the text, and nothing in it depends on one machine: no marks of unfinished work, no
- * switched-off checks, no absolute path of somebody's checkout.
+ * Rejects markers of unfinished work, disabled checks, and absolute paths of a checkout, which depend on one machine.
  */
 import { findAll } from "../project.mjs";
 

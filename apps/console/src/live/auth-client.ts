@@ -1,4 +1,4 @@
-/** Log-in, as pages use it: the console's own service, not the manager. */
+/** The authentication client for pages. It calls the console's own service, not the manager. */
 import { passkeyClient } from "@better-auth/passkey/client";
 import { createAuthClient } from "better-auth/client";
 import { twoFactorClient } from "better-auth/client/plugins";

@@ -1,7 +1,7 @@
 /**
- * The console's one connection to the feed. Keeps the number of the last event seen and asks for everything after it whenever it
- * (re)connects, so a cut loses nothing and repeats nothing. Pages never open sockets of their own: they read the state here, and
- * handlers therefore cannot multiply.
+ * The console's single connection to the feed. It tracks the number of the last event and requests everything after it
+ * on each (re)connect, so a disconnect neither loses nor repeats events. Pages read the state here and never open their
+ * own sockets, so handlers cannot accumulate.
  */
 import type { FeedEvent, FeedServerToClient, TrafficCounters } from "@redoubt/shared";
 import { io, type Socket } from "socket.io-client";

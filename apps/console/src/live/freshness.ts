@@ -1,4 +1,4 @@
-/** When an answer is too old to be shown as true: three beats of its own rhythm. */
+/** When a query result is too stale to be shown as current: after three of its refresh intervals. */
 export const beatMs = 3000;
 const beatsAllowed = 3;
 

@@ -1,4 +1,6 @@
-/** Which parts of the cached answers an event makes out of date. Total over the catalogue: a new event kind must be decided here. */
+/**
+ * Which cached queries each event invalidates. Covers the whole catalogue: a new kind of event must be handled here.
+ */
 import type { FeedEventKind } from "@redoubt/shared";
 
 export type Subject =

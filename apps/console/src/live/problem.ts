@@ -1,4 +1,4 @@
-/** What a failed call says to the person who made it: the manager's own sentence, never a stack or a code alone. */
+/** The error message shown for a failed call: the manager's own message, never a stack trace or a bare code. */
 import type { AdministrationRouter } from "@redoubt/cluster/api";
 import { TRPCClientError } from "@trpc/client";
 

@@ -1,5 +1,5 @@
 "use client";
-/** The typed way to the manager from the browser: hooks' options per procedure, over /api/trpc. */
+/** The browser's typed client for the manager: hook options per procedure, over /api/trpc. */
 import type { AdministrationRouter } from "@redoubt/cluster/api";
 import { createTRPCContext } from "@trpc/tanstack-react-query";
 

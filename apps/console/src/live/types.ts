@@ -1,4 +1,4 @@
-/** Names for what the manager answers, taken from its router so that they cannot differ. */
+/** Types of the manager's responses, inferred from its router so that they cannot diverge. */
 import type { AdministrationRouter } from "@redoubt/cluster/api";
 import type { inferRouterOutputs } from "@trpc/server";
 

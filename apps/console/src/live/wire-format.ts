@@ -1,6 +1,6 @@
 /**
- * How calls to the manager are written: superjson's format, as far as pages need it. Answers are JSON, and beside it stands where something
- * is `undefined`. The library itself reads a lot more, which would be 4 KB of every page.
+ * The wire format of calls to the manager: the subset of superjson that pages need, which is JSON plus the positions of
+ * `undefined` values. The library itself supports much more, and would add 4 KB to every page.
  */
 
 /** Either what stands here, or what stands further down, by path. */

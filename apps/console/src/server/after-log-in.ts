@@ -1,4 +1,4 @@
-/** Whoever has to log in first gets the page that was asked for afterwards. Pure. */
+/** After login, returns the user to the page that they originally requested. Pure. */
 
 /** A path of this console, never another site: what a browser reads as one is left out. */
 const ownPath = /^\/(?![/\\])[\w\-.~%!$&'()*+,;=:@/?]*$/;

@@ -1,8 +1,9 @@
 /**
- * Log-in: e-mail and password over better-auth, sessions in the log-in database, and five-minute tokens for the manager.
+ * Authentication: e-mail and password through better-auth, sessions in the login database, and five-minute tokens for
+ * the manager.
  *
- * Sign-up is closed; people are made by an administrator. The tokens carry the role and the session's id and are signed with keys
- * whose public halves the manager reads, so the manager trusts no cookie and no header of ours.
+ * Sign-up is disabled; an administrator creates users. A token carries the role and the session ID, and the manager
+ * verifies it with the public signing keys, so it trusts none of the console's cookies or headers.
  */
 import { type AuthClient, createAuthClient, LogInEvents } from "@redoubt/database/auth";
 import { betterAuth } from "better-auth";

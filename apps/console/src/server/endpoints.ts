@@ -1,6 +1,6 @@
 /**
- * What the configuration manager tells the console in files, read again for every request: where its primary is, and as what
- * people know this console.
+ * Reads the files in which the configuration manager publishes its primary's address and the console's public address.
+ * They are read again for every request.
  */
 import { readFile } from "node:fs/promises";
 import { dirname, join } from "node:path";

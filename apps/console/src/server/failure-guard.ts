@@ -1,7 +1,8 @@
 /**
- * Slows the guessing of one person's password, wherever the guesses come from. Beside better-auth's limit per address, because an
- * address is what the caller says it is as long as no trusted proxy stands before the console. It forgets after a while, so an
- * attacker can delay a person but not lock them out for good. In memory: a restart forgives. Pure but for its own state.
+ * Rate-limits password guesses per account, from any source. It complements better-auth's limit per address, because a
+ * caller can forge its address unless the console is behind a trusted proxy. Failures expire, so an attacker can delay
+ * a user but not lock them out permanently. The state is in memory, and a restart clears it. Pure except for that
+ * state.
  */
 export interface FailureGuardLimits {
   failuresMax: number;

@@ -1,7 +1,8 @@
 /**
- * Makes the first administrator from the environment when nobody can log in at all, so that a fresh cluster can be entered. Does
- * nothing once anybody can: the environment can neither reset a password nor add a person later. A process that dies between the
- * person and the password leaves nobody able to log in, and the next start finishes the work.
+ * Creates the first administrator from the environment when nobody can log in, so that a new cluster is accessible.
+ * Once anybody can log in it does nothing: the environment can neither reset a password nor add a user later. If the
+ * process crashes between creating the user and setting the password, nobody can log in yet, so the next start finishes
+ * the work.
  */
 import { environment } from "../env";
 import { auth } from "./auth";

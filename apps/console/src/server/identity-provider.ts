@@ -1,6 +1,7 @@
 /**
- * The identity provider that an administrator has set up: OpenID Connect's authorization code with PKCE, state and nonce. It is asked
- * for nothing else, within limits of time and size, and what it says of a person is text like any other.
+ * The client for the identity provider that an administrator has configured: OpenID Connect's authorization code flow
+ * with PKCE, state and nonce. It makes no other requests, limits their time and size, and treats claims about a user as
+ * untrusted text.
  */
 import { beginningOf, inert, isClientRejected, requestToken, type SingleSignOnSettings } from "@redoubt/shared";
 import * as openId from "openid-client";

@@ -1,6 +1,8 @@
 /**
- * Has the audit log know who logged in, who was refused and why, and what people changed about their own log-in. The manager takes it
- * from the log-in database (apps/cluster/src/configuration-manager/access/log-in-audit.ts). What was typed is never in it: people type passwords anywhere.
+ * Records in the audit log who logged in, who was refused and why, and changes that users made to their own
+ * credentials. The manager reads the events from the login database
+ * (apps/cluster/src/configuration-manager/access/log-in-audit.ts). Typed input is never recorded, because users type
+ * passwords into any field.
  */
 import { getIP } from "@better-auth/core/utils/ip";
 import type { LogInEvents } from "@redoubt/database/auth";

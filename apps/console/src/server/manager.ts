@@ -1,6 +1,6 @@
 /**
- * The manager as a page's first paint asks it: typed, with the token of the person who looks. Failed answers are simply not in the
- * cache; the browser then asks by itself and shows what is wrong, so a page never fails because the manager is moving.
+ * The typed manager client for a page's first paint, using the current user's token. A failed query is left out of the
+ * cache; the browser then repeats it and shows the error, so a page never fails because of a manager failover.
  */
 import type { AdministrationRouter } from "@redoubt/cluster/api";
 import { createTRPCClient, httpLink } from "@trpc/client";

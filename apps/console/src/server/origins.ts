@@ -1,4 +1,4 @@
-/** Addresses under which people reach this console. Loopback has two names for the same place, and both are typed. */
+/** The origins at which users reach this console. Loopback has two names, and both are in use. */
 
 /** Origins accepted for log-in: the configured one and, if it is loopback, its other spelling at the same port. */
 export function ownOrigins(consoleUrl: string): string[] {

@@ -1,6 +1,7 @@
 /**
- * Passkeys: a way in of their own, and a second factor for whoever has one, whose password then opens nothing alone. A browser offers a
- * passkey only at the address where it was made, so the address is fixed by our configuration and never by what a request says.
+ * Passkeys: a login method in their own right, and a second factor, so that the password of a user who has one is not
+ * enough alone. A browser offers a passkey only at the address where it was created, so that address comes from the
+ * configuration and never from a request.
  */
 import { type PasskeyOptions, passkey } from "@better-auth/passkey";
 import type { BetterAuthPlugin } from "better-auth";

@@ -1,8 +1,8 @@
 /**
- * What each role may do to people and sessions in the log-in database. What it may do to the cluster is decided by the manager.
+ * Each role's permissions on users and sessions in the login database. The manager decides permissions on the cluster.
  *
- * Nobody may log in as somebody else, which better-auth would let its administrators do: the manager's records would then name a
- * person who decided nothing.
+ * Impersonation, which better-auth would allow administrators, is disabled: the manager's records would otherwise name
+ * a user who made no decision.
  */
 import { createAccessControl } from "better-auth/plugins/access";
 import { adminAc, defaultStatements, userAc } from "better-auth/plugins/admin/access";

@@ -1,4 +1,4 @@
-/** Who is logged in, for pages. Each page asks (through the layout); nothing relies on the proxy having looked. */
+/** The current session, for pages. Each page checks it (through the layout); none relies on the proxy's check. */
 import { headers } from "next/headers";
 import { redirect } from "next/navigation";
 import { cache } from "react";

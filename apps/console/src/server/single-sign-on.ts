@@ -1,6 +1,6 @@
 /**
- * Log-in by an identity provider. It says who somebody is; whether they may come in, and as what, is decided here. Passwords go on working
- * beside it, so nobody is shut out when the provider is away.
+ * Single sign-on. The identity provider authenticates the user; this file decides whether they are admitted, and in
+ * which role. Passwords keep working, so nobody is locked out when the provider is down.
  */
 import { SINGLE_SIGN_ON_CALLBACK, type SingleSignOnSettings } from "@redoubt/shared";
 import type { AuthContext, BetterAuthPlugin, User } from "better-auth";

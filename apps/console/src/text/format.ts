@@ -1,4 +1,4 @@
-/** How numbers, durations and times read. Pure; the same on server and client for the same time zone. */
+/** Formats numbers, durations and times. Pure; server and client give the same result for the same time zone. */
 import { formatDuration } from "@redoubt/shared";
 
 const plain = new Intl.NumberFormat("en-GB", { maximumFractionDigits: 0 });

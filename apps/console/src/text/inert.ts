@@ -1,2 +1,2 @@
-/** Every text that is not ours goes through this before it is shown. */
+/** Sanitises every untrusted string before it is displayed. */
 export { inert } from "@redoubt/shared";

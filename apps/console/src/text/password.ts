@@ -1,3 +1,3 @@
-/** What the log-in takes as a password; said before it is typed. */
+/** The password requirements, which are shown before the user types one. */
 export const minPasswordLength = 12;
 export const passwordHint = `At least ${minPasswordLength} characters.`;

@@ -1,6 +1,7 @@
 /**
- * One clock for the page. The server and the first paint know neither the reader's time zone nor the time at which they look, so
- * both hooks start with "not known" and fill in right after hydration: nothing jumps, nothing mismatches.
+ * A shared clock for the page. The server and the first paint know neither the user's time zone nor the time of
+ * viewing, so both hooks start as unknown and update right after hydration. This avoids layout jumps and hydration
+ * mismatches.
  */
 "use client";
 import { useSyncExternalStore } from "react";

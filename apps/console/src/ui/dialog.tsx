@@ -1,5 +1,5 @@
 "use client";
-/** A modal dialog that holds still while data streams behind it: its content is given once, when it opens, by its caller. */
+/** A modal dialog that ignores live updates: the caller supplies its content once, when it opens. */
 import { Dialog as Base } from "@base-ui/react/dialog";
 import { X } from "lucide-react";
 import { type ReactNode, useRef } from "react";

@@ -1,4 +1,4 @@
-/** The sign of Redoubt: a star fort seen from above, one bastion per state replica of five. */
+/** The Redoubt logo: a star fort seen from above, with one bastion for each of five state replicas. */
 export function Mark({ className }: { className?: string }) {
   return (
     <svg viewBox="0 0 24 24" aria-hidden className={className} fill="none">

@@ -1,5 +1,7 @@
 "use client";
-/** A button that opens a menu. What the menu is made of is heavy and comes when somebody reaches for the first one. */
+/**
+ * A button that opens a menu. The menu's code is large, so it is loaded when the user is about to open the first one.
+ */
 import { type ComponentType, type ReactNode, useState } from "react";
 import { buttonClasses } from "./button";
 

@@ -1,4 +1,4 @@
-/** The frame of a page's content: a heading with one sentence and actions, and sections parted by hairlines, not boxes. */
+/** The page layout: a heading with one sentence and actions, and sections separated by hairlines instead of boxes. */
 import type { ReactNode } from "react";
 import { classes } from "./classes";
 

@@ -1,4 +1,7 @@
-/** Live servers against wanted ones, as marks to count at a glance; the numbers stand beside it, so it is hidden from readers. */
+/**
+ * Shows live against desired servers as a row of marks. It is hidden from screen readers, because the numbers are next
+ * to it.
+ */
 import { classes } from "./classes";
 
 export interface PipsProps {

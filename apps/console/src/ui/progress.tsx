@@ -1,4 +1,4 @@
-/** How much of something observed is done; the numbers stand beside it in words, too. */
+/** A progress bar. The numbers are also shown as text next to it. */
 import { classes } from "./classes";
 
 export interface ProgressProps {

@@ -1,4 +1,4 @@
-/** A state in three ways at once: icon, text, colour. The icon's shape alone tells good from bad. */
+/** Shows a status by icon, text and colour. The icon's shape alone distinguishes good from bad. */
 import { CircleAlert, CircleCheck, CircleDashed, CircleDot, TriangleAlert } from "lucide-react";
 import type { ReactNode } from "react";
 import { classes } from "./classes";

@@ -1,4 +1,4 @@
-/** What a new version may change about HTTP without breaking clients that use the routes of the version that serves. */
+/** Checks that a new version's HTTP changes do not break clients that use the active version's routes. */
 import { jsonEqual } from "../acceptance/json-values.ts";
 import type { ContractJson, OperationContract } from "./contract-json.ts";
 import { type OperationRoute, parameterOf, pathShape, publicUrlFields, routeFields } from "./http-contract.ts";

@@ -1,4 +1,6 @@
-/** The regulator's part in secrets and accounts, for trials without a cluster. A plain hash replaces keys and scrypt. */
+/**
+ * The regulator's handling of secrets and accounts, for tests without a cluster. A plain hash replaces keys and scrypt.
+ */
 import type { AcceptanceRecord } from "../acceptance/record.ts";
 import { type ContractJson, operationOf } from "../contract/contract-json.ts";
 import { refusalProblem } from "../contract/refusal-problem.ts";

@@ -1,7 +1,7 @@
 /**
- * fast-check arbitraries from the contract's JSON Schemas: what a client may send, what an object may hold. Numbers are mostly
- * small, because amounts that are larger than every balance only ever see refusals, and sometimes at the ends of their range,
- * where code breaks. Knows what zod 4 writes for plain data; a schema with anything else is refused by name.
+ * Builds fast-check arbitraries for inputs and objects from the contract's JSON Schemas. Numbers are mostly small,
+ * because amounts above every balance are only ever refused, and sometimes at the bounds of their range, where code
+ * breaks. It supports what zod 4 generates for plain data, and rejects any other construct by name.
  */
 import fc from "fast-check";
 import type { JsonSchema } from "../contract/contract-json.ts";

@@ -1,6 +1,6 @@
 /**
- * Requests that the contract allows, aimed at objects that exist, so that most of them do something: an input of random
- * customer numbers would only ever be refused. Some keep a key or a filter as it was generated.
+ * Generates valid requests that target existing objects, so that most of them have an effect; random customer numbers
+ * would always be refused. Some keep a key or a filter as it was generated.
  */
 import fc from "fast-check";
 import type { AccessTemplate, ContractJson, JsonSchema, OperationContract } from "../contract/contract-json.ts";

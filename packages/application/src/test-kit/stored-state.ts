@@ -1,6 +1,6 @@
 /**
- * The state of a trial without a cluster, kept as a cluster keeps it: as canonical texts, from which every value is read anew. So an
- * acceptance test sees here what it will see on a member, down to the order of keys.
+ * The state of a test without a cluster. As in a cluster, it is stored as canonical JSON and parsed on every read, so
+ * an acceptance test sees exactly what it will see on a replica, including key order.
  */
 import { createHash } from "node:crypto";
 import { canonicalJson, composeStored, FIRST_SCHEMA_VERSION, inCanonicalOrder } from "@redoubt/shared";

@@ -1,6 +1,7 @@
 /**
- * What happens at log-ins, on its way into the audit log: the console writes it beside the session that it is about, and the
- * configuration manager takes it. Whoever guesses passwords fills neither: refusals of one minute and address are one event.
+ * Queues login events for the audit log: the console writes each next to the session it concerns, and the configuration
+ * manager consumes it. Failed logins from one address within one minute are one event, so password guessing fills
+ * neither the queue nor the log.
  */
 import { randomUUID } from "node:crypto";
 import { connectClient } from "../connection.ts";

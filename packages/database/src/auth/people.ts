@@ -1,6 +1,6 @@
 /**
- * Who may enter the console, as administrators change it. Passwords and second factors are made by better-auth in the console alone;
- * here people come and go, and get links by which better-auth lets them choose a password.
+ * Console users, as administrators manage them. Only better-auth, in the console, creates passwords and second factors.
+ * This file adds and removes users, and issues the links with which better-auth lets them choose a password.
  */
 import { createHash, randomBytes, randomUUID } from "node:crypto";
 import type { AuthClient } from "./client.ts";

@@ -1,6 +1,6 @@
 /**
- * What the configuration manager reads from the log-in database: the public keys that console tokens are signed with,
- * and whether a session still stands before a destructive action. It never writes here; better-auth does.
+ * The configuration manager's reads of the login database: the public keys that verify console tokens, and whether a
+ * session is still valid before a destructive action. It never writes here; better-auth does.
  */
 import type { AuthClient } from "./client.ts";
 

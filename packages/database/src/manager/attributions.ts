@@ -1,4 +1,4 @@
-/** Who was found guilty of which failed request, with the evidence; written once, never changed. */
+/** Fault attributions: who caused which failed request, with the evidence. Rows are written once and never changed. */
 import type { Attribution } from "@redoubt/shared";
 import type { PrismaClient } from "../generated/manager/client.ts";
 import { storableJson, storableText } from "./storable.ts";

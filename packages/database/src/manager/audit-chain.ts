@@ -1,4 +1,4 @@
-/** How audit entries are chained: pure functions, so that a row can be checked by anybody who has the rows. */
+/** The hash chain of audit entries, as pure functions, so that anyone who has the rows can verify them. */
 import { createHash } from "node:crypto";
 import { ByteWriter } from "@redoubt/shared";
 

@@ -1,7 +1,7 @@
 /**
- * The audit log: what administrators did, each entry chained by hash to the one before (I12). It can only be appended to
- * and checked. A cut tail leaves an intact chain, so whoever wants to notice one keeps a head from elsewhere and hands it
- * to `verify`.
+ * The audit log of administrators' actions. Each entry is hash-chained to the previous one (I12), and the log can only
+ * be appended to and verified. Truncation leaves a valid chain, so to detect it, keep a head elsewhere and pass it to
+ * `verify`.
  */
 import type { AuditResult, Prisma, PrismaClient } from "../generated/manager/client.ts";
 import { type AuditEntryInput, type AuditRow, auditFault, auditHash, emptyHash, isEqual } from "./audit-chain.ts";

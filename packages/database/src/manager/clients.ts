@@ -1,4 +1,4 @@
-/** Clients of the protected service. Their keys are known to them alone; here are only hashes. */
+/** Clients of the protected service. Only hashes of their keys are stored. */
 import { fail, ok, type Result } from "@redoubt/shared";
 import { isUniqueViolation } from "../failures.ts";
 import type { Client, PrismaClient } from "../generated/manager/client.ts";

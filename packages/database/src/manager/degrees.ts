@@ -1,6 +1,6 @@
 /**
- * Wanted replication degrees and the plans that change them. Every change names the version it was made from; whoever is
- * second is told what the first decided instead of overwriting it.
+ * Desired replication degrees and the plans that change them. Every change names the version it is based on; a
+ * concurrent second writer gets the first one's result instead of overwriting it.
  */
 import { fail, ok, type Result } from "@redoubt/shared";
 import type { Degree, DegreePlan, PrismaClient } from "../generated/manager/client.ts";

@@ -1,4 +1,7 @@
-/** Failures of servers and nodes, counted by the hour: a server that ends again and again takes no more room than one that ended once. */
+/**
+ * Hourly failure counts of servers and nodes, so a server in a crash loop takes no more space than one that crashed
+ * once.
+ */
 import type { Failure, PrismaClient } from "../generated/manager/client.ts";
 import { indexedLengthMax, storableText } from "./storable.ts";
 

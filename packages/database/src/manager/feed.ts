@@ -1,6 +1,7 @@
 /**
- * The console's feed. Events are numbered 1, 2, 3 … without holes in the order in which they become visible: a reader who
- * asks from the last number it saw misses nothing, however many processes append. Traffic counters are not kept here.
+ * The console's event feed. Events are numbered 1, 2, 3 … without gaps, in the order in which they become visible, so a
+ * reader that resumes from its last number misses nothing, however many processes append. Traffic counters are not
+ * stored here.
  */
 import type { FeedEvent, FeedEventKind, FeedEventOf, FeedFact } from "@redoubt/shared";
 import type { FeedEvent as FeedEventRow, PrismaClient } from "../generated/manager/client.ts";

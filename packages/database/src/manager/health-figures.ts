@@ -1,5 +1,6 @@
 /**
- * How servers and nodes were: one row a minute for each, made coarser as it gets older. At most 1 500 rows of one server are kept.
+ * Health history of servers and nodes: one row per minute for each, downsampled with age. At most 1 500 rows are kept
+ * per server.
  */
 import type { HealthFigure, PrismaClient } from "../generated/manager/client.ts";
 

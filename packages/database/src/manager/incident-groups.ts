@@ -1,6 +1,7 @@
 /**
- * Incidents as people are told of them. What was read of the feed, what it made of them and what is to be sent are saved in one
- * transaction, so that a manager that is killed in between tells nobody twice and forgets nothing.
+ * Grouped incidents, as subscribers are notified of them. The feed position, the resulting incidents and the outgoing
+ * messages are saved in one transaction, so a manager that is killed midway neither duplicates nor loses a
+ * notification.
  */
 import { type IncidentGroup as GroupRow, Prisma, type PrismaClient } from "../generated/manager/client.ts";
 import { deliveryRow, type NewDelivery } from "./outbox.ts";

@@ -1,4 +1,4 @@
-/** Advisory locks of the manager's database, held to the end of a transaction; a number each. */
+/** Transaction-level advisory locks of the manager's database, each with its own number. */
 import type { PrismaClient } from "../generated/manager/client.ts";
 
 export type Transaction = Parameters<Parameters<PrismaClient["$transaction"]>[0]>[0];

@@ -1,6 +1,6 @@
 /**
- * What a manager reads when it starts, at once and without Prisma, whose engine computes for a third of a second before
- * its first query: until this is read, people wait. Read only; whatever is missing is the repositories' to make.
+ * The manager's startup reads, done in one go and without Prisma, whose engine takes a third of a second before its
+ * first query while users wait. Read-only; the repositories create whatever is missing.
  */
 import type pg from "pg";
 import { connectClient } from "../connection.ts";

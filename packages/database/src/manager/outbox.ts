@@ -1,7 +1,7 @@
 /**
- * Outbox of alerts. Queueing is idempotent by key; a claim is exclusive, also between processes, and lapses, so that a
- * process that dies while sending loses nothing. A message may be sent twice when that happens, never not at all.
- * The messages of one incident to one subscription are handed out one at a time and in order.
+ * Outbox of alerts. Queueing is idempotent by key. A claim is exclusive across processes and expires, so a crash during
+ * sending loses nothing: delivery is at least once. The messages of one incident to one subscription are claimed one at
+ * a time and in order.
  */
 import { type AlertDelivery, type AlertSubscription, Prisma, type PrismaClient } from "../generated/manager/client.ts";
 import { storableJson, storableText } from "./storable.ts";

@@ -1,6 +1,7 @@
 /**
- * Requests in L1 as people see and decide them. A decision is a compare-and-set on the state, so two persons, two tabs or
- * a repeated call decide once. This is the record of the review; the regulator's log is what keeps a request from running.
+ * Review of quarantined requests (L1). A decision is a compare-and-set on the state, so two users, two tabs or a
+ * retried call decide only once. These rows record the review; it is the regulator's log that keeps a request from
+ * running.
  */
 import { createHash } from "node:crypto";
 import { fail, ok, type QuarantineReason, type QuarantineState, type Result } from "@redoubt/shared";

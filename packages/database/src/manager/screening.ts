@@ -1,6 +1,6 @@
 /**
- * What the regulator screens by, as people see and change it: blocked hosts and signatures of malformed requests.
- * The regulator holds its own copy; these rows are where decisions of people are kept and shown.
+ * The regulator's screening rules as users view and edit them: blocked hosts and signatures of malformed requests. The
+ * regulator holds its own copy; these rows store and display users' decisions.
  */
 import type { BlockedHost, PrismaClient, Signature } from "../generated/manager/client.ts";
 import { indexedLengthMax, storableJson, storableText } from "./storable.ts";

@@ -1,4 +1,4 @@
-/** Settings of the whole cluster, by name. Whoever reads one checks its shape. */
+/** Cluster-wide settings, by name. The caller validates the shape of what it reads. */
 import type { ClusterSetting, PrismaClient } from "../generated/manager/client.ts";
 import { storableJson } from "./storable.ts";
 

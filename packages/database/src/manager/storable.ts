@@ -1,6 +1,6 @@
 /**
- * Makes text and JSON storable in Postgres, which refuses NUL characters and halves of surrogate pairs. Much of what the
- * manager stores comes from requests, and whoever sends one must not be able to keep its own record out of the database.
+ * Makes text and JSON storable in Postgres, which rejects NUL characters and unpaired surrogates. Much of what the
+ * manager stores comes from requests, and a sender must not be able to keep its own record out of the database.
  */
 import type { Prisma } from "../generated/manager/client.ts";
 

@@ -1,4 +1,4 @@
-/** Who is told about what. An address gets nothing but its code until it has answered with it. */
+/** Alert subscriptions. An address receives only its confirmation code until it has been confirmed with that code. */
 import type { FeedEventKind, FeedSeverity } from "@redoubt/shared";
 import type { AlertSubscription, PrismaClient } from "../generated/manager/client.ts";
 import { storableText } from "./storable.ts";

@@ -1,4 +1,4 @@
-/** SHA-256 chain over the decided slots: one value that names everything applied, however it was batched. */
+/** SHA-256 chain over the decided slots: one value that identifies everything applied, regardless of batching. */
 import { createHash } from "node:crypto";
 import type { StoredSlot } from "./rows.ts";
 

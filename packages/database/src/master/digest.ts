@@ -1,11 +1,10 @@
 /**
  * Digest over a master's tables, to compare masters (`redoubt masters compare`).
  *
- * Each row is written as text that does not depend on a server's settings, hashed with SHA-256, and the hashes of a table
- * are added up (four lanes of 64 bits). A sum does not depend on the order of rows, which differs between databases of
- * different collations, and needs neither sorting nor memory. It finds every difference that a fault makes; it is no
- * defence against somebody who may write to the database and constructs rows of equal sums: masters are trusted not to
- * lie (docs/PROTOCOL.md §1).
+ * Each row is rendered as text that is independent of server settings and hashed with SHA-256, and a table's hashes are
+ * summed (four lanes of 64 bits). A sum needs neither sorting nor memory and is independent of row order, which varies
+ * with collation. It detects accidental differences, but not an attacker with write access who constructs rows with
+ * equal sums: masters are trusted not to lie (docs/PROTOCOL.md §1).
  */
 import { createHash } from "node:crypto";
 import { Prisma, type PrismaClient } from "../generated/master/client.ts";

@@ -1,8 +1,8 @@
 /**
- * The state explorer's searches in a master's database. Each has to answer within 50 ms among 10 million versions
- * (PROTOCOL.md section 11), so each reads a number of rows that depends on its limit and not on how much is stored:
- * objects by the primary key, time by an index over the slots that changed objects, and an execution server by blocks of
- * 64 slots in which it has versions at all. Payloads are opaque here; whoever unpacks them picks the versions.
+ * The state explorer's queries on a master's database. Each must answer within 50 ms among 10 million versions
+ * (PROTOCOL.md section 11), so the rows it reads depend on its limit and not on the amount stored. Objects are found by
+ * primary key, times by an index over the slots that changed objects, and an execution server by the blocks of 64 slots
+ * in which it has versions. Payloads are opaque here; the caller decodes them and selects the versions.
  */
 import { Prisma, type PrismaClient } from "../generated/master/client.ts";
 import type { ObjectStatus, SlotSearch, StoredSlot, TimedHead } from "./rows.ts";

@@ -1,10 +1,10 @@
 /**
- * A state master's metadata in its own Postgres (docs/PROTOCOL.md §8). The master decides by Paxos from its journal; this is
- * where decided slots are applied, in batches, so that they can be looked up and compared.
+ * A state master's metadata in its own Postgres (docs/PROTOCOL.md §8). The master decides by Paxos from its journal;
+ * decided slots are applied here in batches, so that they can be queried and compared.
  *
- * A batch is one transaction and moves the applied slot only forward, so a batch that is repeated after a crash changes
- * nothing. Cost does not grow with the number of versions: heads are upserted once per batch, a slot is one row. The store
- * does not judge what it is given; a false invariant of the caller (slots out of order, an object without head) throws.
+ * A batch is one transaction and only advances the applied slot, so repeating it after a crash changes nothing. Cost
+ * does not grow with the number of versions: heads are upserted once per batch, and a slot is one row. The store does
+ * not validate its input, but throws if the caller breaks an invariant (slots out of order, an object without a head).
  */
 import { assert } from "@redoubt/shared";
 import { Prisma, type PrismaClient } from "../generated/master/client.ts";

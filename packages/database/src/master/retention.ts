@@ -1,10 +1,10 @@
 /**
- * Makes a master's database smaller at its old end (ADR 0022): rows of slots decided before a given time are reduced, a
- * block of 64 slots at a time and always from the oldest on, so that everything after `reducedThrough` is whole. What a
- * reduced row keeps is the caller's business (`Reduce`); what it is found by goes here. Rows that hold the newest version
- * of some object stay as they are until a newer one is decided, and are found again by a second, slower walk.
+ * Compacts old rows of a master's database (ADR 0022). Rows of slots decided before a given time are reduced in blocks
+ * of 64 slots, oldest first, so everything after `reducedThrough` is complete. The caller decides what a reduced row
+ * keeps (`Reduce`); this file removes its search keys. A row that holds the newest version of an object is left until a
+ * newer one is decided, and a second, slower pass finds it then.
  *
- * Transactions are short, touch only old rows and do not wait for the disk: one lost in a crash is simply made again.
+ * Transactions are short, touch only old rows and commit asynchronously: one that is lost in a crash is repeated.
  */
 import { Prisma, type PrismaClient } from "../generated/master/client.ts";
 import { emptyChainDigest, slotChainDigest } from "./chain-digest.ts";

@@ -1,6 +1,6 @@
 /**
- * Plain rows of a state master's database, as the master hands them over and gets them back. Slots, epochs and version
- * numbers are bigint, digests and request ids are 32 raw bytes.
+ * Plain row types that a state master writes to and reads from its database. Slots, epochs and version numbers are
+ * bigint; digests and request IDs are 32 raw bytes.
  */
 
 /** What one decided Paxos slot left behind; slots that decided nothing worth keeping have none. */

@@ -1,9 +1,10 @@
 /**
- * A slot's payload as its column holds it. A large one is compressed here: Postgres would take five times as long for it, after Prisma
- * and the driver had carried all of it. Outside the store only the plain bytes exist, so chains, digests and copied rows are the same
- * whichever way a master has stored them.
+ * The stored form of a slot's payload. A large payload is compressed here, because Postgres would take five times as
+ * long, after Prisma and the driver had transferred all of it. Only plain bytes leave the store, so chains, digests and
+ * copied rows are the same however a master stored them.
  *
- * Compressed: mark (1 byte), SHA-256 of all that follows (32), SHA-256 of the plain bytes (32), their number (4), Brotli.
+ * Compressed format: marker (1 byte), SHA-256 of all that follows (32), SHA-256 of the plain bytes (32), their length
+ * (4), Brotli data.
  */
 import { hash } from "node:crypto";
 import { brotliCompressSync, brotliDecompressSync, constants } from "node:zlib";

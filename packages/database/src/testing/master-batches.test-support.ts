@@ -1,4 +1,4 @@
-/** Batches as a state master hands them over, invented and always the same. */
+/** Deterministic sample batches, in the form that a state master writes. */
 import { createHash } from "node:crypto";
 import { type AppliedBatch, type DecidedSlotRow, type ObjectHeadRow, requestPrefix } from "../master/rows.ts";
 

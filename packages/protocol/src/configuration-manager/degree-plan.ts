@@ -1,8 +1,8 @@
 /**
- * The way from one number of servers to another: which server starts where, which stops, and whether the group can answer
- * at every step. A plan is data; carrying it out is the manager's, watching it the registry's.
+ * Plans a change in the number of servers: which server starts where, which stops, and whether the group stays
+ * available at every step. A plan is data; the manager executes it and the registry monitors it.
  *
- * Only what is added or removed is touched: a server that stays is never restarted, moved or renamed.
+ * Only added and removed servers are affected: a server that stays is never restarted, moved or renamed.
  */
 import type { ServerName } from "@redoubt/shared";
 import { type DegreeStatus, degreeStatus } from "./degree-status.ts";

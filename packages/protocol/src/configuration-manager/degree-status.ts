@@ -1,6 +1,6 @@
 /**
- * What a replication degree is worth now: how many servers there shall be, how many there are, how many must work, and
- * how many faults the group survives by design and at this moment. Pure.
+ * The current status of a replication degree: the desired, actual and required numbers of servers, and how many faults
+ * the group tolerates by design and right now. Pure.
  */
 import { faultsToleratedBy, majority, weakQuorum } from "../quorum.ts";
 import type { ServerComponent } from "./placement.ts";

@@ -1,8 +1,8 @@
 /**
- * What a fact of the traffic regulator means for people: events of the feed, incidents opened or closed. Pure; rows of the
- * database and orders to node agents are made from the same fact by the manager's process.
+ * Maps an event from the traffic regulator to feed events and to incidents to open or close. Pure; the manager's
+ * process derives database rows and commands for node agents from the same event.
  *
- * Text in a fact may come from a client: it is bounded here, and never anything but text.
+ * Strings in an event may come from a client, so they are limited in length here and treated only as text.
  */
 import {
   type FeedFact,

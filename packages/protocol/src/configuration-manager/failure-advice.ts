@@ -1,8 +1,9 @@
 /**
- * How many faults a component should tolerate, from how its servers have failed: as many as failed together before, and at
- * least one. Pure.
+ * Recommends how many faults a component should tolerate: as many as have failed together before, and at least one.
+ * Pure.
  *
- *   failures, counted by the hour ──▶ the most servers that failed within an hour of each other ──▶ faults to tolerate, and why
+ * It takes hourly failure counts, finds the most servers that failed within an hour of each other, and returns the
+ * recommendation with its reason.
  */
 import type { Component, ServerName } from "@redoubt/shared";
 

@@ -1,10 +1,11 @@
 /**
- * Whose process is replaced by a clean one next. What hides in a process goes with it, so its age says for how long an
- * intruder nobody noticed could have stayed. Pure: what is known comes in, one step comes out.
+ * Chooses the next process to replace with a clean one. Replacing a process removes any intruder in it, so its age
+ * bounds how long an undetected intruder can have stayed. Pure: it takes the current state and returns one step.
  *
- * One server at a time, and component by component. While one is away its group still tolerates a fault: where it would not, others
- * are added first, stand in, and go when the component is through. Where nobody can stand in, the rest does the work alone for the
- * seconds that a new process takes; a single server, whose clients would notice, then waits for a person to ask.
+ * Servers are replaced one at a time, component by component. A group must still tolerate a fault while one server is
+ * down; if it would not, temporary servers are added first and removed when the component is done. If none can be
+ * added, the remaining servers do the work for the few seconds of the restart. A single server, whose clients would
+ * notice, is then replaced only at an administrator's request.
  */
 import type { ServerName } from "@redoubt/shared";
 import type { ServerComponent } from "./placement.ts";

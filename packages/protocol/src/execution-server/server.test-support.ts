@@ -1,4 +1,4 @@
-/** One execution server, driven by hand, and what members would answer it, for tests. */
+/** Test fixture: one manually driven execution server, and the answers that replicas would give it. */
 import {
   type ChangeRecord,
   type MessagesTo,

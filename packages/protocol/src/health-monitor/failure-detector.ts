@@ -1,9 +1,9 @@
 /**
- * Whether somebody who should be heard from regularly is alive. A verdict is a pure function of how
- * long it has been silent; nothing here acts on it, and no safety rule rests on it.
+ * A failure detector for peers that send regular heartbeats. Its verdict is a pure function of the length of the
+ * silence. Nothing here acts on it, and no safety rule depends on it.
  *
- * Silence is measured on the observer's own clock, which stands still while the observer itself does: a process that was
- * frozen or starved for ten seconds has not heard anybody, and that says nothing about the others.
+ * Silence is measured on the observer's own clock, which stops while the observer is paused: a process that was frozen
+ * or starved for ten seconds has received nothing, which is no evidence about its peers.
  */
 
 export type Liveness = "up" | "suspect" | "down";

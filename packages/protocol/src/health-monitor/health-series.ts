@@ -1,4 +1,4 @@
-/** Figures of health over a range of time, as a chart draws them: one value for each step, and null where nothing is known. Pure. */
+/** Health metrics over a time range, as a chart series: one value per step, and null where there is no data. Pure. */
 import type { HealthFigures } from "./minute-figures.ts";
 
 export const HEALTH_FIGURES = ["cpu", "memoryBytes", "diskBytes", "requestMs", "writeMs", "lagMs"] as const;

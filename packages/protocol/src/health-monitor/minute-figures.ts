@@ -1,6 +1,6 @@
 /**
- * What a minute was like for every server and node, made of what they report anyway. Of counters that only grow the figure is the
- * difference; a process that began anew counts from nothing, and that difference is left out.
+ * Per-minute metrics of every server and node, derived from their regular reports. A monotonic counter yields its
+ * difference. A restarted process counts from zero, so that difference is omitted.
  */
 import type { Component } from "@redoubt/shared";
 

@@ -1,6 +1,6 @@
 /**
- * What happened to a server's process between two reports of its node agent. Reports may be lost and a process may end and
- * be replaced between two of them, so the end of a process is read from what the newer report says of the past as well.
+ * Derives what happened to a server's process between two reports of its node agent. Reports may be lost, and a process
+ * may exit and be replaced between two of them, so exits are also read from the history in the newer report.
  */
 import type { ServerReport } from "@redoubt/shared";
 

@@ -1,7 +1,7 @@
 /**
- * What the configuration manager believes of one server, from two witnesses: the node agent's process detector, which
- * knows at once when a process ends, and the server's own reports, which also stop when it hangs or is cut off. Pure;
- * what follows from a verdict is decided elsewhere.
+ * The configuration manager's view of one server, from two sources: the node agent's process detector, which sees an
+ * exit immediately, and the server's own reports, which also stop when it hangs or is partitioned. Pure; other code
+ * acts on the verdict.
  */
 import type { ServerReport, ServerState } from "@redoubt/shared";
 import { livenessAfter } from "./failure-detector.ts";

@@ -1,4 +1,4 @@
-/** A cluster of masters that has begun its work, and what it has decided. */
+/** Test fixture: an initialised cluster of masters, and its decisions. */
 import type { Decision } from "@redoubt/shared";
 import { expect } from "vitest";
 import { MASTERS_KEY } from "./changes.test-support.ts";

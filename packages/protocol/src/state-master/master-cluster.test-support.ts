@@ -1,7 +1,7 @@
 /**
- * Masters and scripted members in one room: real state master cores over a seeded network, members that do just what
- * the protocol asks of them and no more. Everything appended is durable at once (`paxos-network.test-support.ts` tests
- * what is not); a crash loses all memory and what was under way to the crashed master.
+ * A test network of real state master cores and scripted replicas, which do only what the protocol requires. The
+ * network is seeded. Every append is durable immediately (`paxos-network.test-support.ts` covers the other case). A
+ * crash loses all memory and the messages in flight to the crashed master.
  */
 import type {
   AnyMessage,

@@ -1,4 +1,4 @@
-/** The scripted master of the room: what it decides, and what it asks of members. */
+/** The scripted master of the test network: its decisions, and its requests to replicas. */
 import type { AnyMessage, ChangeSummary, Decision, Digest, SlotDecisions, ToStateMaster } from "@redoubt/shared";
 import { digestChange } from "../digests.ts";
 import { nodeHasher } from "./hasher.test-support.ts";

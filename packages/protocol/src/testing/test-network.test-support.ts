@@ -1,6 +1,6 @@
 /**
- * Three state replicas and two execution servers in one room, with a scripted master and regulator, a network that
- * delays, reorders, loses and duplicates, and replicas that crash. Everything follows from the seed.
+ * A test network of three state replicas and two execution servers, with a scripted master and regulator. It delays,
+ * reorders, loses and duplicates messages, and crashes replicas. The seed determines everything.
  */
 import {
   type AnswerMessage,

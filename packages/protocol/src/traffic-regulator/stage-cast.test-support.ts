@@ -1,4 +1,7 @@
-/** Who is on the stage: a small application, servers, clients, and the words in which journal records are told. */
+/**
+ * Fixtures for scripted regulator tests: a small application, servers, clients, and text descriptions of journal
+ * records.
+ */
 import {
   type AnyMessage,
   type ChangeSummary,

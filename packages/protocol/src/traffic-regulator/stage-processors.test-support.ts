@@ -1,4 +1,4 @@
-/** What agents of the stage read of processes that are late. */
+/** The CPU readings that node agents take of late processes in scripted regulator tests. */
 import type { ProcessorReading } from "@redoubt/shared";
 
 /** Since the process was there, by the time now. */

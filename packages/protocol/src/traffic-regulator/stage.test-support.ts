@@ -1,6 +1,6 @@
 /**
- * A stage for stories: the real regulator core, with a script that plays masters, members and execution servers one line at
- * a time. What the core does is written down as a transcript in words, for golden tests.
+ * A test harness: the real regulator core, with a script that plays masters, replicas and execution servers one step at
+ * a time. The core's actions are recorded as a text transcript, for golden tests.
  */
 import {
   type AnyMessage,

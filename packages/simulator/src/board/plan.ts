@@ -1,4 +1,7 @@
-/** Turns a seed's world into one that serves the board: the same shape, faults and intruders, with other clients and more attacks. */
+/**
+ * Converts a seed's world to serve the board: the same topology, faults and intruders, with other clients and more
+ * attacks.
+ */
 import { SERVICE_ADVERSARIES, type SeededAdversaryFactory } from "@redoubt/adversary";
 import type { ClientPlan } from "../cluster/clients.ts";
 import { type SeededRandom, seededRandom } from "../random.ts";

@@ -1,7 +1,7 @@
 /**
- * No execution server that nobody ever captured is shown to have misbehaved: by t+1 members, or by signatures. What a lossy
- * network or a frozen process makes of an honest one (too few members reached, a write after its time) is no lie and not
- * judged here; nor is what fewer members say, because they may be the faulty ones.
+ * Checks that an execution server that was never compromised is never confirmed faulty, by t+1 replicas or by
+ * signatures. Effects of a lossy network or a frozen process (too few replicas reached, a late write) are not lies and
+ * are ignored. So are reports from fewer replicas, which may be the faulty ones.
  */
 import type { Checker } from "../observation/observation.ts";
 

@@ -1,4 +1,4 @@
-/** The money is all there: final balances on every correct replica = opening balances + verified deposits. */
+/** Checks that money is conserved: final balances on every correct replica = opening balances + verified deposits. */
 import { ACCOUNTS, type Account, type BankInput, isDeposit, OPENING_BALANCE } from "../bank.ts";
 import { type Checker, verifiedChanges } from "../observation/observation.ts";
 

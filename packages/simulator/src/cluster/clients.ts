@@ -1,6 +1,6 @@
 /**
- * Closed-loop clients: each asks, waits, repeats the same key until it has a definite answer, then asks the next. They
- * retry on silence, 429, 503 and 504, as the client API tells them to.
+ * Closed-loop clients: each sends a request and retries with the same key until it has a definite answer, then sends
+ * the next. They retry on a timeout, 429, 503 and 504, as the client API specifies.
  */
 import { ACCOUNTS, type BankInput, type BankOperation } from "../bank.ts";
 import type { ClientOperation } from "../observation/observation.ts";

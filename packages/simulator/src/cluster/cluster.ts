@@ -1,4 +1,4 @@
-/** Builds the cores of a simulated cluster, and knows the few shapes of theirs that the world has to know. */
+/** Builds the cores of a simulated cluster, and holds the few details of their types that the world needs. */
 import type { AdversaryTools } from "@redoubt/adversary";
 import { userOf } from "@redoubt/application";
 import {

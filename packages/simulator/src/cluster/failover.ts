@@ -1,6 +1,7 @@
 /**
- * Which regulator has the clients' address, and how another one takes its place (ADR 0026): with a copy of the logs that lacks the
- * newest records, while the former one is dead or, worse than the real thing, goes on for a while.
+ * Regulator failover (ADR 0026): tracks which regulator has the clients' address, and replaces it. The successor's copy
+ * of the logs lacks the newest records. The former primary is dead or, worse than in a real cluster, keeps running for
+ * a while.
  */
 import type { Decision, ServerName } from "@redoubt/shared";
 import type { SeededRandom } from "../random.ts";

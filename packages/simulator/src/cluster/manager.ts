@@ -1,7 +1,7 @@
 /**
- * The part of configuration manager and node agents that the request path cannot do without: it tells the regulator
- * which execution servers there are, ends the processes the regulator discards, and starts everything again that died.
- * Trusted and scripted, as in the fault model; the real one is tested on a real cluster.
+ * The parts of the configuration manager and node agents that the request path needs. It sends the regulator the list
+ * of execution servers, kills the processes that the regulator discards, and restarts whatever crashed. It is scripted,
+ * and trusted as in the fault model; the real manager is tested on a real cluster.
  */
 import { faultsToleratedBy } from "@redoubt/protocol";
 import type { AnyMessage, Component, RegulatorFact, RequestId, ServerName } from "@redoubt/shared";

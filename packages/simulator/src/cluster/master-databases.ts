@@ -1,7 +1,7 @@
 /**
- * The databases of simulated masters, and what the process around a master's core does with one: rows go in in slot order
- * a little later, rows that the core does not have come from another master's database, questions about old decisions
- * are answered, and the core hears how far it is. A database survives its master and knows nothing of the cores.
+ * The databases of simulated masters, and the driver's work on them: it inserts rows in slot order after a delay,
+ * copies rows that the core lacks from another master's database, answers queries for old decisions, and reports
+ * progress to the core. A database survives a crash of its master and is independent of the cores.
  */
 import type { ApplyEffect, StateMasterEffect, StateMasterInput } from "@redoubt/protocol";
 import type { Decision, ServerName, Slot } from "@redoubt/shared";

@@ -1,7 +1,7 @@
 /**
- * The processes around the cores that run application code: execution workers and acceptance workers, as pure functions
- * whose results arrive late. The workers of a Byzantine execution server are bent here by its adversary (the shell
- * around them stays honest; a lying shell is the business of the world's sending).
+ * Simulated execution workers and acceptance workers, which run application code as pure functions with delayed
+ * results. A Byzantine execution server's adversary tampers with its workers here. The shell around them stays honest;
+ * the world tampers with a shell's messages when it sends them.
  */
 import type { Adversary, ExecutionOutcome } from "@redoubt/adversary";
 import type { AcceptanceTestEffect, ExecutionServerEffect } from "@redoubt/protocol";

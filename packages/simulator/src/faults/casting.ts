@@ -1,6 +1,6 @@
 /**
- * Who is captured in a seed, by what, and for how long. Any number of execution servers may be, up to t replicas, and in the
- * basic configuration one acceptance test server may keep silent.
+ * Chooses which servers a seed compromises, with which behaviours and for how long: any number of execution servers and
+ * up to t replicas. In the basic configuration, one acceptance test server may also stay silent.
  */
 import {
   COLLUDING_REPLICAS,

@@ -1,4 +1,4 @@
-/** Makes the faults of a plan happen, counts them, and heals everything in the end. */
+/** Injects the faults of a plan, counts them, and heals all of them at the end. */
 import { componentOf, type ServerName } from "@redoubt/shared";
 import type { FaultEvent, FaultPlan, Stage } from "./faults.ts";
 import type { Host } from "../runtime/host.ts";

@@ -1,6 +1,6 @@
 /**
- * The fault schedule of a seed: how bad the network is, and who crashes, hangs or is cut off when. Everything is healed
- * at the end of the safety phase; what must hold then is liveness.
+ * The fault schedule of a seed: network quality, and which hosts crash, hang or are partitioned, and when. All faults
+ * are healed at the end of the safety phase, after which liveness must hold.
  */
 import type { SendEffect } from "@redoubt/protocol";
 import type { ServerName } from "@redoubt/shared";

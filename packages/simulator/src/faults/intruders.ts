@@ -1,6 +1,7 @@
 /**
- * Who has taken over which process: execution servers for some lives of theirs, replicas for good. An intruder bends what
- * its process computes, sends and hears; the core inside stays honest. Loot is what an execution server's process has been given.
+ * Tracks compromised processes: execution servers for some of their incarnations, replicas permanently. An intruder
+ * tampers with what its process computes, sends and receives; the core inside stays honest. Loot is the data that an
+ * execution server's process has received.
  */
 import {
   type Adversary,

@@ -1,4 +1,4 @@
-/** Who holds the leases by the newest epoch any master has decided, and how often that changes. */
+/** Tracks the lease holders according to the newest epoch that any master has decided, and how often they change. */
 import { type Decision, OBJECT_CLUSTERS, type ServerName } from "@redoubt/shared";
 
 export class HolderWatch {

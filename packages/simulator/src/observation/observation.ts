@@ -1,5 +1,5 @@
 /**
- * What can be seen from outside a simulated cluster: what clients asked and were told, what the masters decided, and
+ * The externally visible record of a simulated cluster: clients' requests and responses, the masters' decisions, and
  * the bytes on the replicas' disks. Checkers read this and never the memory of a core.
  */
 import type { Hasher, VersionRow } from "@redoubt/protocol";

@@ -1,4 +1,7 @@
-/** Watches from outside that nothing quarantined is executed: what was rejected never again, what is held not before its release. */
+/**
+ * Checks externally that no quarantined request is executed: a rejected one never again, a held one not before its
+ * release.
+ */
 import type { RequestId } from "@redoubt/shared";
 
 /** Orders that were already under way when a request was quarantined may still arrive within this time. */

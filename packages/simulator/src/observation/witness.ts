@@ -1,7 +1,6 @@
 /**
- * Writes down what can be seen of a cluster from outside while it runs: decisions and rows that masters put out, the bytes
- * on replicas' disks at several moments, and, for every reply that leaves, what was on the disks at that moment. Checkers
- * read the {@link Observation} made of it; this judges nothing.
+ * Records a running cluster from outside: the masters' decisions and rows, snapshots of the replicas' disks, and the
+ * disk contents at the moment each reply is sent. It checks nothing; checkers read the resulting {@link Observation}.
  */
 import { type ApplyEffect, composeReply, digestReply, type Hasher, type VersionRow } from "@redoubt/protocol";
 import type { Digest, RegulatorFact, RequestId, ServerName, Slot, SlotDecisions } from "@redoubt/shared";

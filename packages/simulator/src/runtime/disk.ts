@@ -1,7 +1,7 @@
 /**
- * The journal of one host. What was written survives the process (the system has it) and is synced within 50 ms; what was
- * synced survives a power cut too. Beside the records lie a few checkpoints of a core that makes any; of those only such
- * as the synced records bear are kept.
+ * The journal of one host. A written record survives a process crash and is synced within 50 ms; a synced record also
+ * survives a power cut. A few checkpoints are stored too, if the core makes any, but only those covered by synced
+ * records are kept.
  */
 import type { Checkpoint, RecordNumber } from "@redoubt/protocol";
 import { canonical } from "../bank.ts";

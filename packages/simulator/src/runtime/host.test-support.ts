@@ -1,4 +1,4 @@
-/** A host with a core that tests tell what to do. */
+/** A host with a core that tests control. */
 import { send } from "@redoubt/protocol";
 import type { ServerName } from "@redoubt/shared";
 import { Host, type HostEffect, type HostInput } from "./host.ts";

@@ -1,9 +1,9 @@
 /**
- * One simulated process: a core with its disk and the driver's duties of `core.ts`. Effects leave in order; what comes
- * after a synced append waits for the disk. A crash loses the core's memory and everything that has not left; of the batch
- * being synced any prefix may have reached the disk. A power cut also loses what was written lately and not yet synced.
- * A frozen process takes nothing in and catches up afterwards. A core that makes checkpoints makes them at random
- * moments and is started from any of them, or from none; it reads its records back.
+ * One simulated process: a core, its disk, and the driver's duties from `core.ts`. Effects are performed in order, and
+ * those after a synced append wait for the disk. A crash loses the core's memory and all effects not yet performed; any
+ * prefix of the batch being synced may have reached the disk. A power cut also loses unsynced writes. A frozen process
+ * handles no input and catches up afterwards. A checkpointed core makes checkpoints at random moments, restarts from
+ * any of them or from none, and reads its records back.
  */
 import {
   type Checkpoint,

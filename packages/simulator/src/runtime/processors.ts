@@ -1,4 +1,4 @@
-/** Processors that execution servers wait for while there are faults, and what node agents read of that. */
+/** Simulates CPU contention for execution servers during faults, and the readings that node agents take of it. */
 import type { TrafficRegulatorEffect, TrafficRegulatorInput } from "@redoubt/protocol";
 import type { SeededRandom } from "../random.ts";
 import type { WorldPlan } from "../world-plan.ts";

@@ -1,6 +1,6 @@
 /**
- * How a core that makes checkpoints is started from its disk: from one of them or from none, then from the records that
- * come after. Whichever it is, the state must be the same; now and then that is put to the test on the spot.
+ * Starts a checkpointed core from its disk: from any checkpoint or from none, followed by the later records. The
+ * resulting state must be the same either way, and this is occasionally verified on the spot.
  */
 import { type Checkpoint, DAMAGED } from "@redoubt/protocol";
 import type { Disk } from "./disk.ts";

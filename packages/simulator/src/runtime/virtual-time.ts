@@ -1,4 +1,7 @@
-/** The clock of a world: it jumps from event to event. A run that does not come to rest is ended after so many events. */
+/**
+ * The virtual clock of a world, which jumps from event to event. A run that does not become idle is stopped at an event
+ * limit.
+ */
 import { EventQueue } from "./event-queue.ts";
 
 /** A run of a seed has some ten thousand events; beyond this somebody asks and answers for ever. */

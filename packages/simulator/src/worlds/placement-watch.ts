@@ -1,4 +1,7 @@
-/** For scripts that strike at the right moment: who is a member, as the leading master knows it. Checkers look at no core. */
+/**
+ * Lets scripts time their faults by exposing the membership as the leading master knows it. Checkers never inspect a
+ * core.
+ */
 import type { PlacementEntry, StateMaster } from "@redoubt/protocol";
 import type { ServerName } from "@redoubt/shared";
 import type { Stage } from "../faults/faults.ts";

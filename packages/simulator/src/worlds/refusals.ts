@@ -1,7 +1,7 @@
 /**
- * Every request is refused for want of money, and members' reports are on their way for so long that a settlement has made the
- * changes void when they arrive: one replica denies what it holds, and another one was never told. A refusal writes nothing,
- * and yet others follow it: it must be as dead as what writes.
+ * Every request is refused for insufficient funds, and replicas' reports are delayed until a settlement has aborted the
+ * changes: one replica denies what it holds, and another never received it. A refusal writes nothing, but other changes
+ * follow it, so it must be aborted as finally as a write.
  */
 import type { SeededAdversaryFactory } from "@redoubt/adversary";
 import type { SendEffect } from "@redoubt/protocol";

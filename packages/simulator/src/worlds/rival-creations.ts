@@ -1,7 +1,7 @@
 /**
- * Several clients create the same objects at the same time, again and again, while the leases move and execution servers
- * die between the two. In half of the worlds execution servers are captured that create again what is there already:
- * what they were to refuse goes out as a second creation, from nothing.
+ * Several clients repeatedly create the same objects concurrently, while leases move and execution servers crash
+ * between the attempts. In half of the worlds, compromised execution servers recreate existing objects: they send a
+ * second creation, with no previous version, instead of a refusal.
  */
 import type { SeededAdversaryFactory } from "@redoubt/adversary";
 import { absent } from "@redoubt/protocol";

@@ -1,7 +1,8 @@
 /**
- * The application changes its version again and again, forward and back, among everything that the seed has in store. A reply names the
- * version that made it and the acceptance test of another one fails it, so a request that were executed, tested, shadow-run or
- * settled under another version than its ticket's would be condemned: the ordinary checkers would see an innocent rejected.
+ * The application is repeatedly upgraded and rolled back, amid all the seed's other faults. A reply names the version
+ * that made it, and any other version's acceptance test fails it. A request executed, tested, shadow-run or settled
+ * under a version other than its ticket's would thus be classified as malformed, and the ordinary checkers would report
+ * a wrongly rejected request.
  */
 import type { WorldPlan } from "../world-plan.ts";
 

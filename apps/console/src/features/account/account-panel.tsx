@@ -1,5 +1,5 @@
 "use client";
-/** What people change about their own log-in. */
+/** The settings that users change for their own login. */
 import type { OwnAccount } from "@/server/session";
 import { PageHeader, Section } from "@/ui/page";
 import { OwnSessions } from "./own-sessions";

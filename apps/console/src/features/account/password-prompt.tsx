@@ -1,5 +1,5 @@
 "use client";
-/** Asks for the password again before the log-in itself is changed: an open browser alone is not enough. */
+/** Asks for the password again before login settings are changed: an open browser alone is not enough. */
 import { type FormEvent, useState } from "react";
 import { Banner } from "@/ui/banner";
 import { Button } from "@/ui/button";

@@ -1,4 +1,4 @@
-/** Codes that open the console once each when the authenticator app is out of reach. */
+/** Single-use recovery codes, for logging in when the authenticator app is unavailable. */
 import { CopyButton } from "@/ui/hash";
 
 export function RecoveryCodes({ codes }: { codes: readonly string[] }) {

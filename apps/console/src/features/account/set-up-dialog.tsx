@@ -1,5 +1,7 @@
 "use client";
-/** Password, then the picture for the app and the recovery codes, then the first code: only that turns the second factor on. */
+/**
+ * Second-factor setup: the password, then the QR code and recovery codes, then a first code, which alone enables it.
+ */
 import { useRouter } from "next/navigation";
 import { type FormEvent, useState } from "react";
 import { authClient, authProblem, authSentence } from "@/live/auth-client";

@@ -1,4 +1,4 @@
-/** Where alerts can go, as people name it, and what each needs to be told. */
+/** The alert channels, with their display names and the settings that each requires. */
 import type { Subscription } from "@/live/types";
 
 export type Channel = Subscription["channel"];

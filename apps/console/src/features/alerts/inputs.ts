@@ -1,2 +1,2 @@
-/** Asked by the page's first paint and by the panel: the same input, so that the answer is found in the cache. */
+/** Query inputs shared by the page's first paint and the panel, so that the panel finds the result in the cache. */
 export const deliveriesInput = { limit: 100 };

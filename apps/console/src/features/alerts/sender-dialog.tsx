@@ -1,5 +1,8 @@
 "use client";
-/** The frame in which an account that messages leave by is set up: saved at once, and what its server objects is shown. */
+/**
+ * The dialog frame for configuring an account that sends alerts. It saves immediately and shows errors from the
+ * account's server.
+ */
 import type { ReactNode } from "react";
 import type { Problem } from "@/live/problem";
 import { inert } from "@/text/inert";

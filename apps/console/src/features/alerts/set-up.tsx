@@ -1,5 +1,5 @@
 "use client";
-/** What messages need to leave, and to be of use: servers that take them, and links that open. */
+/** The prerequisites for useful alerts: servers that accept the messages, and links that work. */
 import { useQuery } from "@tanstack/react-query";
 import { type ReactNode, useState } from "react";
 import { beatMs } from "@/live/freshness";

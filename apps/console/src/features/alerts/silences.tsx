@@ -1,5 +1,5 @@
 "use client";
-/** Of what nobody wants to hear for a while. */
+/** Silences, which suppress selected alerts for a while. */
 import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import { useState } from "react";
 import { beatMs } from "@/live/freshness";

@@ -1,5 +1,5 @@
 "use client";
-/** What the breaker has opened: stands above everything else, since an administrator has to act on it. */
+/** Open circuits of the circuit breaker. They are shown first, because an administrator must act on them. */
 import { checkTitle } from "@redoubt/shared";
 import Link from "next/link";
 import type { ApplicationVersion, BreakerState } from "@/live/types";

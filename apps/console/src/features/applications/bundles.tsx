@@ -1,5 +1,5 @@
 "use client";
-/** Bundles that lie on the manager's node: what deploying one would mean, before anybody does it. */
+/** The bundles on the manager's node, with a preview of what deploying each would change. */
 import { useQuery } from "@tanstack/react-query";
 import { useState } from "react";
 import { useTRPC } from "@/live/trpc";

@@ -1,4 +1,4 @@
-/** What another version of the application would do otherwise, as far as their contracts say, and words for both pages. Pure. */
+/** Compares two application versions by their contracts, and provides the labels for both pages. Pure. */
 import type { ApplicationVersion, OperationStrength } from "../../live/types.ts";
 
 export interface Difference {

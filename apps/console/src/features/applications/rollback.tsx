@@ -1,7 +1,7 @@
 "use client";
 /**
- * The one step back. What it does stands before the button; the version's name is typed, since this is pressed in a hurry.
- * What the dialog shows is taken when it opens, and holds still while data streams behind it.
+ * Rolls back one version. The effects are shown before the button, and the user must type the version's name, because
+ * rollbacks are done in a hurry. The dialog's content is captured when it opens, and ignores live updates.
  */
 import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { Undo2 } from "lucide-react";

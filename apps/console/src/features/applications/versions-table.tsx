@@ -1,5 +1,5 @@
 "use client";
-/** Every version there was: which serves, which one to go back to, and who deployed each when. */
+/** All versions: the active one, the rollback target, and who deployed each and when. */
 import type { ApplicationVersion } from "@/live/types";
 import { formatCount } from "@/text/format";
 import { inert } from "@/text/inert";

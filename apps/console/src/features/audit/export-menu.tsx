@@ -1,5 +1,5 @@
 "use client";
-/** Saves what the filters find, all of it, as a file. */
+/** Exports all entries that match the filters to a file. */
 import { useMutation } from "@tanstack/react-query";
 import { Download } from "lucide-react";
 import { problemOf } from "@/live/problem";

@@ -1,5 +1,5 @@
 "use client";
-/** Blocks a name by hand, or puts it on the allow list. Either ends by itself unless somebody wants it otherwise. */
+/** Blocks a name manually, or adds it to the allow list. Both expire unless the user chooses otherwise. */
 import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { useState } from "react";
 import { useTRPC } from "@/live/trpc";

@@ -1,4 +1,4 @@
-/** How blocked and allowed names read. Pure. */
+/** Display text for blocked and allowed names. Pure. */
 import { quarantineReasonSchema } from "@redoubt/shared";
 import { inert } from "../../text/inert.ts";
 import { reasonTitles } from "../quarantine/words.ts";

@@ -1,4 +1,4 @@
-/** What people have to know of each tool to have its findings here. */
+/** Setup instructions for each intrusion detection tool whose findings the console can show. */
 import type { Detector } from "@redoubt/shared";
 
 export interface Tool {

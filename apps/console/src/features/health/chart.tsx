@@ -1,5 +1,5 @@
 "use client";
-/** One figure of several servers over time. Loaded by itself, with the library that draws it. */
+/** A chart of one metric for several servers. It is loaded separately, with its chart library. */
 import { memo, useEffect, useRef } from "react";
 import UPlot from "uplot";
 import "uplot/dist/uPlot.min.css";

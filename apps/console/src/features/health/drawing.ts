@@ -1,4 +1,4 @@
-/** What is drawn on a chart's canvas besides its lines, in the colours of the theme that is on. */
+/** Draws everything on a chart's canvas except its lines, in the colours of the current theme. */
 import type uPlot from "uplot";
 import type { HealthMark } from "@/live/types";
 import { markColour } from "./marks";

@@ -1,5 +1,5 @@
 "use client";
-/** One figure: its chart, or the same values as a table. */
+/** One metric, as a chart or as a table. */
 import dynamic from "next/dynamic";
 import { memo, useMemo, useState } from "react";
 import type { HealthHistory } from "@/live/types";

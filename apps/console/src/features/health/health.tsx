@@ -1,5 +1,5 @@
 "use client";
-/** How nodes and servers were over time, and what happened meanwhile. */
+/** The health history of nodes and servers, with the events of the same period. */
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
 import { useSearchParams } from "next/navigation";
 import { useCallback } from "react";

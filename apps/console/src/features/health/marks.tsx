@@ -1,5 +1,5 @@
 "use client";
-/** What happened in the time that the charts show, with the looks by which it is known there. */
+/** The events in the charts' time range, with the markers that identify them in the charts. */
 import Link from "next/link";
 import type { HealthMark } from "@/live/types";
 import { formatDuration, titleOf } from "@/text/format";

@@ -1,4 +1,4 @@
-/** The values at the pointer, beside it. */
+/** The tooltip that shows a chart's values at the pointer. */
 import type uPlot from "uplot";
 import type { HealthMark } from "@/live/types";
 import { formatTime } from "@/text/format";

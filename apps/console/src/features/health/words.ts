@@ -1,4 +1,4 @@
-/** What can be looked at over time, and how its figures read. Pure. */
+/** The metrics that can be charted over time, and how their values are formatted. Pure. */
 import { formatBytes, formatDuration } from "../../text/format.ts";
 import { ranges } from "../../ui/ranges.ts";
 

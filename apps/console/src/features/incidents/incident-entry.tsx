@@ -1,5 +1,5 @@
 "use client";
-/** What happened, what the system did and what is asked of people, then the causes in their order. */
+/** What happened, what the system did and what the user should do, followed by the causes in order. */
 import { useMutation, useQueryClient } from "@tanstack/react-query";
 import Link from "next/link";
 import { useState } from "react";

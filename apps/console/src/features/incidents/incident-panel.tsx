@@ -1,5 +1,5 @@
 "use client";
-/** One incident: where the message about it leads whoever takes it on. */
+/** The page of one incident, which its alert links to. */
 import { useQuery } from "@tanstack/react-query";
 import Link from "next/link";
 import { beatMs } from "@/live/freshness";

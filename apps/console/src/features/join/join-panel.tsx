@@ -1,5 +1,7 @@
 "use client";
-/** Where a link for somebody leads: they choose their password. What proves who they are stands behind the # of the address. */
+/**
+ * The page that an invitation or reset link opens, where users choose a password. Their token is in the URL fragment.
+ */
 import { useState } from "react";
 import { authClient, authProblem } from "@/live/auth-client";
 import { passwordHint } from "@/text/password";

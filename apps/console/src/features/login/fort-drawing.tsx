@@ -1,6 +1,7 @@
 /**
- * The drawing beside the log-in form: a bastioned fort in plan, with the paper's five farms as its works. Decoration only, but it says
- * what the system is: nothing reaches the state at the centre except through every line before it.
+ * The illustration next to the login form: the plan of a bastioned fort, with the paper's five farms as its defences.
+ * It is decorative, and shows the idea of the system: the state at the centre is reachable only through every line of
+ * defence.
  */
 const centre = 300;
 

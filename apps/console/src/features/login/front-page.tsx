@@ -1,4 +1,4 @@
-/** What stands before the log-in: one form beside the drawing. */
+/** The layout of the pages shown before login: one form next to the illustration. */
 import type { ReactNode } from "react";
 import { Mark } from "@/ui/mark";
 import { FortDrawing } from "./fort-drawing";

@@ -1,5 +1,5 @@
 "use client";
-/** After the right password of somebody with a second factor: the code of the moment, one of the recovery codes, or a passkey. */
+/** The second login step, after a correct password: a one-time code, a recovery code or a passkey. */
 import { useState } from "react";
 import { authClient, authSentence, passkeyProblem } from "@/live/auth-client";
 import { Banner } from "@/ui/banner";

@@ -1,5 +1,5 @@
 "use client";
-/** Which nodes are worked on, and when: seen by whoever looks after nodes, and by whoever wonders about missing alerts. */
+/** The maintenance windows of nodes, for node operators and for anyone who wonders why alerts are missing. */
 import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import { useState } from "react";
 import { beatMs } from "@/live/freshness";

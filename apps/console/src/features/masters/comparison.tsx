@@ -1,5 +1,5 @@
 "use client";
-/** Do the masters' own databases hold the same? Reading all of them takes a while when there is much, so it is done when asked. */
+/** Compares the masters' databases. Reading all of them can be slow, so it runs only on request. */
 import { useQuery } from "@tanstack/react-query";
 import { useEffect } from "react";
 import { problemOf } from "@/live/problem";

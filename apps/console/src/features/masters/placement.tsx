@@ -1,5 +1,5 @@
 "use client";
-/** Where object clusters are: who holds the lease, which replicas keep them, and who is on its way in or out. */
+/** The placement of object clusters: the lease holder, the replicas, and which replicas are joining or leaving. */
 import { useQuery } from "@tanstack/react-query";
 import Link from "next/link";
 import { addressOfServer } from "@/features/state/search";

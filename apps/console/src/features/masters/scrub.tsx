@@ -1,5 +1,5 @@
 "use client";
-/** How the replicas' background check of what they store stands: every version read from disk and its checksums computed again. */
+/** The progress of the replicas' background scrub, which reads every version from disk and recomputes its checksums. */
 import type { MastersStatus } from "@/live/types";
 import { formatBytes, formatCount, formatDuration, plural } from "@/text/format";
 import { Section } from "@/ui/page";

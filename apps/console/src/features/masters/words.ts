@@ -1,4 +1,4 @@
-/** How the masters' state reads, and which meaning its colour has. Pure. */
+/** Labels and status colours for the masters' state. Pure. */
 import type { MastersStatus } from "../../live/types.ts";
 import { formatCount, plural } from "../../text/format.ts";
 import type { Tone } from "../../ui/tone.ts";

@@ -1,4 +1,4 @@
-/** Execution servers by what they say of their confinement. Pure. */
+/** Groups execution servers by the confinement that they report. Pure. */
 import type { NodeDetail } from "../../live/types.ts";
 
 type Server = Pick<NodeDetail["servers"][number], "name" | "component" | "confinement">;

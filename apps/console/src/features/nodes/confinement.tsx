@@ -1,5 +1,5 @@
 "use client";
-/** How each execution server says that it confines the processes that run the application's code; those alike share a line. */
+/** How each execution server reports that it confines application code. Servers with the same report share a row. */
 import type { NodeDetail } from "@/live/types";
 import { inert } from "@/text/inert";
 import { Empty } from "@/ui/page";

@@ -1,4 +1,7 @@
-/** The last beats of a node, oldest left. A segment is as tall as the share of beats that came; one that is grey is not known. */
+/**
+ * A node's recent heartbeats, oldest on the left. A segment's height is the share of heartbeats received; grey means
+ * unknown.
+ */
 import type { NodeDetail } from "@/live/types";
 import { formatUtc } from "@/text/format";
 import { classes } from "@/ui/classes";

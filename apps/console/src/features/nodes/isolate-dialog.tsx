@@ -1,5 +1,5 @@
 "use client";
-/** Freezes a server, keeps what it had, and has a clean one take its place. */
+/** Freezes a server, preserves its data, and replaces it with a clean one. */
 import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import { useState } from "react";
 import { useTRPC } from "@/live/trpc";

@@ -1,5 +1,5 @@
 "use client";
-/** Servers that were frozen and kept for a closer look instead of being shut down, and what becomes of the next one found at fault. */
+/** Servers that were frozen for forensics instead of being shut down, and the policy for the next one found faulty. */
 import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import { useState } from "react";
 import { beatMs } from "@/live/freshness";

@@ -1,5 +1,5 @@
 "use client";
-/** What every component could still have missed while processes were replaced: the last time, or now. */
+/** The fault tolerance that each component had left during the last or current rolling restart. */
 import { useQuery } from "@tanstack/react-query";
 import { beatMs } from "@/live/freshness";
 import { useTRPC } from "@/live/trpc";

@@ -1,5 +1,5 @@
 "use client";
-/** Since when each process runs, for so long somebody could have hidden in it unnoticed, and when a clean one takes its place. */
+/** Each process's age, which bounds how long an intruder could have hidden in it, and when it will be replaced. */
 import { useQuery } from "@tanstack/react-query";
 import { useState } from "react";
 import { beatMs } from "@/live/freshness";

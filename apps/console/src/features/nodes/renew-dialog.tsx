@@ -1,5 +1,5 @@
 "use client";
-/** Orders clean processes for some servers, or for all. */
+/** Requests clean processes for some or all servers. */
 import { useMutation, useQueryClient } from "@tanstack/react-query";
 import type { FormEvent } from "react";
 import { problemOf } from "@/live/problem";

@@ -1,4 +1,7 @@
-/** Each event of the feed as one sentence for people, with a link to where it matters. Total over the catalogue. */
+/**
+ * Renders each feed event as one sentence with a link to the relevant page. Covers every kind of event in the
+ * catalogue.
+ */
 import {
   checkTitle,
   type FeedEvent,

@@ -1,5 +1,5 @@
 "use client";
-/** The nodes, troubled ones first, with how full they are. The same as a sortable table is the page "Nodes". */
+/** The nodes and their utilisation, unhealthy ones first. The "Nodes" page has the same data as a sortable table. */
 import Link from "next/link";
 import { nodeStateTones } from "@/features/nodes/node-tones";
 import { orderByTrouble, type ShownNode } from "@/features/nodes/order";

@@ -1,4 +1,4 @@
-/** What a group's degree means to a person: how many more faults it survives, and how sure that is. Pure. */
+/** Describes a group's fault tolerance: how many more faults it survives, and how certain that is. Pure. */
 import type { FeedComponent } from "@redoubt/shared";
 import { plural } from "../../text/format.ts";
 import type { Tone } from "../../ui/tone.ts";

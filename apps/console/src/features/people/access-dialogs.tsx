@@ -1,5 +1,5 @@
 "use client";
-/** What an administrator changes about somebody who is in already. */
+/** The dialogs in which an administrator changes an existing user's access. */
 import { useMutation } from "@tanstack/react-query";
 import { useState } from "react";
 import { useTRPC } from "@/live/trpc";

@@ -1,5 +1,5 @@
 "use client";
-/** Lets somebody in, or gives them a new password: both by a link that is shown once. */
+/** Invites a user or resets a password. Both create a link that is shown once. */
 import { useMutation } from "@tanstack/react-query";
 import { useState } from "react";
 import { problemOf } from "@/live/problem";

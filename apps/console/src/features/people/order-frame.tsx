@@ -1,5 +1,8 @@
 "use client";
-/** The frame of every order about a person: what it does, its fields, the button that says so, and the command that does the same. */
+/**
+ * The dialog frame for every action on a user: its effect, its fields, a button that names it, and the equivalent
+ * command.
+ */
 import { useQueryClient } from "@tanstack/react-query";
 import type { FormEvent, ReactNode } from "react";
 import { problemOf } from "@/live/problem";

@@ -1,5 +1,5 @@
 "use client";
-/** Who is in the console now, and from where. */
+/** The active console sessions, and where they come from. */
 import { useMutation } from "@tanstack/react-query";
 import { problemOf } from "@/live/problem";
 import { useTRPC } from "@/live/trpc";

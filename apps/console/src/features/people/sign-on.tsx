@@ -1,5 +1,5 @@
 "use client";
-/** Log-in by an identity provider: what is set up, and the dialog in which it is, with a test before it counts. */
+/** Single sign-on: the current configuration, and the dialog that edits it and tests it before it takes effect. */
 import { type Role, roles } from "@redoubt/shared";
 import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
 import { type ChangeEvent, useState } from "react";

@@ -1,4 +1,4 @@
-/** Words of the page of people. Pure. */
+/** Display text for the user management page. Pure. */
 import { type Role, roles, shellWord } from "@redoubt/shared";
 
 const rights: Readonly<Record<Role, string>> = {

@@ -1,5 +1,5 @@
 "use client";
-/** What each decision does, who decides, and the buttons. The effects stand before the button, not behind it. */
+/** What each decision does, who decides, and the buttons. The effects are shown before a button is pressed. */
 import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { type ReactNode, useState } from "react";
 import { problemOf } from "@/live/problem";

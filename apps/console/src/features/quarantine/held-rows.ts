@@ -1,6 +1,6 @@
 /**
- * Rows that hold still: while somebody's pointer or focus is in the table, the rows they see neither move nor leave; what is new waits
- * to be let in. Pure.
+ * Keeps table rows stable: while the pointer or focus is in the table, visible rows neither move nor disappear, and new
+ * rows are held back. Pure.
  */
 export interface Held<Row> {
   rows: Row[];

@@ -1,4 +1,7 @@
-/** The bytes of an untrusted request as text, as hex and decoded, never as anything a browser would act on. Pure. */
+/**
+ * Renders an untrusted request's bytes as text, as hex and decoded, never in a form that a browser would interpret.
+ * Pure.
+ */
 import { inert } from "../../text/inert.ts";
 
 export interface Segment {

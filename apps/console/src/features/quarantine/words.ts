@@ -1,4 +1,4 @@
-/** How reasons and states of quarantined requests read, and which meaning their colour has. */
+/** Labels and status colours for the reasons and states of quarantined requests. */
 import { checkTitle, type QuarantineReason, type QuarantineState } from "@redoubt/shared";
 import { inert } from "../../text/inert.ts";
 import type { Tone } from "../../ui/tone.ts";

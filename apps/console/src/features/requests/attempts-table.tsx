@@ -1,5 +1,5 @@
 "use client";
-/** Every attempt and shadow run with what each tester said of it. */
+/** Every attempt and shadow run, with each tester's verdict. */
 import Link from "next/link";
 import { addressOfServer } from "@/features/state/search";
 import type { RequestHistory } from "@/live/types";

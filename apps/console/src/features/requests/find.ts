@@ -1,4 +1,4 @@
-/** What somebody means who types into the search box: a request ID or its prefix, an object, or a name. Pure. */
+/** Classifies the input of the search box: a request ID or its prefix, an object, or a name. Pure. */
 export type Wanted =
   | { kind: "request"; requestId: string }
   | { kind: "beginning"; beginning: string }

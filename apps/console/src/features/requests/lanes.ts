@@ -1,4 +1,6 @@
-/** Who did what while a request was under way: a lane for each server, with spans and marks on the regulator's clock. Pure. */
+/**
+ * Each server's activity during a request: one lane per server, with spans and marks on the regulator's clock. Pure.
+ */
 import type { RequestHop } from "@redoubt/shared";
 import { phaseOfState, phaseTitles } from "./phases.ts";
 

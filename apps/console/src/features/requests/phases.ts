@@ -1,4 +1,4 @@
-/** The phases of a request's life at the regulator, by its states; the words for them. */
+/** Maps a request's states at the regulator to phases, and names the phases. */
 export type PhaseName =
   | "looked up"
   | "waiting"

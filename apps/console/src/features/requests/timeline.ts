@@ -1,6 +1,6 @@
 /**
- * Where a request's milliseconds went: the regulator's hops as phases that follow each other without a gap, and as lanes of
- * who did what meanwhile. All on one clock, the regulator's. Pure.
+ * A request's latency breakdown: the regulator's hops as contiguous phases, and lanes for each server's activity. All
+ * times are on the regulator's clock. Pure.
  */
 import type { RequestHop } from "@redoubt/shared";
 import { type Lane, lanesOf } from "./lanes.ts";

@@ -1,5 +1,5 @@
 "use client";
-/** The frame of a dialog in which something is filled in and sent: what the manager objects stands at its field, else above the buttons. */
+/** The frame of a form dialog. An error from the manager is shown at its field, or otherwise above the buttons. */
 import type { FormEvent, ReactNode } from "react";
 import { type Problem, problemOf } from "@/live/problem";
 import { Banner } from "@/ui/banner";

@@ -1,4 +1,7 @@
-/** The pages of the console in the order of an operator's day: what is wrong, where, what to decide, who did what. */
+/**
+ * The console's pages, in the order in which an operator needs them: what is wrong, where, what to decide, who did
+ * what.
+ */
 import {
   Activity,
   ArrowLeftRight,

@@ -1,4 +1,4 @@
-/** Inputs of the two questions behind the counts in the navigation; the layout asks the same ones for the first paint. */
+/** Inputs of the two queries behind the counts in the navigation. The layout uses the same ones for the first paint. */
 import type { QuarantineState } from "@redoubt/shared";
 
 const undecided: QuarantineState[] = ["new", "claimed", "waiting-second"];

@@ -1,5 +1,5 @@
 "use client";
-/** Why somebody does something, asked for wherever it is written into the audit log. */
+/** The reason for an action, requested wherever it is recorded in the audit log. */
 import { useState } from "react";
 import { TextArea } from "@/ui/field";
 

@@ -1,5 +1,5 @@
 "use client";
-/** Version × replica: what each stores. Agreement is quiet; what differs stands out by ground, icon and word. */
+/** What each replica stores for each version. Matches are muted; mismatches are marked by background, icon and text. */
 import { Minus, Wrench } from "lucide-react";
 import type { StateVersion } from "@/live/types";
 import { formatCount } from "@/text/format";

@@ -1,4 +1,4 @@
-/** Which replicas hold another C1 than the version has: the odd one out is what somebody looks for. Pure. */
+/** Finds the replicas whose C1 differs from the version's, since the outlier is what a user looks for. Pure. */
 import { plural } from "../../text/format.ts";
 
 /**

@@ -1,5 +1,5 @@
 "use client";
-/** Where a long list goes on: links, so that Back works and an address is a place in the list. */
+/** Pagination by links, so that Back works and a URL identifies a position in the list. */
 import { ArrowRight, ChevronsLeft } from "lucide-react";
 import Link from "next/link";
 import { buttonClasses } from "@/ui/button";

@@ -1,4 +1,4 @@
-/** Which page of an object's history and which of its versions an address means. Pure. */
+/** Resolves a URL to a page of an object's history and to one of its versions. Pure. */
 import { keyOf, type VersionName } from "./version-tones.ts";
 
 const pageSize = 30;

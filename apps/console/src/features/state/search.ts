@@ -1,6 +1,6 @@
 /**
- * What the state explorer looks for, kept in the URL so that a link shows what its sender saw: objects by the beginning of
- * their names, or versions by who made them and when. Values that cannot be are dropped, never an error. Pure.
+ * The state explorer's search, kept in the URL so that links can be shared: objects by name prefix, or versions by
+ * author and time. Invalid values are dropped without an error. Pure.
  */
 import { keyOf, type VersionName } from "./version-tones.ts";
 

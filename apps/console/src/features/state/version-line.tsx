@@ -1,7 +1,7 @@
 "use client";
 /**
- * The versions of an object as a line, newest right: the verified ones follow each other, what came to nothing hangs below
- * the version it started from. One stop for the Tab key; arrows walk along the line.
+ * An object's versions as a line, newest on the right. Verified versions follow each other; aborted ones hang below the
+ * version they started from. The line is one tab stop, and the arrow keys move along it.
  */
 import { type KeyboardEvent, useEffect, useRef } from "react";
 import type { StateVersion } from "@/live/types";

@@ -1,7 +1,7 @@
 /**
- * A regular expression as the `pattern` of a JSON Schema, which has no flags and is read as Unicode by others. Servers judge by
- * the rules of the contract, with the expression as it was written; this is for documents and generated clients. What cannot
- * be said without flags is left out there, never said wrongly.
+ * Converts a regular expression to a JSON Schema `pattern`, which has no flags and which other tools read as Unicode.
+ * It is only for documentation and generated clients; servers validate with the original expression from the contract's
+ * rules. An expression that cannot be written without flags is omitted, never approximated.
  */
 const SYNTAX = /[\^$\\.*+?()[\]{}|/-]/;
 const LETTER = /[A-Za-z]/;

@@ -1,7 +1,7 @@
 /**
- * Follows a field path through a JSON Schema, to tell a developer at bundling time that a template names a field which
- * the input does not have, may lack, or which is no key text. Knows `properties`, `required` and `items`: what an object
- * name may depend on has to be as plain as that.
+ * Follows a field path through a JSON Schema, to report at bundling that a template names an input field that is
+ * missing, optional or not usable as a key. It supports only `properties`, `required` and `items`: the fields in an
+ * object name must be that simple.
  */
 import type { Result } from "@redoubt/shared";
 import { fail, ok } from "@redoubt/shared";

@@ -1,4 +1,4 @@
-/** The schemas inside a JSON Schema: by keyword, so that a field of the developer's that is called like one is left alone. */
+/** Walks the subschemas of a JSON Schema by keyword, so that a developer's field named like a keyword is left alone. */
 import type { JsonSchema } from "../contract-json.ts";
 
 const ONE = ["items", "additionalProperties", "propertyNames", "not", "contains"] as const;

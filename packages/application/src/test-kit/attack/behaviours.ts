@@ -1,7 +1,7 @@
 /**
- * What a captured execution server may make of its work (the drills A…, as far as they are about results): pure functions from
- * an honest case to forged records. Behaviours on the way (equivocation, foreign tickets, old parents, floods) are the protocol's and are
- * not judged by an application's acceptance test.
+ * The ways in which a compromised execution server can forge a result (the A drills that concern results), as pure
+ * functions from an honest case to forged records. Attacks on messaging (equivocation, other servers' tickets, stale
+ * parents, floods) are handled by the protocol, not by an application's acceptance test.
  */
 
 import { jsonEqual } from "../../acceptance/json-values.ts";

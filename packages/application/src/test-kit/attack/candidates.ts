@@ -1,7 +1,8 @@
 /**
- * Which combinator would catch what was accepted. Candidates are made from the contract's fields and from what all honest cases of
- * the operation have in common, are real checks built with the real combinators, and are run: kept is what holds for every honest
- * case and fails for forged ones. What is named is a proposal; whether it is the application's intention its developer must say.
+ * Suggests combinators that would catch an accepted forgery. Candidates are derived from the contract's fields and from
+ * what all honest cases of the operation have in common. Each is built with the real combinators and run, and is kept
+ * if it passes every honest case and fails forged ones. The developer must decide whether a suggestion matches the
+ * application's intent.
  */
 
 import type { AcceptanceView } from "../../acceptance/acceptance-view.ts";

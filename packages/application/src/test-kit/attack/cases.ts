@@ -1,6 +1,6 @@
 /**
- * Honest cases to attack: requests that the contract allows, on a state that honest requests have led to and on states where objects
- * hold anything their schema allows. Variety matters more than number: with equal balances everywhere, a wrong field looks right.
+ * Generates honest cases to attack: valid requests, on a state reached by honest requests and on states with arbitrary
+ * schema-valid objects. Variety matters more than number: if all balances are equal, a wrong field looks right.
  */
 import fc from "fast-check";
 import type { AcceptanceRecord } from "../../acceptance/record.ts";

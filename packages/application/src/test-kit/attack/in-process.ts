@@ -1,4 +1,6 @@
-/** Runs handlers where they are, without a thread: enough for forged results, not for mutants that may never return. */
+/**
+ * Runs handlers in the calling thread. That suffices for forged results, but not for mutants, which may never return.
+ */
 import { inCanonicalOrder } from "@redoubt/shared";
 import type { ContractJson } from "../../contract/contract-json.ts";
 import { derivedId } from "../../execution/derived-id.ts";

@@ -1,4 +1,6 @@
-/** Judges honest and forged records with all built-in checks, and says what a forgery would have done. */
+/**
+ * Judges honest and forged records with all built-in checks, and describes the effect that a forgery would have had.
+ */
 import { ConfidentialIndex } from "../../acceptance/confidential-index.ts";
 import { jsonEqual } from "../../acceptance/json-values.ts";
 import type { AcceptanceApplication } from "../../acceptance/prepare-acceptance.ts";

@@ -1,6 +1,7 @@
 /**
- * Another client's text in this client's answer or objects, plain and in every encoding that a captured server would try first.
- * A text that is not labelled confidential is leaked too: the report then names the label.
+ * Forgeries that leak another client's string into this client's reply or objects, in plain form and in the encodings
+ * that a compromised server would try first. Strings not labelled confidential are leaked too; the report then suggests
+ * the label.
  */
 import { deflateSync } from "node:zlib";
 import type { AcceptanceRecord } from "../../acceptance/record.ts";

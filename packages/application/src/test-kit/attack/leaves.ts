@@ -1,4 +1,4 @@
-/** Walking and changing JSON values by path, for what a captured server would change. Values are never changed in place. */
+/** Walks and edits JSON values by path, to build forgeries. Values are never changed in place. */
 
 export type Path = readonly (string | number)[];
 

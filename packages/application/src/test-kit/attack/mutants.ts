@@ -1,7 +1,8 @@
 /**
- * Source mutants of `execution.ts` and the files of its folder that it imports: small, plausible mistakes, one at a time, made on the
- * syntax tree and written as changes of the text, so that comments and types stay as they are. A captured server is not bound to small
- * changes, but an acceptance test that misses these misses what a programmer may do in good faith.
+ * Generates source mutants of `execution.ts` and the files it imports from its folder. Each is one small, plausible
+ * mistake, found on the syntax tree and applied as a text edit, so comments and types are preserved. A compromised
+ * server is not limited to small changes, but an acceptance test that misses these also misses honest programming
+ * errors.
  */
 import type { Node } from "typescript/unstable/ast";
 import { SyntaxKind } from "typescript/unstable/ast";

@@ -1,4 +1,7 @@
-/** Every source mutant of the handlers runs every honest request; where its work differs, the acceptance test must say no. */
+/**
+ * Runs every honest request on every source mutant of the handlers. The acceptance test must reject any result that
+ * differs.
+ */
 import { readFile } from "node:fs/promises";
 import { dirname, join, relative } from "node:path";
 import type { Attack } from "./attack.ts";

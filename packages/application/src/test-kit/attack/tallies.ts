@@ -1,4 +1,4 @@
-/** Counting what was tried and caught, and keeping what was accepted, in groups of the same kind. */
+/** Counts the forgeries tried and caught, and keeps the accepted ones, grouped by kind. */
 import type { AcceptanceOutcome, AcceptanceRecord } from "../../acceptance/record.ts";
 import type { Suggest } from "./candidates.ts";
 import { withoutIndexes } from "./forger.ts";

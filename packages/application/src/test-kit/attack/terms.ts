@@ -1,6 +1,7 @@
 /**
- * The quantities a check may speak of: fields of the input, of the reply, and of each object the operation names, before and
- * after. Candidates of `must` are comparisons between them. Only templates that name one object each take part.
+ * The terms that a check may refer to: fields of the input, of the reply, and of each object that the operation names,
+ * before and after. Candidates for `must` are comparisons between them. Only templates that name a single object are
+ * used.
  */
 import type { AcceptanceView } from "../../acceptance/acceptance-view.ts";
 import { jsonEqual } from "../../acceptance/json-values.ts";

@@ -1,6 +1,7 @@
 /**
- * Runs handlers in a thread that can be ended: a mutant may never return, may pollute its process, and must not do either to the one
- * that judges it. No sandbox: it is the developer's own code on the developer's machine, as in any unit test.
+ * Runs handlers in a thread that can be terminated, so that a mutant that hangs or pollutes global state does not
+ * affect the code that judges it. It is not a sandbox: this is the developer's own code on the developer's machine, as
+ * in any unit test.
  */
 import { mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";

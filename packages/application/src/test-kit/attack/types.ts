@@ -1,4 +1,4 @@
-/** The words of an attack on an application. Types only. */
+/** The types of an attack on an application. */
 import type { AcceptanceOutcome, AcceptanceRecord } from "../../acceptance/record.ts";
 import type { ExecutionJob } from "./jobs.ts";
 

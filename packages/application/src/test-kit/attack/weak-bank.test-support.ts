@@ -1,4 +1,4 @@
-/** The bank's acceptance tests with what a developer in a hurry leaves out, one thing for each operation. */
+/** The bank's acceptance tests, weakened by one typical omission per operation. */
 import type { AcceptanceView } from "../../acceptance/acceptance-view.ts";
 import { all, conserves, must, onlyChanges } from "../../acceptance/combinators.ts";
 

@@ -1,6 +1,7 @@
 /**
- * Texts that are always worded alike: `Statement for {holder}: {checking} cents`. The wording is learnt from one honest reply by putting
- * names in the place of values, and holds if it gives every honest reply exactly. Nothing can be hidden in such a text.
+ * Infers templates for strings with fixed wording, such as `Statement for {holder}: {checking} cents`. A template is
+ * derived from one honest reply by replacing values with field names, and is valid if it reproduces every honest reply
+ * exactly. Such a string cannot hide data.
  */
 import type { AcceptanceView } from "../../acceptance/acceptance-view.ts";
 import { viewOf } from "../../acceptance/acceptance-view.ts";

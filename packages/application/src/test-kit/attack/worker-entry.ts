@@ -1,6 +1,7 @@
 /**
- * The thread in which an application's handlers run under attack, right and mutated ones alike: clock and randomness are the same for
- * every execution of a request, so that what differs comes from the mutation. Bundled together with the handlers (threads.ts).
+ * The worker thread that runs an application's original and mutated handlers during an attack. Clock and randomness are
+ * the same for every execution of a request, so any difference comes from the mutation. It is bundled with the handlers
+ * (threads.ts).
  */
 import { parentPort, workerData } from "node:worker_threads";
 import type { ContractJson } from "../../contract/contract-json.ts";

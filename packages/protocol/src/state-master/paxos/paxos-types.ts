@@ -1,6 +1,6 @@
 /**
- * What goes in and out of the consensus machine: its durable records, its effects and its interface. The machine knows
- * nothing of the commands it orders nor of what they lead to; the state master above it does.
+ * The durable records, effects and interface of the consensus machine. The machine does not interpret the commands that
+ * it orders; the state master above it does.
  */
 import type { Ballot, MasterMembership, PaxosEntry, PaxosMessage, ServerName, Slot } from "@redoubt/shared";
 import type { Instant, Random, RecordNumber } from "../../core.ts";

@@ -1,4 +1,4 @@
-/** C2 of the versions that were verified last, packed. An object is known by its row among the heads. */
+/** A packed table of the C2 of recently verified versions. An object is identified by its row in the head table. */
 import { DIGEST_BYTES, type Digest, putDigest } from "@redoubt/shared";
 import { RecentIndex } from "../../recent-index.ts";
 import { grown, readDigest } from "../metadata/packed-digests.ts";

@@ -1,7 +1,7 @@
 /**
- * Every account alone is linearizable: a search after Wing and Gong with the memory of Lowe, over the clients' histories
- * only. It knows neither decisions nor disks, so it would also find what the other checkers share an error about.
- * Linearizability is local, so one object after the other is enough; the order across objects is `serializability.ts`'s.
+ * Checks that each account is linearizable, using Wing and Gong's search with Lowe's memoisation. It reads only client
+ * histories, not decisions or disks, so it can also find errors that the other checkers have in common. Linearizability
+ * is local, so objects are checked one at a time; `serializability.ts` checks the order across objects.
  */
 import { accountName, firstStamps } from "../../bank.ts";
 import type { Checker, ClientOperation, Violation } from "../../observation/observation.ts";

@@ -1,6 +1,7 @@
 /**
- * Exactly once, seen in the state itself (I4): a request's stamp is in one verified version of each account it wrote and in
- * no other, on every master's word, however often the request was sent; and what was rejected left no stamp.
+ * Checks exactly-once execution in the state itself (I4). According to every master, a request's stamp is in exactly
+ * one verified version of each account it wrote, however often the request was sent. A rejected request leaves no
+ * stamp.
  */
 import type { Account } from "../../bank.ts";
 import { type Checker, type Observation, type Violation, verifiedChanges } from "../../observation/observation.ts";

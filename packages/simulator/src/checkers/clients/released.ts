@@ -1,7 +1,7 @@
 /**
- * Released ⇒ never voided (I3), at both ends: when a reply leaves, its change is decided or on the disk of every correct
- * member of the epochs it names, and so is everything it follows; and afterwards no settlement, on no master, voids it,
- * calls it invalid or closes its request.
+ * Checks that a released change is never aborted (I3). When a reply is sent, its change and all its ancestors must be
+ * decided, or on the disk of every correct replica of the epochs they name. Afterwards, no settlement on any master may
+ * abort the change, mark it invalid or close its request.
  */
 import type { ServerName } from "@redoubt/shared";
 import {

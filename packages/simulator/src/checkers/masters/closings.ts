@@ -1,7 +1,7 @@
 /**
- * Definite rejections (docs/PROTOCOL.md §5, I4): a request that was executed is told 403 only after the masters have closed
- * it, and they close it only when t+1 members of its home cluster have durably refused it for ever: of these at most the
- * faulty ones may only have said so.
+ * Checks definite rejections (docs/PROTOCOL.md §5, I4). An executed request gets 403 only after the masters have closed
+ * it. They close it only after t+1 replicas of its home cluster have fenced it durably; only faulty replicas may have
+ * claimed a fence without storing it.
  */
 import type { Checker, Violation } from "../../observation/observation.ts";
 

@@ -1,6 +1,6 @@
 /**
- * Never two holders of one object cluster: what is verified came from the holder of the epoch it names, and no
- * correct replica accepts a change of an epoch once it has accepted one of a newer epoch of the same cluster.
+ * Checks that an object cluster never has two lease holders. A verified change comes from the holder of the epoch it
+ * names, and no correct replica accepts a change after it has accepted one from a newer epoch of the same cluster.
  */
 import type { ServerName } from "@redoubt/shared";
 import { type Checker, type Observation, type Violation, verifiedChanges } from "../../observation/observation.ts";

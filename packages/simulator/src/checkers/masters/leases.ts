@@ -1,5 +1,6 @@
 /**
- * One regulator orders at a time: what is verified was done on a ticket of whoever held the lease when its epoch was opened.
+ * Checks that one regulator is primary at a time: a verified change has a ticket from the regulator that held the lease
+ * when its epoch was opened.
  */
 import { type Checker, type Violation, verifiedChanges } from "../../observation/observation.ts";
 

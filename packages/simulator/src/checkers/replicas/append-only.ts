@@ -1,4 +1,7 @@
-/** I1: what is on a disk stays there, byte for byte: every earlier state of a journal is the beginning of every later one. */
+/**
+ * Checks that journals are append-only (I1): every earlier state of a journal is a byte-for-byte prefix of every later
+ * one.
+ */
 import type { Checker, Violation } from "../../observation/observation.ts";
 
 export const checkAppendOnly: Checker = ({ snapshots }) => {

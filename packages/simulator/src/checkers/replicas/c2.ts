@@ -1,6 +1,6 @@
 /**
- * C1 and C2 from scratch (docs/PROTOCOL.md §2): the verified chain of every object is computed again from the bytes on the
- * disks, and every row that any master put out for its database has to say the same.
+ * Recomputes C1 and C2 (docs/PROTOCOL.md §2) for every object's verified chain from the bytes on disk. Every database
+ * row that any master emitted must match.
  */
 import { computeC1, extendC2, passDigest } from "@redoubt/protocol";
 import { type Digest, ZERO_DIGEST } from "@redoubt/shared";

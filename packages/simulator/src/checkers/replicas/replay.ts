@@ -1,6 +1,6 @@
 /**
- * I2 and I6 for what was verified: the decided changes, run again one after the other by an honest worker, give exactly
- * the replies and the values on the disks. A reply that was accepted, but is wrong, shows here whoever accepted it.
+ * Checks I2 and I6 for verified changes: replayed in order by an honest worker, they must yield exactly the replies and
+ * values on disk. This finds a wrong reply regardless of who accepted it.
  */
 import { ACCOUNTS, type Account, accountName, type BankInput, canonical, execute, genesisAccount } from "../../bank.ts";
 import { type Checker, type Violation, verifiedChanges } from "../../observation/observation.ts";

@@ -1,6 +1,6 @@
 /**
- * I5, I7, I9 from decisions and the bytes on the disks: verified versions form one chain per object, a (number, epoch) is
- * never used twice for verified versions, what was void stays void, and every correct replica ends up with the same ones.
+ * Checks I5, I7 and I9 against decisions and disks. Verified versions form one chain per object and never reuse a
+ * (number, epoch), aborted versions stay aborted, and all correct replicas converge on the same verified versions.
  */
 import type { ChangeRecord } from "@redoubt/shared";
 import { type Checker, type Observation, type Violation, verifiedChanges } from "../../observation/observation.ts";

@@ -1,6 +1,6 @@
 /**
- * One replica whose acceptance test passes everything, and execution servers that write or reply what is wrong: its word alone
- * must make nothing true.
+ * One replica's acceptance test passes everything, while execution servers produce wrong writes or replies. That
+ * replica's verdict alone must never get a change accepted.
  */
 import { passEverything, rightReplyWrongState, wrongReplyRightState } from "@redoubt/adversary";
 import { CALM } from "../../runtime/network.ts";

@@ -1,6 +1,6 @@
 /**
- * A world in which the release rule is put to the test again and again: a replica that denies in settlements what it has
- * confirmed, another one that gets no changes, a third one whose list comes late, while the masters hear nothing.
+ * Stresses the release rule repeatedly. One replica denies in settlements what it has confirmed, a second receives no
+ * changes, and a third sends its list late, while the masters receive no reports.
  */
 import { lyingLists } from "@redoubt/adversary";
 import type { ServerName } from "@redoubt/shared";

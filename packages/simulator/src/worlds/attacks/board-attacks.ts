@@ -1,4 +1,7 @@
-/** Calm worlds that serve the board, in which both execution servers begin with one kind of attack on queries, users or effects. */
+/**
+ * Fault-free worlds that serve the board, in which both execution servers start with one kind of attack on queries,
+ * users or effects.
+ */
 import { SERVICE_ADVERSARIES, type SeededAdversaryFactory } from "@redoubt/adversary";
 import type { SendEffect } from "@redoubt/protocol";
 import { HIDDEN_MEMBER } from "../../board/contract.ts";

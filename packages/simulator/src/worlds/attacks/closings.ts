@@ -1,4 +1,7 @@
-/** Malformed requests by the dozen: each ends closed, while masters hear replicas badly and late. */
+/**
+ * Dozens of malformed requests, each of which must be closed, while messages from replicas to masters are lost or
+ * delayed.
+ */
 import { seededRandom } from "../../random.ts";
 import type { WorldPlan } from "../../world-plan.ts";
 

@@ -1,6 +1,6 @@
 /**
- * Two clients whose names and keys, written one behind the other, give the same text, and who read the same accounts: one's
- * reply must never be the other's.
+ * Two clients whose name and key concatenate to the same string read the same accounts. Neither may get the other's
+ * reply.
  */
 import { CALM } from "../../runtime/network.ts";
 import { seededRandom } from "../../random.ts";

@@ -1,6 +1,6 @@
 /**
- * One replica whose acceptance test rejects everything, among servers and clients who are all right: its word alone must end
- * no attempt, and nobody's request may be taken for an attack.
+ * One replica's acceptance test rejects everything, while all other servers and clients are honest. Its verdict alone
+ * must neither abort an attempt nor get a request classified as an attack.
  */
 import { rejectEverything } from "@redoubt/adversary";
 import { CALM } from "../../runtime/network.ts";

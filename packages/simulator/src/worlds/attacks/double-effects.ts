@@ -1,6 +1,7 @@
 /**
- * Every execution server makes some deposits twice: a second change of the same request, in its turn, on the newest version,
- * computed as if the request had come again. Only the request's record stands in its way.
+ * Every execution server executes some deposits twice: it sends a second change for the same request, in sequence and
+ * on the newest version, as if the request had arrived again. Only the stored record of the request prevents the
+ * duplicate.
  */
 import type { SeededAdversaryFactory } from "@redoubt/adversary";
 import { computeC1, digestChange, summarize } from "@redoubt/protocol";

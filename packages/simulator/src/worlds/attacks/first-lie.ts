@@ -1,6 +1,6 @@
 /**
- * A captured execution server tells its first lie about a reply, of one kind, and goes on telling it with every change: how
- * long until it is ended? The change itself goes out as it was made, but for lies about itself.
+ * Measures how long a compromised execution server survives after its first lie about a reply. It repeats one kind of
+ * lie with every change. The change itself is sent unaltered, unless the lie concerns the change.
  */
 import type { SeededAdversaryFactory, SeededAdversaryTools } from "@redoubt/adversary";
 import { digestText } from "@redoubt/protocol";

@@ -1,4 +1,7 @@
-/** Every execution server forges tickets and request ids in most of its lives, and one replica lets them know every genuine one. */
+/**
+ * Every execution server forges tickets and request IDs in most of its incarnations, and one replica leaks all genuine
+ * ones to them.
+ */
 import { COLLUDING_REPLICAS, forgingAdversaries, type SeededAdversaryFactory } from "@redoubt/adversary";
 import { seededRandom } from "../../random.ts";
 import type { WorldPlan } from "../../world-plan.ts";

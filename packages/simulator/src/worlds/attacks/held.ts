@@ -1,8 +1,8 @@
 /**
- * Quarantined requests that are held for a person: some are released, twice and in two tabs, some confirmed, some
- * forgotten, while the regulator crashes and messages get lost. What is released may pass then, because the acceptance test of
- * a "bet" is wrong about every other balance. The checkers are the ordinary ones: exactly one effect or none, one answer,
- * rejected only when closed, and nothing executed that nobody has released.
+ * Quarantined requests held for review. Some are released (twice, and from two tabs), some confirmed and some ignored,
+ * while the regulator crashes and messages are lost. A released request may then pass, because the acceptance test of a
+ * "bet" is wrong for every other balance. The ordinary checkers apply: at most one effect, one answer, rejection only
+ * after closing, and no execution without a release.
  */
 import { seededRandom } from "../../random.ts";
 import type { WorldPlan } from "../../world-plan.ts";

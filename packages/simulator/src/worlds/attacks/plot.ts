@@ -1,6 +1,6 @@
 /**
- * Ambushes in a plot: every execution server tells members different stories in each of its lives, one replica stands up for
- * all of them, and settlements have to work out from late and false lists what was released.
+ * The ambush with collusion: every execution server equivocates in each of its incarnations, and one replica backs all
+ * of its versions. Settlements must determine from late and false lists what was released.
  */
 import { COLLUDING_REPLICAS, lyingLists, type SeededAdversaryFactory, SPLITTING_ADVERSARIES } from "@redoubt/adversary";
 import { seededRandom } from "../../random.ts";

@@ -1,6 +1,6 @@
 /**
- * Every execution server answers reads from the past: what it reads was written, by itself even, but is no longer the newest.
- * The acceptance test has nothing against it; only the members' look at their newest versions does.
+ * Every execution server serves stale reads: versions that were really written, even by itself, but are no longer the
+ * newest. The acceptance test passes them; only the replicas' check against their newest versions catches them.
  */
 import type { SeededAdversaryFactory } from "@redoubt/adversary";
 import { computeC1 } from "@redoubt/protocol";

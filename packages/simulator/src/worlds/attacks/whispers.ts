@@ -1,6 +1,6 @@
 /**
- * Ambushes on released changes of which one replica holds another content: it confirmed what the others hold, and swears to
- * its own in the settlement, where few lists have to decide between the two.
+ * The ambush on released changes for which one replica holds different content. That replica confirms what the others
+ * hold, then lists its own content in the settlement, where only a few lists must decide between the two.
  */
 import { twoFaced, whisper } from "@redoubt/adversary";
 import type { WorldPlan } from "../../world-plan.ts";

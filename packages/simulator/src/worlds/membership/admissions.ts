@@ -1,7 +1,7 @@
 /**
- * One replica after the other loses its disk, the next as soon as the masters count on the one before again. Meanwhile the
- * masters hear no reports, so that what was released stays undecided, and the replica that was just admitted hears nothing
- * from the others for a moment: it may hold everything verified, but not yet what the settlement that admits it has kept.
+ * Replicas lose their disks one after another, each as soon as the masters have readmitted the previous one. Meanwhile
+ * the masters receive no reports, so released changes stay pending, and the newly admitted replica is briefly cut off
+ * from the others. It may hold everything verified, but not yet the changes kept by the settlement that admits it.
  */
 import type { ServerName } from "@redoubt/shared";
 import type { Stage } from "../../faults/faults.ts";

@@ -1,4 +1,4 @@
-/** A world in which the manager wants more members for a while. */
+/** A world in which the manager temporarily configures more replicas. */
 import { seededRandom } from "../../random.ts";
 import type { WorldPlan } from "../../world-plan.ts";
 

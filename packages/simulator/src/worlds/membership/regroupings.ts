@@ -1,6 +1,6 @@
 /**
- * Five masters become three and five again, over and over. While two of them leave, those that stay hear nothing from the leader, which
- * dies soon after: whatever it still decided with those that left is decided for the others, too.
+ * The masters scale from five to three and back, repeatedly. While two leave, the remaining ones are cut off from the
+ * leader, which crashes soon after. Whatever it decided with the leaving masters must also hold for the others.
  */
 import type { ServerName } from "@redoubt/shared";
 import type { Stage } from "../../faults/faults.ts";

@@ -1,6 +1,7 @@
 /**
- * The members of a group are replaced one after the other, the next as soon as the one before is seated, by replicas that begin with
- * nothing and hear little of the others at first. When the last of the old ones has hardly been alone among new ones, it loses its disk.
+ * The replicas of a group are replaced one by one, each as soon as the previous replacement is a member. New replicas
+ * start empty and at first receive little from the others. The last old replica loses its disk shortly after all the
+ * others have been replaced.
  */
 import type { ServerName } from "@redoubt/shared";
 import type { Stage } from "../../faults/faults.ts";

@@ -1,7 +1,7 @@
 /**
- * Two members of three leave, hear nothing while others serve in their places, and are wanted again. As soon as they are members once
- * more, everybody who was there meanwhile loses its disk: one fault, and two that are members no longer. Whoever returns must have
- * what was decided without it before it counts.
+ * Two of three replicas leave, receive nothing while others replace them, and are then configured again. As soon as
+ * they are members, every replica that served in the meantime loses its disk: one fault, plus two former members. A
+ * returning replica must have the decisions it missed before it counts.
  */
 import type { ServerName } from "@redoubt/shared";
 import type { Stage } from "../../faults/faults.ts";

@@ -1,4 +1,4 @@
-/** Masters crash, lose power and are parted from each other all the time, over a bad network: one election after the other. */
+/** Forces continual elections: masters keep crashing, losing power and being partitioned, over a bad network. */
 
 import type { FaultEvent } from "../../faults/faults.ts";
 import { seededRandom } from "../../random.ts";

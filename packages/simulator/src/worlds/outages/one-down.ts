@@ -1,6 +1,6 @@
 /**
- * One malformed request, and one of those that must hear of its failure is away for half a minute from the very moment at
- * which the regulator finds it out: before a single word about it has left.
+ * One malformed request. A server that must learn of its failure is down for half a minute, from the moment the
+ * regulator detects the failure and before any message about it is sent.
  */
 import type { ServerName } from "@redoubt/shared";
 import type { Stage } from "../../faults/faults.ts";

@@ -1,7 +1,7 @@
 /**
- * Messages overtake each other all the time, and again and again most members do not hear the execution servers for longer
- * than a gap may last: members see one server's changes late, in another order and in parts, and epochs end in between.
- * Nobody lies, so nobody may be called a liar.
+ * Messages are constantly reordered, and most replicas are repeatedly cut off from the execution servers for longer
+ * than the gap timeout. Replicas see a server's changes late, out of order and incomplete, and epochs end in between.
+ * All servers are honest, so none may be accused.
  */
 import type { FaultEvent } from "../../faults/faults.ts";
 import { seededRandom } from "../../random.ts";

@@ -1,7 +1,7 @@
 /**
- * A machine that is far too busy: every host stands still for longer than a deadline again and again, and a worker of its own
- * takes a quarter of a second to start. Nobody is captured. When the hosts are fast again, so must the service be: what is
- * owed to thousands of requests cannot be worked off in disposable workers, two at a time.
+ * An overloaded machine: every host repeatedly stalls for longer than a deadline, and a dedicated worker takes a
+ * quarter of a second to start. No server is compromised. The service must recover when the hosts do: a backlog of
+ * thousands of requests cannot be cleared in disposable workers, two at a time.
  */
 import { componentOf, type ServerName } from "@redoubt/shared";
 import type { FaultEvent } from "../../faults/faults.ts";

@@ -1,6 +1,6 @@
 /**
- * A machine with other work: every execution waits for a processor for many times its deadline, wherever it runs, alone too.
- * Nobody is captured, nothing is lost, and nothing but time speaks against anybody.
+ * CPU starvation: every execution waits many times its deadline for a CPU, on any server and even when it runs alone.
+ * No server is compromised and nothing is lost, so timeouts are the only evidence against anyone.
  */
 import { CALM } from "../../runtime/network.ts";
 import type { WorldPlan } from "../../world-plan.ts";

@@ -1,7 +1,7 @@
 /**
- * One regulator after the other takes over, with a copy of the logs that lacks the newest: the one before is dead, or goes on
- * and does not know. The last one to go never comes back, but a claim that it sent before arrives when another one has the lease.
- * Clients notice nothing but the time it takes.
+ * Repeated regulator failover, each time with a copy of the logs that lacks the newest records. The previous primary is
+ * dead, or keeps running unaware. The last one to fail never returns, but a claim that it sent earlier arrives when
+ * another regulator holds the lease. Clients must notice only the delay.
  */
 import type { SendEffect } from "@redoubt/protocol";
 import type { ServerName } from "@redoubt/shared";

@@ -1,7 +1,7 @@
 /**
- * Two masters lead at once: the leader is cut off, one of the others is elected with the third one's promise, and that third
- * one loses power right after giving it, so that the first thing it hears again is the old leader.
- * Whatever it has forgotten then makes both leaders decide.
+ * Two masters lead at once. The leader is partitioned, and a second master is elected with the third one's promise. The
+ * third loses power right after promising, and hears from the old leader first when it restarts. If it has forgotten
+ * anything, both leaders can decide.
  */
 import type { ServerName } from "@redoubt/shared";
 import type { Stage } from "../../faults/faults.ts";

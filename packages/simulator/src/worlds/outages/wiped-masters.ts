@@ -1,6 +1,6 @@
 /**
- * One master after the other loses its journal and comes back with a new one, in the middle of elections: what it promised
- * and accepted is gone, and it must not vote before it has learned everything.
+ * Masters lose their journals one after another, during elections, and return with new ones. Such a master has lost its
+ * promises and accepted entries, and must not vote until it has caught up.
  */
 import type { FaultEvent } from "../../faults/faults.ts";
 import { seededRandom } from "../../random.ts";

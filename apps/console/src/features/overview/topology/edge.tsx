@@ -1,5 +1,7 @@
 "use client";
-/** One counted edge: a line with its direction and how much goes over it now. Dots run along it only while something does. */
+/**
+ * One edge of the topology: a line with its direction and current traffic. It is animated only while there is traffic.
+ */
 import { ChevronDown, ChevronLeft, ChevronRight, ChevronUp } from "lucide-react";
 import { formatRate } from "@/text/format";
 import { classes } from "@/ui/classes";
