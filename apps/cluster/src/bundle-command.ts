@@ -1,6 +1,6 @@
 /**
- * What `redoubt app` runs to make a bundle: one JSON argument in, one line of JSON out. What is wrong with an application is an
- * answer, not a failure; exit code 1 only when it could not be looked at.
+ * The bundler that `redoubt app` runs: one JSON argument in, one line of JSON out. Problems in the application are a
+ * normal result; the exit code is 1 only if the application could not be checked.
  */
 import { resolve } from "node:path";
 import { bundleApplication } from "./applications/bundle-application.ts";

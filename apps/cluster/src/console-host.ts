@@ -1,7 +1,7 @@
 /**
- * The process around the console: it keeps the log-in database and runs the Next.js server as its child, again when it
- * ends. It holds no cluster certificate and no links; the console reaches the cluster through the administration API
- * alone. When this process ends, the child ends with it.
+ * The console's host process. It manages the login database, and runs the Next.js server as a child that it restarts on
+ * exit. It has no cluster certificate and no links: the console reaches the cluster only through the administration
+ * API. The child exits when this process does.
  */
 
 import { type ChildProcess, spawn } from "node:child_process";

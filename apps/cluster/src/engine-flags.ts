@@ -1,6 +1,6 @@
 /**
- * How V8 and the allocator are set for a process of the cluster (ADR 0028). Their defaults are for one program that has the machine
- * to itself; here some thirty share it, and most of them wait.
+ * V8 and allocator settings for the cluster's processes (ADR 0028). The defaults suit one program with a machine to
+ * itself; here about thirty mostly idle processes share it.
  */
 import type { Component } from "@redoubt/shared";
 

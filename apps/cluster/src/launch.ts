@@ -1,10 +1,10 @@
 /**
- * What `redoubt up`, `down`, `backup` and `restore` run: one JSON argument in, progress on stderr, one line of JSON on stdout. Exit
- * codes: 0 done, 1 refused or failed, 2 usage.
+ * The launcher behind `redoubt up`, `down`, `backup` and `restore`: one JSON argument in, progress on stderr, one line
+ * of JSON on stdout. Exit codes: 0 done, 1 refused or failed, 2 usage.
  *
- * A start is whole or it is none: whatever ends it before clients would be served (a signal, the end of the command that asked
- * for it, a failure) also ends the processes that it has started. A cluster that ran before serves on, whatever ends its upgrade. A
- * stop always goes on to its end.
+ * A start is atomic: if it is interrupted before the cluster is ready (by a signal, the calling command's exit or a
+ * failure), the processes that it started are stopped. A cluster that was already running keeps serving if its upgrade
+ * is interrupted. A stop always runs to completion.
  */
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";

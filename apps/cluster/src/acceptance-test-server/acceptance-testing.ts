@@ -23,9 +23,9 @@ import { ConfidentialTexts } from "./confidential-texts.ts";
 
 export interface AcceptanceTesting {
   readonly test: (effect: AcceptanceTestEffect) => void;
-  /** To be told every change this server stores; it counts once it is verified. */
+  /** Call for every change that this server stores. A change counts once it is verified. */
   readonly stored: (record: ChangeRecord) => void;
-  /** To be told what the masters decided. */
+  /** Call with the masters' decisions. */
   readonly decided: (decisions: readonly Decision[]) => void;
   readonly confidential: ConfidentialTexts;
   /** Versions whose routines are loaded. */
@@ -115,7 +115,7 @@ function mergedContract(applications: readonly LoadedApplication[]): ContractJso
   return { ...first.contract, objects };
 }
 
-/** Names what the index of confidential texts is made of: another one is made anew from the journal. */
+/** Identifies the inputs of the confidential index. If it changes, the index is rebuilt from the journal. */
 export const confidentialDigest = (applications: ServedApplications): string =>
   sha256(
     JSON.stringify(

@@ -27,7 +27,7 @@ export class ConfidentialTexts {
   /** How many changes in {@link #unverified} would change an object's texts. */
   readonly #changing = new Map<string, number>();
 
-  /** What was restored may hold texts of records that are still to be told: nothing can be compared with it. */
+  /** The restored index may include records that are yet to be replayed, so it is unusable for comparisons. */
   #isAhead = false;
 
   constructor(contract: ContractJson) {
@@ -38,7 +38,7 @@ export class ConfidentialTexts {
     return this.#index.find;
   }
 
-  /** To be told every change the server stores; it counts once it is verified. */
+  /** Call for every change that the server stores. A change counts once it is verified. */
   stored(record: ChangeRecord): void {
     const updates: Update[] = [];
     for (const { object, bytes } of record.writes) {
@@ -54,12 +54,12 @@ export class ConfidentialTexts {
     this.#keep(`${requestId}/${attempt}`, updates);
   }
 
-  /** Every record behind the restored checkpoint has been told. */
+  /** Called once every record after the restored checkpoint has been replayed. */
   started(): void {
     this.#isAhead = false;
   }
 
-  /** Most changes do not touch a confidential text. With another change of the object pending nothing can be said yet. */
+  /** Most changes touch no confidential value. That is undecidable while the object has another pending change. */
   #isUnchanged(object: string, texts: Texts | null): boolean {
     if (this.#isAhead || this.#changing.has(object)) return false;
     const current = this.#index.current(object);
@@ -82,7 +82,7 @@ export class ConfidentialTexts {
     this.#unverified.delete(name);
   }
 
-  /** To be told what the masters decided. */
+  /** Call with the masters' decisions. */
   decided(decisions: readonly Decision[]): void {
     if (this.#unverified.size === 0) return;
     for (const decision of decisions) {
@@ -94,8 +94,8 @@ export class ConfidentialTexts {
   }
 
   /**
-   * What {@link restore} takes: JSON, a few thousand objects in each part, made as they are asked for so that a million objects stop
-   * nobody. An object that changes meanwhile may be in it as it was or as it has become: its record will be told again.
+   * The input of {@link restore}: JSON, a few thousand objects per part, generated lazily so that a million objects do
+   * not block the server. An object that changes meanwhile may appear in either state, since its record is replayed.
    */
   save(): Iterable<Uint8Array> {
     const unverified: Part = { unverified: [...this.#unverified] };

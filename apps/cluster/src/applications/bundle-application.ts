@@ -87,7 +87,7 @@ async function bundleInto(
   return ok({ contract, files: files as Record<BundleFile, string> });
 }
 
-/** Our own workers, bundled beside the application so that they need to read no other folder. */
+/** Redoubt's workers, bundled with the application so that they need to read no other folder. */
 async function workerCode(name: string, format: "esm" | "cjs" = "esm"): Promise<string> {
   const extension = import.meta.url.endsWith(".ts") ? "ts" : "js";
   const folder = fileURLToPath(new URL("../workers", import.meta.url));

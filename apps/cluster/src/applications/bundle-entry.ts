@@ -1,6 +1,6 @@
 /**
- * One call of esbuild: a TypeScript file and all it imports become one ES module for Node 20. `@redoubt/application` and zod
- * always come from this installation, wherever the application's folder is.
+ * One esbuild call, which bundles a TypeScript file and its imports into one ES module for Node 20.
+ * `@redoubt/application` and zod always come from this installation, wherever the application's folder is.
  */
 import { join, sep } from "node:path";
 import type { ContractProblem } from "@redoubt/application";
@@ -70,7 +70,7 @@ export async function bundleEntry(entry: BundleEntry): Promise<Result<string, re
   }
 }
 
-/** esbuild keeps a process of its own; it ends with the last build, so that no cluster process has a stray child. */
+/** esbuild runs a helper process. It is stopped after the last build, so no cluster process has a stray child. */
 let building = 0;
 
 const REQUIRE_BANNER =

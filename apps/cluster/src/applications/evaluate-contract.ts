@@ -1,7 +1,7 @@
 /**
- * The one time that a developer's contract is evaluated: in a process of its own under Node's permission model, with no
- * environment and only its own bundle to read. It answers with the contract as JSON or with every problem found, the
- * acceptance tests' included. The same way execution.ts is loaded once, to name operations without a handler.
+ * Evaluates a developer's contract, once, in a separate process under Node's permission model, with no environment and
+ * read access only to its own bundle. The process returns the contract as JSON, or all problems found, including those
+ * of the acceptance tests. execution.ts is loaded once in the same way, to find operations without a handler.
  */
 import { execFile } from "node:child_process";
 import { rm, writeFile } from "node:fs/promises";
@@ -98,5 +98,5 @@ async function evaluate(
   }
 }
 
-/** The line of a stack trace that says what happened. */
+/** The line of a stack trace that holds the error message. */
 const errorLine = (stderr: string): string | undefined => stderr.split("\n").find((line) => /^\w*Error\b/.test(line));

@@ -1,6 +1,6 @@
 /**
- * An application's bundle as the servers load it: a folder named by the hash of what is in it. Loading checks every file
- * against the manifest and the manifest against the name, so a node that was given one hash cannot run something else.
+ * Loads an application bundle, a folder named by the hash of its contents. Every file is verified against the manifest,
+ * and the manifest against the folder name, so a node that was given one hash cannot run other code.
  */
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
@@ -52,11 +52,11 @@ export const sha256 = (bytes: string | Uint8Array): string => createHash("sha256
 export const bundleHash = (files: Readonly<Record<BundleFile, string>>): string =>
   sha256(BUNDLE_FILES.map((name) => `${name} ${files[name]}\n`).join(""));
 
-/** What a bundle says it is; its files are not looked at. */
+/** Reads a bundle's manifest without verifying its files. */
 export const readManifest = (directory: string): ApplicationManifest =>
   manifestSchema.parse(JSON.parse(readFileSync(join(directory, "manifest.json"), "utf8")));
 
-/** Throws an error that names the file when the bundle is not what its manifest and its folder's name say. */
+/** Throws an error that names the file if the bundle does not match its manifest and its folder's name. */
 export function loadApplication(directory: string): LoadedApplication {
   const manifest = readManifest(directory);
   for (const name of BUNDLE_FILES)

@@ -1,6 +1,6 @@
 /**
- * Schemas of a contract inside an OpenAPI document. There a reference leads from the document's top, so what a schema refers to
- * becomes a component: what is inside of itself, and what the developer gave an id.
+ * Embeds a contract's schemas in an OpenAPI document. References there are relative to the document root, so referenced
+ * schemas become components: recursive schemas, and those that the developer gave an id.
  */
 import type { JsonSchema } from "@redoubt/application";
 import { definitionName, mapSchemas } from "@redoubt/application";

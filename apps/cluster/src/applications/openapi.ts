@@ -19,7 +19,7 @@ type Json = Readonly<Record<string, unknown>>;
 const PROBLEM = "#/components/schemas/Problem";
 const REQUEST_STATUS = "#/components/schemas/RequestStatus";
 
-/** What the owner of a request is told about it. */
+/** The status of a request, as returned to its owner. */
 const REQUEST_STATUS_SCHEMA: Json = {
   type: "object",
   properties: {

@@ -1,6 +1,6 @@
 /**
- * Checks inputs by their JSON Schema alone: for bundles that were made before contracts had rules, which go on serving as they
- * did. Also finds out whether a schema that others will read can be read at all.
+ * Validates inputs by their JSON Schema alone, so that bundles whose contracts have no rules keep their behaviour. It
+ * also checks that a schema meant for other readers can be parsed.
  */
 import type { JsonSchema } from "@redoubt/application";
 import { describe } from "@redoubt/application";
@@ -10,7 +10,7 @@ import addFormats from "ajv-formats";
 import type { InputProblem } from "./validators.ts";
 
 const PROBLEMS_MAX = 50;
-/** Decimal places to which a quotient must be whole: 19.99 is a multiple of 0.01. */
+/** The decimal places to which a quotient must be an integer: 19.99 is a multiple of 0.01. */
 const MULTIPLE_PRECISION = 9;
 
 export type SchemaValidator = (value: unknown) => readonly InputProblem[];

@@ -40,7 +40,7 @@ export function serveContract(
     }),
   );
   const operationOf = (name: string) => operations.get(name);
-  // Names come from clients: about an operation that does not exist there is nothing to say here; the core answers 404.
+  // Operation names come from clients. An unknown one is not an error here; the core responds with 404.
   const validateValue: ValidateValue = (operation, input) => {
     if (!operationOf(operation)) return [];
     const checked = validators.validateInput(operation, input);

@@ -1,6 +1,7 @@
 /**
- * Puts a behaviour of packages/adversary into an execution server: between its workers and its shell (`finished`) and
- * between its shell and the links (`sent`, `arrived`). The rest of the process is the honest one, as after a real intrusion.
+ * Injects a behaviour from packages/adversary into an execution server: between its workers and its shell (`finished`),
+ * and between its shell and the links (`sent`, `arrived`). The rest of the process is unchanged, as after a real
+ * intrusion.
  */
 import {
   type Adversary,

@@ -1,6 +1,6 @@
 /**
- * Workers whose application code is an intruder's (drills A19, A29, A30): the bundle's execution code is put behind a
- * wrapper that misbehaves before each operation once a file says so. The sandbox around it is the one in force.
+ * Workers with compromised application code (drills A19, A29, A30). The bundle's execution code is wrapped so that it
+ * misbehaves before each operation once a trigger file enables it. The real sandbox applies.
  */
 import { cpSync, mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

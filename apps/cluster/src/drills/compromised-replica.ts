@@ -1,7 +1,7 @@
 /**
- * A compromised state replica (drills B1 to B7), started by an audited order of the manager in place of the honest one. The
- * word behind the file's name lists behaviours with hyphens between them; each SIGUSR2 begins the next one, or ends the one
- * that is going on.
+ * A compromised state replica (drills B1 to B7), which the manager starts in place of the honest one on an audited
+ * command. Its argument is a hyphen-separated list of behaviours. Each SIGUSR2 starts the next behaviour or stops the
+ * current one.
  */
 import { type Adversary, replicaDrill, together } from "@redoubt/adversary";
 import { readServerEnvironment } from "../env.ts";

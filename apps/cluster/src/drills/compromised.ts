@@ -1,6 +1,6 @@
 /**
- * A compromised execution server, started by an audited order of the manager in place of an honest one. The first word
- * behind the file's name says which behaviour it has, the second which form of it; it begins at SIGUSR2.
+ * A compromised execution server, which the manager starts in place of an honest one on an audited command. The first
+ * argument selects the behaviour and the second its variant. It starts misbehaving on SIGUSR2.
  */
 import { join } from "node:path";
 import { runProgram } from "../start/run-program.ts";

@@ -1,7 +1,8 @@
 /**
- * A server of any component whose surroundings can turn bad (drills F7–F11), started by an audited order of the manager in place
- * of an honest one: its clock goes wrong, its links lose and delay, or its disk fails. The program itself is the honest one. A fault
- * begins and ends at SIGUSR2 (ordered-fault.ts), in a process that keeps its role; the first time that it strikes is noted as an act.
+ * A server of any component with injectable environment faults (drills F7–F11): a wrong clock, lossy and slow links, or
+ * a failing disk. The manager starts it in place of a normal one on an audited command; the program itself is honest.
+ * SIGUSR2 starts and stops a fault (ordered-fault.ts) while the process keeps its role. The first time that the fault
+ * takes effect is logged as an act.
  */
 import { realDisk } from "../adapters/journal/disk.ts";
 import { readServerEnvironment, type ServerEnvironment } from "../env.ts";

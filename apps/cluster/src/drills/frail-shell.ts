@@ -1,7 +1,7 @@
 /**
- * Entry of scene S1: an execution server whose shell has holes. It is honest, but the operation `end-server` ends it, as a
- * crafted request would that its parsers do not survive, and the first attempt of the operation `flood` makes it ask every
- * member for what that request may read, without end (drill A20). At SIGUSR2 one that holds no lease floods, too.
+ * Entry file of scene S1: an honest execution server with a vulnerable shell. The operation `end-server` crashes it,
+ * like a crafted request that breaks its parsers. The first attempt of the operation `flood` makes it endlessly ask
+ * every member for what that request may read (drill A20). On SIGUSR2, a server without a lease floods too.
  */
 import type { DispatchMessage } from "@redoubt/shared";
 import { readServerEnvironment } from "../env.ts";

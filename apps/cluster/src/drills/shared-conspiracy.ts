@@ -1,4 +1,4 @@
-/** What compromised processes of one machine tell each other: tickets, through a file. */
+/** A file through which compromised processes on one machine share tickets. */
 import { appendFileSync, existsSync, mkdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { Conspiracy } from "@redoubt/adversary";

@@ -22,7 +22,7 @@ export function readValue(
     : { value, schema: schemaVersion };
 }
 
-/** What a worker is told of an execution. */
+/** The message that starts an execution in a worker. */
 export const startOf = (contract: ContractJson, effect: ExecuteEffect) => {
   const provided: Record<string, unknown> = Object.create(null);
   const others: [object: string, schema: number][] = [];
@@ -43,7 +43,7 @@ export const startOf = (contract: ContractJson, effect: ExecuteEffect) => {
   return others.length > 0 ? { schemas: Object.fromEntries(others), ...start } : start;
 };
 
-/** What the core is told: new versions are stored in the schema of the version that wrote them. */
+/** The core's input for a finished execution. New versions use the schema of the version that wrote them. */
 export const finishedInput = (
   contract: ContractJson,
   { execution, operation }: Pick<ExecuteEffect, "execution" | "operation">,

@@ -1,6 +1,6 @@
 /**
- * The archives of isolated servers: `<id>.tar.gz`, and beside it `<id>.json`, which says what it is. They are few and small enough
- * not to fill the disk: the oldest go first.
+ * The archives of isolated servers: `<id>.tar.gz`, with its metadata in `<id>.json`. Their number and size are limited
+ * so that they cannot fill the disk; the oldest are deleted first.
  */
 import { createHash } from "node:crypto";
 import { createReadStream, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync } from "node:fs";

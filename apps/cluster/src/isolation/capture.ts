@@ -1,6 +1,6 @@
 /**
- * Keeps what is left of a frozen server: facts of its processes, their memory, its log, its folder and the application that it ran, in
- * one archive that ends with the SHA-256 of everything in it. Private keys and tokens of the cluster are blanked wherever they occur.
+ * Captures a frozen server for forensics: process details, memory, log, folder and application, in one archive that
+ * ends with the SHA-256 of each entry. The cluster's private keys and tokens are redacted wherever they occur.
  */
 import { rmSync } from "node:fs";
 import type { ServerName } from "@redoubt/shared";

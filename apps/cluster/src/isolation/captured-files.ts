@@ -1,6 +1,6 @@
 /**
- * Files to keep, under names that lead nowhere when an archive is opened, whatever somebody called them. Links and devices are named and
- * not followed.
+ * Collects files for an archive, with sanitised names that cannot escape the folder on extraction. Links and devices
+ * are listed but not followed.
  */
 import { constants, type Dirent, lstatSync, readdirSync, readlinkSync } from "node:fs";
 import { open } from "node:fs/promises";

@@ -1,7 +1,7 @@
 /**
- * The memory of a frozen process as an ELF core file, which debuggers and `strings` read: what the process wrote, its stacks and heaps,
- * and those pages of its programs that are no longer as on disk. Pages that were never touched, or are the same in a file, are
- * left out. Linux on little-endian machines only; the caller must be allowed to trace the process.
+ * Dumps a frozen process's memory as an ELF core file for debuggers and `strings`: what the process wrote, its stacks
+ * and heaps, and program pages that differ from those on disk. Untouched pages and pages identical to a file are
+ * omitted. Little-endian Linux only; the caller needs permission to trace the process.
  */
 import { readFileSync } from "node:fs";
 import { type FileHandle, open } from "node:fs/promises";

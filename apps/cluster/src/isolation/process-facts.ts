@@ -1,4 +1,4 @@
-/** What the kernel tells of a frozen process: what it runs, holds open and is connected to. */
+/** What the kernel reports about a frozen process: its program, open files and connections. */
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { threadsOf } from "../adapters/supervisor/index.ts";
 

@@ -1,6 +1,7 @@
 /**
- * Keeps the cluster's keys out of what is kept of a server. Whoever may look at an archive need not be trusted with them, and a
- * captured process may have read more of them than it was given: wherever one occurs, in memory, files or logs, zeros stand instead.
+ * Redacts the cluster's keys from a server's archive by zeroing every occurrence in memory, files and logs. Users who
+ * may read an archive need not be trusted with keys, and a compromised process may have read more keys than it was
+ * given.
  */
 import { createPrivateKey } from "node:crypto";
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";

@@ -1,4 +1,4 @@
-/** Which programs a running cluster was started with: another `up` of the same ones has nothing to do there. */
+/** Identifies the build that a running cluster was started with, so that `up` with the same build is a no-op. */
 import { createHash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";

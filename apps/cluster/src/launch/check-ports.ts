@@ -1,4 +1,4 @@
-/** Is every port of a cluster's block free? Whoever has one is named. */
+/** Checks that every port in a cluster's range is free, and names the process that holds one. */
 import { existsSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { createServer } from "node:net";
 import { RefusedError } from "../runtime/command-errors.ts";

@@ -1,6 +1,6 @@
 /**
- * The format of everything a data folder stores (the table in docs/UPGRADES.md), recorded in cluster.json. An older one is
- * opened, whole, and written on in this version's format.
+ * The format version of everything in a data folder (the table in docs/UPGRADES.md), recorded in cluster.json. An older
+ * format is read in full, and further writes use the current format.
  */
 import { RefusedError } from "../runtime/command-errors.ts";
 

@@ -1,6 +1,6 @@
 /**
- * A request that a person can try on the application that has just been started: reading if it has such an operation, and about
- * an object of its first state, so that there is something to see.
+ * Builds an example request for the application that has just started. It prefers a read operation on an object of the
+ * initial state, so that the response shows something.
  */
 import type { ContractJson, JsonSchema } from "@redoubt/application";
 import { createValidators } from "../applications/validators.ts";

@@ -1,6 +1,6 @@
 /**
- * One command at a time starts or stops the cluster of a data folder. Whoever starts it holds DATA/run/launch.lock before it writes
- * anything else there, until clients would be served or everything is ended again.
+ * Ensures that only one command at a time starts or stops a data folder's cluster. A start takes DATA/run/launch.lock
+ * before writing anything else there, and holds it until the cluster is ready or has been stopped again.
  */
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";

@@ -1,6 +1,7 @@
 /**
- * The door for clients from other machines: its address, the certificate that is shown there, and proxies that are believed about
- * clients. It is said with `redoubt up` and kept in the data folder; unlike what a cluster is, it may be said anew at every start.
+ * Options of the listener for remote clients: its address, its certificate, and the proxies trusted to report client
+ * addresses. They are set with `redoubt up` and saved in the data folder. Unlike the rest of the cluster configuration,
+ * they can be changed at every start.
  */
 import { isIP } from "node:net";
 import { PUBLIC_URL_LENGTH_MAX } from "@redoubt/application";

@@ -1,6 +1,6 @@
 /**
- * What `redoubt up` asks for, checked flag by flag. Errors name the flag and what was expected. A flag that was not given is
- * absent here: what it then means is the data folder's to say (recorded.ts), and the defaults' at a first start only.
+ * Validates the flags of `redoubt up`. Errors name the flag and the expected value. An omitted flag stays absent here:
+ * its value comes from the data folder (recorded.ts), and defaults apply only at the first start.
  */
 
 import { SERVER_COMPONENTS, type ServerComponent } from "@redoubt/shared";

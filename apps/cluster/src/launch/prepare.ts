@@ -1,9 +1,9 @@
 /**
- * What a cluster needs on disk before its agents start: what it is, its authority, secrets, application bundle, agents'
- * identities and first membership.
+ * Writes what a cluster needs on disk before its agents start: configuration, certificate authority, secrets,
+ * application bundle, agent identities and initial membership.
  *
- * Everything that can be refused is refused before anything is written. Then comes the file that says what the cluster is, and
- * all else is made to fit it and only where it is missing: a first start that was killed at any point is completed by the next.
+ * All validation happens before the first write. The cluster file is written first; everything else is derived from it
+ * and created only if missing. A first start that is killed at any point is therefore completed by the next.
  */
 import { randomBytes } from "node:crypto";
 import {

@@ -1,7 +1,7 @@
 /**
- * A later start of a cluster: what its data folder records holds for every flag that was not given. A flag that says something
- * else is refused by its name, because nothing of this can be changed by starting again; one that repeats the record, or what
- * administrators have ordered since, is fine.
+ * Applies the saved configuration at a later start. Omitted flags take their saved values. A conflicting flag is
+ * refused by name, because a restart cannot change these settings. A flag that matches the saved value, or a later
+ * change by an administrator, is accepted.
  */
 import { existsSync } from "node:fs";
 import { mkdtemp, rm } from "node:fs/promises";

@@ -1,7 +1,7 @@
 /**
- * A running cluster goes over to these programs, one process after the other, while clients are served. Agents come first, because
- * they start everything else; then the manager, which knows how to replace the others without a gap (manager/rejuvenation.ts), and
- * does so component by component.
+ * Rolling upgrade of a running cluster to this build, one process at a time, while clients are served. Agents go first,
+ * because they start everything else. The manager is next, and then replaces the others, component by component and
+ * without downtime (configuration-manager/degrees/rejuvenation.ts).
  */
 import { rmSync } from "node:fs";
 import type { ServerComponent } from "@redoubt/protocol";

@@ -1,4 +1,4 @@
-/** What the launcher asks the configuration manager of a cluster that runs. */
+/** The launcher's calls to the configuration manager of a running cluster. */
 import { readFileSync } from "node:fs";
 import type { ServerAge } from "../configuration-manager/administration/data/cluster.ts";
 import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";

@@ -1,6 +1,6 @@
 /**
- * Why a cluster did not start, as its processes and its disk tell it: the sentence that a person needs at the terminal is in one of
- * twenty log files, or was never written because the disk is full.
+ * Diagnoses a failed start from the processes and the disk. The message that the operator needs is in one of twenty log
+ * files, or was never written because the disk is full.
  */
 import { closeSync, existsSync, fstatSync, openSync, readdirSync, readSync, statfsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";

@@ -1,4 +1,4 @@
-/** How a start waits on a machine with other work: longer, and saying what for. */
+/** Extends startup timeouts on a busy machine, and reports what the start is waiting for. */
 import { readFileSync } from "node:fs";
 import { loadavg } from "node:os";
 

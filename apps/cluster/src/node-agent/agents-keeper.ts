@@ -1,9 +1,10 @@
 /**
- * Node agents of one machine start each other again: an agent is nobody's child, and the manager, which could, may end in
- * the same moment as the agent beside it. The nodes stand in a ring, in the order of the cluster's file; an agent that has
- * ended is started by the nearest living one before it, so that there is exactly one whose turn it is. It stops when the
- * cluster is being ended, which the launcher says by a file. All agents at once are not started again by anybody: that is
- * what `redoubt up` is for, as after a power cut.
+ * Node agents on one machine restart each other. An agent has no parent process, and the manager may crash together
+ * with the agent on its node.
+ *
+ * The nodes form a ring, in the order of the cluster file. A dead agent is restarted by its nearest live predecessor,
+ * so exactly one agent is responsible. Restarts stop during cluster shutdown, which the launcher signals with a file.
+ * If all agents die at once, as in a power cut, `redoubt up` is needed.
  */
 import { existsSync } from "node:fs";
 import { isAlive, type ProcessRecord, readProcessRecord } from "../adapters/supervisor/index.ts";

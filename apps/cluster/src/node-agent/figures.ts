@@ -1,4 +1,4 @@
-/** What a node and its servers use, read a few times a minute when a report leaves anyway. */
+/** Resource usage of a node and its servers, sampled a few times a minute when a report is due anyway. */
 import { statfsSync } from "node:fs";
 import { cpus } from "node:os";
 import type { NodeFigures, ServerReport } from "@redoubt/shared";

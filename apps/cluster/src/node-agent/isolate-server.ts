@@ -1,4 +1,4 @@
-/** What a node agent does with a server that is to be isolated: freezes it, keeps what is left of it, and has a clean one started. */
+/** Isolates a server: the node agent freezes it, archives it, and has a clean process started. */
 import { existsSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import type { ProcessOrderMessage } from "@redoubt/shared";

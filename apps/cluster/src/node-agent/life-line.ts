@@ -1,7 +1,7 @@
 /**
- * Tells a process at once that another one of this machine has ended, without looking again and again: the other one listens on
- * a socket in the cluster's folder, this one connects, neither says anything, and the kernel closes the connection with either
- * of them. Where no such connection can be made, looking is all there is.
+ * Detects another local process's exit immediately, without polling. The other process listens on a socket in the
+ * cluster's folder and this one connects. No data is sent; the kernel closes the connection when either exits. If no
+ * connection can be made, polling is the fallback.
  */
 import { rmSync } from "node:fs";
 import { createConnection, createServer, type Server, type Socket } from "node:net";

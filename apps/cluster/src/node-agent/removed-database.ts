@@ -1,4 +1,4 @@
-/** A state master leaves its Postgres running for its next process. When the master is removed there is none. */
+/** Stops a removed state master's Postgres, which a master otherwise leaves running for its next process. */
 import type { ServerOrder } from "@redoubt/shared";
 import { readProcessRecord, signalProcess, stop } from "../adapters/supervisor/index.ts";
 

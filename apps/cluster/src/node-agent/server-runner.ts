@@ -1,9 +1,10 @@
 /**
- * One server of a node: its certificate, its process, its restarts. A process that ends is replaced at once, with a
- * growing pause when it keeps ending by itself. One that the manager had ended is no sign that the next will end too, and
- * whoever can have servers convicted must not be able to keep their places empty. Every process has an incarnation and a
- * certificate of its own. The process starts while its certificate is still being asked for: it has a program to load and
- * a journal to read before it needs one, and waits for the file when it wants to open its links.
+ * Runs one server of a node: its certificate, process and restarts. A process that exits is replaced immediately, with
+ * increasing back-off if it keeps crashing. Kills ordered by the manager cause no back-off: they do not predict another
+ * crash, and an attacker who can get servers declared faulty must not be able to keep their slots empty.
+ *
+ * Each process has its own incarnation and certificate. It starts while the certificate is still being requested, since
+ * it must first load its program and read its journal, and waits for the file before opening its links.
  */
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,6 +1,6 @@
 import { performance } from "node:perf_hooks";
 
-/** What it returns says in which part of the time since it was called last this thread had something to do. */
+/** Returns a function that reports the fraction of time this thread was busy since the previous call. */
 export function busyShareSinceLast(): () => number {
   let before = performance.eventLoopUtilization();
   return () => {

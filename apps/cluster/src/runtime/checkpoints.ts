@@ -1,9 +1,10 @@
 /**
- * When a core's checkpoints are made, and how one is written and read back together with what is kept beside the core.
+ * Schedules, writes and restores a core's checkpoints, together with the state kept alongside the core.
  *
- * They are made whenever the journal has grown by a thirty-second, or whatever part its owner says, after 500 to 100 000 records or
- * 256 MiB, and at a clean stop, one at a time, and written while the core goes on: what a killed process has to replay stays a fraction
- * of what it knows, and so does what checkpoints cost. A checkpoint that fails is no misfortune: the next start replays more.
+ * A checkpoint is taken when the journal has grown by 1/32 (or a fraction that the owner sets), after 500 to 100 000
+ * records or 256 MiB, and at a clean stop. One is written at a time, while the core keeps running. Both replay after a
+ * crash and the cost of checkpoints thus stay a fraction of the total. A failed checkpoint is harmless: the next start
+ * replays more.
  */
 import type { Checkpoint, CheckpointedCore } from "@redoubt/protocol";
 import type { Journal } from "../adapters/journal/index.ts";
@@ -19,17 +20,17 @@ const AGAIN_RECORDS = 500;
 /** At a stop, fewer records than this are replayed faster than a checkpoint is written. */
 const STOP_RECORDS_MIN = 256;
 
-/** State beside a core that follows from its records alone, such as an index. */
+/** State kept alongside a core and derived only from its records, such as an index. */
 export interface Companion {
-  /** Told every record, when it is replayed and when it is appended. */
+  /** Called for every record, on replay and on append. */
   recorded(record: unknown): void;
   /**
-   * What {@link restore} takes, as of all records told so far. It may be made bit by bit while further records are told, if what
-   * of them is in it already does no harm when they are told again after the restore.
+   * The input of {@link restore}, covering all records so far. It may be generated incrementally while more records
+   * arrive, provided that replaying those records after a restore is harmless.
    */
   save(): Iterable<Uint8Array>;
   restore(parts: readonly Uint8Array[]): void;
-  /** All records that follow a restore have been told. */
+  /** Called once all records that follow a restore have been replayed. */
   started?(): void;
 }
 

@@ -1,4 +1,4 @@
-/** Where things lie in the data folder. Secrets are 0600, their folders 0700. */
+/** The layout of the data folder. Secrets have mode 0600, their folders 0700. */
 import { join } from "node:path";
 
 export const dataLayout = (data: string) => ({
@@ -8,19 +8,19 @@ export const dataLayout = (data: string) => ({
   adminToken: join(data, "secrets", "admin-token"),
   /** Regulators derive from it the keys for end users' tokens, passwords and other secrets. */
   userKey: join(data, "secrets", "user-key"),
-  /** Where databases are that somebody else keeps: runtime/databases.ts. */
+  /** The URLs of external databases; see runtime/databases.ts. */
   databases: join(data, "secrets", "databases.json"),
   run: join(data, "run"),
   endpoints: join(data, "run", "endpoints.json"),
-  /** Beside it: where people reach the console, other than on this machine. */
+  /** The console's public address, for users on other machines. */
   consoleUrl: join(data, "run", "console-url"),
   /** The certificate and key that clients were last served with. Removed when the cluster stops. */
   lastGoodCertificate: join(data, "run", "client-certificate"),
-  /** Present while the cluster is being ended: nothing is to be started again. */
+  /** Exists during cluster shutdown, so that nothing is restarted. */
   ending: join(data, "run", "ending"),
   /** Socket that closes with the node's agent: node/life-line.ts. */
   lifeLine: (node: string) => join(data, "run", `${node}.alive`),
-  /** Not in backups: it tells that entries were cut, and a restored log may end earlier. */
+  /** Not in backups: it detects a truncated log, and a restored log may legitimately be shorter. */
   auditHead: join(data, "audit-head.json"),
   /** The backup schedule, and runs that await their audit entry: archive/backup-records.ts. */
   backupState: join(data, "backups.json"),

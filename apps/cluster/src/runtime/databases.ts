@@ -1,4 +1,4 @@
-/** The databases of a cluster: their names, what is in them, and where each is. */
+/** A cluster's databases: their names, contents and locations. */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import type { SchemaName } from "@redoubt/database/migrate";
@@ -42,7 +42,7 @@ export function embeddedDatabaseUrl(folder: string, port: number, database: stri
   return `postgresql://${DATABASE_USER}:${password}@127.0.0.1:${port}/${encodeURIComponent(database)}?sslmode=disable`;
 }
 
-/** URLs of databases that somebody else keeps, by name. */
+/** The URLs of external databases, by name. */
 export type ExternalDatabases = Readonly<Record<string, string>>;
 
 export function externalDatabases(data: string): ExternalDatabases {

@@ -33,9 +33,9 @@ export interface DriverParts<Input extends AnyInput, Effect extends AnyEffect> {
   readonly codec: RecordCodec;
   readonly send: (effect: SendEffect) => void;
   readonly perform: (effect: OwnEffect<Effect>) => void;
-  /** True for work that nobody outside hears of but by later effects: it is done while the disk writes. */
+  /** True for work that is visible outside only through later effects. It runs while the disk is writing. */
   readonly isInward?: (effect: Effect) => boolean;
-  /** Called with true when the disk falls behind, so that nothing more is read from the links until it has caught up. */
+  /** Backpressure: called with true when the disk falls behind, to pause the links until it catches up. */
   readonly onPressure?: (isHigh: boolean) => void;
   /** After every input that the core has taken in. */
   readonly onStepped?: () => void;
@@ -64,7 +64,7 @@ interface Waiting<Effect> {
 type ReadEffect = Extract<JournalEffect, { kind: "readRecord" }>;
 type RepairEffect = Extract<JournalEffect, { kind: "repairRecord" }>;
 
-/** A core that makes checkpoints is told from others by being able to. */
+/** Recognises a checkpointing core by its methods. */
 function isCheckpointed(core: object): core is Pick<CheckpointedCore<never, never>, "checkpoint"> {
   return typeof (core as Partial<CheckpointedCore<never, never>>).checkpoint === "function";
 }
@@ -112,7 +112,7 @@ export class Driver<Input extends AnyInput, Effect extends AnyEffect> {
     const durable: unknown[] = [];
     await this.#parts.journal?.replay(0, ({ first, payloads }) => {
       for (const [index, payload] of payloads.entries()) {
-        // Such a core has no use for a journal with a hole in it, and nobody to ask what was there.
+        // Such a core cannot use a journal with a gap, and has no peer to repair it from.
         if (payload === undefined) throw new Error(`record ${first + index} of the journal is damaged`);
         durable.push(this.#recorded(this.#parts.codec.decode(payload)));
       }
@@ -149,7 +149,7 @@ export class Driver<Input extends AnyInput, Effect extends AnyEffect> {
   /** Gives the core one input, which is the core's from here on; safe to call from within `perform`. */
   input(input: WithoutClock<Input>): void {
     if (this.#stopped) return;
-    // Not a copy with two more fields: V8 gives each such copy a shape of its own, and whoever reads it pays for that.
+    // Mutated instead of copied with two more fields: V8 gives each such copy its own shape, which slows readers.
     const stamped = input as unknown as Draft<AnyInput>;
     stamped.now = performance.now();
     stamped.wall = Date.now();
@@ -244,7 +244,7 @@ export class Driver<Input extends AnyInput, Effect extends AnyEffect> {
       else this.#parts.perform(waiting.effect as unknown as OwnEffect<Effect>);
     }
     if (this.#outboxHead === outbox.length) {
-      // One by one, by which the array keeps its room.
+      // Popping one at a time preserves the array's capacity.
       for (; this.#outboxHead > 0; this.#outboxHead--) outbox.pop();
     } else if (this.#outboxHead > 256 && this.#outboxHead * 2 > outbox.length) {
       outbox.splice(0, this.#outboxHead);

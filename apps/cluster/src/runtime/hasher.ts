@@ -3,7 +3,7 @@ import { createHmac, hash } from "node:crypto";
 import type { Hasher } from "@redoubt/protocol";
 import { DIGEST_BYTES, type Digest, putDigest } from "@redoubt/shared";
 
-/** The HMAC of tickets as two one-shot hashes; pads of recent keys are kept, each with room for a digest behind it. */
+/** The tickets' HMAC as two one-shot hashes. Pads of recent keys are cached, each followed by space for a digest. */
 interface Pads {
   readonly inner: Buffer;
   readonly outer: Buffer;

@@ -5,7 +5,7 @@ import type { Component, ServerName } from "@redoubt/shared";
 import { type CertificateAuthority, generateLinkKeyPair } from "../adapters/certificates/index.ts";
 import { TLS_FILES } from "./data-layout.ts";
 
-/** The certificate last, and whole: that it is there, and its time, tells the process that everything is. */
+/** Writes the certificate last and atomically: its presence and timestamp signal that all files are ready. */
 export function layDownKeys(folder: string, privateKeyPem: string, certificatePem: string): void {
   writeFileSync(join(folder, TLS_FILES.privateKey), privateKeyPem, { mode: 0o600 });
   const certificate = join(folder, TLS_FILES.certificate);
@@ -14,8 +14,8 @@ export function layDownKeys(folder: string, privateKeyPem: string, certificatePe
 }
 
 /**
- * An identity from who holds the authority, without asking anybody over a link: for the manager and the agents of its machine,
- * at a start and when everybody's certificates have ended.
+ * Issues an identity directly from the certificate authority, without using a link. The manager and the agents on its
+ * machine use this at startup and when all certificates have expired.
  */
 export async function certifyHere(
   authority: CertificateAuthority,

@@ -1,18 +1,20 @@
 /**
- * Certificates live a day and processes longer: whoever keeps a server's identity makes a new one every few hours, and the
- * server takes it up when it finds the file changed. Connections that rest on the old one go on until it ends.
+ * Certificate rotation. Certificates are valid for a day and processes run longer, so the owner of a server's identity
+ * renews it every few hours, and the server reloads it when the file changes. Existing connections continue until the
+ * old certificate expires.
  *
- * A clock that is set, or a machine that sleeps for a day, ends all certificates at once: who holds the authority then makes
- * new ones without being asked over a link, which nobody has any more. That is the manager, and each agent of its machine.
+ * A clock change or a day's suspend invalidates all certificates at once, and no link is left to request new ones over.
+ * The processes with access to the certificate authority (the manager and each agent on its machine) then reissue them
+ * unasked.
  */
 import { X509Certificate } from "node:crypto";
 import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { TLS_FILES } from "./data-layout.ts";
 
-/** A third of a certificate's life: two more tries before it ends. */
+/** A third of a certificate's lifetime, which leaves two more attempts before it expires. */
 const RENEW_AFTER_MS = 8 * 3_600_000;
-/** How often keepers look at the certificate, and servers at the file. */
+/** How often owners check the certificate, and servers check the file. */
 export const IDENTITY_LOOK_MS = 4_000;
 const LAID_DOWN_LOOK_MS = 10;
 
@@ -25,7 +27,7 @@ export async function identityLaidDown(folder: string): Promise<void> {
   while (identityTime(folder) === undefined) await new Promise((resume) => setTimeout(resume, LAID_DOWN_LOOK_MS));
 }
 
-/** `ended`: nobody takes it at this time, be it over or, after a clock was set back, not begun. */
+/** `ended`: not currently valid, either expired or, after a clock was set back, not yet valid. */
 export type IdentityAge = "fresh" | "old" | "ended";
 
 /** Of the certificate in this folder; undefined when there is none. */

@@ -1,6 +1,6 @@
 /**
- * Regular work of many processes at the same moments: each period ends with the clock's, so that whoever is told something by
- * several others is woken once for all of them, and a machine with nothing to do sleeps in between.
+ * Aligns periodic work across processes to the wall clock. A process that gets reports from several others then wakes
+ * once for all of them, and an idle machine can sleep in between.
  */
 
 /** Milliseconds from now. Timers may come a little early: what is that near is the step at hand. */
@@ -10,8 +10,8 @@ export function untilStep(periodMs: number): number {
 }
 
 /**
- * Until the function is called that it returns. The first time comes after a quarter of a period at least.
- * @param period milliseconds, or who says them for each next time
+ * Runs `work` periodically until the returned function is called. The first run is at least a quarter period away.
+ * @param period milliseconds, or a function that returns each next period
  */
 export function inStep(work: (lateMs: number) => void, period: number | ((lateMs: number) => number)): () => void {
   let timer: NodeJS.Timeout;

@@ -1,4 +1,4 @@
-/** Names of processes: which order they are of, when they were started, and which start of their agent's it was. */
+/** Incarnation names of processes: the manager's start order, the start time, and the agent's start counter. */
 
 /** @param startedAt milliseconds since 1970 */
 export const processIncarnation = (order: string, startedAt: number, start: number): string =>

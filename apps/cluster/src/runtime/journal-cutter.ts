@@ -1,7 +1,7 @@
 /**
- * Cuts a master's journal where two things agree: its votes do not need the records any more (the core says so, after
- * that is durable), and the older of the two checkpoints kept covers them. Both checkpoints of this life, so that the
- * one a restart falls back to is known.
+ * Truncates a master's journal up to the point where both conditions hold: its votes no longer need the records (the
+ * core reports this once it is durable), and the older of the two retained checkpoints covers them. Both checkpoints
+ * must be from the current run, so that the one a restart falls back to is known.
  */
 import type { Logger } from "pino";
 import type { Journal } from "../adapters/journal/index.ts";

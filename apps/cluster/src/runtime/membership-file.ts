@@ -1,6 +1,6 @@
 /**
- * The membership a node agent keeps on disk: what it starts after a power cut without asking anybody.
- * Only a membership that the manager's key signed counts.
+ * The membership that a node agent stores on disk, so that it can start its servers on its own after a power cut. It is
+ * accepted only with the manager's signature.
  */
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";

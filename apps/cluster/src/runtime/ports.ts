@@ -29,7 +29,7 @@ export const portsOf = (base: number) => ({
   masterPostgres: (number: number): number => base + 69 + number,
   managerPostgres: (number: number): number => base + 85 + number,
   authPostgres: base + 95,
-  /** Whoever listens there manages: manager/seat.ts. */
+  /** The managers' leader lock; see configuration-manager/storage/leader-lock.ts. */
   managerSeat: base + 96,
 });
 

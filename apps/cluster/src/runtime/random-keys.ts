@@ -1,4 +1,7 @@
-/** Keys and seeds of 32 bytes that nobody can guess. Every request needs one, and the system gives a hundred for the price of one. */
+/**
+ * Random 32-byte keys and seeds. Every request needs one, so they are fetched in batches: a hundred cost as much as
+ * one.
+ */
 import { randomFillSync } from "node:crypto";
 
 const KEY_BYTES = 32;

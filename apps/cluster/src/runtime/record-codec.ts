@@ -47,7 +47,7 @@ function readParent(reader: ByteReader): RequestId | null {
   return requestId === (ZERO_DIGEST as string) ? null : requestId;
 }
 
-/** A byte and msgpack behind it, without a copy. */
+/** A tag byte followed by msgpack, without a copy. */
 export function packTagged(tag: number, value: unknown): Uint8Array {
   const bytes = packr.pack(value, RESERVE_START_SPACE | 1);
   bytes[0] = tag;

@@ -1,6 +1,6 @@
 /**
- * How often servers and node agents tell the manager that they are there: every second, and every other one while they have nothing to
- * do on a machine that wakes them in time. The manager suspects whoever is silent for three seconds, at rest or not.
+ * The heartbeat interval of servers and node agents: one second, or two while they are idle and the machine's timers
+ * are punctual. The manager suspects any that is silent for three seconds, idle or not.
  */
 import { busyShareSinceLast } from "./busy-share.ts";
 

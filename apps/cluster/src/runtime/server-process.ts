@@ -38,7 +38,7 @@ export interface ServerProcessHandlers {
   readonly onMessage: (from: { component: Component; server: ServerName }, message: AnyMessage) => void;
   readonly onControl?: (from: { component: Component; server: ServerName }, message: ControlMessage) => void;
   readonly onPeerConnected?: (server: ServerName, component: Component) => void;
-  /** The connection it sent through has ended: its process has, or it dials again. */
+  /** The peer's connection has closed: its process has exited, or it is reconnecting. */
   readonly onPeerGone?: (server: ServerName, component: Component) => void;
 }
 
@@ -48,7 +48,7 @@ export interface HealthPart {
   readonly counters: Readonly<Record<string, number>>;
   readonly processes: readonly { readonly name: string; readonly pid: number }[];
   readonly confinement?: Confinement;
-  /** Told once: whoever gives them forgets them. */
+  /** Reported once; the provider does not keep them. */
   readonly attempts?: readonly AttemptReport[];
   readonly limitWarnings?: readonly LimitWarning[];
   readonly applications?: readonly string[];
@@ -73,7 +73,7 @@ export class ServerProcess {
   readonly #revocations = new Revocations();
   #lastSent: { readonly message: WireMessage; readonly frame: Uint8Array } | undefined;
   #directoryVersion = -1;
-  /** Who of the configuration managers manages, as far as it was told. */
+  /** The primary configuration manager, as last announced to this server. */
   #manager: ServerName | undefined;
   #peers: readonly PeerAddress[] = [];
   readonly #serverListeners: { component: Component; names: string; listener: (names: ServerName[]) => void }[] = [];
@@ -160,7 +160,7 @@ export class ServerProcess {
     this.sendFrame(to, this.#lastSent.frame);
   }
 
-  /** What a core sends. To it there is one manager: whoever manages now. */
+  /** Sends a core's message. A core sees a single manager, which is the current primary. */
   deliver({ component, to, message }: SendEffect): void {
     this.send(component === "configuration-manager" ? (this.#manager ?? to) : to, message);
   }
@@ -170,7 +170,7 @@ export class ServerProcess {
     this.#links?.send(to, frame);
   }
 
-  /** Stops reading from all peers while there is a reason why this server cannot keep up, and goes on when there is none any more. */
+  /** Pauses reading from all peers while any reason for backpressure holds, and resumes when none does. */
   holdBack(isHigh: boolean, reason: "backlog" | "disk-full" = "backlog"): void {
     const wasHeld = this.#heldBack.size > 0;
     if (isHigh) this.#heldBack.add(reason);
@@ -179,7 +179,7 @@ export class ServerProcess {
     else if (this.#heldBack.size === 0 && wasHeld) this.#listener?.resume();
   }
 
-  /** What the manager is told besides the component's own report, until it is over. */
+  /** Sets a condition that is reported to the manager with the component's report until it is cleared. */
   setCondition(condition: ServerCondition | undefined): void {
     if (condition === this.#condition) return;
     this.#condition = condition;
@@ -233,7 +233,7 @@ export class ServerProcess {
     for (const listener of this.#applicationListeners) listener(applications);
   }
 
-  /** Tells the manager regularly how this server is, until the function is called that it returns. */
+  /** Sends periodic health reports to the manager until the returned function is called. */
   reportHealth(part: () => HealthPart): () => void {
     const report = (lagMs = 0): void => {
       const { server, incarnation } = this.environment;
@@ -291,7 +291,7 @@ export class ServerProcess {
     this.#lookAtIdentity?.();
   }
 
-  /** Takes up a certificate that was laid down beside the old one. */
+  /** Reloads the certificate when it is renewed. */
   #watchIdentity(folder: string): void {
     let knownTime = identityTime(folder);
     const look = (): void => {
@@ -314,7 +314,7 @@ export class ServerProcess {
   #violation(peer: string, reason: string): void {
     this.log.warn({ peer, reason }, "link violation");
     if (this.#violations.length < VIOLATIONS_MAX) this.#violations.push({ at: Date.now(), peer, reason });
-    // Told at once, with what else comes in a moment; a peer that goes on cannot make us report more often than this.
+    // Reported promptly, in a short batch. A peer that keeps violating cannot trigger more frequent reports.
     this.#violationsTimer ??= setTimeout(() => {
       this.#violationsTimer = undefined;
       this.healthChanged();
@@ -340,15 +340,15 @@ export class ServerProcess {
 }
 
 /**
- * Orders of a configuration manager whose place another has taken are void. Which one manages is said by directories; those have
- * versions, as memberships do.
- * @param manager who manages, as far as is known
+ * Commands from a superseded configuration manager are ignored. Directories name the primary, and are versioned like
+ * memberships.
+ * @param manager the primary manager, if known
  */
 export const isVoid = (kind: WireMessage["kind"], sender: ServerName, manager: ServerName | undefined): boolean =>
   manager !== undefined && sender !== manager && !OF_ANY_MANAGER.has(kind);
 const OF_ANY_MANAGER: ReadonlySet<string> = new Set(["directory", "membership", "serverHealth"]);
 
-/** Ends the process in order on SIGTERM and SIGINT, and at once on what nobody caught. */
+/** Shuts down gracefully on SIGTERM and SIGINT, and exits immediately on an uncaught error. */
 export function handleSignals(server: ServerProcess): void {
   const end = (): void => {
     server.stop().finally(() => process.exit(0));

@@ -72,7 +72,7 @@ export function readCommonSettings(environment: ServerEnvironment): CommonSettin
   };
 }
 
-/** The regulator that is asked before anybody has named another one. */
+/** The regulator to contact until another one is announced. */
 export function firstRegulator(settings: CommonSettings): ServerName {
   const [first] = settings.regulators;
   if (first === undefined) throw new Error("settings.regulators: at least one name expected");
@@ -101,8 +101,8 @@ export function openComponent(environment: ServerEnvironment): ComponentBasis {
 }
 
 /**
- * The server's journal. On a full disk it stops acknowledging, reads nothing more from the links, says so, and goes on when there is
- * room; on any other disk error it says so and ends the process, which starts again from the disk.
+ * Opens the server's journal. On a full disk the server stops acknowledging, pauses its links, reports the condition,
+ * and resumes when there is space. On any other disk error it reports the error and exits, to restart from disk.
  */
 export async function openServerJournal(server: ServerProcess, retention: JournalRetention = {}): Promise<Journal> {
   const { node, server: name } = server.environment;
@@ -125,7 +125,7 @@ export async function openServerJournal(server: ServerProcess, retention: Journa
   return journal;
 }
 
-/** What health reports say of a journal. */
+/** A journal's counters for health reports. */
 export function journalCounters(journal: Journal): Record<string, number> {
   const { records, durableRecords, archivedSegments, pendingBytes, storedBytes, syncs, syncMs } = journal.statistics;
   return { records, durableRecords, archivedSegments, pendingBytes, storedBytes, syncs, syncMs };

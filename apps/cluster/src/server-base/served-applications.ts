@@ -9,7 +9,7 @@ import { type LoadedApplication, loadApplication } from "../applications/load-ap
 import type { ServerProcess } from "../runtime/server-process.ts";
 
 const HASH = /^[0-9a-f]{64}$/;
-/** A bundle that is not whole yet is looked for again. */
+/** The retry interval for a bundle that is still incomplete. */
 const RETRY_MS = 500;
 
 export class ServedApplications {

@@ -1,10 +1,10 @@
 /**
- * Loads a server's program from one file, with the code V8 made of it when the build ran: reading five hundred files and
- * compiling them again costs a server more than half of its start. Where the code does not fit (another Node.js than
- * the build's) the program is compiled as usual.
+ * Loads a server's program from a single file with the V8 code cache made at build time. Reading and compiling five
+ * hundred files would take more than half of a server's startup. If the cache does not match (another Node.js version),
+ * the program is compiled as usual.
  *
- * Positions in errors' stacks are those of the source, as under `--enable-source-maps`, which does not reach programs that
- * are loaded like this; the map is read when the first such stack is asked for.
+ * Stack traces show source positions, as with `--enable-source-maps`, which does not apply to programs loaded this way.
+ * The source map is read when the first trace is needed.
  */
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { createRequire, SourceMap, type SourceMapPayload } from "node:module";

@@ -1,6 +1,6 @@
 /**
- * One server process: `main.cjs <component>` runs the program of that component, which lies beside it; settings come from
- * the environment. The build runs it with `--keep-code` to have the program's code kept.
+ * The entry point of every server process. `main.cjs <component>` runs that component's program from the same folder,
+ * with settings from the environment. The build runs it with `--keep-code` to save the code cache.
  */
 import { dirname, join } from "node:path";
 import { keepCode, nameEnvironment } from "./load-bundle.ts";

@@ -1,4 +1,4 @@
-/** Makes this process the server whose program the build has joined into `file`; settings come from the environment. */
+/** Runs the server program that the build bundled into `file`. Settings come from the environment. */
 import type { ServerEnvironment } from "../env.ts";
 import { loadBundle, mapStacks } from "./load-bundle.ts";
 import { tidyWhenResting } from "./tidy.ts";

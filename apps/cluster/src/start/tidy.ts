@@ -1,6 +1,6 @@
 /**
- * Gives back what a start or a time of work leaves in memory: V8 collects garbage when more of it is made, and a server that nobody asks
- * anything makes none. The next requests pay for it, so after work it waits until the pause has become a rest.
+ * Frees memory left over from startup or a burst of work. V8 collects garbage only on allocation, and an idle server
+ * allocates nothing. A collection slows the next requests, so after work it waits for a long idle period.
  */
 import { busyShareSinceLast } from "../runtime/busy-share.ts";
 import { inStep } from "../runtime/in-step.ts";

@@ -179,7 +179,7 @@ function keepRetention({ server }: ComponentBasis, store: () => MasterStore | un
   return retention;
 }
 
-/** Who leads is said at once. */
+/** Reports a change of leader immediately. */
 function roleTeller(core: StateMaster, { server }: ComponentBasis): () => void {
   let wasPrimary = false;
   return () => {
@@ -208,7 +208,7 @@ function coreCounters(core: StateMaster): Record<string, number> {
   };
 }
 
-/** A primary that ends in order lets another one lead at once, rather than after a silence. */
+/** On graceful shutdown a primary hands over leadership immediately, which avoids waiting for a timeout. */
 async function handOver(core: StateMaster, driver: MasterDriver): Promise<void> {
   const until = performance.now() + HAND_OVER_MS;
   while (core.isPrimary && core.status().seats.length > 1 && performance.now() < until) {

@@ -55,7 +55,7 @@ const retentionSettings = z.object({
 });
 
 const scrubSettings = z.object({
-  /** How often the whole journal is read from the disk and compared: bytes rot in months, so a week is soon. */
+  /** How often the entire journal is read from disk and compared. Bit rot takes months, so a week is enough. */
   scrubPeriodMs: z.coerce.number().int().min(100).default(SCRUB_PERIOD_MS),
   scrubBytesPerSecond: z.coerce.number().int().min(1_000).optional(),
   /** Rate at which a replica that lost its disk fetches from the others. */
@@ -74,7 +74,7 @@ function readScrubSettings(settings: Readonly<Record<string, string>>) {
   };
 }
 
-/** What health reports say of scrub and state transfer. */
+/** The scrub and state transfer counters for health reports. */
 function scrubCounters({ scrub, transfer }: StateReplica): Record<string, number> {
   return {
     scrubPasses: scrub.passes,
@@ -88,7 +88,7 @@ function scrubCounters({ scrub, transfer }: StateReplica): Record<string, number
   };
 }
 
-/** Says in the log when a replica that started without a journal is a member and stays one. */
+/** Logs when a replica that started without a journal has become a stable member. */
 function watchTransfer(core: StateReplica, log: ServerProcess["log"]): () => void {
   let told: number | undefined;
   let seen: number | undefined;

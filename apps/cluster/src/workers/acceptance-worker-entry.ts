@@ -52,7 +52,7 @@ parentPort?.on("message", (records: readonly PostedRecord[]) => {
 });
 parentPort?.postMessage({ thread: ownThread(), readsInputText: true } satisfies AcceptanceReady);
 
-/** By which the kernel knows this thread; undefined where it does not tell. */
+/** The kernel's id of this thread; undefined if unavailable. */
 function ownThread(): string | undefined {
   try {
     return readlinkSync("/proc/thread-self");

@@ -17,7 +17,7 @@ export interface AcceptanceWorkerOptions {
   readonly onVerdict: (id: string, verdict: Verdict) => void;
   /** Looks confidential texts up in the host's store; without it no leak is found. */
   readonly findConfidential?: FindConfidential;
-  /** For one test, without the time in which its thread waits for a processor; default 500. */
+  /** The timeout of one test, excluding time that its thread waits for a CPU; default 500. */
   readonly timeLimitMs?: number;
   readonly memoryMegabytes?: number;
 }
@@ -28,13 +28,13 @@ export interface AcceptanceWorker {
    * @param inputText the JSON of `record.input`: parsing it in the thread is several times cheaper than cloning a large value
    */
   test(id: string, record: AcceptanceRecord, inputText?: string): void;
-  /** Ends the thread; nothing is reported any more. */
+  /** Terminates the thread. Nothing is reported afterwards. */
   close(): Promise<void>;
 }
 
 /** Timeout of one acceptance test. @limit Execution */
 const TIME_LIMIT_MS = 500;
-/** Loading takes a fraction of a second; on a machine with much other work it has yet to come to an end. */
+/** Loading takes a fraction of a second, but must also be able to finish on a heavily loaded machine. */
 const START_LIMIT_MS = 60_000;
 /** Heap of an acceptance test worker. @limit Execution */
 const MEMORY_MEGABYTES = 128;
@@ -42,7 +42,7 @@ const MEMORY_MEGABYTES = 128;
 const YOUNG_MEGABYTES = 3;
 /** Tests handed over at once. */
 const BATCH_MAX = 64;
-/** How often within a time limit the progress is looked at. */
+/** How many times progress is checked within one time limit. */
 const LOOKS_PER_LIMIT = 4;
 
 interface Test {
@@ -113,7 +113,7 @@ class AcceptanceThread implements AcceptanceWorker {
       () => this.#died(thread, "the acceptance test's thread did not start in time"),
       START_LIMIT_MS,
     );
-    // Bundles made by the first release hold a thread that says no more than this word.
+    // Threads of bundles made by the first release send only the string "ready".
     thread.on("message", (message: "ready" | AcceptanceReady | readonly AcceptanceOutcome[]) => {
       if (this.#thread !== thread) return;
       clearTimeout(this.#watch);
@@ -144,8 +144,8 @@ class AcceptanceThread implements AcceptanceWorker {
   }
 
   /**
-   * Ends the thread when one record takes longer than the limit, however many are in the batch. Time in which the thread
-   * waited for a processor is not the record's.
+   * Terminates the thread when one record exceeds the time limit, whatever the batch size. Time that the thread waited
+   * for a CPU is not counted.
    */
   #watchProgress(index: number, tookMs: number, waitedMs?: number): void {
     clearTimeout(this.#watch);
@@ -153,7 +153,7 @@ class AcceptanceThread implements AcceptanceWorker {
     this.#watch = setTimeout(() => {
       const current = Atomics.load(this.#progress, 0);
       const waitedNowMs = threadWaitedMs(this.#threadFolder) ?? 0;
-      // The first look only learns where the count stands: most batches have ended before it.
+      // The first check only takes a baseline; most batches finish before it.
       const ownMs = waitedMs === undefined ? 0 : Math.max(0, lookMs - (waitedNowMs - waitedMs));
       const seenMs = current === index ? tookMs + ownMs : 0;
       if (seenMs < this.#timeLimitMs - 1) return this.#watchProgress(current, seenMs, waitedNowMs);

@@ -1,10 +1,12 @@
 /**
- * What V8 maps of memory for compiled code. From Node.js 24 on all that code may ever take, 512 MB, is mapped writable at once: the
- * kernel counts it as data of the process, although next to nothing is there.
+ * The address space that V8 reserves for compiled code. From Node.js 24 on, the full 512 MB is mapped writable at
+ * startup, and the kernel counts it as process data although it is almost empty.
  */
 import { readFileSync } from "node:fs";
 
-/** The largest writable and executable piece of this process; a worker runs in the same Node.js. 0 where the system does not tell. */
+/**
+ * The size of this process's largest writable and executable mapping, or 0 if unknown. Workers run the same Node.js.
+ */
 export function codeRangeBytes(): number {
   try {
     return largestCodeRange(readFileSync("/proc/self/maps", "utf8"));

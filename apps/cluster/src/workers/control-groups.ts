@@ -1,9 +1,8 @@
 /**
- * Limits for all processes and threads of one worker together, by cgroup v2 where a part of the hierarchy has been handed
- * over to this user (`Delegate=yes` with a subgroup in systemd, a container with its own cgroup namespace): memory with its
- * page cache and no swap, tasks, and less CPU weight than the servers it works for. Elsewhere nothing happens here, and
- * prlimit is all there is. The shell's own group cannot hold workers, since a group with controllers has no processes of
- * its own: workers get groups beside it.
+ * Limits all processes and threads of one worker together with cgroup v2: memory including page cache, no swap, a task
+ * limit, and a lower CPU weight than the servers. It needs a subtree delegated to this user (`Delegate=yes` with a
+ * subgroup in systemd, or a container with its own cgroup namespace); otherwise only prlimit applies. Workers get
+ * sibling groups of the shell's group, because a group with controllers cannot contain processes.
  */
 import {
   accessSync,
@@ -26,9 +25,9 @@ export interface ControlGroupLimits {
 export interface ControlGroup {
   /** Moves a process in, with everything it starts from then on. */
   add(pid: number): void;
-  /** CPU time of everything that has been in it so far, milliseconds; undefined where the kernel does not tell. */
+  /** Total CPU time of all its processes so far, in milliseconds; undefined if the kernel does not report it. */
   cpuMs(): number | undefined;
-  /** To be called when its processes have ended. */
+  /** Call after its processes have exited. */
   remove(): void;
 }
 
@@ -40,7 +39,7 @@ const OPTIONAL = ["cpu"];
 const CPU_WEIGHT = 50;
 const NAME = /^redoubt-worker-(\d+)-\d+$/;
 
-/** Where the kernel tells about this process; other paths in tests. */
+/** The kernel's files about this process. Tests use other paths. */
 export interface ProcessFiles {
   readonly mountinfo: string;
   readonly cgroup: string;
@@ -60,7 +59,7 @@ export function delegatedGroup(files: ProcessFiles = OWN_FILES): string | undefi
     enable(parent, offered);
     return parent;
   } catch {
-    // Not handed over, or taken away: then there are no groups.
+    // The subtree is not delegated, or no longer is, so cgroups are unavailable.
     return undefined;
   }
 }
@@ -83,7 +82,7 @@ export function makeControlGroup(parent: string, { memoryBytes, tasks }: Control
   const write = (file: string, value: number): void => writeFileSync(join(folder, file), String(value));
   write("memory.max", memoryBytes);
   write("pids.max", tasks);
-  // It ends as one; without swap there is no such file, without the cpu controller no weight.
+  // The group is killed as a unit. The swap file needs swap, and the weight needs the cpu controller.
   for (const [file, value] of [
     ["memory.oom.group", 1],
     ["memory.swap.max", 0],
@@ -121,6 +120,6 @@ function removeGroup(folder: string): void {
   try {
     rmdirSync(folder);
   } catch {
-    // Something in it has not ended yet: whoever comes next removes it.
+    // A process in it has not exited yet. A later cleanup removes it.
   }
 }

@@ -1,10 +1,12 @@
 /**
- * Whether a request inside one process has used more CPU time than it may. The kernel counts for the process as a whole,
- * threads of all requests together, so what is certain is only what the others cannot have used: each of them at most its own
- * budget, and at most every core for as long as it was inside. While all keep to their budgets nothing is ever found; a
- * request that is alone is measured exactly. In a crowd, that one of them is over is certain, not which: whoever trusts the
- * server less runs each alone. Who hides in a stream of others is found by its deadline.
- * Pure: the caller looks at the clock and at the process.
+ * Decides whether a request has exceeded its CPU budget. The kernel counts CPU time per process, so a request can be
+ * charged only with what the others cannot have used: each at most its own budget, and at most all cores for as long as
+ * it ran.
+ *
+ * There are no false positives while all requests keep to their budgets, and a request that runs alone is measured
+ * exactly. Among concurrent requests, an overrun is detected but cannot be attributed without running each alone. A
+ * request that hides in a stream of others is caught by its deadline. Pure: the caller reads the clock and the
+ * process's usage.
  */
 
 /** Times of the kernel are rounded, and between reading the clock and the process time passes. */
@@ -14,7 +16,7 @@ interface Entry {
   readonly serial: number;
   readonly budgetMs: number;
   readonly startedAt: number;
-  /** Made at the first look: what was used before is nobody's. */
+  /** Set at the first check. Earlier usage is not charged to any request. */
   base: Base | undefined;
 }
 
@@ -24,7 +26,7 @@ interface Base {
   readonly serial: number;
   /** What those that were inside then may use in all. */
   readonly eldersMs: number;
-  /** The most that those can have used which came later and have ended. */
+  /** An upper bound on the usage of requests that started later and have finished. */
   endedMs: number;
 }
 

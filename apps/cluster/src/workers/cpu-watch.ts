@@ -1,7 +1,7 @@
 /**
- * Holds the requests in workers to their CPU budgets (drill A19; ADR 0015): looks twenty times a second at what the
- * kernel counted for each worker with something inside, and not at all while nothing is. Threads of a handler add up.
- * Where the kernel tells nothing (no /proc), deadlines are all there is.
+ * Enforces the CPU budgets of requests (drill A19; ADR 0015). It polls the kernel's counters twenty times a second for
+ * each worker with a running request, and not at all while idle. A handler's threads are summed. Without /proc, only
+ * deadlines apply.
  */
 import { availableParallelism } from "node:os";
 import { CpuAccount } from "./cpu-account.ts";
@@ -18,7 +18,7 @@ export class CpuWatch<Member extends Watched> {
   readonly #onOver: (member: Member, execution: string, detail: string) => void;
   #timer: NodeJS.Timeout | undefined;
 
-  /** `onOver` is called for one request of a worker; what else is inside has ended with it, and is forgotten here. */
+  /** `onOver` is called for one request of a worker. Its other requests die with it and are dropped here. */
   constructor(onOver: (member: Member, execution: string, detail: string) => void) {
     this.#onOver = onOver;
   }
@@ -39,7 +39,7 @@ export class CpuWatch<Member extends Watched> {
     this.#accounts.get(member)?.end(execution, performance.now());
   }
 
-  /** Its process is ended. */
+  /** Call when the worker's process is killed. */
   forget(member: Member): void {
     this.#accounts.delete(member);
   }

@@ -100,7 +100,7 @@ export function parseWorkerFrame(line: string): WorkerFrame | undefined {
 function parseAttempt({ execution, act, target }: Fields): WorkerFrame | undefined {
   const known = attemptActs.find((each) => each === act);
   if (!known || !isText(target) || (execution !== null && !isText(execution))) return undefined;
-  // Shown to people and kept in logs: nothing that a terminal or a page could take for more than text.
+  // Shown to users and logged, so it must contain nothing that a terminal or web page would interpret.
   const printable = target.slice(0, ATTEMPT_TARGET_LENGTH_MAX).replace(/[^\x20-\x7e]/g, "?");
   return { kind: "attempt", execution, act: known, target: printable };
 }

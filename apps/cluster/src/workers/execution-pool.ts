@@ -26,8 +26,8 @@ export interface ExecutionPoolHandlers {
   readonly onRead: (execution: string, object: string) => void;
   readonly onFinished: (execution: string, output: ExecutionOutput) => void;
   /**
-   * The execution ended without a reply. `alsoInside`: executions of the same process that ended with it, each of which may
-   * be the one to blame; they are not reported again.
+   * The execution failed without a reply. `alsoInside` lists the executions that died with the same process. Any of
+   * them may be at fault, and they are not reported again.
    */
   readonly onFailed: (
     execution: string,
@@ -37,7 +37,7 @@ export interface ExecutionPoolHandlers {
   ) => void;
   /** A worker has loaded the application and can start at once. */
   readonly onReady?: () => void;
-  /** The application's code tried what it may not; told beside whatever becomes of the execution. */
+  /** The application's code violated the sandbox. This is reported in addition to the execution's outcome. */
   readonly onAttempt?: (attempt: WorkerAttempt) => void;
   readonly onOutput?: (output: WorkerOutput) => void;
 }
@@ -80,16 +80,16 @@ export interface ExecutionStart {
 
 export interface ExecutionPool {
   start(start: ExecutionStart): void;
-  /** Answers `onRead`. Nothing happens when the execution has ended meanwhile. */
+  /** Responds to `onRead`. Does nothing if the execution has already finished. */
   provide(execution: string, object: string, value: unknown, schema?: number): void;
-  /** Forgets an execution: nothing more is reported of it. A disposable worker ends. */
+  /** Cancels an execution, so that nothing more is reported for it. A disposable worker is killed. */
   cancel(execution: string): void;
   status(): {
     readonly sandbox: SandboxInForce;
     /** A worker is ready once it has loaded the application. */
     readonly workers: readonly { pid: number | undefined; role: WorkerRole; running: number; ready: boolean }[];
   };
-  /** Ends every worker; resolves when they are gone. */
+  /** Kills every worker, and resolves when all have exited. */
   close(): Promise<void>;
 }
 
@@ -281,7 +281,7 @@ class Pool implements ExecutionPool {
       this.#options.handlers.onOutput?.({ operation, requestId, number, text: frame.text });
       return;
     }
-    // Late words about a cancelled execution, or words about another worker's: nobody listens.
+    // Ignore late messages about a cancelled execution, and messages about another worker's execution.
     if (!member.running.has(frame.execution)) return;
     const { handlers } = this.#options;
     if (frame.kind === "read") {
@@ -319,7 +319,7 @@ class Pool implements ExecutionPool {
     this.#options.handlers.onAttempt?.({ act, target, witness, operation, requestId });
   }
 
-  /** The process ended by itself. What the kernel ended it for is told whether or not somebody was inside. */
+  /** Handles an unexpected exit. A kill by the kernel is reported whether or not a request was running. */
   #ended(member: Member, reason: ExecutionFailure, detail: string, end: ProcessEnd | undefined): void {
     if (end?.signal === "SIGSYS") {
       const [first, ...others] = member.running.keys();
@@ -354,7 +354,7 @@ class Pool implements ExecutionPool {
     if (member.role === "disposable") this.#discard(member);
   }
 
-  /** The member is gone, or is ended now, with everything that runs inside it. */
+  /** The worker has exited or is killed now, along with all its executions. */
   #lost(member: Member, reason: ExecutionFailure, detail: string, execution?: string): void {
     if (!this.#members.has(member)) return;
     const inside = [...member.running.keys()];

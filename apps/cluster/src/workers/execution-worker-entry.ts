@@ -77,7 +77,7 @@ function sendAtOnce(frame: WorkerFrame): void {
   if (written < line.length) shell.write(line.subarray(written));
 }
 
-/** Everything said in one turn of the event loop leaves as one write. */
+/** All messages of one turn of the event loop are sent in one write. */
 function sendLine(line: string): void {
   if (outgoing.length === 0)
     setImmediate(() => {

@@ -21,11 +21,11 @@ export interface ExecutionWorkerOptions {
   /** Largest line a worker may send. */
   readonly outputBytesMax: number;
   readonly onFrame: (frame: WorkerFrame) => void;
-  /** The process is gone, or was ended because it broke a limit; called once. */
+  /** Called once, when the process has exited or was killed for exceeding a limit. */
   readonly onGone: (reason: "crash" | "oversize", detail: string, end?: ProcessEnd) => void;
 }
 
-/** How the process ended by itself. */
+/** How the process exited, if it did so on its own. */
 export interface ProcessEnd {
   readonly code: number | null;
   readonly signal: NodeJS.Signals | null;
@@ -34,19 +34,19 @@ export interface ProcessEnd {
 export interface ExecutionWorker {
   /** Of the worker itself once it is ready; before, of what confines it. */
   readonly pid: number | undefined;
-  /** CPU time of the process with all its threads so far; undefined when it is gone or the kernel does not tell. */
+  /** CPU time of the process and all its threads so far; undefined if it has exited or this is unavailable. */
   cpuMs(): number | undefined;
   send(frame: ShellFrame): void;
-  /** Ends the process at once; `onGone` is not called. Resolves when it is gone. */
+  /** Kills the process without calling `onGone`. Resolves when it has exited. */
   end(): Promise<void>;
 }
 
 const SHELL_DESCRIPTOR = 3;
 /** A line holds names and quotes besides the output it is limited to. */
 const LINE_OVERHEAD_BYTES = 4096;
-/** From the end of a worker's socket to the news of its own end. */
+/** How long to wait for a worker's exit event after its socket closes. */
 const END_PATIENCE_MS = 200;
-/** From the end of what confines a worker to the worker's own. */
+/** How long to wait for a worker to exit after its sandbox has exited. */
 const CLOSE_PATIENCE_MS = 2_000;
 
 export function startExecutionWorker(options: ExecutionWorkerOptions): ExecutionWorker {
@@ -93,14 +93,14 @@ export function startExecutionWorker(options: ExecutionWorkerOptions): Execution
       resolve();
     });
   });
-  // The socket's other end is closed when nobody holds it any more.
+  // The socket closes once no process holds its other end.
   const closed = new Promise<void>((resolve) => socket.once("close", () => resolve()));
   void Promise.all([exited, closed]).then(() => group?.remove());
   void exited.then(() => setTimeout(() => socket.destroy(), CLOSE_PATIENCE_MS).unref());
 
   const lines = lineReader(options.outputBytesMax + LINE_OVERHEAD_BYTES);
   socket.setEncoding("utf8");
-  // It has ended, and how is said in a moment; or it only closed its end, and is ended.
+  // Either the worker has exited and its exit event follows shortly, or it only closed its socket and is killed.
   socket.on("error", () => setTimeout(() => gone("crash", "the worker process closed its socket"), END_PATIENCE_MS));
   socket.on("data", (chunk: string) => {
     if (!live) return;
@@ -142,7 +142,7 @@ export function startExecutionWorker(options: ExecutionWorkerOptions): Execution
   };
 }
 
-/** bubblewrap ends like its child, and a child that was ended by a signal as a shell would say it: 128 and the signal. */
+/** bubblewrap exits with its child's code. Like a shell, it reports death by a signal as 128 plus the signal. */
 function endOf(code: number | null, signal: NodeJS.Signals | null): ProcessEnd {
   if (signal !== null || code === null || code <= 128) return { code, signal };
   const named = Object.entries(constants.signals).find(([, number]) => number === code - 128);
@@ -154,13 +154,13 @@ function hold(group: ControlGroup | undefined, pid: number | undefined): void {
   try {
     if (pid !== undefined) group?.add(pid);
   } catch {
-    // It has ended, or the group was taken away.
+    // The process has exited, or the cgroup was removed.
   }
 }
 
 /**
- * Ends the worker, and by that what confines it, which reaps it: the other way round it would be left to whoever adopts
- * orphans. What has not ended soon is ended from outside.
+ * Kills the worker first, so that its sandbox reaps it and exits. The reverse order would orphan the worker. Anything
+ * that does not exit promptly is killed from outside.
  */
 function endInnermost(child: ChildProcess): void {
   if (child.pid === undefined || child.exitCode !== null || child.signalCode !== null) return;
@@ -168,14 +168,14 @@ function endInnermost(child: ChildProcess): void {
   try {
     process.kill(pid, "SIGKILL");
   } catch {
-    // It has ended meanwhile.
+    // It has already exited.
   }
   if (pid === child.pid) return;
   const timer = setTimeout(() => child.kill("SIGKILL"), CLOSE_PATIENCE_MS);
   child.once("exit", () => clearTimeout(timer));
 }
 
-/** The last of a line of only children: what confines a worker waits for it. Where the kernel does not tell, the first. */
+/** The last process in a chain of only children, which the sandbox waits for. Falls back to the first if unknown. */
 function innermost(pid: number): number {
   for (let current = pid; ; ) {
     const children = childrenOf(current);

@@ -1,7 +1,7 @@
 /**
- * A deadline that counts only while a process could run. On a busy machine an honest worker waits for a processor, and ending
- * it for that would only make more work. Until half of the time is over nobody looks; from then on, time in which the process
- * was ready and had no processor, and time in which this process itself was late, is given back.
+ * A deadline that counts only time in which a process could run. On a busy machine a correct worker waits for a CPU,
+ * and killing it for that would only add load. Nothing is checked during the first half of the timeout. After that, the
+ * deadline is extended by the time the process waited for a CPU and the time by which this process itself was late.
  */
 
 /** Time in which an execution waited for at least one of the objects it had asked for: they take as long as others take. */
@@ -23,7 +23,7 @@ export class AwaitedTime {
   }
 }
 
-/** Between two looks at the least. */
+/** The minimum interval between checks. */
 const LOOK_MIN_MS = 20;
 
 export class FairDeadline {
@@ -36,7 +36,7 @@ export class FairDeadline {
   #timer: NodeJS.Timeout | undefined;
   #isOver = false;
 
-  /** @param readWaitedMs for how long it has waited in its life, for a processor or for others; undefined when nobody can tell */
+  /** @param readWaitedMs the process's total time waiting for a CPU or for others; undefined if unknown */
   constructor(limitMs: number, readWaitedMs: () => number | undefined, onOver: () => void) {
     this.#readWaitedMs = readWaitedMs;
     this.#onOver = onOver;

@@ -1,7 +1,7 @@
 /**
- * Ends workers that compute although no request is inside them: threads or timers that a request has left behind would
- * otherwise live on the machine's time (drill A19). Within a request, time is bounded by its deadline. Looks at what the
- * kernel counted, so nothing in the worker's memory can hide it; what stays below a twentieth of a core is not noticed.
+ * Kills workers that use CPU while running no request. Otherwise threads or timers left behind by a request would keep
+ * consuming CPU (drill A19); during a request, its deadline bounds the time. It reads the kernel's counters, which the
+ * worker cannot falsify. Usage below 5% of a core is not detected.
  */
 import { availableParallelism } from "node:os";
 import { inStep } from "../runtime/in-step.ts";
@@ -49,9 +49,9 @@ export class IdleWatch<Member extends Watched> {
     const busy: Member[] = [];
     for (const member of this.#members()) {
       const cpuMs = member.ready ? member.worker.cpuMs() : undefined;
-      // Whatever a request does is its deadline's business: counting begins anew after it.
+      // A running request is bounded by its deadline. Counting restarts after it.
       if (cpuMs === undefined || member.running.size > 0) continue;
-      // Short requests come and go between two looks.
+      // Short requests may start and finish between two checks.
       const usedMs = cpuMs - this.#cores * member.occupiedMs;
       const last = this.#looks.get(member);
       const isBusy = last !== undefined && usedMs - last.usedMs > SHARE_MAX * (atMs - last.atMs);

@@ -1,10 +1,10 @@
-/** What the kernel counted for a process: nothing in its own memory can hide it. */
+/** A process's CPU time as counted by the kernel, which the process cannot falsify. */
 import { readFileSync } from "node:fs";
 
 /** Of the times in /proc, in every build of Linux for user programs. */
 const TICKS_PER_SECOND = 100;
 
-/** CPU time of a process with all its threads so far, milliseconds; undefined when it is gone or cannot be looked at. */
+/** CPU time of a process and all its threads, in milliseconds; undefined if it has exited or cannot be read. */
 export function processCpuMs(pid: number | undefined): number | undefined {
   if (pid === undefined) return undefined;
   try {

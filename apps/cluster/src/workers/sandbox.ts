@@ -13,7 +13,7 @@ import { isFilteredArchitecture, workerFilter } from "./seccomp/filter.ts";
 
 export interface SandboxInForce {
   readonly bubblewrap: boolean;
-  /** System calls are filtered by the kernel; a forbidden one ends the process. */
+  /** The kernel filters system calls, and a forbidden one kills the process. */
   readonly seccomp: boolean;
   /** The process sees no network at all (bubblewrap includes it). */
   readonly networkNamespace: boolean;
@@ -22,9 +22,9 @@ export interface SandboxInForce {
   readonly permissionModel: true;
   /** The kernel bounds memory, core dumps and files written. */
   readonly resourceLimits: boolean;
-  /** Memory and tasks of a worker as a whole are bounded by a cgroup. */
+  /** A cgroup limits the worker's total memory and tasks. */
   readonly controlGroup: boolean;
-  /** The kernel ends the process when its shell dies. */
+  /** The kernel kills the process when its shell dies. */
   readonly endsWithShell: boolean;
   /** One sentence for administrators. */
   readonly description: string;
@@ -33,7 +33,7 @@ export interface SandboxInForce {
 export interface SandboxedCommand {
   readonly command: string;
   readonly arguments: readonly string[];
-  /** To be written to its standard input, which then ends: the seccomp program, read before anything is run. */
+  /** The seccomp program. Write it to standard input and close that; it is read before anything runs. */
   readonly input?: Uint8Array;
 }
 
@@ -53,7 +53,7 @@ export interface Sandbox {
   readonly inForce: SandboxInForce;
   /** The command line that runs a script confined. */
   command(script: SandboxedScript): SandboxedCommand;
-  /** Limits for one worker as a whole, where a cgroup can be made; it has to be told what to hold. */
+  /** A cgroup that limits one worker, if cgroups are available. The caller must add the process to it. */
   group(memoryMegabytes: number): ControlGroup | undefined;
 }
 
@@ -74,7 +74,7 @@ export const SANDBOX_PROGRAMS: SandboxPrograms = {
 
 const PROBE_TIMEOUT_MS = 5_000;
 const BYTES_PER_MEGABYTE = 1024 * 1024;
-/** A process needs about 50 MB besides its heap, and 14 for each thread; buffers lie outside of every heap. */
+/** A process needs about 50 MB besides its heap, plus 14 per thread. Buffers are outside every heap. */
 const DATA_MEGABYTES = 256;
 /** Of a worker: about a dozen of Node's own, and those the application starts. */
 const TASKS_MAX = 64;
@@ -113,7 +113,7 @@ function groupIn(groups: string | null, memoryMegabytes: number): ControlGroup |
   try {
     return makeControlGroup(groups, { memoryBytes: memoryBytes(memoryMegabytes), tasks: TASKS_MAX });
   } catch {
-    // Taken away meanwhile: the other layers still hold.
+    // No longer available. The other layers still apply.
     return undefined;
   }
 }
@@ -241,7 +241,7 @@ export function bubblewrapArguments(readable: readonly string[]): string[] {
     ...libraries.flatMap((path) => ["--ro-bind-try", path, path]),
     ...["--proc", "/proc", "--dev", "/dev"],
     ...readable.flatMap((path) => ["--ro-bind", realpathSync(path), path]),
-    // What was mounted stays as it is: a folder made on the way belongs to nobody.
+    // Existing mounts keep their mode; folders created as mount points become read-only.
     ...["--remount-ro", "/", "--chdir", "/"],
   ];
 }

@@ -1,4 +1,4 @@
-/** What the tests of this folder share: bundles of the bank and of small applications written on the spot. */
+/** Shared test fixtures for this folder: bundles of the bank and of small inline applications. */
 import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

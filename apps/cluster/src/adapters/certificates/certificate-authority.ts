@@ -1,8 +1,8 @@
 /**
- * The cluster's certificate authority: one P-256 key in DATA/ca that says who is who on the links between servers.
+ * The cluster's certificate authority: one P-256 key in DATA/ca that certifies identities on the links between servers.
  *
- * Whoever reads its key can be any server, so the file is for its owner alone and opening refuses one that is not.
- * It issues short-lived certificates and keeps no list of them: revocation is the configuration manager's.
+ * Anyone who reads the key can impersonate any server, so opening fails unless only the owner can access the file. It
+ * issues short-lived certificates and keeps no list of them; the configuration manager handles revocation.
  */
 import "reflect-metadata";
 import { createPrivateKey, X509Certificate as NodeCertificate, randomBytes, webcrypto } from "node:crypto";

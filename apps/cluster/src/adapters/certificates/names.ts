@@ -1,6 +1,6 @@
 /**
- * Names that may stand in a certificate, and the one form in which they do:
- * spiffe://<cluster>/<component>/<server>, as the only subject alternative name (SPIFFE X509-SVID).
+ * The names allowed in a certificate, and their format: spiffe://<cluster>/<component>/<server>, as the only subject
+ * alternative name (SPIFFE X509-SVID).
  */
 import type { X509Certificate } from "node:crypto";
 

@@ -1,7 +1,6 @@
 /**
- * Reads what is appended to a file of somebody else's, in portions and in bounded memory. It stays with a file that is renamed until
- * its end and then takes the new one of that name, begins again with one that was emptied or written anew, and goes on after a restart
- * where it was.
+ * Tails another program's file, in chunks and with bounded memory. It reads a renamed file to its end before switching
+ * to the new one, starts over if the file is truncated or rewritten, and resumes at its position after a restart.
  */
 import { constants } from "node:fs";
 import { type FileHandle, open, readdir, stat } from "node:fs/promises";

@@ -1,4 +1,4 @@
-/** Bytes in a row, added at the end and used up from the front. What was handed out is never written over. */
+/** A byte queue that is appended at the end and consumed from the front. Returned bytes are never overwritten. */
 const NOTHING = Buffer.alloc(0);
 
 export class ByteWindow {
@@ -21,7 +21,7 @@ export class ByteWindow {
       return;
     }
     if (this.bytes.length - this.end < added.length) {
-      // Twice the room: bytes that come one at a time are copied a few times only.
+      // Double the capacity, so that bytes arriving one at a time are copied only a few times.
       const bytes = Buffer.allocUnsafeSlow(2 * (kept + added.length));
       this.bytes.copy(bytes, 0, this.start, this.end);
       this.bytes = bytes;

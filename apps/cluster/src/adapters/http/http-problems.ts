@@ -1,6 +1,6 @@
 /**
- * What is wrong with a request as HTTP, before anybody looks at what it asks for: problem documents like all others, with the
- * field and the cause. Pure.
+ * HTTP-level errors, found before a request is interpreted. They are ordinary problem documents that name the field and
+ * the cause. Pure.
  */
 import { type FieldProblem, PROBLEM_TYPE_BASE, type RespondEffect } from "@redoubt/protocol";
 
@@ -27,7 +27,7 @@ export interface HttpProblem {
 
 export type Answer = Pick<RespondEffect, "status" | "headers" | "bodyText">;
 
-/** None of these requests was taken in, and the document says so. */
+/** The problem document states that the request was not admitted. */
 export function httpProblemResponse({ name, ...error }: HttpProblem): Answer {
   const { status, title } = PROBLEMS[name];
   const { field, expected, got } = error;

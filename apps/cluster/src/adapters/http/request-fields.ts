@@ -1,6 +1,6 @@
 /** The header fields that the client API reads, and which of them may come more than once. Pure. */
 
-/** As they came, without the blanks around them; made whole, so that all requests have one shape. */
+/** Raw field values, trimmed. All properties are initialised, so that every request has the same shape. */
 export class RequestFields {
   host: string | undefined = undefined;
   connection: string | undefined = undefined;
@@ -48,7 +48,7 @@ const BY_LENGTH: readonly (readonly KnownField[])[] = Array.from({ length: 32 },
   KNOWN.filter(({ name }) => name.length === length),
 );
 
-/** The known field whose name stands at `start` … `end`, in whatever case; the bytes must be a token. */
+/** Finds the known field whose name is at `start` … `end`, ignoring case. The bytes must be a token. */
 export function recogniseField(bytes: Uint8Array, start: number, end: number): KnownField | undefined {
   const length = end - start;
   if (length >= BY_LENGTH.length) return undefined;

@@ -1,4 +1,7 @@
-/** What the complete header says about the message itself: whom it is for, how long it is, what follows it. Pure. */
+/**
+ * Derives a request's framing from its complete header: the target host, the body length, and what follows the message.
+ * Pure.
+ */
 import type { HttpProblem } from "./http-problems.ts";
 import type { RequestFields } from "./request-fields.ts";
 import type { RequestLine } from "./request-line.ts";
@@ -32,7 +35,7 @@ export function readFraming(line: RequestLine, fields: RequestFields): Framing |
     : malformed("Content-Length", "a number of bytes", shown(contentLength));
 }
 
-/** RFC 9112 §6.1 and §6.3: whatever leaves room for two opinions about the length is refused. */
+/** RFC 9112 §6.1 and §6.3: any message with an ambiguous length is rejected. */
 function readCodings(
   line: RequestLine,
   transferEncoding: string,

@@ -3,7 +3,7 @@ import type { HttpProblem } from "./http-problems.ts";
 
 export interface RequestLine {
   readonly method: string;
-  /** Path and query, percent-encoded as it came; `*` for a question about the whole server. */
+  /** Path and query, percent-encoded as received; `*` for a server-wide request. */
   readonly target: string;
   readonly isHttp10: boolean;
 }

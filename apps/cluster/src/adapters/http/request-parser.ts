@@ -1,8 +1,8 @@
 /**
- * HTTP/1.1 requests (RFC 9112) from bytes: strict, so that no two readers see two different requests, and bounded. Pure: bytes
- * are pushed in, events are taken out one at a time, and where the bytes were cut makes no difference. What follows a request is
- * not looked at before the next event is asked for. After a refusal, or a body that is too large, nothing more comes out: nobody
- * knows then where a next request would begin.
+ * A strict, bounded HTTP/1.1 request parser (RFC 9112). Strictness keeps two parsers from reading the same bytes as
+ * different requests. Pure: bytes are pushed in, events are pulled one at a time, and chunk boundaries do not matter.
+ * Bytes after a request are not parsed until the next event is pulled. After a rejection or an oversized body it emits
+ * nothing more, because the start of the next request is unknown.
  */
 
 import { ByteWindow } from "./byte-window.ts";
@@ -48,10 +48,10 @@ const NO_BODY = Buffer.alloc(0);
 const NO_LINE: RequestLine = { method: "", target: "", isHttp10: false };
 
 type Stage = "line" | "fields" | "body" | "chunk-line" | "chunk" | "chunk-end" | "trailers" | "over";
-/** Go on with the next stage, wait for more bytes, or hand out an event. */
+/** Continue with the next stage, wait for more bytes, or emit an event. */
 type Step = "on" | "more" | ParserEvent;
 
-/** Instead of the end of a line. */
+/** Returned instead of a line's end while the line is incomplete. */
 const INCOMPLETE = -1;
 const TOO_LONG = -2;
 const BAD_BYTE = -3;
@@ -158,7 +158,7 @@ export class RequestParser {
     if (end < 0) return this.#withoutLine(end, "request line", "target-too-long");
     const text = this.#window.bytes.toString("latin1", start, end);
     this.#useLine(end);
-    // Some clients end a body with an empty line that belongs to nothing.
+    // Some clients send a stray empty line after a body.
     if (text === "") return "on";
     const line = readRequestLine(text);
     if ("name" in line) return this.#refuse(line);
@@ -241,7 +241,7 @@ export class RequestParser {
     return "on";
   }
 
-  /** Fields after the body: nothing here waits for any, and those that are read in the header may not hide behind it. */
+  /** Parses trailer fields. None is used, and fields that are read from the header are not allowed here. */
   #takeTrailer(): Step {
     const { start } = this.#window;
     const end = this.#findLineEnd(this.#limits.headerBytesMax - this.#headBytes);
@@ -289,7 +289,7 @@ export class RequestParser {
     return this.#refuse({ name: "malformed-request", field: "chunk", expected, got: shown(got) });
   }
 
-  /** Index of the CR that ends the window's first line, which may have `room` bytes with its end. */
+  /** The index of the CR that ends the window's first line. The line may have `room` bytes, terminator included. */
   #findLineEnd(room: number): number {
     const { bytes, start } = this.#window;
     const end = Math.min(this.#window.end, start + room);

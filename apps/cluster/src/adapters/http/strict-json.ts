@@ -1,14 +1,14 @@
 /**
- * JSON as clients must send it (RFC 8259, and stricter): no key twice in one object, bounded depth, numbers that a double keeps
- * as they are written. `JSON.parse` accepts all three silently, and each of them lets two readers see two different requests.
- * A key named `__proto__` becomes an ordinary own property.
+ * A strict parser for clients' JSON (RFC 8259). It rejects duplicate keys, excessive depth, and numbers that a double
+ * cannot preserve as written. `JSON.parse` accepts all three silently, and each can make two parsers see different
+ * requests. A key named `__proto__` becomes an ordinary own property.
  */
 export interface JsonFault {
   /** Character position in the text, 0 for the first. */
   readonly position: number;
   readonly line: number;
   readonly column: number;
-  /** JSON Pointer to the value it is about; empty for the whole text. */
+  /** JSON Pointer to the affected value; empty for the whole document. */
   readonly field: string;
   readonly message: string;
 }
@@ -158,7 +158,7 @@ class Parser {
     return value;
   }
 
-  /** Finds the end of the literal by hand (a pattern would backtrack through long texts); escapes are JSON.parse's. */
+  /** Scans for the closing quote, since a regex would backtrack on long strings. JSON.parse handles escapes. */
   #string(): string {
     const text = this.#text;
     const start = this.#at;

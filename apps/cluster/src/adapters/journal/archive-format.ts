@@ -1,6 +1,6 @@
 /**
- * How a compressed segment lies on disk: blocks of whole records, each compressed by itself, so that reading one record expands no more
- * than 64 KiB (or the one record that is larger than that).
+ * The on-disk format of a compressed segment: blocks of whole records, each compressed separately, so that reading one
+ * record decompresses at most 64 KiB (or that one record, if it is larger).
  *
  *   segment header (64)  as it was
  *   archive header (24)  magic 8 | crc 4 | used bytes of the segment 4 | records 4 | blocks 4
@@ -26,7 +26,7 @@ export function archiveFileName(segmentNumber: number): string {
   return `${String(segmentNumber).padStart(10, "0")}.archive`;
 }
 
-/** Where some records of the segment lie. */
+/** The location of one block of the segment's records. */
 export interface ArchiveBlock {
   /** Of the block's first byte in the segment. */
   readonly offset: number;
@@ -133,7 +133,7 @@ export function expandBlock(compressed: Buffer, { bytes }: ArchiveBlock): Buffer
   }
 }
 
-/** The segment as it was; a block that cannot be expanded, and everything behind the last record, reads as zeros. */
+/** Decompresses a segment. An unreadable block, and everything after the last record, reads as zeros. */
 export function expandArchive(archive: Buffer, table: ArchiveTable): Buffer {
   const segment = Buffer.alloc(Math.max(table.usedBytes, SEGMENT_HEADER_BYTES));
   archive.copy(segment, 0, 0, SEGMENT_HEADER_BYTES);

@@ -1,9 +1,11 @@
 /**
- * Compresses closed segments that are past what the owner wants to keep as they are, oldest first, one at a time, beside the appending.
+ * Compresses closed segments beyond those that the owner keeps uncompressed: oldest first, one at a time, concurrently
+ * with appends.
  *
- * The original goes only after the compressed file was made durable, read back from the disk, expanded, and found equal to the last byte.
- * A crash at any step leaves the original (the archive is then made anew) or the archive alone. A segment with a damaged record
- * waits until that is repaired: compressed, one bad byte would take its neighbours with it. Nothing is ever deleted here.
+ * The original is removed only after the compressed file is durable and has been read back, decompressed and compared
+ * byte for byte. A crash at any step leaves either the original (which is compressed again) or the archive alone. A
+ * segment with a corrupt record waits for its repair, because after compression one bad byte would destroy its
+ * neighbours. No record is ever deleted here.
  */
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
@@ -75,7 +77,7 @@ export async function archiveSegment(
   await disk.syncDirectory(directory);
 }
 
-/** Whether the archive on the disk gives the segment's bytes again, block by block: nobody waits for a whole segment to be expanded. */
+/** Verifies the archive on disk against the segment, block by block, so that decompression never blocks for long. */
 async function isReadBack(
   disk: JournalDisk,
   directory: string,

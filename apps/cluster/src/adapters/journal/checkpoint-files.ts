@@ -5,9 +5,9 @@
  *   each part     length 4 | crc 4 | bytes
  *   the end       length 0xffffffff 4 | number of parts 4
  *
- * A checkpoint is only an accelerator. It counts only if every checksum is right, its owner's name (which says what kind of state and
- * in which format) is the one that asks, and the journal's chain at `through` is the one it was made at; otherwise an older one is
- * used, or none. The two newest are kept.
+ * A checkpoint is only an optimisation. It is used only if all checksums match, its owner's name (which identifies the
+ * kind of state and its format) is the caller's, and the journal's chain at `through` is the one it was taken at.
+ * Otherwise an older one is used, or none. The two newest are kept.
  */
 import { hash } from "node:crypto";
 import { readdirSync } from "node:fs";

@@ -1,8 +1,8 @@
 /**
- * CRC-32C (Castagnoli, polynomial 0x1EDC6F41 reflected), eight bytes per step by table ("slicing by 8").
+ * Table-driven CRC-32C (Castagnoli, polynomial 0x1EDC6F41 reflected), eight bytes per step ("slicing by 8").
  *
- * It finds accidents: torn writes, flipped bits, misplaced blocks. It proves nothing against someone who wants to deceive;
- * the journal's SHA-256 chain is there for that. Node's zlib has only the older CRC-32, which finds fewer burst errors.
+ * It detects accidental corruption: torn writes, flipped bits and misplaced blocks. The journal's SHA-256 chain covers
+ * deliberate tampering. Node's zlib has only the older CRC-32, which detects fewer burst errors.
  */
 
 function buildTables(): Int32Array[] {

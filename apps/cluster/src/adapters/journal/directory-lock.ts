@@ -1,6 +1,6 @@
 /**
- * One writer for a journal: a file in its folder that names the process that writes. It keeps an old server and its replacement
- * apart; it is no defence against somebody who may write to the folder anyway.
+ * A lock file that gives a journal a single writer by naming its process. It keeps an old server and its replacement
+ * from both writing. It is no defence against someone with write access to the folder.
  */
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";

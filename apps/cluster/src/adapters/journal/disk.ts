@@ -1,6 +1,7 @@
 /**
- * The few file operations the journal needs, as an interface, so that a test or a drill can put a failing disk underneath
- * (adapters/testing/faulty-disk.ts). The real disk is Node's callback API: its FileHandle costs about 10 µs more a call.
+ * The journal's file operations as an interface, so that a test or drill can substitute a failing disk
+ * (adapters/testing/faulty-disk.ts). The real disk uses Node's callback API, because FileHandle costs about 10 µs more
+ * per call.
  */
 import { close, fdatasync, fsync, type OpenMode, open, read, rename, write, writeSync } from "node:fs";
 import { rm } from "node:fs/promises";

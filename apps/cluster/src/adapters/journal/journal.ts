@@ -35,9 +35,9 @@ import { JournalWriter } from "./writer.ts";
 type OpenOptions = JournalOptions & { readonly segmentBytes: number; readonly disk: JournalDisk };
 
 /**
- * Opens (or makes) a journal: cuts a torn end, makes durable what is there. Records are read with `replay`.
- * Throws JournalDamagedError if a segment or its header is missing or wrong, JournalLockedError if somebody else writes to it,
- * RangeError for options out of range, and the system's errors.
+ * Opens or creates a journal, truncates a torn tail and syncs the rest. Records are read with `replay`.
+ * Throws JournalDamagedError if a segment or its header is missing or wrong, JournalLockedError if another process is
+ * writing to it, RangeError for options out of range, and system errors.
  */
 export async function openJournal(options: JournalOptions): Promise<Journal> {
   const segmentBytes = checkedSegmentBytes(options.segmentBytes);
@@ -143,7 +143,7 @@ export class Journal {
     return this.#writer.appendedBytes;
   }
 
-  /** Set while the disk has no room for what was appended; nothing is acknowledged meanwhile. */
+  /** Set while the disk is too full for the appended records. Nothing is acknowledged meanwhile. */
   get shortage(): Error | undefined {
     return this.#writer.shortage;
   }
@@ -178,7 +178,7 @@ export class Journal {
   /** For a {@link StretchReader} in another thread. */
   get extent(): JournalExtent {
     const { records, chain } = this.#writer.written;
-    // Copies: views of a pool would take the whole pool with them.
+    // These are copies, because a view of a buffer pool would carry the entire pool with it.
     const segments = this.#catalogue.entries.map(({ header, kind }) => ({
       header: { ...header, startChain: new Uint8Array(header.startChain), identity: new Uint8Array(header.identity) },
       kind,
@@ -187,10 +187,10 @@ export class Journal {
   }
 
   /**
-   * Hands the records from number `from` on that were there at opening to `handler`, in order, in batches, checked, one segment in memory
-   * at a time; waits for a promise the handler returns. A damaged record is handed over as undefined, in its place. Records that were
-   * cut off are left out: the first batch says where it begins.
-   * Rejects with JournalDamagedError if the header of a segment is wrong.
+   * Passes the records that existed at opening, from number `from` on, to `handler` in ordered, verified batches, and
+   * awaits any promise that it returns. One segment is in memory at a time. A corrupt record is passed as undefined.
+   * Truncated records are skipped; the first batch states where it begins.
+   * Rejects with JournalDamagedError if a segment's header is wrong.
    */
   async replay(from: number, handler: (batch: ReplayedBatch) => void | Promise<void>): Promise<void> {
     const { disk, directory } = this.#options;
@@ -220,10 +220,10 @@ export class Journal {
   }
 
   /**
-   * Writes a damaged record again in its place, if the hash chain says that these are its bytes. True: the record on disk is intact and
-   * has these bytes (also if it had them all along). False: they are not its bytes, or they can be judged only together with those
-   * of its damaged neighbours; then they are kept, and the last of the neighbours to be repaired repairs all.
-   * Rejects with the system's errors.
+   * Rewrites a corrupt record in place, if the hash chain confirms the payload. Returns true if the record on disk is
+   * now intact with these bytes, even if it already was. Returns false if the bytes are wrong, or can only be verified
+   * together with corrupt neighbours. In that case they are kept, and repairing the last neighbour repairs them all.
+   * Rejects with system errors.
    */
   async repair(number: number, payload: Uint8Array): Promise<boolean> {
     if (number >= this.#writer.records || payload.length === 0) return false;
@@ -238,8 +238,9 @@ export class Journal {
   }
 
   /**
-   * Keeps a summary of all records below `through`, once those are durable. `owner` says whose state this is and in which format.
-   * The parts are taken one by one, as the file is written. Two are kept. Rejects with the system's errors; then the older ones are still there.
+   * Saves a checkpoint of all records below `through`, once those are durable. `owner` identifies the state and its
+   * format. Parts are consumed one at a time as the file is written. Two checkpoints are kept.
+   * Rejects with system errors, leaving the older checkpoints in place.
    */
   async saveCheckpoint(owner: string, { through, parts }: CheckpointSource): Promise<void> {
     const { disk, directory } = this.#options;
@@ -256,7 +257,7 @@ export class Journal {
     return readCheckpoint(disk, directory, owner, (through) => this.#chainAt(through));
   }
 
-  /** The chain value before a record; undefined where it cannot be told. */
+  /** The chain value before a record; undefined if it cannot be determined. */
   async #chainAt(number: number): Promise<Buffer | undefined> {
     if (number > this.#writer.records) return undefined;
     const entry = this.#catalogue.find(number);

@@ -1,6 +1,4 @@
-/**
- * What the owner of a journal may choose, and what the journal counts.
- */
+/** The journal's options and counters. */
 import type { JournalDisk } from "./disk.ts";
 import { LARGEST_SEGMENT_BYTES, SMALLEST_SEGMENT_BYTES } from "./segments/segment-format.ts";
 
@@ -14,21 +12,21 @@ export interface JournalOptions {
   readonly directory: string;
   /** Size of new segments, 4 KiB … 1 GiB, a multiple of 8; default 8 MiB. A record must fit into one. */
   readonly segmentBytes?: number;
-  /** Appending beyond this many unwritten bytes is a bug of the owner (it must look at `pendingBytes`) and throws; default 256 MiB. */
+  /** Appending beyond this many unwritten bytes throws; the owner must check `pendingBytes`. Default 256 MiB. */
   readonly pendingBytesMax?: number;
   /** How long `written` records may stay without fdatasync; default 50 ms. */
   readonly flushDelayMs?: number;
-  /** How often a write that found no room on the disk is tried again; default 500 ms. */
+  /** The retry interval for a write that failed on a full disk; default 500 ms. */
   readonly retryDelayMs?: number;
-  /** Called when the disk has no room for what was appended, with the system's error, and with undefined when it has room again. */
+  /** Called with the system error when the disk is full, and with undefined when there is space again. */
   readonly onShortage?: (error: Error | undefined) => void;
-  /** Called once, at the first error of the disk that no waiting heals (EIO, …). Without it the error is thrown and ends the process. */
+  /** Called once, at the first permanent disk error (EIO, …). If unset, the error is thrown and the process exits. */
   readonly onFailure?: (error: Error) => void;
   /** Closed segments beyond this number are compressed, oldest first; default: none is for their number. */
   readonly keepSegments?: number;
   /** Closed segments written longer ago than this are compressed; default: none is for its age. */
   readonly retentionMs?: number;
-  /** Told when a closed segment could not be compressed; it is tried again after the next one closes. */
+  /** Called when a closed segment could not be compressed. It is retried after the next segment closes. */
   readonly onArchiveFailure?: (error: Error) => void;
   /** The owner may cut the beginning (`cutBefore`); without it a journal whose beginning is missing is refused. */
   readonly mayBeCut?: boolean;

@@ -1,6 +1,6 @@
 /**
- * A file that is there whole or not at all: written beside its place, made durable, then given its name. A crash leaves a draft, which
- * whoever opens the folder next removes.
+ * Atomic file creation: write a temporary file next to the target, sync it, then rename it. A crash leaves the
+ * temporary file, which is removed when the folder is next opened.
  */
 import { join } from "node:path";
 import { type JournalDisk, writeFully } from "./disk.ts";

@@ -1,8 +1,8 @@
 /**
- * Reading single records back by number, from the disk: one read from a segment, or one compressed block of an archive.
+ * Reads single records from disk by number, with one read from a segment or one compressed block of an archive.
  *
- * In memory are the catalogue, sparse offsets of the segments last used and the tables of the archives last used; never a whole segment,
- * but while one is gone through because its offsets are unknown or its bytes are damaged.
+ * Memory holds the catalogue, the sparse offsets of recently used segments and the tables of recently used archives. A
+ * whole segment is loaded only while it is scanned, because its offsets are unknown or it is corrupt.
  */
 import { join } from "node:path";
 import {
@@ -97,7 +97,7 @@ export class RecordReader {
     return entry.kind === "archive" ? this.#fromArchive(entry, index) : this.#fromSegment(entry, index);
   }
 
-  /** Records that are asked for together and lie together are read once. Not of the open segment, whose bytes still come. */
+  /** Adjacent records that are requested together share one read, except in the open segment, which still grows. */
   #together(
     entry: SegmentEntry,
     position: number,
@@ -218,7 +218,7 @@ export class RecordReader {
     const file = await opening.catch(() => undefined);
     if (file === undefined || file.isForgotten) return;
     file.isForgotten = true;
-    // Whoever reads from it still closes it: a descriptor's number may mean another file right after.
+    // If it is still in use, its reader closes it: a closed descriptor's number may be reused immediately.
     if (file.users === 0) await this.#disk.close(file.descriptor);
   }
 
@@ -227,7 +227,7 @@ export class RecordReader {
   }
 }
 
-/** Where the record behind the first `count` starts, as their headers say; undefined if that is beyond the bytes. */
+/** The offset after the first `count` records, according to their headers; undefined if beyond the buffer. */
 function goOver(bytes: Buffer, count: number): number | undefined {
   let at = 0;
   for (let step = 0; step < count; step++) {

@@ -1,9 +1,9 @@
 /**
- * Opening a journal's folder: which segments there are, and the repair of the end that a crash left torn.
+ * Crash recovery: opens a journal's folder, lists its segments and repairs a torn tail.
  *
- * One segment is in memory at a time. A damaged record in the middle is no reason to refuse: it is reported by its number when records are
- * read, and only peers know what it was. What is missing as a whole (a segment, a header) is refused: such a journal is not the one
- * its owner wrote.
+ * One segment is in memory at a time. A corrupt record in the middle does not prevent opening: it is reported by number
+ * when read, and only peers can restore it. A missing segment or header does prevent it, because that is not the
+ * journal that its owner wrote.
  */
 import { randomBytes, randomInt } from "node:crypto";
 import { existsSync, readdirSync, rmSync } from "node:fs";
@@ -31,7 +31,7 @@ export interface OpenSegment {
   readonly descriptor: number;
   readonly header: SegmentHeader;
   readonly end: SegmentEnd;
-  /** Where its records lie. */
+  /** The offsets of its records. */
   readonly offsets: SparseOffsets;
   readonly catalogue: SegmentCatalogue;
 }
@@ -45,8 +45,8 @@ async function writeZeros(disk: JournalDisk, descriptor: number, from: number, t
 }
 
 /**
- * Writes a segment's worth of zeros into a file beside the segments, so that later records cost no allocation of blocks.
- * Returns the open file; `publishSegment` turns it into a segment. After an error nothing is left of it.
+ * Preallocates a zero-filled file of segment size next to the segments, so that later appends allocate no blocks.
+ * Returns the open file, which `publishSegment` turns into a segment. The file is removed on error.
  */
 export async function prepareSegment(disk: JournalDisk, directory: string, segmentBytes: number): Promise<number> {
   const path = join(directory, PREPARED_FILE_NAME);
@@ -57,7 +57,7 @@ export async function prepareSegment(disk: JournalDisk, directory: string, segme
     return descriptor;
   } catch (error) {
     await disk.close(descriptor);
-    // On a full disk a half-written file would take the room that others need to go on.
+    // On a full disk, a partial file would use space that other writers need.
     rmSync(path, { force: true });
     throw error;
   }
@@ -93,7 +93,7 @@ async function createFirstSegment(disk: JournalDisk, directory: string, segmentB
   return { descriptor, header, end, offsets: new SparseOffsets(), catalogue };
 }
 
-/** Removes what a crash left of work that begins anew: drafts, and archives whose segment is still there. */
+/** Removes work left unfinished by a crash: temporary files, and archives whose segment still exists. */
 async function removeLeftovers(disk: JournalDisk, directory: string): Promise<void> {
   let removed = 0;
   for (const name of readdirSync(directory)) {
@@ -107,10 +107,9 @@ async function removeLeftovers(disk: JournalDisk, directory: string): Promise<vo
 }
 
 /**
- * Opens the last segment for writing, makes it if there is none, cuts a torn end, and makes durable what is there:
- * what recovery has seen may be acted upon.
- * Throws JournalDamagedError if segments or headers are missing, and the system's errors. `mayBeCut`: the journal's
- * beginning may be gone (`cutBefore`).
+ * Opens the last segment for writing (creating it if needed), truncates a torn tail and syncs the rest, so that it is
+ * safe to act on what recovery read. `mayBeCut` allows the journal's start to be missing (`cutBefore`).
+ * Throws JournalDamagedError if segments or headers are missing, and system errors.
  */
 export async function recoverJournal(
   disk: JournalDisk,
@@ -194,8 +193,8 @@ async function loadEntry(disk: JournalDisk, directory: string, catalogue: Segmen
 }
 
 /**
- * All records of a journal's folder in order. Reads only; may run beside the process that writes the journal. Stops before a torn end.
- * Throws JournalDamagedError where a segment or its header is wrong.
+ * Yields all records in a journal's folder in order, stopping before a torn tail. It is read-only, and may run while
+ * another process writes the journal. Throws JournalDamagedError if a segment or its header is wrong.
  */
 export async function* readJournalDirectory(
   directory: string,

@@ -1,9 +1,9 @@
 /**
- * Writing a damaged record again, in its place, from bytes that somebody else has kept.
+ * Repairs a corrupt record in place from another server's copy.
  *
- * Nothing is believed: bytes are written only if the journal's own hash chain leads through them to an intact record behind (or to the
- * beginning of the next segment), or if they fit the record's own checksum and length. A stretch of records whose headers are gone
- * too can only be judged as a whole: candidates are kept (bounded) until all of it have one.
+ * The copy is not trusted. It is written only if the journal's hash chain leads through it to a later intact record (or
+ * the start of the next segment), or if it matches the record's own checksum and length. A run of records whose headers
+ * are also lost can only be verified together, so a bounded number of candidates is kept until each record has one.
  */
 import { join } from "node:path";
 import { encodeArchive } from "./archive-format.ts";
@@ -99,7 +99,7 @@ export async function repairRecord(
   return true;
 }
 
-/** By its own header, when only the payload is damaged, or by the chain to the record behind it. */
+/** Verifies one record: by its own header if only the payload is corrupt, or by the chain to the next record. */
 function judgeAlone(segment: Segment, index: number, payload: Uint8Array): Stretch | undefined {
   const offset = segment.records[index]?.offset;
   if (offset === undefined) return undefined;
@@ -107,7 +107,7 @@ function judgeAlone(segment: Segment, index: number, payload: Uint8Array): Stret
   return fitsOwnHeader(segment, stretch, payload) || isChained(segment, stretch) ? stretch : undefined;
 }
 
-/** A checksum alone could be matched by somebody who wants to deceive; the chain value in the header cannot. */
+/** An attacker could match the checksum alone, but not the chain value in the header. */
 function fitsOwnHeader(segment: Segment, { from, offset }: Stretch, payload: Uint8Array): boolean {
   const { header, bytes } = segment;
   if (offset + RECORD_HEADER_BYTES > bytes.length || bytes.readUInt32LE(offset) !== payload.length) return false;
@@ -117,14 +117,14 @@ function fitsOwnHeader(segment: Segment, { from, offset }: Stretch, payload: Uin
   return chain !== undefined && nextChain(chain, payload).equals(storedChain(bytes, offset));
 }
 
-/** The chain value before a record, as the header of the one before it says; undefined if nothing tells where that one is. */
+/** The chain value before a record, from the previous record's header; undefined if that cannot be located. */
 function chainBefore({ header, bytes, records }: Segment, index: number): Uint8Array | undefined {
   if (index === 0) return header.startChain;
   const offset = records[index - 1]?.offset;
   return offset === undefined || offset + RECORD_HEADER_BYTES > bytes.length ? undefined : storedChain(bytes, offset);
 }
 
-/** The whole stretch of damaged records around one, if there is a candidate for each. */
+/** Verifies the full run of corrupt records around this one, if each has a candidate. */
 function judgeTogether(
   segment: Segment,
   place: RepairPlace,
@@ -146,12 +146,12 @@ function judgeTogether(
   }
   const stretch = { from, through, offset, payloads };
   if (isChained(segment, stretch)) return stretch;
-  // One of them is wrong and nothing tells which: all are asked for again.
+  // One candidate is wrong and it is unknown which, so all are requested again.
   for (let at = from; at <= through; at++) candidates.delete(place.firstRecord + at);
   return undefined;
 }
 
-/** Whether the chain leads from the record before the stretch through it to what is behind it, and it takes exactly the room there is. */
+/** Whether the chain leads from the preceding record through the run to what follows, and the run fits exactly. */
 function isChained(segment: Segment, { from, through, offset, payloads }: Stretch): boolean {
   const { header, bytes, records, closing } = segment;
   let chain = chainBefore(segment, from);
@@ -185,7 +185,7 @@ async function writeStretch(
   let at = 0;
   for (const [step, payload] of stretch.payloads.entries()) {
     const offset = stretch.offset + at;
-    // What was before it is durable: whoever reads it after a crash must not take it for a torn write.
+    // Everything before it is durable. Recovery after a crash must not mistake it for a torn write.
     const recordPlace = { salt: header.salt, offset, index: stretch.from + step, durableThrough: offset };
     encodeRecord(patch, at, payload, recordPlace, chain);
     offsets.push(offset);

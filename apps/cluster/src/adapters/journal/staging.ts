@@ -1,8 +1,8 @@
 /**
- * Where appended records wait until the writer takes them.
+ * Buffers appended records until the writer takes them.
  *
- * A record gets its place and its header at once, in a block of memory that has exactly the bytes the disk will get, so that
- * writing a batch is one call for each block. Blocks are reused; a batch that crosses into a new segment says so.
+ * A record gets its offset and header immediately, in a memory block that matches the on-disk bytes, so writing a batch
+ * takes one call per block. Blocks are reused. A batch is flagged if it crosses into a new segment.
  */
 import { newSalt } from "./recovery.ts";
 import { encodeRecord, recordBytes, SEGMENT_HEADER_BYTES, type SegmentHeader } from "./segments/segment-format.ts";
@@ -72,9 +72,9 @@ export interface StagingStart {
   readonly records: number;
   /** Size of the segments to come. */
   readonly segmentBytes: number;
-  /** Where the records of the open segment lie. */
+  /** The record offsets of the open segment. */
   readonly offsets: SparseOffsets;
-  /** Told of every new segment when its first record is placed, long before it is on disk. */
+  /** Called for each new segment when its first record is staged, long before it is on disk. */
   readonly onSegment: (header: SegmentHeader, offsets: SparseOffsets) => void;
 }
 
@@ -113,7 +113,7 @@ export class Staging {
     return this.#batch;
   }
 
-  /** Number of records in the whole journal, those that wait included. */
+  /** The number of records in the journal, including unwritten ones. */
   get records(): number {
     return this.#records;
   }

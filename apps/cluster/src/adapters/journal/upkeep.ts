@@ -1,6 +1,6 @@
 /**
- * The work on closed parts of a journal: repairing records, compressing old segments, cutting the beginning off. One piece of it at a
- * time, beside the appending, which it never waits for and which never waits for it.
+ * Maintenance of a journal's closed segments: repairing records, compressing old segments and truncating the start. One
+ * task runs at a time. Maintenance and appends never wait for each other.
  */
 import { join } from "node:path";
 import { archiveSegment, findDue, type RetentionOptions } from "./archiver.ts";
@@ -117,7 +117,7 @@ export class Upkeep {
     });
   }
 
-  /** Ends after the piece of work that is under way. */
+  /** Stops after the current task. */
   async close(): Promise<void> {
     this.#closed = true;
     await this.#last;

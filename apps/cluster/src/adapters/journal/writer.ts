@@ -1,5 +1,5 @@
 /**
- * The appending side of a journal: batches, group commit, callbacks, and what happens when the disk is full or fails (see journal.ts).
+ * The journal's write path: batches, group commit, callbacks, and handling of a full or failed disk (see journal.ts).
  */
 import {
   DEFAULT_FLUSH_DELAY_MS,
@@ -167,7 +167,7 @@ export class JournalWriter {
           await this.#files.write(block);
           break;
         } catch (error) {
-          // A block is written at its place or not at all as far as anybody knows, so writing it again is the same write.
+          // A block always goes to the same offset and counts only once it is written, so a retry is idempotent.
           if (!isShortage(error) || this.#closed) throw error;
           this.#tellShortage(error as Error);
           await this.#pause();
@@ -268,7 +268,7 @@ export class JournalWriter {
     this.#awaitingSync = [];
     this.#unwrittenBytes = 0;
     this.#wakeWaiters();
-    // The last attempt of a journal that is closing on a full disk: what it could not write, nobody was told it had.
+    // The last attempt of a journal closing on a full disk. What it could not write was never acknowledged.
     if (this.#closed && isShortage(error)) return;
     if (this.#options.onFailure === undefined) throw error;
     this.#options.onFailure(error);

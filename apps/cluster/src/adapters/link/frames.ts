@@ -38,7 +38,7 @@ export class FrameDecoder {
     return this.#violation;
   }
 
-  /** Reads a header, and the frame behind it if it is all here. Returns how far the piece is used up. */
+  /** Reads a header, and its frame if that is complete. Returns the offset up to which the chunk is consumed. */
   #startFrame(piece: Buffer, start: number): number {
     let at = start;
     let frameBytes: number;

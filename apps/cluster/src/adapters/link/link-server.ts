@@ -15,7 +15,7 @@ import { closeAtExpiry, identifyPeer, type LinkIdentity, secureContextOptions } 
 
 export const DEFAULT_CONNECTIONS_MAX = 512;
 export const CONNECTIONS_PER_PEER_MAX = 4;
-/** Whoever reaches the port can fail at it as often as they like; our logs must not grow with that. */
+/** Anyone who reaches the port can cause unlimited failures, which must not flood the logs. */
 export const NAMELESS_REPORTS_PER_SECOND_MAX = 10;
 const HANDSHAKE_TIMEOUT_MS = 5_000;
 const KEEP_ALIVE_DELAY_MS = 10_000;
@@ -29,8 +29,8 @@ export interface LinkServerOptions {
   /** The frame may be a view into a larger piece of memory: copy what is kept for long. */
   readonly onFrame: (peer: PeerIdentity, frame: Buffer) => void;
   /**
-   * A connection was closed because of what the other end did; `peer` is undefined if it never proved a name.
-   * Of the nameless at most 10 a second are reported; the statistics count all.
+   * A connection was closed because the peer misbehaved. `peer` is undefined if it never authenticated. At most 10
+   * unauthenticated peers a second are reported; the statistics count all of them.
    */
   readonly onViolation: (peer: PeerIdentity | undefined, reason: string) => void;
   readonly onPeerConnected?: (peer: PeerIdentity) => void;
@@ -117,7 +117,7 @@ export class LinkServer {
     };
   }
 
-  /** Whoever is connected now, one entry for each connection. */
+  /** The connected peers, one entry per connection. */
   get peers(): readonly PeerIdentity[] {
     return [...this.#connections].map(({ peer }) => peer);
   }
@@ -128,7 +128,7 @@ export class LinkServer {
   }
 
   #reportHandshake(error: NodeJS.ErrnoException, socket: TLSSocket): void {
-    // A certificate that does not verify ends the handshake as a hang-up on our side; only this field tells.
+    // An invalid certificate shows up here as a hang-up during the handshake. Only this field reveals the cause.
     const refused: Error | string | null = socket.authorizationError;
     if (refused) this.#reportNameless(`handshake failed: the certificate is refused (${String(refused)})`);
     // Hanging up in the middle is rude but no violation: an honest peer that is being stopped does it too.
@@ -146,7 +146,7 @@ export class LinkServer {
   }
 
   #accept(socket: TLSSocket): void {
-    // Without a listener an error of the connection (a reset, say) would end the process. 'close' follows it.
+    // Without a listener, a connection error such as a reset would crash the process. 'close' follows it.
     socket.on("error", () => undefined);
     const parsed = identifyPeer(socket, this.#options.clusterName, this.#revocations);
     if (!parsed.ok) {
@@ -187,7 +187,7 @@ export class LinkServer {
     if (this.#isPaused) socket.pause();
   }
 
-  /** One server needs one connection; a few overlap while it restarts. More are somebody's attempt to use up ours. */
+  /** A server needs one connection, or a few during a restart. More are an attempt to exhaust our connections. */
   #closeOldest(peer: PeerIdentity): void {
     const same = [...this.#connections].filter(
       (other) => other.peer.server === peer.server && other.peer.component === peer.component,

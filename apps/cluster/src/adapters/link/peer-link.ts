@@ -12,7 +12,7 @@ import { type BlockPool, type FrameBlock, SendQueue } from "./send-queue.ts";
 import { closeAtExpiry, identifyPeer } from "./tls.ts";
 
 const RETRY_DELAY_FIRST_MS = 20;
-/** A peer that starts again is back within a second or two: whoever waits longer between two attempts makes that twice as long. */
+/** A restarting peer is back within a second or two. A longer retry delay could double that downtime. */
 const RETRY_DELAY_MAX_MS = 250;
 const SETTLED_AFTER_MS = 1_000;
 const CONNECT_TIMEOUT_MS = 5_000;
@@ -20,7 +20,7 @@ const KEEP_ALIVE_DELAY_MS = 10_000;
 /** What the socket may hold; the rest waits in the queue, where old frames can still be dropped. */
 const SOCKET_BYTES_MAX = 1_048_576;
 
-/** Where a server listens, and what its certificate must say beside its name. */
+/** A server's address, and what its certificate must contain besides its name. */
 export interface PeerAddress {
   readonly address: string;
   readonly port: number;
@@ -92,7 +92,7 @@ export class PeerLink {
 
   #write(socket: TLSSocket): void {
     const room = SOCKET_BYTES_MAX - this.#bytesInSocket;
-    // With a full socket the end of an earlier write continues here.
+    // If the socket is full, sending resumes when an earlier write completes.
     if (room <= 0) return;
     const blocks = this.#queue.take(room);
     if (blocks.length > 1) socket.cork();
@@ -146,7 +146,7 @@ export class PeerLink {
     let cancelExpiry = () => {};
     socket.setNoDelay(true);
     socket.setTimeout(CONNECT_TIMEOUT_MS, () => socket.destroy());
-    // 'close' follows every error. Only a certificate that does not verify is worth a word: somebody else listens there.
+    // 'close' follows every error. Only an invalid certificate is reported: it means that an impostor is listening.
     socket.on("error", () => {
       const refused: Error | string | null = socket.authorizationError;
       if (refused) this.#reportPeer(`the certificate is refused (${String(refused)})`);

@@ -25,7 +25,7 @@ export interface PeerLinksOptions {
   readonly queueBytesMax?: number;
   /** Sending a longer frame is a bug and throws; default 4 MiB, as at the receiving end. */
   readonly frameBytesMax?: number;
-  /** Somebody else answered than was dialled, or the peer sent on our link; the connection is closed. */
+  /** The wrong peer answered, or the peer sent data on this one-way link. The connection is closed. */
   readonly onViolation: (peer: PeerIdentity | undefined, reason: string) => void;
   readonly onPeerConnected?: (peer: PeerIdentity) => void;
   readonly onPeerDisconnected?: (peer: PeerIdentity) => void;
@@ -130,7 +130,7 @@ export class PeerLinks {
     for (const link of links) link.flush();
   }
 
-  /** Bytes that wait for a server: what a sender looks at before it sends more. 0 for unknown servers. */
+  /** The bytes queued for a server, which senders check before sending more. 0 for unknown servers. */
   pendingBytes(server: string): number {
     return this.#links.get(server)?.pendingBytes ?? 0;
   }
@@ -139,7 +139,7 @@ export class PeerLinks {
     return this.#links.get(server)?.isConnected ?? false;
   }
 
-  /** The server is known to be up (it has dialled us, say): try it at once instead of waiting out the back-off. */
+  /** Reconnects immediately, skipping the back-off, to a server known to be up (because it connected to us, say). */
   wake(server: string): void {
     this.#links.get(server)?.wake();
   }

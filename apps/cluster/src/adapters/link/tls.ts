@@ -29,7 +29,7 @@ export function secureContextOptions(identity: LinkIdentity): SecureContextOptio
   };
 }
 
-/** Who is at the other end of an established connection; not ok also for a revoked certificate. */
+/** Identifies the peer of an established connection. A revoked certificate also counts as a failure. */
 export function identifyPeer(socket: TLSSocket, clusterName: string, revocations: Revocations): ParsedIdentity {
   const certificate = socket.getPeerX509Certificate();
   if (certificate === undefined) return { ok: false, reason: "the peer presented no certificate" };

@@ -1,7 +1,6 @@
 /**
- * Log files of processes that write them themselves, by a descriptor that they got at their start: one that has grown large is
- * copied aside and emptied, which they do not notice. So a process has at most two files of this size, and what it wrote since
- * the last look.
+ * Copy-and-truncate rotation for log files that processes write through an inherited descriptor, without their
+ * noticing. A process has at most two files of the size limit, plus what it wrote since the last check.
  */
 import { copyFile, rename, stat, truncate } from "node:fs/promises";
 

@@ -1,8 +1,9 @@
 /**
- * The log of a process: one line of JSON for each event, on stdout, which the supervisor has made the process's log file.
+ * A process's log: one line of JSON per event on stdout, which the supervisor redirects to the log file.
  *
- * Lines are written at once, not buffered: the last words before a kill -9 are those one wants to read. So nothing on the request
- * path logs at level "info" or above, and a line that repeats is folded (repeated-lines.ts). Fields whose name says that they are secret are blanked, whatever a caller puts in them.
+ * Writes are unbuffered, because the last lines before a kill -9 matter most. Therefore nothing on the request path
+ * logs at "info" or above, and repeated lines are collapsed (repeated-lines.ts). Fields whose names mark them as secret
+ * are always redacted.
  */
 import { type DestinationStream, destination, type Logger, pino, stdTimeFunctions } from "pino";
 import { foldRepeated } from "./repeated-lines.ts";

@@ -1,6 +1,6 @@
 /**
- * A line that comes again and again is written once, and then once a minute with how often it came meanwhile: a fault that lasts
- * for days must not fill the disk, nor hide everything else in the log.
+ * Collapses repeated log lines: a line is written once, then once a minute with a repeat count. A fault that lasts for
+ * days must not fill the disk or drown out the rest of the log.
  */
 import { trimOldest } from "@redoubt/shared";
 import type { DestinationStream } from "pino";

@@ -1,2 +1,2 @@
-/** Figures for Prometheus; see metrics.ts. */
+/** Prometheus metrics; see metrics.ts. */
 export { type LabelledValue, Metrics } from "./metrics.ts";

@@ -1,7 +1,6 @@
 /**
- * Small questions about operating-system processes that starting and adopting Postgres needs. On Linux they are answered
- * from /proc, so that a reused process id or an unreaped zombie is not taken for a running Postgres; elsewhere only by
- * asking whether the id exists.
+ * Process checks for starting and adopting Postgres. On Linux they use /proc, so that a reused PID or a zombie is not
+ * mistaken for a running Postgres. Elsewhere they only test whether the PID exists.
  */
 import { execFile } from "node:child_process";
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";

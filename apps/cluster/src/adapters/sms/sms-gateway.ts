@@ -1,6 +1,6 @@
 /**
- * A text message through whatever gateway somebody has: each wants another request, so the request is a template with the number and
- * the text in it, each written as its place needs it.
+ * Sends an SMS through any HTTP gateway. Gateways expect different requests, so the request is a template. The number
+ * and the text are inserted with the escaping that their position requires.
  */
 import { z } from "zod";
 import { basicAuthorization, sendJson, type WebhookOutcome } from "../webhook/index.ts";

@@ -1,6 +1,6 @@
 /**
- * An alert in as few characters as a telephone takes. Text in the telephones' own alphabet (GSM 03.38) has 153 characters a part when
- * there are several, any other 67; so signs that have a plain twin there are written with it. Pure.
+ * Shortens an alert to fit an SMS. A multipart message has 153 characters per part in the GSM 03.38 alphabet and 67
+ * otherwise, so characters are replaced by their GSM equivalents where possible. Pure.
  */
 const PARTS_MAX = 2;
 const PLAIN_PART = 153;

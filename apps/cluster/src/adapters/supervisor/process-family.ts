@@ -1,4 +1,4 @@
-/** A process with everything it has started: a server and its workers, whichever groups and sessions these are in. */
+/** A process and all its descendants, such as a server and its workers, across process groups and sessions. */
 import { readdirSync, readFileSync } from "node:fs";
 
 const PROCESSES_MAX = 256;

@@ -1,9 +1,9 @@
 /**
- * Who a process is: its pid together with the moment it started.
+ * Identifies a process by its PID and start time.
  *
- * A pid alone names nobody for long, because the kernel hands it out again; a command line names nobody at all, because a
- * program may rewrite its own. The kernel's record of when a process started cannot be changed from inside it, so
- * (boot, pid, start) stays one process for ever. This file only reads; it signals nothing.
+ * A PID alone is not enough because the kernel reuses it, and a program can rewrite its command line. A process cannot
+ * change the kernel's record of its start time, so (boot, pid, start) is unique. This file only reads; it sends no
+ * signals.
  */
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";

@@ -1,8 +1,8 @@
 /**
- * A file that says which process is at work on something that only one may do at a time.
+ * A lock file that names the process holding it.
  *
- * Whoever is gone holds nothing: a lock left by a killed process is taken over, so that nobody has to clean up after it. The file
- * appears whole, by a link, so that no reader ever finds half a name in it.
+ * A lock left by a dead process is taken over, so no cleanup is needed. The file is created atomically with a link, so
+ * a reader never sees partial contents.
  */
 import { linkSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { isSameProcess, ownProcessIdentity, type ProcessIdentity } from "./process-identity.ts";

@@ -1,8 +1,8 @@
 /**
- * What is written down about each process of the cluster: DATA/run/<name>.json.
+ * The record of each cluster process: DATA/run/<name>.json.
  *
- * A record is written to a file beside it and renamed, so a reader sees a whole one or none. It says which process was started under a name;
- * whether that process still lives is asked of the kernel each time (process-identity.ts).
+ * It is written to a temporary file and renamed, so readers never see a partial record. It states which process was
+ * started under a name; whether that process is still alive is checked with the kernel each time (process-identity.ts).
  */
 import {
   closeSync,

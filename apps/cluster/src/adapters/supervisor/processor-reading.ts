@@ -1,9 +1,9 @@
 /**
- * What a server's process could do, as the kernel counted it: CPU time and waiting for a processor, of the process with
- * everything it started, and how crowded the host is. Read when somebody asks about a server that is late, never else.
+ * Reads the kernel's figures for a server: CPU time and run-queue wait of its process and descendants, and the host's
+ * CPU contention. They are read only on a query about a late server.
  *
- * Kernels differ in what they tell. Without scheduler statistics a process only counts as stopped when its state says so;
- * without pressure figures the host counts as crowded while more is ready to run, on average, than there are processors.
+ * Kernels differ in what they report. Without scheduler statistics, a process counts as stopped only if its state shows
+ * it. Without pressure statistics, the host counts as overloaded while the load average exceeds the number of CPUs.
  */
 import { readdirSync, readFileSync } from "node:fs";
 import { availableParallelism, loadavg } from "node:os";

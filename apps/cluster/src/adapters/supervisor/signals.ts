@@ -1,9 +1,9 @@
 /**
- * Ending, freezing and thawing processes that are known by their record, and only those.
+ * Kills, freezes and resumes processes, but only those that have a record.
  *
- * Every signal is preceded by a look at the process's identity, so a pid that the kernel has given to somebody else is never hit.
- * Each process was started as the leader of a group of its own (setsid): what must not be ignored (KILL, STOP, CONT) goes to the
- * whole group, so that its workers go with it; TERM goes to the process alone, which knows in which order to take itself down.
+ * The process's identity is checked before every signal, so a reused PID is never hit. Each process leads its own group
+ * (setsid). KILL, STOP and CONT go to the whole group, so that they include its workers. TERM goes to the process
+ * alone, which shuts down in the right order.
  */
 import { processFamily } from "./process-family.ts";
 import { readProcessIdentity } from "./process-identity.ts";

@@ -1,12 +1,12 @@
 /**
- * Starts processes that outlive their starter, and notices when they end.
+ * Starts processes that outlive their parent, and detects their exit.
  *
- * A node agent may die while its servers go on, so each is a session of its own (setsid) with nothing inherited but a log file, and is
- * written down under DATA/run before it runs: it starts as a shell that waits for one line and then becomes the program, and an agent that
- * dies in between leaves nobody behind. A later agent adopts what is written down. Own children report their end at once; adopted
- * ones are looked at every 100 ms, and only while there are any.
+ * Servers must survive their node agent, so each has its own session (setsid) and inherits only a log file. Each is
+ * recorded under DATA/run before it runs: it starts as a shell that waits for one line and then execs the program, so
+ * an agent that dies in between leaves no orphan. A later agent adopts the recorded processes. A child's exit is
+ * reported immediately; adopted processes, if any, are polled every 100 ms.
  *
- * It decides nothing: whether and where something is started again is its owner's business.
+ * The owner decides whether and where to restart a process.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { closeSync, mkdirSync, openSync } from "node:fs";

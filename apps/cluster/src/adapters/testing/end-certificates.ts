@@ -1,6 +1,6 @@
 /**
- * Puts certificates that end at once in the place of all that a cluster's servers have, as if its clock had been set:
- * `end-certificates.ts <data folder> <milliseconds>`. Prints how many.
+ * Replaces all of a cluster's server certificates with ones about to expire, as if the clock had changed:
+ * `end-certificates.ts <data folder> <milliseconds>`. Prints how many were replaced.
  */
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";

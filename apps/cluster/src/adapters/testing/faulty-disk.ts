@@ -1,6 +1,4 @@
-/**
- * A disk that fails on order, over the real one: for tests of what the journal does then, and for disk drills.
- */
+/** Wraps the real disk and fails on command, for the journal's failure tests and for disk drills. */
 import type { JournalDisk } from "../journal/disk.ts";
 import { realDisk } from "../journal/disk.ts";
 

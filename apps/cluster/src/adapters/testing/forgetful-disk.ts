@@ -1,6 +1,6 @@
 /**
- * What would be left after a loss of power: the system keeps written bytes in memory, a sync brings them to the disk, and a sync that
- * fails forgets which those were. Reading shows them all the same, and the next sync has nothing to do.
+ * Simulates what survives a power loss. Written bytes stay in the page cache until a sync. A failed sync marks them
+ * clean: reads still return them, but the next sync does not write them.
  */
 import type { JournalDisk } from "../journal/disk.ts";
 import { realDisk } from "../journal/disk.ts";

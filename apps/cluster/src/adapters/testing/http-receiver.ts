@@ -1,4 +1,4 @@
-/** Stands for a service on the web: answers as told, from what it got. */
+/** A fake web service whose responses the test computes from the requests. */
 import { once } from "node:events";
 import { createServer, type IncomingHttpHeaders } from "node:http";
 import type { AddressInfo } from "node:net";

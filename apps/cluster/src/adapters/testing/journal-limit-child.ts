@@ -1,7 +1,9 @@
 /**
- * A process whose files the system limits while it runs (prlimit): it appends until it is refused, waits for room, and finishes.
+ * A process whose file size is limited at runtime (prlimit). It appends until a write fails, waits for space, and
+ * finishes.
  *
- * Argument: folder. Begins to append at SIGUSR2. Output lines: `ready`; `full CODE, acknowledged N`; `room`; `done, acknowledged N, kept M`.
+ * Argument: folder. Starts appending on SIGUSR2. Output lines: `ready`; `full CODE, acknowledged N`; `room`; `done,
+ * acknowledged N, kept M`.
  */
 import { writeSync } from "node:fs";
 import { openJournal } from "../journal/index.ts";

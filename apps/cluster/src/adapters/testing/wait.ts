@@ -1,6 +1,4 @@
-/**
- * Waiting in tests: for a condition, never for a while.
- */
+/** Lets tests wait for a condition instead of a fixed time. */
 
 /** Resolves as soon as `condition` is true (polled every 5 ms); rejects after `timeoutMs` naming what was awaited. */
 export async function waitUntil(

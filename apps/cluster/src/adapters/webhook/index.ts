@@ -1,4 +1,4 @@
-/** Alerts over HTTP: to receivers of one's own, and to messengers. */
+/** Alerts over HTTP, to custom webhooks and to messengers. */
 export { type AlertmanagerAlert, AlertmanagerClient } from "./alertmanager.ts";
 export { addressProblem, MESSENGERS, type Messenger, plainMessage, shownAddress } from "./messengers.ts";
 export { basicAuthorization, failureOf, requestOutbound } from "./outbound.ts";

@@ -1,6 +1,6 @@
 /**
- * An alert as each messenger takes it: its request, its longest message, and the words of others as words: no mention of everybody,
- * no markup, whatever a client has called itself. Pure.
+ * Formats an alert for each messenger: its request format and length limit. Untrusted text, such as a client's name, is
+ * escaped so that it cannot mention everyone or inject markup. Pure.
  */
 import { unescape as percentDecode } from "node:querystring";
 

@@ -1,6 +1,6 @@
 /**
- * One JSON document posted to one URL, signed so that its receiver can tell it from anybody else's: the header carries
- * HMAC-SHA-256 over time and body under a key that the receiver got with its verification code.
+ * Posts one signed JSON document to one URL. The header carries an HMAC-SHA-256 of the time and body, under a key that
+ * the receiver got with its verification code, so the receiver can authenticate the sender.
  */
 import { createHmac } from "node:crypto";
 import { sendJson, type WebhookOutcome } from "./send-json.ts";

@@ -1,10 +1,11 @@
 /**
- * One account that stays logged in: it sends messages and hears what people answer. A message counts as sent when the server
- * has handled it: it answers in order, so its own error comes before the reply to a ping sent after the message. An error from the
- * recipient's server can arrive much later and is reported as a bounce. Nothing is stored here; the outbox retries.
+ * One XMPP account that stays logged in to send messages and receive replies. A message counts as sent once the server
+ * has processed it: the server responds in order, so its own error precedes the reply to a ping sent after the message.
+ * An error from the recipient's server can arrive much later and is reported as a bounce. Nothing is stored here; the
+ * outbox retries.
  *
- * The library would log in again every second, for which servers shut an account out, so pauses are ours; and it takes a server
- * without TLS, to which passwords and messages are given on this machine only.
+ * Reconnect back-off is done here, because the library retries every second, which gets accounts locked. The library
+ * also accepts servers without TLS; passwords and messages go to such a server only if it is on this machine.
  */
 import type { Client } from "@xmpp/client";
 import type { XmppSettings } from "./xmpp-settings.ts";

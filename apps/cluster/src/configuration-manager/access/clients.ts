@@ -1,4 +1,7 @@
-/** Clients of the protected service. A key is made here, shown once, and kept as a hash; the regulator knows the hash before the key is shown. */
+/**
+ * Clients of the protected service. A key is generated here, shown once and stored as a hash. The regulator has the
+ * hash before the key is shown.
+ */
 import { createHash, randomBytes } from "node:crypto";
 import { join } from "node:path";
 import type { ManagerOpening } from "@redoubt/database";

@@ -1,7 +1,7 @@
 /**
- * Takes what happened at log-ins into the audit log. The console leaves it in the log-in database, in which it also keeps sessions: while
- * this manager is away people can log in, and it is recorded afterwards with the time at which it happened. An entry names the event it
- * was made of, so one that a manager recorded and could not remove any more is not recorded twice.
+ * Copies login events into the audit log. The console writes them to the login database, which also holds its sessions,
+ * so users can log in while the manager is down. They are audited later with their original time. Each entry names its
+ * source event, so an event that was audited but not yet deleted is not audited twice.
  */
 import type { LogInEvent, LogInEvents, LogInListener } from "@redoubt/database/auth";
 import { roles } from "@redoubt/shared";

@@ -1,4 +1,4 @@
-/** The people of the console: what administrators order about them, carried out in the log-in database. */
+/** Console users: applies administrators' changes to the login database. */
 import { isTransient } from "@redoubt/database";
 import { type AuthClient, AuthPeople, type ChangeOutcome, type PersonRow } from "@redoubt/database/auth";
 import {

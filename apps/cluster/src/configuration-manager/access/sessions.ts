@@ -1,6 +1,7 @@
 /**
- * Console sessions as the manager may see them: the public keys their tokens are signed with, and which sessions have
- * ended. Read from the log-in database, whose loss stops only log-in: until it is back, tokens end by themselves.
+ * The manager's view of console sessions: the public keys that verify their tokens, and which sessions are revoked.
+ * Both are read from the login database. Losing that database stops only logins; until it is back, tokens simply
+ * expire.
  */
 import {
   type AuthClient,

@@ -1,4 +1,7 @@
-/** The identity provider that people log in with: kept for the console among the secrets, and asked whether it would take us. */
+/**
+ * The single sign-on identity provider: stores its settings among the secrets for the console, and tests whether it
+ * accepts them.
+ */
 import { join } from "node:path";
 import {
   inert,

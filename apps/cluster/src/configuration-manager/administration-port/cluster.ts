@@ -1,4 +1,4 @@
-/** The cluster as a whole: status, nodes, settings, its end. */
+/** Cluster-wide operations: status, nodes, settings and shutdown. */
 import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { serverNumber } from "@redoubt/protocol";

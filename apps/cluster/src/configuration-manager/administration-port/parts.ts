@@ -1,4 +1,4 @@
-/** What answers to administrators are made from: objects of the manager, which is one of these itself. */
+/** The manager's objects, including the manager itself, that administration responses are built from. */
 import type { ContractJson } from "@redoubt/application";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import type { ServerProcess } from "../../runtime/server-process.ts";

@@ -1,4 +1,4 @@
-/** The eight evidence blocks an administrator decides on, from the record of the request and what is known around it. */
+/** Builds the eight evidence blocks for a quarantine review from the request's record and its context. */
 import { evaluateAccess, operationOf } from "@redoubt/application";
 import type { QuarantineBrief, QuarantineRow } from "@redoubt/database";
 import { quarantineReasonOf } from "@redoubt/protocol";

@@ -1,4 +1,7 @@
-/** The bytes of a quarantined request for the inert viewer: bounded, and with confidential fields masked unless somebody gave a reason. */
+/**
+ * The payload of a quarantined request for the inert viewer. Its size is bounded, and confidential fields are masked
+ * unless the caller gave a reason.
+ */
 import type { ContractJson } from "@redoubt/application";
 import type { QuarantinePayload } from "../administration/index.ts";
 

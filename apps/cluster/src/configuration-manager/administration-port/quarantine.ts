@@ -1,6 +1,6 @@
 /**
- * Reviews of quarantined requests. The regulator's log is what keeps a request from running. The regulator computes a
- * decision's preview, and carries the decision out; the rows here change when its facts come back.
+ * Reviews of quarantined requests. It is the regulator's log that keeps a request from running. The regulator previews
+ * and applies each decision; the rows here are updated when its events arrive.
  */
 import type { ManagerStore, QuarantineBrief, QuarantineGroupRows } from "@redoubt/database";
 import { type QuarantineState, quarantineStates, REVIEW_REQUESTS_MAX, type RequestId } from "@redoubt/shared";

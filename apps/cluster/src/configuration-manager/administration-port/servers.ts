@@ -1,4 +1,4 @@
-/** Ending single servers and starting them again. A server that is ended keeps its place, its data and its membership. */
+/** Stops and starts individual servers. A stopped server keeps its slot, its data and its membership. */
 import { join } from "node:path";
 import { startedAtOf } from "../../runtime/incarnation.ts";
 import { AdministrationError, type LogLevel, type LogTail, type ServerAge } from "../administration/index.ts";

@@ -1,6 +1,6 @@
 /**
- * The archive of an isolated server as a file, for browsers and the command: too large for an answer of a procedure, and behind the same
- * permission and audit log.
+ * Serves an isolated server's archive as a file download, for browsers and the CLI. It is too large for a procedure's
+ * response, but has the same permission check and audit logging.
  */
 import type { IncomingMessage, ServerResponse } from "node:http";
 import { pipeline } from "node:stream/promises";

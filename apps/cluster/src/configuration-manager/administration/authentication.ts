@@ -1,7 +1,7 @@
 /**
- * Who is calling: a Bearer token that is a session token of the console (JWT, five minutes, role inside), an API token, or the
- * administration token of this machine (`DATA/secrets/admin-token`). A session token is checked against the console's published
- * keys; nothing here can issue one. Cookies are never looked at, so a browser has no ambient authority here.
+ * Authenticates the caller by a Bearer token: a console session token (a five-minute JWT that carries the role), an API
+ * token, or this machine's administration token (`DATA/secrets/admin-token`). Session tokens are verified with the
+ * console's public keys and cannot be issued here. Cookies are ignored, so a browser has no ambient authority.
  */
 import { createHash, timingSafeEqual } from "node:crypto";
 import { createLocalJWKSet, errors, type JSONWebKeySet, type JWTVerifyGetKey, jwtVerify } from "jose";

@@ -1,4 +1,4 @@
-/** What the feed server needs from whoever records the cluster's facts; the recorder numbers and keeps them. */
+/** The interface that the live feed server needs from the event recorder, which numbers and stores events. */
 import type { FeedEvent, TrafficCounters } from "@redoubt/shared";
 
 export interface EventFeed {

@@ -1,4 +1,4 @@
-/** Input schemas that several procedures share. Messages say what was expected, because they reach the person who typed. */
+/** Input schemas shared by several procedures. Messages state what was expected, because users see them. */
 import { feedComponentSchema, type RequestId } from "@redoubt/shared";
 import { z } from "zod";
 

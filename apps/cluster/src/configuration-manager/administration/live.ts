@@ -1,10 +1,11 @@
 /**
- * The live half of the administration interface: Socket.IO at /live, one way, manager to readers.
+ * The administration API's live feed: Socket.IO at /live, one way from the manager to readers.
  *
- * A reader says in its handshake which event it saw last and gets everything after it, then what happens. Each socket pulls from
- * the feed from its own cursor, so replay and live delivery are one path and can neither overlap nor leave a hole. Authorisation is
- * checked in the handshake and again for every event; a socket ends with its token, or within a second of its session's revocation.
- * It does not rely on Socket.IO's own recovery, which lives in memory and fails when nothing had been received before the cut.
+ * A reader sends its last seen event in the handshake, and gets all later events followed by new ones. Each socket
+ * pulls from the feed with its own cursor, so replay and live delivery share one path and cannot overlap or leave a
+ * gap. Authorisation is checked in the handshake and for every event. A socket closes when its token expires, or within
+ * a second of its session's revocation. Socket.IO's own recovery is not used: it is memory-only, and fails if nothing
+ * was received before the disconnect.
  */
 
 import type { Server as HttpServer } from "node:http";

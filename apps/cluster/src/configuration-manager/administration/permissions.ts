@@ -1,5 +1,6 @@
 /**
- * Who may do what. One table, read by every procedure and by the socket for every event; what is not in it is refused.
+ * The permission table. Every procedure checks it, and so does the socket for every event. Anything not listed is
+ * denied.
  */
 import type { FeedEventKind } from "@redoubt/shared";
 import { type Role, roles } from "./data/actor.ts";

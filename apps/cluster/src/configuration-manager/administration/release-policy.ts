@@ -1,6 +1,6 @@
 /**
- * Two-person rule for releases, as a pure decision: low severity is one person's, high severity takes a request
- * and a different person with the approver's role. There is no exemption for administrators or for the command line.
+ * The two-person rule for releases, as a pure function. One user may release at low severity. High severity needs a
+ * request and a different user with the approver role. Administrators and the CLI are not exempt.
  */
 
 import type { Actor, QuarantineItem } from "./index.ts";

@@ -1,6 +1,6 @@
 /**
- * The administration server of the configuration manager: tRPC at /trpc, the live feed at /live, /healthz. It holds no state of its
- * own; the port answers, the feed remembers.
+ * The configuration manager's administration server: tRPC at /trpc, the live feed at /live, and /healthz. It is
+ * stateless: the port handles calls, and the feed stores events.
  */
 import { createServer, type IncomingMessage, type RequestListener, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";

@@ -1,4 +1,4 @@
-/** Carries out the outbox: claims what is due, sends it, writes down what the receiving server said. */
+/** Drains the alert outbox: claims due deliveries, sends them, and records the receiving server's response. */
 import type { ClaimedDelivery, DeliveryOutcome } from "@redoubt/database";
 import type { FeedEvent, FeedSeverity } from "@redoubt/shared";
 import type { Logger } from "pino";

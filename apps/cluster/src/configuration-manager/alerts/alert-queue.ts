@@ -1,7 +1,7 @@
 /**
- * From the feed to the outbox. Events become incidents (packages/protocol, incident-groups), and what people are to be told of them
- * waits in the outbox from the same transaction on that says how far the feed was read. Whoever subscribed to certain kinds of events
- * gets each of them instead.
+ * Moves feed events into the alert outbox. Events are grouped into incidents (packages/protocol, incident-groups).
+ * Their notifications are queued in the same transaction that advances the feed cursor. Subscribers to specific event
+ * kinds get each such event instead.
  */
 import { randomUUID } from "node:crypto";
 import type { AlertSubscription, NewDelivery } from "@redoubt/database";

@@ -1,4 +1,7 @@
-/** Sends open incidents to every subscribed Alertmanager again and again, because it forgets them when it restarts or hears nothing. */
+/**
+ * Resends open incidents to every subscribed Alertmanager periodically, because it drops alerts when it restarts or
+ * they are not refreshed.
+ */
 import type { AlertSubscription } from "@redoubt/database";
 import type { Logger } from "pino";
 import type { ManagerDatabase } from "../storage/database.ts";

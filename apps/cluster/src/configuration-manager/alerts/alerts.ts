@@ -1,6 +1,6 @@
 /**
- * Alerts: who wants to know what, and the outbox that tells them. Deliveries are tried until they are taken or refused, over
- * restarts; every attempt is kept. An address gets nothing but its code until the code came back.
+ * Alert subscriptions and their outbox. A delivery is retried, across restarts, until it is accepted or rejected, and
+ * every attempt is recorded. An address receives only its verification code until that code is confirmed.
  */
 import { createHash, randomInt, randomUUID } from "node:crypto";
 import type { AlertSubscription, ManagerOpening } from "@redoubt/database";

@@ -1,4 +1,7 @@
-/** Incidents: opened once per key, further reports folded in, closed with a line that says why. Each opening and closing is an event. */
+/**
+ * Incidents. One is opened per key, later reports are merged into it, and it is closed with a reason. Each opening and
+ * closing is an event.
+ */
 import { randomUUID } from "node:crypto";
 import type { Incident } from "@redoubt/database";
 import { type IncidentFact, sentenceText } from "@redoubt/protocol";

@@ -1,6 +1,6 @@
 /**
- * Maintenance windows: somebody works on a node, so nobody is told that it or a server of it is away. Everything else about it is
- * told as ever, and so is what is still away at the end.
+ * Maintenance windows suppress down alerts for a node and its servers. Other alerts about them are sent as usual, and
+ * anything still down when the window ends raises an alert.
  */
 import { randomUUID } from "node:crypto";
 import type { ManagerOpening } from "@redoubt/database";

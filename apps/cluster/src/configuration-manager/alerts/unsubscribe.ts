@@ -1,4 +1,4 @@
-/** The link by which whoever gets a message ends its subscription: one POST, without a log-in (RFC 8058). */
+/** The one-click unsubscribe link in messages: a single POST, without a login (RFC 8058). */
 import { createHmac, timingSafeEqual } from "node:crypto";
 
 const tokenOf = (clusterKey: string, subscriptionId: string): string =>

@@ -1,8 +1,9 @@
 /**
- * Versions of the application, as people decide them: which bundle admits requests, which it replaced, which there were.
- * An order (deploy, roll back) takes effect in this order: its audit entry (the router's), the bundle at every server that
- * runs, the record in the database, the choice sent to the regulator. Whatever is killed in between finds either the old choice or the
- * new one, and servers that know both.
+ * Deployed application versions: the bundle that admits requests, its predecessor, and the history.
+ *
+ * A deploy or rollback takes these steps in order: the router writes the audit entry, every running server gets the
+ * bundle, the database is updated, and the regulator is sent the new version. After a crash between any two steps,
+ * either the old or the new version is active, and servers know both.
  */
 import { join } from "node:path";
 import { compareContracts } from "@redoubt/application";

@@ -1,4 +1,4 @@
-/** Versions of the application in the words of the administration interface. */
+/** Converts application versions to the administration API's types. */
 import { existsSync, statSync } from "node:fs";
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";

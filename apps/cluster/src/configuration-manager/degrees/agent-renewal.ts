@@ -1,6 +1,7 @@
 /**
- * New processes for node agents: one after the other ends at the manager's word, with new keys laid down, and the agent of another node
- * starts it again (node/agents-keeper.ts). Its servers go on meanwhile; nobody starts them again for the moment it takes.
+ * Restarts node agents one at a time. The manager writes new keys and tells an agent to exit, and another node's agent
+ * starts it again (node-agent/agents-keeper.ts). Its servers keep running, but are not restarted if they crash during
+ * that short gap.
  */
 import type { ProcessOrderMessage } from "@redoubt/shared";
 import type { NodeView, Registry } from "../health/registry.ts";

@@ -1,7 +1,7 @@
 /**
- * Degrees as failures recommend them: told to people, and ordered where an administrator has switched that on, by the same plan and
- * with the same checks as a person's change. A degree is only ever raised so, and what a person decides holds until something
- * fails again.
+ * Recommends replication degrees from observed failures. If an administrator has enabled automatic scaling, it also
+ * applies them, with the same plan and checks as a manual change. It only ever raises a degree, and a manual decision
+ * stands until the next failure.
  */
 import {
   adviseDegree,

@@ -1,4 +1,4 @@
-/** Degrees and plans as people are shown them. */
+/** Converts degrees and plans to the administration API's types. */
 import type { Degree, DegreePlan as PlanRow } from "@redoubt/database";
 import { type DegreePlanning, keepsState, type ServerComponent } from "@redoubt/protocol";
 import type { FeedComponent } from "@redoubt/shared";

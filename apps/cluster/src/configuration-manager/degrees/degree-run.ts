@@ -1,6 +1,7 @@
 /**
- * One change of a degree being carried out: servers that leave are let go first, then the placement changes, then it is
- * watched until as many work, and count, as shall. Progress is what is observed, never the wish.
+ * Executes one degree change: releases the servers that are leaving, changes the placement, then waits until the target
+ * number of servers are running and count towards the degree. Progress reflects the observed state, never the desired
+ * state.
  */
 import type { DegreePlan as PlanRow } from "@redoubt/database";
 import { keepsState, type ServerComponent, stagesOf } from "@redoubt/protocol";

@@ -1,10 +1,11 @@
 /**
- * Replication degrees of people: plans that change nothing, changes that are carried out and watched, the way back.
- * Wanted counts and plans are in the database; what is placed and what lives is the registry's.
+ * Replication degrees as administrators manage them: dry-run plans, monitored changes and rollbacks. Desired counts and
+ * plans are in the database; the registry tracks which servers are placed and alive.
  *
- * Execution servers and, in the basic profile, acceptance test servers are added and removed at once. State replicas and state
- * masters count only when they hold everything, and leave their group before they end (seating.ts); one such change at a time.
- * A further traffic regulator or configuration manager is a backup.
+ * Execution servers and, in the basic profile, acceptance test servers are added and removed immediately. State
+ * replicas and state masters count only once they are in sync, and leave their group before they stop
+ * (member-admission.ts); only one such change runs at a time. An additional traffic regulator or configuration manager
+ * is a backup.
  */
 import { randomUUID } from "node:crypto";
 import type { ManagerOpening, DegreePlan as PlanRow } from "@redoubt/database";

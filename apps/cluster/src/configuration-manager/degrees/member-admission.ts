@@ -1,6 +1,7 @@
 /**
- * Whether servers that keep state count: a new replica becomes a member and a new master a voter when it holds everything, and one that
- * is to go leaves its group before its process ends. The state masters decide that (ADR 0010, ADR 0011); here they are asked, and looked at.
+ * Group membership of stateful servers. A new replica becomes a member, and a new master a voter, once it has caught
+ * up. A server being removed leaves its group before its process stops. The state masters decide this (ADR 0010, ADR
+ * 0011); this file requests the change and polls for the result.
  */
 import { keepsState, type ServerComponent } from "@redoubt/protocol";
 import type { ServerName } from "@redoubt/shared";

@@ -1,4 +1,4 @@
-/** "Additional nodes needed": an incident for as long as servers that shall run find no slot. */
+/** Keeps an "Additional nodes needed" incident open while desired servers have no free slot. */
 import type { PlacementFailure } from "@redoubt/protocol";
 import type { Incidents } from "../alerts/incidents.ts";
 

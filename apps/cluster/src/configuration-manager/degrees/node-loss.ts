@@ -1,4 +1,4 @@
-/** What the cluster would lack without some of its nodes. */
+/** Computes what the cluster would lack if it lost some of its nodes. */
 import { keepsState } from "@redoubt/protocol";
 import { SERVER_COMPONENTS } from "@redoubt/shared";
 import type { Membership } from "../membership/membership.ts";

@@ -1,4 +1,4 @@
-/** In whose name the manager changes degrees when no person decides. */
+/** The actors that automatic degree changes are attributed to. */
 import type { Actor } from "../administration/index.ts";
 
 const policy = (name: string): Actor => ({ name, role: "admin", via: "local" });

@@ -1,6 +1,7 @@
 /**
- * Has the processes of all servers and node agents replaced by clean ones, one after the other: when they are old, and when a person
- * asks. What happens next is chosen by `nextRenewal`; here a server is let go, replaced, and waited for until it works and counts again.
+ * Rejuvenation: a rolling replacement of all server and node agent processes with clean ones, by age or on request.
+ * `nextRenewal` chooses the next step. This file releases a server, replaces it, and waits until it is running and
+ * counts towards the degree again.
  */
 import {
   type Leeway,

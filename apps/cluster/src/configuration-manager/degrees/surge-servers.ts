@@ -1,6 +1,6 @@
 /**
- * Servers that are added for a while, so that another one of their component may be away and the rest still tolerates a fault. They are
- * a decision about the degree like any other, in the name of rejuvenation: whoever manages next knows that they are to go again.
+ * Surge servers: temporary servers that keep a component fault-tolerant while one of its servers is down. They are
+ * recorded as an ordinary degree change attributed to rejuvenation, so the next manager knows to remove them.
  */
 import type { ManagerOpening } from "@redoubt/database";
 import { keepsState, type ServerComponent } from "@redoubt/protocol";

@@ -1,7 +1,7 @@
 /**
- * How many more servers each component could have missed while processes were being replaced: written down whenever it changes, so that
- * anybody can see afterwards that there was always one to spare. The last round is kept where the next manager finds it, since this one is
- * replaced, too.
+ * Records each change in how many more failures each component could tolerate during rejuvenation, so operators can
+ * verify afterwards that there was always a server to spare. The last round is persisted, because the manager is
+ * replaced too.
  */
 import type { ServerComponent } from "@redoubt/protocol";
 import { SERVER_COMPONENTS } from "@redoubt/shared";

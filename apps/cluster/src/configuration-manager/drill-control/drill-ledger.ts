@@ -1,6 +1,6 @@
 /**
- * What a run of drills has changed in the cluster, and what it has found, on disk: a run that ends the manager itself goes on without
- * it, and whatever else ends a manager in the middle of a run, the next one knows what to put back.
+ * Persists what a drill run has changed in the cluster and what it has found. A run that kills the manager continues
+ * without it, and after any manager crash during a run, the next manager knows what to undo.
  */
 import { appendFileSync, existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";

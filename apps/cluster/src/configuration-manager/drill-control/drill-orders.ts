@@ -1,10 +1,10 @@
 /**
- * What a drill's process and the manager say to each other over the inherited channel (`process.send`). A drill asks; the
- * manager, which was told by an audited order that this drill may run, carries out and answers. The drill judges: its
- * verdict may come only from the events it is sent and from what its own clients saw.
+ * The messages between a drill's process and the manager, over the inherited IPC channel (`process.send`). The drill
+ * sends requests; the manager executes them, because an audited command authorised this drill. The drill computes the
+ * verdict, using only the events it receives and what its own clients observed.
  *
- * The manager names no misbehaviour: it starts `drills/run.js`, and lets one process of a server run an entry file that
- * the drill names.
+ * The manager contains no fault-injection code. It starts `drills/run.js`, and lets one process of a server run an
+ * entry file that the drill names.
  */
 import type { FeedEvent } from "@redoubt/shared";
 import { SERVER_COMPONENTS } from "@redoubt/shared";

@@ -1,6 +1,7 @@
 /**
- * Drills in a running cluster, one at a time: each is a process of its own that the manager starts on an audited order,
- * serves until it has a verdict, and cleans up after. Refused where the cluster was started without drills.
+ * Runs drills in a live cluster, one at a time. On an audited command, the manager starts the drill as a separate
+ * process, serves its requests until it has a verdict, and then cleans up. Drills are refused if the cluster was
+ * started without them.
  */
 import { fork } from "node:child_process";
 import { randomUUID } from "node:crypto";

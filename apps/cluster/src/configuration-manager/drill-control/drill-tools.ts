@@ -1,4 +1,4 @@
-/** What a drill may have the manager do, each as a person would have it done. */
+/** The manager operations available to a drill. Each works as it does for an administrator. */
 import { isAlive, readProcessRecord } from "../../adapters/supervisor/index.ts";
 import { portsOf } from "../../runtime/ports.ts";
 import { recordProcess } from "../../runtime/record-process.ts";

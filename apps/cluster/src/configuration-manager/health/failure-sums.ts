@@ -1,4 +1,4 @@
-/** Failures as people read them: by component, node and cause, how many and how often. Pure. */
+/** Summarises failures for display: counts and rates by component, node and cause. Pure. */
 import type { CountedFailure } from "@redoubt/database";
 import type { Component } from "@redoubt/shared";
 import type { FailureSum } from "../administration/index.ts";

@@ -1,6 +1,6 @@
 /**
- * Counts what fails: processes that end although nobody decided it, servers and node agents that fall silent. What was ordered is no
- * failure, nor is what happens during a drill or while the cluster is being ended.
+ * Counts failures: unplanned process exits, and servers and node agents that stop reporting. Requested stops do not
+ * count, nor does anything during a drill or a cluster shutdown.
  */
 import { DISCARDED, type EndedProcess } from "@redoubt/protocol";
 import type { ServerName } from "@redoubt/shared";

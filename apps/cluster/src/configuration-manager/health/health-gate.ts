@@ -1,6 +1,6 @@
 /**
- * How often a server may say how it is. Honest ones do once a second and at changes; reports beyond a small allowance are
- * not even read, so that an execution server cannot keep the manager busy with them (I11).
+ * Rate-limits health reports. Correct servers report once a second and on changes. Reports beyond a small allowance are
+ * dropped unread, so that an execution server cannot overload the manager with them (I11).
  */
 import { trimOldest } from "@redoubt/shared";
 

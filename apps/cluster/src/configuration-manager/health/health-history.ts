@@ -1,6 +1,6 @@
 /**
- * How every server and node was, minute by minute, in the database: made of the reports that come anyway, written once a minute for all.
- * A minute in which the database or this manager is away is missing, and shown as a gap.
+ * Stores the per-minute health of every server and node in the database. It is derived from the regular reports and
+ * written in one batch per minute. A minute in which the database or the manager is down is shown as a gap.
  */
 import {
   HEALTH_RANGES,

@@ -1,4 +1,4 @@
-/** What is marked on the charts of health: incidents, changes of degrees, and processes that were started again or replaced. */
+/** Annotations for the health charts: incidents, degree changes, and restarted or replaced processes. */
 import type { HealthFigureRow, ManagerStore } from "@redoubt/database";
 import type { IncidentGroup } from "@redoubt/protocol";
 import type { HealthMark } from "../administration/index.ts";

@@ -1,6 +1,6 @@
 /**
- * The one message an execution server may send the manager, checked before anything of it is used: its sender is
- * untrusted, so everything is bounded and nothing it claims of others counts (I11).
+ * Validates the health report, the only message that an execution server may send to the manager, before any of it is
+ * used. The sender is untrusted, so every field is bounded and its claims about other servers are ignored (I11).
  */
 import {
   ATTEMPT_TARGET_LENGTH_MAX,

@@ -1,4 +1,7 @@
-/** How many of a node's beats arrived, per interval: the strip on the nodes page. Only what this manager has watched itself. */
+/**
+ * Counts a node's heartbeats per interval for the strip on the nodes page. It covers only what this manager has
+ * observed.
+ */
 import { trimOldest } from "@redoubt/shared";
 
 const INTERVAL_MS = 10_000;

@@ -1,6 +1,6 @@
 /**
- * What is known of nodes and servers: the newest report of each agent, the newest report of each server, and the verdicts
- * that follow from them. It observes and tells; it orders nothing.
+ * The registry of nodes and servers: the latest report of each agent and server, and the status derived from them. It
+ * only observes and notifies; it issues no commands.
  */
 import {
   type EndedProcess,

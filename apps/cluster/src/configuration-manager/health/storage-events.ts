@@ -1,6 +1,7 @@
 /**
- * Damage that replicas found on their disks, for people: an event each, one incident per server while something of it is
- * not repaired (docs/STORAGE.md). The masters pass on what they were told, sometimes twice: events are known by number.
+ * Reports disk corruption found by replicas: one event per finding, and one incident per server while any of it is
+ * unrepaired (docs/STORAGE.md). The masters forward the findings, sometimes twice, so events are deduplicated by
+ * number.
  */
 import { type DamageEvent, type ServerName, trimOldest } from "@redoubt/shared";
 import type { Incidents } from "../alerts/incidents.ts";

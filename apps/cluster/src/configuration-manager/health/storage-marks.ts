@@ -1,7 +1,7 @@
 /**
- * Which stored versions replicas found damaged on their disks, and which of these they have repaired: marks for the state
- * explorer, by the number of the record in the replica's journal. In memory and bounded: after the manager's own restart
- * they are made again from what its feed tells.
+ * Tracks which stored versions replicas found corrupt, and which they have repaired, by record number in the replica's
+ * journal. The state explorer shows these marks. They are bounded and kept in memory, and are rebuilt from the feed
+ * after a manager restart.
  */
 
 import { type DamageEvent, type FeedEventOf, type ServerName, trimOldest } from "@redoubt/shared";

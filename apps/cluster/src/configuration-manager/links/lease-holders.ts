@@ -1,6 +1,6 @@
 /**
- * Which execution servers hold leases, for people to see: asked of the masters when the regulator says that
- * an epoch was opened, and now and then. Nothing is decided by it.
+ * Tracks which execution servers hold leases, for display only. The masters are queried periodically, and when the
+ * regulator reports a new epoch.
  */
 import type { ServerName } from "@redoubt/shared";
 import { inStep } from "../../runtime/in-step.ts";

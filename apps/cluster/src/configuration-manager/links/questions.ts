@@ -1,4 +1,6 @@
-/** Questions to other servers, matched to their answers by a name of their own. An answer that does not come is undefined. */
+/**
+ * Queries to other servers, matched to their responses by a unique id. A query that gets no response yields undefined.
+ */
 import { randomUUID } from "node:crypto";
 
 const OPEN_MAX = 1_000;

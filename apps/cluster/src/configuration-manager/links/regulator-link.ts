@@ -1,7 +1,7 @@
 /**
- * What the manager tells the traffic regulator: who its clients and servers are (whole state, versioned, repeated until the
- * regulator says it has it), which processes are gone, and administrators' decisions. What the regulator tells the manager
- * is taken in by facts.ts; only answers to questions asked here come back here.
+ * The manager's messages to the traffic regulator: its clients and servers (the full, versioned state, resent until
+ * acknowledged), which processes have exited, and administrators' decisions. Only responses to queries come back here;
+ * facts.ts handles the regulator's events.
  */
 import { randomUUID } from "node:crypto";
 import { type EndedProcess, faultsToleratedBy } from "@redoubt/protocol";

@@ -1,4 +1,4 @@
-/** Questions to state masters and state replicas, for administrators only. Nothing here is on a request's path. */
+/** Queries to state masters and state replicas, for administrators only. Nothing here is on the request path. */
 import type { VersionRow } from "@redoubt/protocol";
 import type {
   ChangeDescription,

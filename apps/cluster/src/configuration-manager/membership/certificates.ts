@@ -1,7 +1,7 @@
 /**
- * Who gets a certificate, and whose no longer counts. A certificate is issued to a node agent only, only for a server that
- * the placement has on its node, and ends with the process it was made for: at its end or its discard its serial is
- * revoked everywhere (docs/PROTOCOL.md §6).
+ * Issues and revokes certificates. A certificate is issued only to a node agent, and only for a server placed on its
+ * node. It belongs to one process: when that process exits or is discarded, its serial is revoked everywhere
+ * (docs/PROTOCOL.md §6).
  */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,6 +1,7 @@
 /**
- * Certificates that nobody takes at this time: a clock was set, or the machine slept for a day. Servers see it as a breach of the
- * links by somebody unknown; what it is, and that it mends itself, is one incident.
+ * Reports certificates that are outside their validity period, because a clock was changed or the machine was suspended
+ * for a day. Servers see this as an unknown peer attacking their links. A single incident explains the real cause, and
+ * that it resolves itself.
  */
 import type { ServerHealthMessage, ServerName } from "@redoubt/shared";
 import type { Incidents } from "../alerts/incidents.ts";

@@ -1,7 +1,7 @@
 /**
- * Which servers there shall be and where: turns wanted degrees into a placement, the placement into a signed order for
- * every node, and keeps everybody's address book current. Every change has a larger version; what did not change is
- * not touched.
+ * Decides which servers run where. It turns the desired degrees into a placement and the placement into a signed
+ * membership for each node, and keeps every server's peer directory current. Each change increases the version;
+ * unchanged entries are left alone.
  */
 import { createHash } from "node:crypto";
 import { type PlacementFailure, placeServers, type ServerComponent, type WantedCounts } from "@redoubt/protocol";

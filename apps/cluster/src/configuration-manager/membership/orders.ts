@@ -1,4 +1,7 @@
-/** What a node agent is told to run for each placed server: port, incarnation, settings. The same for the same placement, so that a new manager restarts nothing. */
+/**
+ * Builds what a node agent must run for each placed server: port, incarnation and settings. The same placement gives
+ * the same result, so a new manager restarts nothing.
+ */
 import type { ServerComponent } from "@redoubt/protocol";
 import { serverNumber } from "@redoubt/protocol";
 import type { CompanionOrder, PeerAddress, ServerName, ServerOrder } from "@redoubt/shared";

@@ -1,6 +1,6 @@
 /**
- * The life of server processes as far as the manager has a say: who gets a certificate, what follows from a process's end,
- * and how a process is discarded.
+ * The manager's part in the lifecycle of server processes: issuing certificates, handling exits and discarding
+ * processes.
  */
 import type { EndedProcess } from "@redoubt/protocol";
 import type { CertifyMessage, ProcessOrderMessage, ServerName } from "@redoubt/shared";

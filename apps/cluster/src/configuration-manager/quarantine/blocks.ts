@@ -1,7 +1,7 @@
 /**
- * Who is kept out, and who never is. The regulator blocks; here is what people see of it and order. A client and an address
- * are two names: each is blocked, lifted and allowed by itself. The allow list is a setting of the cluster and travels to the
- * regulator with its configuration.
+ * Block list and allow list. The regulator enforces blocks; this file shows them and applies administrators' commands.
+ * Clients and addresses are blocked, unblocked and allowed independently. The allow list is a cluster setting, sent to
+ * the regulator with its configuration.
  */
 import { randomUUID } from "node:crypto";
 import type { BlockedHost as BlockRow, ManagerOpening } from "@redoubt/database";

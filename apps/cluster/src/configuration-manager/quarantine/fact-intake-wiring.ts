@@ -1,4 +1,4 @@
-/** Connects the intake of the regulator's facts to the rest of the manager. */
+/** Connects the intake of the regulator's events (facts) to the rest of the manager. */
 import { requestTitle } from "@redoubt/application";
 import type { Manager } from "../manager.ts";
 import { FactIntake } from "./facts.ts";

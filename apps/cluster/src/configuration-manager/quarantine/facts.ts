@@ -1,9 +1,9 @@
 /**
- * Takes in the regulator's facts: in the order of their numbers, each recorded before it is acknowledged, so that none is
- * lost whichever side crashes. What cannot wait for a database, ending a discarded process, is done on arrival.
+ * Ingests the regulator's events (facts) in sequence order. Each is recorded before it is acknowledged, so none is lost
+ * if either side crashes. Killing a discarded process cannot wait for the database, and is done on arrival.
  *
- * Recording is repeatable: rows have ids made from the fact, and feed events carry its number, so that what was being
- * recorded when a manager was killed appears once.
+ * Recording is idempotent: row ids derive from the event, and feed events carry its number. An event that was being
+ * recorded when the manager crashed therefore appears once.
  */
 import { createHash } from "node:crypto";
 import { type ManagerOpening, type ManagerStore, type NewQuarantinedRequest, payloadKeyOf } from "@redoubt/database";

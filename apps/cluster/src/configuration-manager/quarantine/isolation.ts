@@ -1,6 +1,7 @@
 /**
- * Servers that are frozen and kept for whoever wants to know what happened in them, instead of being shut down at once: those that are
- * discarded, where the cluster's policy says so, and any that an administrator names. The node's agent does it (isolation/capture.ts).
+ * Freezes servers and archives them for forensics instead of shutting them down immediately. This applies to discarded
+ * servers if the cluster's policy requires it, and to any server that an administrator names. The node agent does the
+ * work (isolation/capture.ts).
  */
 import { createReadStream, existsSync, type ReadStream } from "node:fs";
 import type { ManagerOpening } from "@redoubt/database";

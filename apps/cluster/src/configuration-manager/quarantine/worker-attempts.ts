@@ -1,7 +1,7 @@
 /**
- * What was tried in workers and may not be, for people: an event for each kind of attempt of a request, and one incident per
- * server. The reports come from execution servers, which are not trusted: they are bounded here, say nothing of other
- * servers, and nothing follows from them but that somebody looks.
+ * Reports sandbox violations in workers: one event per kind of violation in a request, and one incident per server. The
+ * reports come from untrusted execution servers, so they are bounded here, cannot refer to other servers, and trigger
+ * no automatic action.
  */
 import { type AttemptReport, type ServerName, trimOldest } from "@redoubt/shared";
 import { portsOf } from "../../runtime/ports.ts";

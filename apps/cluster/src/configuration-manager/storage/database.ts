@@ -1,6 +1,6 @@
 /**
- * The manager's own Postgres: started or adopted, kept running, migrated, opened. It may be away at any moment; whoever
- * works in the background waits for it (`persistently`), whoever answers a person says that it is away (`answering`).
+ * The manager's own Postgres: starts or adopts it, keeps it running, migrates it and opens it. It may be down at any
+ * time. Background work waits for it (`persistently`); interactive calls report that it is unavailable (`answering`).
  */
 import {
   isTransient,

@@ -1,4 +1,4 @@
-/** DATA/run/endpoints.json: where managers are, for the console and the command line, which read it for every request. */
+/** DATA/run/endpoints.json: the managers' addresses. The console and the CLI read it for every request. */
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 

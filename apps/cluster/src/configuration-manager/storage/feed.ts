@@ -1,6 +1,6 @@
 /**
- * The recorder of the console's feed: numbers facts through the database, keeps the newest in memory, tells listeners in
- * order. A fact that arrives while the database is away waits here and comes later, never not at all.
+ * Records the console's event feed: numbers events through the database, caches the newest in memory, and notifies
+ * listeners in order. An event that arrives while the database is down is queued and delivered later, not dropped.
  */
 import type { ManagerOpening } from "@redoubt/database";
 import { type FeedEvent, type FeedFact, feedEventSchema, type TrafficCounters } from "@redoubt/shared";

@@ -1,6 +1,7 @@
 /**
- * Which of several managers manages (ADR 0027): who has the seat, a port that the system gives to one process at a time and takes back
- * only when that process has ended. So nobody judges whether a silent manager is dead; one that stands still is ended first.
+ * Leader election among managers (ADR 0027). The leader lock is a port: the operating system grants it to one process
+ * at a time and releases it only when that process exits. No one has to guess whether a silent manager is dead; a hung
+ * one is killed first.
  */
 import { createConnection, createServer, type Server, type Socket } from "node:net";
 import { ObserverClock } from "@redoubt/protocol";

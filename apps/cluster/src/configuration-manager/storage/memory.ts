@@ -1,7 +1,7 @@
 /**
- * What a manager must remember from its last second: placement, versions it has handed out, revoked certificates, states
- * of nodes and servers. A small file beside its identity, written atomically, so that a manager that starts again serves
- * nodes at once, before its database does. Decisions of people are in the database, which wins where both know something.
+ * The manager's most recent state: placement, issued version numbers, revoked certificates, and node and server states.
+ * It is a small file next to the manager's identity, written atomically, so a restarted manager can serve nodes before
+ * its database is up. Administrators' decisions are in the database, which takes precedence where the two overlap.
  */
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";

@@ -1,4 +1,4 @@
-/** A short list that people keep with the cluster's settings. Every entry has an end, and is gone after it. */
+/** A short, user-maintained list stored with the cluster's settings. Each entry is dropped when it expires. */
 import type { ManagerOpening } from "@redoubt/database";
 import { z } from "zod";
 import { type Actor, AdministrationError } from "../administration/index.ts";

@@ -1,7 +1,7 @@
 /**
- * What a drill's clients know about the bank. A lane is a pair of customers that only this drill uses, one request at a
- * time, so every balance, and with it every reply, is known beforehand to the cent. Money only moves inside a pair: a
- * drill leaves the bank's sum as it was.
+ * The drill clients' model of the bank. A lane is a pair of customers used only by this drill, one request at a time,
+ * so every balance and reply is predictable to the cent. Money moves only within a pair, so the bank's total is
+ * unchanged.
  */
 import { isDeepStrictEqual } from "node:util";
 import type { Outcome } from "@redoubt/client";

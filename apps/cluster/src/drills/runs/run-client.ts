@@ -1,6 +1,6 @@
 /**
- * The drill of a hostile client (B8), while honest ones ask. Detected = none of its attempts got through, and its attack was
- * quarantined under its real address.
+ * The hostile client drill (B8), run alongside honest clients. It counts as detected if none of the client's attempts
+ * succeeded and its attack was quarantined under its real address.
  */
 import type { Client } from "@redoubt/client";
 import type { DrillResult } from "../../configuration-manager/administration/index.ts";

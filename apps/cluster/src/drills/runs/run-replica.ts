@@ -1,7 +1,6 @@
 /**
- * Drills of a compromised state replica: one process has all their behaviours and begins and ends them one after the other, so
- * that the cluster is without a replica twice only. A lying tester needs somebody whose lies it stands up for: then an execution
- * server is compromised besides.
+ * Drills of a compromised state replica. One process runs all the behaviours in turn, so the cluster loses a replica
+ * only twice. A lying tester needs wrong results to approve, so for that drill an execution server is compromised too.
  */
 import type { DrillResult } from "../../configuration-manager/administration/index.ts";
 import { readActs } from "../acts.ts";

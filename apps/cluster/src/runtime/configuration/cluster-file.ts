@@ -1,4 +1,7 @@
-/** DATA/cluster.json: what a cluster is, from its first start on. Written by `redoubt up`, read by the manager. */
+/**
+ * DATA/cluster.json: the cluster configuration, set at the first start. `redoubt up` writes it and the manager reads
+ * it.
+ */
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { z } from "zod";
 import { dataLayout } from "../data-layout.ts";
@@ -13,7 +16,7 @@ export const clusterFileSchema = z.object({
   name: z.string(),
   profile: z.enum(["optimized", "basic"]),
   strictPaper: z.boolean(),
-  /** Its application is still being written: faults of it are told to clients, who are not blocked for them. */
+  /** Development mode: the application's faults are reported to clients, who are not blocked for them. */
   development: z.boolean().default(false),
   drills: z.boolean(),
   portBase: z.number().int(),

@@ -1,4 +1,4 @@
-/** The door for clients from other machines, as it is recorded and as it is said. */
+/** The settings of the listener for remote clients, in their stored and user-facing forms. */
 import { z } from "zod";
 import { userIssuersSchema } from "./user-issuers.ts";
 

@@ -14,7 +14,7 @@ export function publicUrl(door: Door | undefined, port: number): string | undefi
 
 const ANY = new Set(["0.0.0.0", "::"]);
 
-/** Addresses to listen at: the machine's own always, for whoever is on it. */
+/** The addresses to listen on. Loopback is always included, for local clients. */
 export const doorAddresses = (address: string): string[] =>
   ANY.has(address) ? [address] : [...new Set([LOCAL, address])];
 

@@ -1,4 +1,4 @@
-/** What administrators ask a state master, answered from its own Postgres and, where it suffices, from its core. */
+/** Answers administrators' queries to a state master from its Postgres or, where that is enough, from its core. */
 import type { MasterStore } from "@redoubt/database";
 import type { StateMaster } from "@redoubt/protocol";
 import type { MetadataQueryMessage } from "@redoubt/shared";

@@ -1,6 +1,6 @@
 /**
- * What a master's core put out, as rows of its database: a batch of slots in one transaction, heads coalesced. Pure but
- * for the cache of object clusters, which the caller loads from the database it writes to.
+ * Converts the output of a master's core to database rows: a batch of slots per transaction, with heads coalesced. Pure
+ * except for the cache of object clusters, which the caller loads from the target database.
  */
 import type { AppliedBatch, ObjectClusterRow, ObjectHeadRow, PrimaryLeaseRow } from "@redoubt/database";
 import { requestPrefix } from "@redoubt/database";

@@ -1,7 +1,7 @@
 /**
- * What a state master reads in its own Postgres for the state explorer: histories, heads, searches, what became of a
- * request. Rows say where to look; versions come out of the packed slots. Every answer is limited, and unpacks little
- * more than it gives, because a slot of a busy cluster holds hundreds of versions.
+ * A state master's Postgres queries for the state explorer: histories, heads, searches and request outcomes. Rows serve
+ * as an index; versions are read from the packed slots. Every result is limited and unpacks little more than it
+ * returns, because one slot of a busy cluster holds hundreds of versions.
  */
 import { type MasterStore, type RetentionRow, requestPrefix, type StoredSlot } from "@redoubt/database";
 import type { VersionRow } from "@redoubt/protocol";

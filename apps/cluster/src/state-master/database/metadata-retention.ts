@@ -1,10 +1,10 @@
 /**
- * Keeps a master's database from growing for ever: rows of slots decided longer ago than the window are reduced, a block
- * at a time, with pauses (ADR 0022). Runs beside everything else and gives way: it never holds up the core, waits while
- * rows are to be written, and works for a fifth of the time at most.
+ * Bounds the growth of a master's database by compacting the rows of slots older than the retention window, one block
+ * at a time with pauses (ADR 0022). It runs in the background: it never blocks the core, yields to pending writes, and
+ * works at most a fifth of the time.
  *
- * Time is what the masters decided, measured back from the newest slot: an idle cluster forgets nothing. This master's own
- * clock can only delay, so that one proposer's clock that runs ahead makes nobody forget.
+ * Age is measured in the masters' agreed time, back from the newest slot, so an idle cluster drops nothing. The local
+ * clock can only delay compaction, so a proposer with a fast clock cannot cause early deletion.
  */
 import type { MasterStore, Reduce, SweepPlace } from "@redoubt/database";
 import type { Logger } from "pino";

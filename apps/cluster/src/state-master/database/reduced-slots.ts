@@ -1,7 +1,7 @@
 /**
- * Old slots as the masters' databases keep them beyond the retention window (ADR 0022): the decisions that a replica
- * follows when it rebuilds itself, and nothing else. Versions with their checksums and testers go, and so does what was
- * decided about requests that only read. A slot without anything else goes as a whole.
+ * The compacted form of slots older than the retention window (ADR 0022). It keeps only the decisions that a replica
+ * needs to rebuild itself. Versions with their checksums and testers are dropped, as are decisions about read-only
+ * requests. A slot with nothing left is deleted.
  */
 import { deflateRawSync, inflateRawSync } from "node:zlib";
 import type { Decision } from "@redoubt/shared";

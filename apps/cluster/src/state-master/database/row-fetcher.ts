@@ -1,6 +1,6 @@
 /**
- * Rows of another master's database: one question at a time, to one peer after the other until one answers with what was
- * asked for; and how such a question is answered. Both work on the databases, never on the cores.
+ * Fetches rows from another master's database, and serves such fetches. One query is in flight at a time, and peers are
+ * tried in turn until one returns the rows. Both sides use the databases, never the cores.
  */
 import type { MasterStore } from "@redoubt/database";
 import type { RowsMessage, ServerName } from "@redoubt/shared";

@@ -1,12 +1,12 @@
-/** How fast a scrub reads: as slowly as its period allows, and slower while the machine has other work. No clock here. */
+/** The scrub's read rate: as slow as its period allows, and slower while the machine is busy. It reads no clock. */
 import type { SweepPlan } from "@redoubt/protocol";
 
-/** A pass that nobody waits for takes this part of its period where the machine is idle, and all of it where it is busy. */
+/** A background pass takes this fraction of its period on an idle machine, and the full period on a busy one. */
 const PART_OF_PERIOD = 0.5;
 /** A short journal is read in minutes, not in days. */
 const CALM_BYTES_PER_SECOND = 256 * 1024;
 
-/** `idle`: the part of the processors' time that nobody used lately. */
+/** `idle`: the fraction of recent CPU time that was unused. */
 export function sweepRate(
   { withinMs, bytesPerSecondMax }: Pick<SweepPlan, "withinMs" | "bytesPerSecondMax">,
   journalBytes: number,
@@ -28,7 +28,7 @@ interface ProcessorTimes {
   };
 }
 
-/** Between two looks at the processors; 1 where no time has passed. */
+/** The idle fraction between two CPU samples; 1 if no time has passed. */
 export function idleShare(before: readonly ProcessorTimes[], after: readonly ProcessorTimes[]): number {
   const sum = (processors: readonly ProcessorTimes[], isAll: boolean): number =>
     processors.reduce(

@@ -1,6 +1,6 @@
 /**
- * Reads a replica's journal for its scrub, beside everything else: a thread for each sweep, which gets the core's orders and says
- * what it found. Between sweeps there is none.
+ * Reads a replica's journal for the scrub in the background. Each sweep has its own thread, which takes the core's
+ * commands and reports its findings. No thread runs between sweeps.
  */
 import { Worker } from "node:worker_threads";
 import type { SweepEffect, SweepNews, SweepOrder } from "@redoubt/protocol";

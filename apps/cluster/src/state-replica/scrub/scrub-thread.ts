@@ -1,6 +1,6 @@
 /**
- * The thread that reads a replica's journal for its scrub: it lives as long as one sweep. What it finds is the business of
- * `SweepReader`; here are the disk, the clock and the processors.
+ * The thread that reads a replica's journal during one scrub sweep. `SweepReader` does the checking; this file handles
+ * the disk, the clock and CPU load.
  */
 import { cpus, setPriority } from "node:os";
 import { setTimeout as rest } from "node:timers/promises";
@@ -27,13 +27,13 @@ let processors = cpus();
 /** Before that time nothing more is read. */
 let readAt = 0;
 
-/** Where nobody waits for it this thread, not its process, comes after all others; only Linux has priorities of threads. */
+/** Gives this thread, not its process, the lowest priority in a background sweep. Only Linux supports this. */
 function standBack({ withinMs }: SweepPlan): void {
   if (withinMs === undefined || process.platform !== "linux") return;
   try {
     setPriority(0, LEAST_PRIORITY);
   } catch {
-    // Then the rate alone has to do.
+    // Without the lower priority, only the rate limit applies.
   }
 }
 

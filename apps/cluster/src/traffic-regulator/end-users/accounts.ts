@@ -163,7 +163,7 @@ const SHORT_KEY = { status: 400, detail: describeProblems(SHORT_KEY_ERRORS), err
 const withOwnToken = ({ operation, signedIn }: Call, answer: Answer): Answer =>
   signedIn && answer.status === 200 ? answerWithToken(answer, operation.account?.token, signedIn.token) : answer;
 
-/** The fields by which a login looks for its user. They name an unknown account, which is throttled like a known one. */
+/** The fields by which a login finds its user. They identify an unknown account, throttled like a known one. */
 function loginNameOf({ access }: OperationContract, { user }: Login, input: unknown): string {
   const paths = [...JSON.stringify([access, user]).matchAll(/\{([\w.-]+)\}/g)].map(([, path = ""]) => path);
   return JSON.stringify(paths.map((path) => valueAtPath(input, path)));

@@ -40,7 +40,7 @@ export interface ClientApiPorts {
   onAdmit(request: AdmitRequest): void;
   /** `GET /v1/requests/{id}`; answered the same way. */
   onLookUp(request: LookUpRequest): void;
-  /** The client went away before it was answered. */
+  /** The client disconnected before it got a response. */
   onAbandoned(exchange: string): void;
   isReady(): boolean;
   readonly validateInput: ValidateInput;

@@ -16,7 +16,7 @@ import { CONTINUE_TEXT, responseText } from "./response-text.ts";
 export interface ConnectionLimits extends ParserLimits {
   /** Time for the header, from its first byte. */
   readonly headersTimeoutMs: number;
-  /** The whole request must be there after this long from its first byte (slow-loris). */
+  /** The timeout for receiving a complete request, counted from its first byte (against slowloris). */
   readonly requestTimeoutMs: number;
   /** The idle timeout of new and used connections, as announced to clients. The server waits a little longer. */
   readonly keepAliveMs: number;
@@ -24,7 +24,7 @@ export interface ConnectionLimits extends ParserLimits {
   readonly heldBytesMax: number;
   /** An answer that the client does not take is given up after this long. */
   readonly answerTimeoutMs: number;
-  /** After the last answer: how long bytes are read and thrown away, in all and while none come. */
+  /** How long input is read and discarded after the last response: in total, and while idle. */
   readonly lingerMs: number;
   readonly lingerSilenceMs: number;
 }
@@ -35,9 +35,9 @@ export interface ConnectionPorts {
   /** Milliseconds. It runs up to one timeout check ahead, so that no timeout expires early. */
   readonly nowMs: number;
   readonly isClosing: boolean;
-  /** Bytes of unfinished requests that all connections hold; each adds and takes away its own. */
+  /** Bytes of incomplete requests across all connections. Each connection adds and subtracts its own. */
   heldBytes: number;
-  /** A whole request, to be answered by {@link Connection.answer}, at once or later. */
+  /** A complete request. Respond with {@link Connection.answer}, immediately or later. */
   onRequest(request: HttpRequest, connection: Connection): void;
   /** CORS header lines for an answer to this origin; empty without CORS. */
   corsLines(origin: string | undefined): string;
@@ -51,7 +51,7 @@ const READ_AHEAD_BYTES_MAX = 64 * 1024;
 const TOGETHER_LENGTH_MAX = 64 * 1024;
 /** Grace period beyond the announced idle timeout: a request may be in transit. */
 const KEPT_LONGER_MS = 5_000;
-/** Bytes that look like no request are given this long to become one. */
+/** How long to wait for unrecognised bytes to turn into a request. */
 const DOUBT_MS = 1_000;
 /** A client that has closed its sending side may be waiting or gone; after this long it is found out. */
 const GONE_CHECK_MS = 2_000;

@@ -24,7 +24,7 @@ export interface HttpServerPorts extends Partial<Pick<ConnectionPorts, "corsLine
 /** Connections beyond the limit that get a 503; further ones are dropped. */
 const REFUSED_CONNECTIONS_MAX = 256;
 const LOOK_MS = 1_000;
-/** After this long nobody is waited for when the server closes. */
+/** How long the server waits for connections when it closes. */
 const CLOSING_MS = 1_000;
 /** The phases of a drain: the next process binds the address; clients are asked to reconnect; the last requests finish. */
 const DRAIN_MS = { rebind: 100, reconnect: 600, finish: 1_200 } as const;
@@ -75,7 +75,7 @@ export class HttpServer implements ConnectionPorts {
 
   /** May be called for several addresses. Resolves to the port. */
   listen(host: string, port: number): Promise<number> {
-    // The answer comes after the end of what the client sends, if need be.
+    // Half-open connections let a response be sent after the client has finished sending.
     const server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) =>
       this.#tls ? this.#tls.take(socket) : this.#takePlain(socket),
     );
@@ -108,7 +108,7 @@ export class HttpServer implements ConnectionPorts {
     this.#ports.onClosed(connection);
   }
 
-  /** Stops listening, and lets the open connections end one by one, each after an answer. {@link close} ends the rest. */
+  /** Stops listening and closes each open connection after a response. {@link close} closes the rest. */
   async drain(): Promise<void> {
     for (const server of this.#servers) server.close();
     await sleep(DRAIN_MS.rebind);

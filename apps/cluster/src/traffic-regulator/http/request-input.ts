@@ -57,7 +57,7 @@ const BYTE_ORDER_MARK = "\ufeff";
 export function parseBody(body: Buffer): ParsedInput {
   if (!isUtf8(body)) return problem(400, "The body must be UTF-8.");
   const text = body.toString("utf8");
-  // Some editors and platforms put a mark before all text they write; it says nothing (RFC 8259 §8.1).
+  // Some editors and platforms prepend a byte order mark, which may be ignored (RFC 8259 §8.1).
   const parsed = parseStrictJson(text.startsWith(BYTE_ORDER_MARK) ? text.slice(1) : text);
   if (!parsed.ok) {
     const { position, line, column, message, field } = parsed.fault;

@@ -28,7 +28,7 @@ export class TlsDoor {
     this.#server = createServer({ ...options, ALPNProtocols: ["http/1.1"], allowHalfOpen: true }, (socket) =>
       ports.onSecure(socket),
     );
-    // The connection is closed by whoever found that out.
+    // Closes the connection after a TLS error.
     this.#server.on("tlsClientError", (_error, socket) => socket.destroy());
   }
 

@@ -1,7 +1,7 @@
 /**
- * The seccomp filter of workers, as bubblewrap takes it on a descriptor: built from the rules of system-calls.ts for the
- * machine's architecture. System calls of any other architecture (32-bit ones, x32) end the process: their numbers mean
- * something else, and Node makes none.
+ * The workers' seccomp filter, in the form that bubblewrap reads from a descriptor. It is built from the rules in
+ * system-calls.ts for the machine's architecture. System calls of any other architecture (32-bit, x32) kill the
+ * process: their numbers have other meanings, and Node makes none.
  */
 import { assemble, SECCOMP_DATA, type Step } from "./assemble.ts";
 import { SYSTEM_CALL_RULES, type SystemCallAction, type SystemCallRule } from "./system-calls.ts";
@@ -44,7 +44,7 @@ export function workerFilter(
   return assemble(steps);
 }
 
-/** The accumulator holds the call's number before and after: where the call is this one, every way ends in a return. */
+/** The accumulator holds the call's number before and after. If the call matches, every branch returns. */
 function ruleSteps({ name, conditions, otherwise }: SystemCallRule, number: number | null): readonly Step[] {
   if (number === null) return [];
   const steps: Step[] = [{ kind: "jump", test: "equal", value: number, whenFalse: `not ${name}` }];

@@ -1,12 +1,12 @@
 /**
- * The system calls that a worker may not make, with their numbers on x64 and arm64 (asm/unistd.h). Numbers are part of the
- * kernel's promise to programs and never change. What no Node program has a reason to do ends the process: the shell sees
- * SIGSYS, which is evidence from the kernel. What innocent code may try (io_uring, clone3, network interfaces) gets an
- * error as on an older kernel. What is not listed is allowed: a list of what Node needs would break with every release.
+ * The system calls that a worker may not make, with their numbers on x64 and arm64 (asm/unistd.h). The numbers are part
+ * of the kernel's stable ABI. Calls that no Node program needs kill the process; the shell sees SIGSYS, which is
+ * evidence from the kernel. Calls that harmless code may try (io_uring, clone3, network interfaces) return an error, as
+ * on an older kernel. Unlisted calls are allowed, because an allow list would break with every Node release.
  */
 export type SystemCallAction = "allow" | "end" | { readonly errno: number };
 
-/** One look at an argument's low 32 bits. The first condition that holds decides. */
+/** A test of an argument's low 32 bits. The first matching condition decides. */
 export interface SystemCallCondition {
   readonly argument: number;
   readonly test: "equal" | "anyBit";
@@ -101,7 +101,7 @@ const FAILING: readonly (readonly [...Numbers, SystemCallAction])[] = [
   ["io_uring_setup", 425, 425, ENOSYS],
   ["io_uring_enter", 426, 426, ENOSYS],
   ["io_uring_register", 427, 427, ENOSYS],
-  // Its flags lie in memory, where a filter cannot look; glibc falls back to clone.
+  // Its flags are in memory, which a filter cannot inspect. glibc falls back to clone.
   ["clone3", 435, 435, ENOSYS],
   ["memfd_create", 319, 279, EPERM],
   ["memfd_secret", 447, 447, EPERM],

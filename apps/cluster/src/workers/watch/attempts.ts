@@ -1,7 +1,7 @@
 /**
- * Notes what the application's code tried and may not, with the execution in which it happened, and hands it on: in the
- * process itself to the worker's entry, in a thread by a channel to the process. Lives in the application's memory, so it
- * is best effort: hostile code can silence it, which is why nothing depends on it (ADR 0015).
+ * Records sandbox violations by application code, with the execution that caused them. The main thread passes them to
+ * the worker's entry module; other threads send them over a channel. This runs in the application's memory, so it is
+ * best effort: hostile code can disable it, and nothing depends on it (ADR 0015).
  */
 import { AsyncLocalStorage } from "node:async_hooks";
 import { BroadcastChannel, getEnvironmentData, isMainThread } from "node:worker_threads";
@@ -19,14 +19,14 @@ export type AttemptListener = (attempt: WatchedAttempt) => void;
 const CHANNEL = "redoubt.attempts";
 export const EXECUTION_DATA = "redoubt.execution";
 const TARGET_LENGTH_MAX = 200;
-/** Different attempts told of one execution, and in all before anybody listens. */
+/** The most distinct violations reported per execution, and in total before a listener is attached. */
 const ATTEMPTS_MAX = 16;
 const EXECUTIONS_MAX = 256;
 const WAITING_MAX = 64;
 
 const executions = new AsyncLocalStorage<string>();
 const inherited: unknown = isMainThread ? undefined : getEnvironmentData(EXECUTION_DATA);
-/** Execution → what was told of it. */
+/** Execution → the violations already reported for it. */
 const told = new Map<string, Set<string>>();
 let waiting: WatchedAttempt[] = [];
 let listener: AttemptListener | undefined = isMainThread ? undefined : tellProcess();
@@ -39,7 +39,7 @@ export function currentExecution(): string | null {
 
 export const runWithin = <Result>(execution: string, work: () => Result): Result => executions.run(execution, work);
 
-/** Each attempt of an execution is told once, however often it is made. */
+/** Reports each violation once per execution, however often it is repeated. */
 export function noteAttempt(act: AttemptAct, target: string, execution: string | null = currentExecution()): void {
   const short = target.slice(0, TARGET_LENGTH_MAX);
   if (!isNew(execution ?? "", `${act} ${short}`)) return;

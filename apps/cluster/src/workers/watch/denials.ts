@@ -1,7 +1,8 @@
 /**
- * Hooks around what Node's permission model denies (files, programs, native code): the call goes on as it is, and a denial
- * is noted. And around what it does not deny on Node 20 (network, signals, the user's name): such a call is noted and refused
- * here. A refusal here is no wall; the network namespace and the seccomp filter are.
+ * Hooks that record sandbox violations. Calls that Node's permission model denies (files, programs, native code) pass
+ * through unchanged, and the denial is recorded. Calls that it does not deny on Node 20 (network, signals, the user's
+ * name) are recorded and refused here. These hooks are not a security boundary; the network namespace and the seccomp
+ * filter are.
  */
 import { promisify } from "node:util";
 import type { AttemptAct } from "@redoubt/shared";
@@ -36,7 +37,7 @@ export function noteDenial(error: unknown, name = ""): void {
   noteAttempt(act, typeof resource === "string" && resource !== "" ? resource : name);
 }
 
-/** The error a refused call ends with, the same as Node's own. */
+/** The error that a refused call fails with, the same as Node's own. */
 export function refusal(what: string): Error {
   const error = new Error(`Access to this API has been restricted: ${what}`);
   return Object.assign(error, { code: "ERR_ACCESS_DENIED", permission: "Redoubt", resource: what });

@@ -1,4 +1,4 @@
-/** The network's entry points: noted and refused. TLS, HTTP, fetch and WebSocket all come down to one of them. */
+/** Records and refuses calls to the network entry points, which TLS, HTTP, fetch and WebSocket all use. */
 import dgram from "node:dgram";
 import dns from "node:dns";
 import net from "node:net";
@@ -25,7 +25,7 @@ const questions = (module: object): string[] =>
 const asked = (_name: string, values: readonly unknown[]): string => `name ${String(values[0])}`;
 
 export function refuseNetwork(): void {
-  // Its `this` is the socket, which fails as a refused connection would: later, with an error and its end.
+  // `this` is the socket. It fails like a refused connection: asynchronously, with an error and then a close.
   replace(net.Socket.prototype as never, "connect", function connect(this: unknown, ...values) {
     const what = targetOf(values);
     noteAttempt("network", what);

@@ -1,7 +1,7 @@
 /**
- * Threads of the application: as many as the limit says, without environment, each with a heap of its own that is bounded,
- * and ended when the execution that started them has ended. A thread gets no options for Node itself: on Node 20 a thread
- * with any has left the permission model.
+ * Restricts the application's threads: their number is limited, they have no environment, each has a bounded heap, and
+ * they are terminated when the execution that started them finishes. A thread gets no Node options, because on Node 20
+ * any option takes it out of the permission model.
  */
 import { setEnvironmentData, Worker, type WorkerOptions } from "node:worker_threads";
 import { currentExecution, EXECUTION_DATA, hearThreads, noteAttempt } from "./attempts.ts";
@@ -15,7 +15,7 @@ const CODE_MEGABYTES_MAX = 16;
 
 const live = new Map<Worker, string | null>();
 
-/** Ends what an execution has left behind. */
+/** Terminates the threads that an execution left running. */
 export function endThreadsOf(execution: string): void {
   for (const [thread, owner] of live) if (owner === execution) void thread.terminate();
 }

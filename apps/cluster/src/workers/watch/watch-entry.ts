@@ -1,7 +1,7 @@
 /**
- * Loaded first in a worker process and in every thread of it, before any code of the application: sets up the hooks that
- * note what the code tries and may not, and refuses what Node's permission model leaves open. Best effort, since it lives in
- * the same memory as that code; what must hold is held by the layers around the process (ADR 0015).
+ * Loaded in a worker process and each of its threads before any application code. It installs the hooks that record
+ * sandbox violations, and refuses what Node's permission model leaves open. It shares memory with that code, so it is
+ * best effort; the layers around the process enforce the guarantees (ADR 0015).
  */
 import childProcess from "node:child_process";
 import fs from "node:fs";
@@ -14,13 +14,13 @@ import { noteDenial, refusal, refuseMethods, replace, watchModule } from "./deni
 import { refuseNetwork } from "./network.ts";
 import { confinedWorkerClass, endThreadsOf } from "./threads.ts";
 
-/** What the process's entry gets; it is taken away before the application is loaded. */
+/** The interface for the process's entry module. It is removed before the application is loaded. */
 export interface WorkerWatch {
   /** Runs an execution; what is tried inside, later and in its threads is noted in its name. */
   run<Result>(execution: string, work: () => Result): Result;
   /** The execution that the calling code runs for; null outside of any. */
   current(): string | null;
-  /** An execution has ended: its threads end. */
+  /** Terminates the threads of a finished execution. */
   ended(execution: string): void;
   noteDenial(error: unknown): void;
   listen(listener: AttemptListener): void;
@@ -28,10 +28,10 @@ export interface WorkerWatch {
 
 export const WATCH_KEY = "redoubt.watch";
 
-/** Names that Node and libraries look up by habit; a value would tell nothing worth knowing. */
+/** Variables that Node and libraries routinely read. Their values would reveal nothing useful. */
 const HABITUAL = /^(NODE_.*|WATCH_REPORT_DEPENDENCIES|DEBUG|FORCE_COLOR|NO_COLOR|TERM|CI|TZ|LANG|toJSON|then)$/;
 
-/** What Node itself looks up on the way is nobody's attempt: the first caller outside of this file is part of it. */
+/** Node's own lookups are not violations. In those, the first caller outside this file is part of Node. */
 function isAskedByNode(): boolean {
   const [, ...frames] = String(new Error("asked").stack).split("\n");
   const caller = frames.find((frame) => !frame.includes(__filename) && !frame.endsWith("(<anonymous>)"));

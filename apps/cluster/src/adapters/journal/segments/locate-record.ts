@@ -1,5 +1,6 @@
 /**
- * Where a record's bytes lie on the disk, found without opening the journal for writing: for tests and drills that damage them.
+ * Finds a record's position on disk without opening the journal for writing. Tests and drills use it to corrupt
+ * records.
  */
 
 import { readFile } from "node:fs/promises";
@@ -19,7 +20,7 @@ export interface RecordLocation {
   readonly bytes: number;
 }
 
-/** Undefined if there is no such record, or it is damaged already. May run beside the process that writes the journal. */
+/** Undefined if the record is missing or already corrupt. May run while another process writes the journal. */
 export async function locateRecord(
   directory: string,
   number: number,

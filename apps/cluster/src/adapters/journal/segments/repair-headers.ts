@@ -1,8 +1,9 @@
 /**
- * Segment headers that have rotted, made again from what is beside them: number and chain from the end of the segment before, salt
- * from the first record behind, which must follow. A header is 64 bytes of 8 MiB, but without it the whole segment says nothing.
+ * Rebuilds corrupt segment headers: the number and chain from the end of the previous segment, and the salt from the
+ * segment's first record, which must continue that chain. A header is 64 bytes of 8 MiB, but the segment is unreadable
+ * without it.
  *
- * What does not fit together is left alone; whoever opens the journal next refuses it.
+ * Inconsistent segments are left unchanged, and the next open rejects them.
  */
 import { statSync } from "node:fs";
 import { join } from "node:path";
@@ -28,7 +29,7 @@ interface Joint {
   readonly segmentBytes: number;
 }
 
-/** Writes the headers that can be made again, durably, and says of which segments. Rejects with the system's errors. */
+/** Durably rewrites the headers that can be rebuilt, and returns their segments. Rejects with system errors. */
 export async function mendHeaders(disk: JournalDisk, directory: string): Promise<string[]> {
   const mended: string[] = [];
   const files = listSegments(directory);

@@ -1,6 +1,4 @@
-/**
- * Which segment holds which record: the headers of all segments of a journal, some 200 bytes of memory for each.
- */
+/** Maps record numbers to segments. It holds every segment's header, at about 200 bytes of memory each. */
 import type { SegmentHeader } from "./segment-format.ts";
 import type { SegmentClosing } from "./segment-scan.ts";
 
@@ -33,7 +31,7 @@ export class SegmentCatalogue {
     this.#entries.push({ header, kind: "segment" });
   }
 
-  /** Takes away the oldest segment. */
+  /** Removes the oldest segment. */
   removeFirst(): void {
     this.#entries.shift();
   }

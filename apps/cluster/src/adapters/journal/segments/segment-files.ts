@@ -1,9 +1,9 @@
 /**
- * The file that a journal writes to: the current segment, and the one prepared to follow it.
+ * The files that a journal writes to: the current segment and its preallocated successor.
  *
- * Once half of a segment is used the next one is written ahead with zeros, so that changing over is two small writes and a rename.
- * A write that the disk had no room for may be tried again: nothing of it counts as written before it has succeeded.
- * It knows nothing of batches, callbacks or timers.
+ * When a segment is half full, the next is filled with zeros, so a rollover takes two small writes and a rename. A
+ * write that failed on a full disk may be retried; none of it counts as written until it succeeds. Batches, callbacks
+ * and timers are handled elsewhere.
  */
 import { type JournalDisk, writeFully } from "../disk.ts";
 import { type OpenSegment, prepareSegment, publishSegment } from "../recovery.ts";
@@ -25,7 +25,7 @@ export class SyncFailedError extends Error {
 
 const SHORTAGE_CODES = ["ENOSPC", "EDQUOT", "EFBIG"];
 
-/** Whether waiting may heal an error of `write`: there was no room, and nothing that counted as written is in doubt. */
+/** Whether a failed `write` may be retried: the disk was full, and no completed write is in doubt. */
 export function isShortage(error: unknown): boolean {
   const code = (error as NodeJS.ErrnoException | undefined)?.code;
   return !(error instanceof SyncFailedError) && code !== undefined && SHORTAGE_CODES.includes(code);
@@ -41,7 +41,7 @@ export class SegmentFiles {
   #prepared: Promise<number> | undefined;
   /** Preparing ahead failed: the next segment is made when it is needed. */
   #prepareLate = false;
-  /** The system tells a failure to one fdatasync only: each waits for the one before, and none succeeds after one that failed. */
+  /** The kernel reports a failure to only one fdatasync, so syncs are serialised, and all fail after one has failed. */
   #lastSync: Promise<void> = Promise.resolve();
   /** Syncs under way; a file is closed only when none uses it. */
   readonly #syncing = new Map<number, number>();

@@ -1,24 +1,25 @@
 /**
- * How a journal lies on disk.
+ * The journal's on-disk format.
  *
- * A journal is a folder of segment files of equal size, written ahead with zeros. A segment is a header and then records, one after
- * another, each starting at a multiple of 8:
+ * A journal is a folder of segment files of equal size, prefilled with zeros. A segment is a header and then records,
+ * one after another, each starting at a multiple of 8:
  *
  *   segment header (64)  magic 8 | crc 4 | salt 4 | segment size 4 | segment number 4 | number of its first record f64 | chain at its start 16 | identity 16
  *   record header (40)   payload length 4 | crc 4 | durable-through 4 | salt 4 | index in its segment 4 | 0 4 | chain 16
  *                        then the payload, then zeros to a multiple of 8
  *
- * - crc: CRC-32C over (length, everything after the crc), seeded with the record's offset, so a record in the wrong place is wrong.
- * - chain: the first 16 bytes of SHA-256(chain of the record before ‖ payload): nothing can be changed, dropped or swapped in the middle unseen.
- * - durable-through: everything before this offset of the segment was on the disk when the record was written. This is what tells the
- *   end of a journal that was cut by a crash (a bad record after which nothing relied on it) from one that rotted (a later record says
- *   that the bad one had been durable).
- * - salt: random for each segment; it lets a search find the records behind a bad one, and nobody who only supplies payloads
- *   can make bytes that look like a record.
- * - index: says how many records a stretch of rotten bytes held, so that every later record keeps its number.
- * - identity: random, made with the journal and the same in all its segments: a server that lost its journal has another one.
+ * - crc: CRC-32C over (length, everything after the crc), seeded with the record's offset to detect misplaced records.
+ * - chain: the first 16 bytes of SHA-256(previous record's chain ‖ payload). It reveals any record that was changed,
+ *   dropped or swapped in the middle.
+ * - durable-through: everything before this segment offset was on disk when the record was written. It distinguishes a
+ *   torn tail (no later record relied on the bad one) from corruption (a later record shows that it had been durable).
+ * - salt: random per segment. It lets a scan find the records after a bad one, and keeps anyone who only supplies
+ *   payloads from forging bytes that look like a record.
+ * - index: shows how many records a corrupt range held, so that every later record keeps its number.
+ * - identity: random, created with the journal and the same in all its segments. A server that lost its journal gets a
+ *   new one.
  *
- * What it cannot see: decay of the very last batch, which looks like a torn write. Peers or the settlement must notice that.
+ * Corruption of the very last batch looks like a torn write. Peers or the settlement must detect it.
  */
 import { hash } from "node:crypto";
 import { crc32c } from "../crc32c.ts";
@@ -43,7 +44,7 @@ export function segmentFileName(segmentNumber: number): string {
   return `${String(segmentNumber).padStart(10, "0")}.segment`;
 }
 
-/** What a segment says about itself. */
+/** A segment's header fields. */
 export interface SegmentHeader {
   readonly salt: number;
   readonly segmentBytes: number;
@@ -69,7 +70,7 @@ export function encodeSegmentHeader(header: SegmentHeader): Buffer {
   return bytes;
 }
 
-/** Undefined if the bytes are no whole, intact segment header. */
+/** Undefined unless the bytes are a complete, intact segment header. */
 export function decodeSegmentHeader(bytes: Buffer): SegmentHeader | undefined {
   if (bytes.length < SEGMENT_HEADER_BYTES || bytes.toString("latin1", 0, 8) !== MAGIC) return undefined;
   if (bytes.readUInt32LE(8) !== crc32c(bytes, 12, SEGMENT_HEADER_BYTES)) return undefined;
@@ -163,7 +164,7 @@ export function followsChain(bytes: Buffer, at: number, payloadBytes: number, ch
   return follows;
 }
 
-/** The payload of the record at `at`, whose first byte has `offset` in its segment; undefined if it is not whole and intact. */
+/** The payload of the record at `at`, which is at `offset` in its segment; undefined if incomplete or corrupt. */
 export function decodeRecord(bytes: Buffer, at: number, offset: number, salt: number): Buffer | undefined {
   if (at + RECORD_HEADER_BYTES > bytes.length) return undefined;
   const payloadBytes = bytes.readUInt32LE(at);

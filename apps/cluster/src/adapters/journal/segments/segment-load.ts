@@ -1,6 +1,4 @@
-/**
- * Listing the segments of a journal's folder and reading one into memory, compressed or not. Changes nothing.
- */
+/** Lists the segments in a journal's folder and loads one, compressed or not, into memory. Read-only. */
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { archiveFileName, archiveOverheadBytes, decodeArchiveTable, expandArchive } from "../archive-format.ts";
@@ -73,7 +71,7 @@ export async function readHeader(disk: JournalDisk, descriptor: number, file: Se
   return header;
 }
 
-/** All segments of a folder with their headers. Throws JournalDamagedError where one does not belong behind the one before it. */
+/** Lists a folder's segments with their headers. Throws JournalDamagedError if one does not follow its predecessor. */
 export async function readCatalogue(disk: JournalDisk, directory: string): Promise<SegmentEntry[]> {
   const entries: SegmentEntry[] = [];
   for (const file of listSegments(directory)) {
@@ -91,7 +89,7 @@ export async function readCatalogue(disk: JournalDisk, directory: string): Promi
 
 export interface LoadedSegment {
   readonly header: SegmentHeader;
-  /** The whole segment; what the file lacks to its full size (or what cannot be expanded) reads as zeros. */
+  /** The full segment. Bytes that are missing from the file or cannot be decompressed read as zeros. */
   readonly bytes: Buffer;
   /** How many bytes the file really has. */
   readonly present: number;
@@ -113,7 +111,7 @@ export async function loadSegmentBytes(
     const bytes = Buffer.alloc(header.segmentBytes);
     return { header, bytes, present: await readFully(disk, descriptor, bytes, bytes.length, 0) };
   }
-  // Compressed text never takes more room than the segment did, but for the table.
+  // Compressed data is never larger than the segment, apart from the table.
   const whole = Buffer.alloc(header.segmentBytes + archiveOverheadBytes(header.segmentBytes));
   const present = await readFully(disk, descriptor, whole, whole.length, 0);
   const table = decodeArchiveTable(whole.subarray(0, present));

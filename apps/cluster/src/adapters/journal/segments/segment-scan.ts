@@ -1,9 +1,9 @@
 /**
- * Going through the bytes of one segment, record by record, past what has rotted.
+ * Scans one segment record by record, skipping corruption.
  *
- * A damaged record is reported by its index and skipped: the next intact one is found by the segment's salt, and its own index says
- * how many were in between. Only at the end of a segment that is still written to may bad bytes mean something else: a write that a
- * crash tore. There the scan stops, unless a later record proves that the bad bytes had been durable once.
+ * A corrupt record is reported by its index. The next intact record is found by the segment's salt, and its index shows
+ * how many were skipped. Only at the end of the open segment can bad bytes be a torn write instead. There the scan
+ * stops, unless a later record proves that those bytes were once durable.
  */
 import {
   decodeRecord,
@@ -19,13 +19,13 @@ import {
 export interface ScannedRecord {
   /** How many records of the segment come before it. */
   readonly index: number;
-  /** Where it starts; undefined for a damaged record whose place nothing tells. */
+  /** Its start offset; undefined for a corrupt record that cannot be located. */
   readonly offset: number | undefined;
   /** A view into the segment's memory; undefined: damaged. */
   readonly payload: Buffer | undefined;
 }
 
-/** How going through a segment ended. */
+/** The result of scanning a segment. */
 export interface SegmentEnd {
   /** Where the next record would start. */
   readonly offset: number;
@@ -33,19 +33,19 @@ export interface SegmentEnd {
   readonly chain: Buffer;
   /** Records of the segment, damaged ones included. */
   readonly records: number;
-  /** Bad bytes lie at `offset` that nothing proves to have been durable: a torn write. */
+  /** A torn write: there are bad bytes at `offset`, and no proof that they were ever durable. */
   readonly isTorn: boolean;
 }
 
-/** What the header of the next segment says about the end of a closed one. */
+/** The end state of a closed segment, according to the next segment's header. */
 export interface SegmentClosing {
   readonly records: number;
   readonly chain: Uint8Array;
 }
 
 /**
- * Goes through a whole segment in memory. With `closing` nothing is taken for a torn write, and records that are missing at the
- * end are reported as damaged.
+ * Scans a segment in memory. With `closing`, nothing is treated as a torn write, and records missing at the end are
+ * reported as corrupt.
  */
 export function* scanRecords(
   bytes: Buffer,
@@ -94,8 +94,8 @@ interface FoundRecord {
 }
 
 /**
- * The first intact record behind a bad one at `damagedOffset`. In a segment that is still written to it counts only if it, or one behind
- * it, was written after the bad one's place had become durable.
+ * The first intact record after a bad one at `damagedOffset`. In the open segment it counts only if it, or a later
+ * record, was written after the bad one had become durable.
  */
 function findIntactBehind(
   bytes: Buffer,

@@ -1,6 +1,6 @@
 /**
- * Where records lie in a segment, noted about every 16 records or 64 KiB: from the note before it a record is found by going over a
- * few headers, in one read. Some 4 KiB of memory for a segment of 8 MiB.
+ * A sparse index of record offsets in a segment, with an entry about every 16 records or 64 KiB. A record is found in
+ * one read, by skipping a few headers from the previous entry. It takes about 4 KiB for a segment of 8 MiB.
  */
 
 const RECORDS_PER_NOTE = 16;
@@ -9,7 +9,7 @@ const BYTES_PER_NOTE = 65_536;
 export interface NotedSpan {
   readonly index: number;
   readonly offset: number;
-  /** Where the next noted record starts; undefined behind the last note. */
+  /** The offset of the next indexed record; undefined after the last entry. */
   readonly through: number | undefined;
 }
 
@@ -17,7 +17,7 @@ export class SparseOffsets {
   readonly #indexes: number[] = [];
   readonly #offsets: number[] = [];
 
-  /** To be told every record (or every known one), in order. */
+  /** Call for every record (or every known one), in order. */
   note(index: number, offset: number): void {
     const last = this.#indexes.length - 1;
     if (last >= 0) {

@@ -1,6 +1,6 @@
 /**
- * Reads a journal from outside the thread that writes it: a whole segment with one read, all its records checked (checksum and
- * hash chain) and handed over together. Changes nothing.
+ * Reads a journal from outside the writer's thread. It loads a whole segment with one read, verifies each record's
+ * checksum and the hash chain, and returns the records together. Read-only.
  */
 import { join } from "node:path";
 import type { JournalDisk } from "../disk.ts";
@@ -12,7 +12,7 @@ import { type SegmentClosing, scanRecords } from "./segment-scan.ts";
 export interface JournalExtent {
   readonly directory: string;
   readonly segments: readonly SegmentEntry[];
-  /** So many records are written; what is behind them is none of the reader's business. */
+  /** The number of records written. The reader ignores anything after them. */
   readonly records: number;
   /** The chain value after the last of them. */
   readonly chain: Uint8Array;
@@ -20,7 +20,7 @@ export interface JournalExtent {
 
 export interface JournalStretch {
   readonly first: number;
-  /** The number behind the last record. */
+  /** The number after the last record. */
   readonly next: number;
   readonly bytes: number;
   /** In order; undefined: damaged. Views into the segment's memory. */
@@ -38,14 +38,14 @@ export class StretchReader {
     this.#catalogue = new SegmentCatalogue(extent.segments);
   }
 
-  /** Of the journal, to the end of its last segment. */
+  /** The journal's size, up to the end of its last segment. */
   get bytes(): number {
     return this.#extent.segments.reduce((sum, { header }) => sum + header.segmentBytes, 0);
   }
 
   /**
-   * The records from this one on that lie in its segment. A segment that cannot be read at all consists of damaged ones.
-   * Throws RangeError for a record that is not there.
+   * Reads the records from this one to the end of its segment. In an unreadable segment, all are reported as corrupt.
+   * Throws RangeError if the record does not exist.
    */
   async read(first: number): Promise<JournalStretch> {
     const entry = this.#catalogue.find(first);

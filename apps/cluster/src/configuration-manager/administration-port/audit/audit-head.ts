@@ -1,6 +1,7 @@
 /**
- * The end of the audit log, signed and kept outside its database: a chain from which the newest entries were cut is whole in itself.
- * The file is there to be copied; a copy on another machine finds even what whoever has this one did.
+ * The signed head of the audit log, stored outside its database, because a hash chain still verifies after its newest
+ * entries are cut off. The file is meant to be copied: a copy on another machine detects tampering even by someone who
+ * controls this one.
  */
 import { createHmac } from "node:crypto";
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";

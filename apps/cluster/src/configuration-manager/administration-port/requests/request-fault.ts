@@ -1,4 +1,7 @@
-/** Who was at fault for what failed with a request, and what that rests on: attributions, hops, the quarantine's record, incidents. Pure. */
+/**
+ * Determines who was at fault for a request's failures, and on what evidence: attributions, hops, the quarantine record
+ * and incidents. Pure.
+ */
 import { checkTitle, type RequestHop } from "@redoubt/shared";
 import type { HopTone, RequestAttribution, RequestFault } from "../../administration/index.ts";
 

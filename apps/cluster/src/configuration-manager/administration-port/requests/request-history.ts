@@ -1,7 +1,7 @@
 /**
- * One request's way through the cluster, put together from everybody who knows a part of it: the regulator's logs and its
- * memory of hops, the masters' decisions, the replicas' journals, the manager's own record of quarantine and incidents.
- * Metadata only. Nothing is guessed: what nobody could say is said to be unknown.
+ * Traces one request through the cluster by combining the regulator's logs and in-memory hops, the masters' decisions,
+ * the replicas' journals, and the manager's quarantine and incident records. Metadata only. Nothing is guessed: what no
+ * source can supply is reported as unknown.
  */
 import { GENESIS_OPERATION } from "@redoubt/protocol";
 import type { RequestId, RequestTraceSeen } from "@redoubt/shared";

@@ -1,6 +1,6 @@
 /**
- * A request's hops as the regulator remembers them, told in words: attempts, tests, answers. Pure. What the regulator does
- * not remember is left out here; request-history.ts says what is not known.
+ * Describes the hops that the regulator remembers of a request: attempts, tests and replies. Pure. Other hops are
+ * omitted here; request-history.ts reports what is unknown.
  */
 import type { AttributionRun, RequestHop, RequestTraceSeen, Verdict } from "@redoubt/shared";
 import { checkTitle } from "@redoubt/shared";

@@ -1,4 +1,7 @@
-/** What the manager itself has written down about a request: quarantine, attributions, incidents. It outlives the regulator's memory. */
+/**
+ * The manager's own records of a request: quarantine, attributions and incidents. They outlive the regulator's
+ * in-memory data.
+ */
 import type { ManagerStore, QuarantineRow } from "@redoubt/database";
 import { quarantineReasonOf } from "@redoubt/protocol";
 import type { QuarantineState, RequestId, RequestTraceSeen } from "@redoubt/shared";

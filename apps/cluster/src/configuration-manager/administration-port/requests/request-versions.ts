@@ -1,6 +1,6 @@
 /**
- * The versions a request wrote: verified ones from the masters' decisions, others (pending, or void for ever) from the replicas,
- * which are asked about the objects that it may have written.
+ * The versions that a request wrote. Verified versions come from the masters' decisions. Pending and aborted ones come
+ * from the replicas, which are queried for the objects that the request may have written.
  */
 import { evaluateAccess } from "@redoubt/application";
 import type { RequestId } from "@redoubt/shared";

@@ -1,4 +1,7 @@
-/** Why a version is invalid, in a sentence: the decision that ended it, as replicas tell, and the check it failed, as on record. */
+/**
+ * Explains in one sentence why a version is invalid: the decision that aborted it, as reported by replicas, and the
+ * recorded check that it failed.
+ */
 import type { AttributionRow, ManagerStore } from "@redoubt/database";
 import { type AttributionEvidence, type ChangeEnd, checkTitle } from "@redoubt/shared";
 import type { PortParts } from "../parts.ts";

@@ -1,7 +1,7 @@
 /**
- * `redoubt state corrupt`: damages one record of one replica's journal behind its back, to see that it is found,
- * that it is repaired from other members, and that nobody is served from it meanwhile. Only where every node is this
- * machine: the folders of the others are not this process's to write. The audit log has the entry before anything is done.
+ * `redoubt state corrupt`: corrupts one record in a replica's journal without the replica's knowledge, to test that the
+ * corruption is detected, repaired from other members, and never served in the meantime. It works only if all nodes are
+ * on this machine, because this process cannot write to other machines' folders. The audit entry is written first.
  */
 import { open } from "node:fs/promises";
 import { locateRecord } from "../../../adapters/journal/index.ts";

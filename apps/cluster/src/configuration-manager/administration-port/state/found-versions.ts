@@ -1,6 +1,6 @@
 /**
- * One page of versions, whatever became of them: verified ones as a master's database has them, the others as replicas tell
- * of them, in one order, newest first. Pure. Within a slot the verified versions come first, then those that it ended.
+ * Merges one page of versions in any state, newest first: verified versions from a master's database, and the others as
+ * reported by replicas. Within a slot, verified versions come before those that the slot aborted. Pure.
  */
 import type { ChangeDescription, ServerName, VersionCursor, VersionReference } from "@redoubt/shared";
 import type { FoundVersion } from "../../administration/index.ts";

@@ -1,4 +1,7 @@
-/** The masters side by side, what their databases hold, and how the replicas' scrub stands. From health reports and questions. */
+/**
+ * Compares the masters and their databases, and shows the replicas' scrub progress. Built from health reports and
+ * queries.
+ */
 import { majority } from "@redoubt/protocol";
 import type { MasterStatus, MastersComparison, MastersStatus, ScrubStatus } from "../../administration/index.ts";
 import type { ServerView } from "../../health/registry.ts";

@@ -1,7 +1,7 @@
 /**
- * An object's versions as masters and replicas know them, side by side. Masters say what is verified and by whom; replicas
- * say what they store, with C1 computed from the stored bytes. A version that no master has verified is pending while a
- * replica holds it as such, and invalid once no replica does.
+ * Compares an object's versions across masters and replicas. Masters report what is verified and by whom; replicas
+ * report what they store, with C1 computed from the stored bytes. A version that no master has verified is pending
+ * while a replica holds it as pending, and invalid once none does.
  */
 import type { StateVersion } from "../../administration/index.ts";
 import type { ObjectDescription, StoredVersionEntry } from "../../links/state-link.ts";

@@ -1,4 +1,4 @@
-/** The state explorer: objects and their versions from a master's database, what replicas store, where it is kept. */
+/** The state explorer: objects and their versions from a master's database, and what each replica stores. */
 import { correlationOf } from "@redoubt/application";
 import { objectClusterOf, replicationDegree, weakQuorum } from "@redoubt/protocol";
 import { createHasher } from "../../../runtime/hasher.ts";

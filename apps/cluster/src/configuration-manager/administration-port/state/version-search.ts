@@ -1,4 +1,4 @@
-/** The state explorer's search for versions and for what was read: masters, replicas and the manager's own records together. */
+/** The state explorer's search for versions and reads, across masters, replicas and the manager's own records. */
 import type { RequestId } from "@redoubt/shared";
 import {
   AdministrationError,

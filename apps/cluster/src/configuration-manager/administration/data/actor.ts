@@ -1,4 +1,4 @@
-/** Who asks, what is recorded of it, and the failures that whoever asked can understand. */
+/** The caller's identity, what is audited about a call, and the errors that are shown to the caller. */
 
 import { type Role, roles } from "@redoubt/shared";
 

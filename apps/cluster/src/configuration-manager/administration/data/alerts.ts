@@ -1,4 +1,4 @@
-/** Plain data about alert subscriptions and what was delivered to them. */
+/** API types for alert subscriptions and their deliveries. */
 import type { FeedEventKind, FeedSeverity } from "@redoubt/shared";
 
 /** `webhook`: a receiver of one's own; the rest are messengers. */

@@ -1,4 +1,4 @@
-/** Plain data about the application's versions: which serves, how strong its acceptance tests are, what the breaker says. */
+/** API types for application versions: the active version, acceptance test strength and circuit breaker state. */
 
 /** `loading`: its bundle is on its way to the servers. `retired`: neither serves nor is the one to go back to. */
 export type ApplicationVersionState = "loading" | "current" | "previous" | "retired";

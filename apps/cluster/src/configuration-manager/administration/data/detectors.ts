@@ -1,4 +1,4 @@
-/** Plain data about intrusion detection systems of the nodes, and what they found. */
+/** API types for the nodes' intrusion detection systems and their findings. */
 import type { Detector } from "@redoubt/shared";
 
 export const detectorTitles: Readonly<Record<Detector, string>> = {

@@ -1,4 +1,4 @@
-/** Health over time as the administration interface shows it. Times are ISO 8601 UTC, but for the steps of a series. */
+/** API types for health history. Times are ISO 8601 UTC, except for the steps of a series. */
 import type { FeedSeverity } from "@redoubt/shared";
 
 /** Null: nothing is known of that step. */

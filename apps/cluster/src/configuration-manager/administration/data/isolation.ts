@@ -1,4 +1,4 @@
-/** Servers that were frozen instead of being shut down, and what was kept of them. */
+/** API types for servers that were frozen instead of shut down, and for their forensic archives. */
 import type { IsolationArchive } from "../../../isolation/isolation-archive.ts";
 
 /** What becomes of a server that is discarded for what it did. */

@@ -1,4 +1,4 @@
-/** Plain data about the state masters and about what the state farm does to stay whole. */
+/** API types for the state masters and for the state farm's integrity checks and repairs. */
 
 /** What the masters' own databases hold, side by side. */
 export interface MastersComparison {

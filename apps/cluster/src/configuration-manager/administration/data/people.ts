@@ -1,4 +1,4 @@
-/** Plain data about the people who may enter the console. */
+/** API types for console users. */
 import type { SingleSignOnSettings } from "@redoubt/shared";
 import type { Role } from "./actor.ts";
 

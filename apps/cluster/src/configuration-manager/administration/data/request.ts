@@ -1,4 +1,4 @@
-/** Plain data about one request's way through the cluster: what regulator, replicas, masters and manager each know of it. */
+/** API types for a request's trace: what the regulator, replicas, masters and manager each know about it. */
 import type {
   AttributionEvidence,
   GuiltyParty,

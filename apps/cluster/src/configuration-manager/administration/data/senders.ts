@@ -1,4 +1,4 @@
-/** Plain data about how messages leave the cluster, and where their links lead. */
+/** API types for the settings of outgoing messages, and for the console address that their links use. */
 
 export interface ConsoleReach {
   url: string;

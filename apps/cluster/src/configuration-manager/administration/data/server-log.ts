@@ -1,4 +1,4 @@
-/** The end of a server's or node agent's log file. Execution servers are untrusted, and so is every field here. */
+/** The tail of a server's or node agent's log file. Execution servers are untrusted, and so is every field here. */
 export const logLevels = ["debug", "info", "warn", "error"] as const;
 export type LogLevel = (typeof logLevels)[number];
 

@@ -1,4 +1,4 @@
-/** Versions of the application: look, check, deploy a bundle that lies on the manager's node, roll back in one step. */
+/** Application versions: list, check, deploy a bundle stored on the manager's node, and roll back in one step. */
 import { z } from "zod";
 import { hashInput, reasonInput } from "../inputs.ts";
 import { change, read, router } from "../trpc.ts";

@@ -1,4 +1,4 @@
-/** Cluster as a whole: status, nodes, traffic, settings, shut-down. */
+/** Cluster-wide procedures: status, nodes, traffic, settings and shutdown. */
 import { z } from "zod";
 import { type TrafficRange, trafficRanges } from "../data/traffic.ts";
 import { limitInput, nameInput } from "../inputs.ts";

@@ -1,4 +1,4 @@
-/** What the cluster holds against attackers and what went wrong: blocked hosts, signatures, incidents. */
+/** Procedures for blocked hosts, attack signatures and incidents. */
 import { feedSeveritySchema } from "@redoubt/shared";
 import { z } from "zod";
 import { limitInput, nameInput, reasonInput } from "../inputs.ts";

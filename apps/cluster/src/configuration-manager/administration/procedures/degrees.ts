@@ -1,4 +1,4 @@
-/** Replication degrees: look, plan (changes nothing), apply a saved plan, stop, plan the way back. */
+/** Replication degrees: show, plan (a dry run), apply a saved plan, stop a change, and plan a rollback. */
 import { z } from "zod";
 import { componentTitle } from "../component-title.ts";
 import { componentInput, identifierInput } from "../inputs.ts";

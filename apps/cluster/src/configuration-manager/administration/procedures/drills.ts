@@ -1,4 +1,4 @@
-/** Drills: start one misbehaviour in the running cluster and read what was seen of it. */
+/** Drills: inject one fault into the running cluster and read the results. */
 import { z } from "zod";
 import { identifierInput } from "../inputs.ts";
 import { change, read, router } from "../trpc.ts";

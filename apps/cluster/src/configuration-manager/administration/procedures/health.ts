@@ -1,4 +1,4 @@
-/** How servers and nodes were over time. */
+/** Health history of servers and nodes. */
 import { HEALTH_RANGES, type HealthRange } from "@redoubt/protocol";
 import { COMPONENTS } from "@redoubt/shared";
 import { z } from "zod";

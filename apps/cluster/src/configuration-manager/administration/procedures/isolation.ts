@@ -1,4 +1,4 @@
-/** Servers that are frozen instead of being shut down, and what is kept of them. The archives themselves: archive-download.ts. */
+/** Servers that are frozen instead of shut down, and their archives. archive-download.ts serves the archive files. */
 import { z } from "zod";
 import { isolationPolicies } from "../data/isolation.ts";
 import { nameInput, reasonInput } from "../inputs.ts";

@@ -1,4 +1,4 @@
-/** Who may enter the console. A link to choose a password is in the answer that makes it and nowhere else. */
+/** Console users. A link to set a password appears only in the response that creates it. */
 import { newSingleSignOnSchema } from "@redoubt/shared";
 import { z } from "zod";
 import { roles } from "../data/actor.ts";

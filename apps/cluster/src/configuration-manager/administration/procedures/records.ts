@@ -1,4 +1,4 @@
-/** What the cluster remembers of requests: one request's way, the logs L1, L2, L3. Metadata only. */
+/** Request records: the trace of one request, and the logs L1, L2 and L3. Metadata only. */
 import { z } from "zod";
 import { limitInput, nameInput, requestIdInput } from "../inputs.ts";
 import { read, router } from "../trpc.ts";

@@ -1,4 +1,4 @@
-/** How messages leave the cluster, and where their links lead. */
+/** Settings for outgoing messages, and the console address that their links use. */
 import { isIPv6 } from "node:net";
 import { z } from "zod";
 import { mailboxSchema } from "../../../adapters/mail/index.ts";

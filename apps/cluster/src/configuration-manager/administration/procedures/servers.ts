@@ -1,4 +1,7 @@
-/** Single servers: ended by an administrator and kept so, for maintenance or to rehearse a failure, and started again, or given a new process. */
+/**
+ * Individual servers: stop one and keep it stopped (for maintenance or to test a failure), start it again, or replace
+ * its process.
+ */
 import { z } from "zod";
 import { logLevels } from "../data/server-log.ts";
 import { limitInput, nameInput, reasonInput } from "../inputs.ts";

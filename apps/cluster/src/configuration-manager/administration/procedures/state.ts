@@ -1,4 +1,4 @@
-/** The state explorer and the masters: objects, versions, where they are kept, and whether that is whole. */
+/** The state explorer and the masters: objects, versions, their placement and its integrity. */
 import { z } from "zod";
 import { AdministrationError } from "../data/actor.ts";
 import { limitInput, nameInput, objectInput, reasonInput, requestIdInput } from "../inputs.ts";

@@ -1,4 +1,4 @@
-/** One message to one address, as its channel takes it. */
+/** Sends one message to one address, in the format of its channel. */
 import type { ClaimedDelivery } from "@redoubt/database";
 import { inert } from "@redoubt/shared";
 import { smsText } from "../../../adapters/sms/index.ts";

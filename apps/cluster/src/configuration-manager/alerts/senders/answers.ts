@@ -1,7 +1,7 @@
 /**
- * What people may do by answering an alert: take an incident on. Their address was verified by a code, so it stands for whoever
- * subscribed with it, with that person's role of today; nothing else can be done this way. Others get no answer, and neither does
- * anything that is no order, since programs answer messages, too.
+ * Handles replies to alerts. A reply can acknowledge an incident and do nothing else. The sender's address was verified
+ * by a code, so it acts as the subscriber, with that user's current role. Unknown senders and messages that are not
+ * commands get no response, because programs also reply to messages.
  */
 import type { Actor } from "../../administration/index.ts";
 import type { ManagerDatabase } from "../../storage/database.ts";

@@ -1,7 +1,7 @@
 /**
- * Where people reach the console. Links in messages lead there, and log-ins from there are taken. Until an administrator names an
- * address, it is one that only this machine knows. Whether an address leads here is found out by asking ourselves through it: what
- * counts is that the question arrives, whatever is answered on the way.
+ * The console's public address, used for links in messages and accepted as an origin of logins. Until an administrator
+ * sets it, it is a local address. It is tested by sending a request to it: the test passes if the request arrives here,
+ * whatever the response.
  */
 import { randomUUID } from "node:crypto";
 import { mkdirSync, renameSync, writeFileSync } from "node:fs";

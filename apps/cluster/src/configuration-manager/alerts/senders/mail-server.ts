@@ -1,4 +1,4 @@
-/** The server that alert mails go through, and what it said last. */
+/** The mail server that alerts are sent through, and its last response. */
 import { join } from "node:path";
 import {
   checkMailServer,

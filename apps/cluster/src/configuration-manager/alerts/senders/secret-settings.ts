@@ -1,4 +1,7 @@
-/** Settings that hold a password: a file of their own among the secrets, readable by its owner only. Whoever likes edits it by hand. */
+/**
+ * Settings that contain a password. Each is a separate file among the secrets, readable only by its owner, and may be
+ * edited by hand.
+ */
 import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import type { z } from "zod";
 

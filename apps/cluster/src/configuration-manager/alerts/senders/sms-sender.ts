@@ -1,4 +1,4 @@
-/** The gateway that text messages go through, and what it said last. */
+/** The SMS gateway that alerts are sent through, and its last response. */
 import { join } from "node:path";
 import { type SmsSettings, sendSms, smsSettingsSchema, type TextMessage } from "../../../adapters/sms/index.ts";
 import type { WebhookOutcome } from "../../../adapters/webhook/index.ts";

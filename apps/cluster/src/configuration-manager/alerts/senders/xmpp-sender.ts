@@ -1,4 +1,4 @@
-/** The XMPP account that alerts come from. It stays logged in, so that people can answer. */
+/** The XMPP account that sends alerts. It stays logged in so that users can reply. */
 import { join } from "node:path";
 import {
   XmppAccount,

@@ -32,7 +32,7 @@ function success(status: number, answer: Answer): Answer {
   return { status, headers, bodyText: "" };
 }
 
-/** An error of the regulator as `errors` says; every other answer as it is. */
+/** Formats a regulator error as `errors` specifies. Other responses are unchanged. */
 export function errorAnswer(errors: ErrorsContract | undefined, answer: Answer): Answer {
   const problem = errors && problemOf(answer);
   if (!problem?.type.startsWith(PROBLEM_TYPE_BASE)) return answer;
