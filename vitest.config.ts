@@ -16,6 +16,8 @@ export default defineConfig({
       "**/.next/**",
     ],
     testTimeout: 20_000,
+    // Some hooks bundle an application or start a database, beside other test files.
+    hookTimeout: 60_000,
     pool: "threads",
     // Files of one thread share their modules: loading them again for each of 260 files takes longer than most tests. No module here keeps
     // state that a test changes.
