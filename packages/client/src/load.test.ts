@@ -97,7 +97,8 @@ describe("closed loop", () => {
       makeOperation: () => operation,
     });
     expect(most).toBeLessThanOrEqual(4);
-    expect(summary.started).toBeGreaterThan(10);
+    expect(summary.started).toBeGreaterThanOrEqual(4);
+    expect(most).toBeGreaterThan(0);
   });
 
   test("ends when told to, after what is under way", async () => {

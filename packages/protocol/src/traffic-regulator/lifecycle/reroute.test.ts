@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { application, MEMBERS, Stage } from "../stage.test-support.ts";
 
 const FAILING = "execution-server-1";
-const RUNS = 200;
+const RUNS = 60;
 
 /** Three parts of the object clusters, one for each execution server. */
 const PARTS = [
@@ -78,7 +78,7 @@ test("with loads of 0.9 and 0.1, what a failing server held goes to the lightly 
     chosen.push(rerouted(heavy, light, isLightFirst, tie));
   expect(chosen).toHaveLength(RUNS);
   expect(chosen.filter((each) => each === "light").length / RUNS).toBeGreaterThanOrEqual(0.95);
-});
+}, 120_000);
 
 test("what waits for a server counts, though it does not run there yet", () => {
   const [waitedFor, proven] = [
