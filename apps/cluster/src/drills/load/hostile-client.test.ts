@@ -32,7 +32,7 @@ test("so does one whose clients share keys or see each other's requests", async 
 });
 
 test("so does one that serves only the flood", async () => {
-  await expect(flood(partiesOf(), Promise.resolve(false))).rejects.toThrow("nobody else was served");
+  await expect(flood(partiesOf(), Promise.resolve(false))).rejects.toThrow("no other client was served");
 });
 
 test("so does one that answers a smuggled request", async () => {
