@@ -21,7 +21,7 @@ export interface LifecycleState {
   readonly retests: Retests;
   readonly ancestors: Ancestors<PendingRequest>;
   readonly deadlines: Deadlines<PendingRequest>;
-  /** From a dispatch to its reply, as of late. */
+  /** Recent time from a dispatch to its reply. */
   readonly adaptiveTimeout: AdaptiveTimeout;
   /** Requests in state `waiting`, oldest first. */
   readonly waiting: Set<PendingRequest>;

@@ -23,7 +23,7 @@ export class LatenessWatch {
 const CPU_PROBE_EVERY_MS = 400;
 /** A judgement rests on a look that is no older. */
 const FRESH_MS = 200;
-/** An agent that has not answered by then is away. */
+/** An agent that has not answered by then counts as unreachable. */
 const ANSWER_TIMEOUT_MS = 500;
 /** What is left of a lag with every round of housekeeping. */
 const LAG_KEPT_SHARE = 0.8;
