@@ -131,7 +131,7 @@ for (const [component, title] of [
       await redoubtJson(run, ["server", "stop", dead, "--kill"]);
       await expect(group.row.getByRole("cell", { name: "4 of 5", exact: true })).toBeVisible();
       await group.previewByKeyboard(3);
-      const risk = `${dead} does not work: without ${component}-4, ${component}-5 the group would tolerate fewer faults`;
+      const risk = `${dead} is down: without ${component}-4, ${component}-5 the group would tolerate fewer faults`;
       await expect(group.plan).toContainText(risk);
       await expect(group.apply).toBeDisabled();
       const { planId, version } = await order(run, "degrees.plan", { component, unit: "faults", target: 1 });

@@ -275,17 +275,27 @@ describe("schedules, spare servers and lost data", () => {
     await redoubt("backup", "schedule", "--off");
   });
 
-  test("rejuvenation leaves no spare replica on disk, also the second time", async () => {
+  test("rejuvenation leaves no spare replica or master on disk, also the second time", async () => {
     const spares = () =>
-      namespace.shell("ls -d $DATA/nodes/*/state-replica-[45] || :", {
-        DATA: data,
-      });
+      namespace.shell(
+        "ls -d $DATA/nodes/*/state-replica-[45] $DATA/nodes/*/state-master-[23] $DATA/postgres/master-[23] || :",
+        {
+          DATA: data,
+        },
+      );
     for (const round of [1, 2]) {
       const rejuvenated = redoubt("rejuvenate", "state-replica-1");
       await soon(`spare replicas in round ${round}`, async () => (await spares()).includes("state-replica-5"));
       await rejuvenated;
       await soon("no spare replicas", async () => (await spares()) === "");
     }
+    await redoubt("degree", "apply", "state-master", "--count", "3");
+    await soon("the new masters' databases in a backup", async () => {
+      const { file } = await redoubt("backup", join(root.data, `${randomUUID()}.backup`));
+      return (await redoubt("backup", "verify", file)).databases.includes("master-3");
+    });
+    await redoubt("degree", "apply", "state-master", "--count", "1");
+    await soon("no spare masters", async () => (await spares()) === "");
     await expectExactState();
   });
 

@@ -36,7 +36,7 @@ export interface DegreePlanning {
   readonly durability: PlannedVerdict;
   readonly warnings: readonly string[];
   readonly blockers: readonly { readonly sentence: string; readonly remedy: string }[];
-  /** So many servers find no place. */
+  /** The number of servers for which no node has a free slot. */
   readonly missingSlots: number;
 }
 
@@ -46,26 +46,28 @@ export interface DegreeQuestion {
   readonly nodes: readonly PlaceableNode[];
   readonly wanted: WantedCounts;
   readonly placement: readonly Placement[];
-  /** Servers of the component that work now. */
+  /** The number of the component's servers that are up. */
   readonly live: number;
-  /** Those of them that do not, by name. */
+  /** The names of those that are down. */
   readonly down?: readonly ServerName[];
   readonly collocated: boolean;
 }
 
-/** Its servers keep state: a new one counts when it has everything, and one that goes leaves its group first. */
+/** A new stateful server counts once it has copied the state, and a removed one leaves its group before it stops. */
 export const keepsState = (component: ServerComponent): boolean =>
   component === "state-replica" || component === "state-master";
 
 /**
- * The sizes a group passes through, its target last. One that keeps state grows by two servers at a time: the servers that
- * it has are a quorum of the next size, but not of a larger one.
+ * The sizes that a group passes through, ending with the target. A stateful group grows by two servers at a time, because
+ * its current servers are a quorum of the next size but not of a larger one.
  */
 export function stagesOf(component: ServerComponent, current: number, target: number): number[] {
   const stages: number[] = [];
   if (keepsState(component)) for (let size = current + 2; size < target; size += 2) stages.push(size);
   return [...stages, target];
 }
+
+const serversOf = (count: number): string => `${count} server${count === 1 ? "" : "s"}`;
 
 export function planDegreeChange(question: DegreeQuestion): DegreePlanning {
   const { component, target, nodes, wanted, placement, live, collocated } = question;
@@ -86,15 +88,17 @@ export function planDegreeChange(question: DegreeQuestion): DegreePlanning {
   const stages = stagesOf(component, current, target);
   // Each stage adds two servers and raises the quorum by one, so the first is the tightest.
   const [first = target] = stages;
-  const { quorum } = degreeStatus(component, first, first, collocated);
+  // A single server is no quorum of three, but it decides alone until the new ones have joined.
+  const size = keepsState(component) && current === 1 ? current : first;
+  const { quorum } = degreeStatus(component, size, size, collocated);
   const staged = stages.length > 1 ? `The group grows in stages (${[current, ...stages].join(" → ")}). ` : "";
   const availability =
     lowest >= quorum
       ? {
           ok: true,
-          sentence: `${staged}At least ${lowest} servers are up at every step; the quorum is ${quorum}${staged && " in the first stage"}.`,
+          sentence: `${staged}At least ${serversOf(lowest)} ${lowest === 1 ? "is" : "are"} up at every step; the quorum is ${quorum}${staged && " in the first stage"}.`,
         }
-      : { ok: false, sentence: `Only ${lowest} servers would be up at some step; the quorum is ${quorum}.` };
+      : { ok: false, sentence: `Only ${serversOf(lowest)} would be up at some step; the quorum is ${quorum}.` };
   const blockers = [...atRisk(question, steps)];
   if (blockers.length === 0 && !availability.ok)
     blockers.push({ sentence: availability.sentence, remedy: "Start the servers that are down first." });
@@ -119,13 +123,13 @@ function durabilityOf({ component, target, wanted }: DegreeQuestion): PlannedVer
   return { ok: true, sentence };
 }
 
-/** Of a group with a faulty member nobody who works is taken away. */
+/** A stateful group must not shrink while a member that would stay is down. */
 function atRisk({ component, down = [] }: DegreeQuestion, steps: readonly PlannedStep[]): DegreePlanning["blockers"] {
   const leaving = steps.filter(({ action }) => action === "stop").map(({ server }) => server);
   const staying = down.filter((server) => !leaving.includes(server));
   if (!keepsState(component) || leaving.length === 0 || staying.length === 0) return [];
-  const sentence = `${staying.join(", ")} ${staying.length === 1 ? "does" : "do"} not work: without ${leaving.join(", ")} the group would tolerate fewer faults than configured, and one more fault could stop the service.`;
-  return [{ sentence, remedy: `Have ${staying.join(", ")} running first: redoubt server start ${staying[0]}` }];
+  const sentence = `${staying.join(", ")} ${staying.length === 1 ? "is" : "are"} down: without ${leaving.join(", ")} the group would tolerate fewer faults than configured, and one more fault could stop the service.`;
+  return [{ sentence, remedy: `Start ${staying.join(", ")} first: redoubt server start ${staying[0]}` }];
 }
 
 const REASONS = {
@@ -161,7 +165,7 @@ function stepsBetween(
   for (const { server, node } of of(placement).filter((entry) => !staying.has(entry.server))) {
     const kept = { server, node, liveAfter: count, faultsToleratedAfter: tolerated() };
     steps.push({ action: "drain", ...kept, why: reasons.drain });
-    // One that does not work is not missed.
+    // Removing a server that is down does not change the count.
     if (!down.includes(server)) count = Math.max(0, count - 1);
     const why = "the highest-numbered servers stop, so that numbering has no gaps";
     steps.push({ action: "stop", server, node, why, liveAfter: count, faultsToleratedAfter: tolerated() });

@@ -127,8 +127,8 @@ describe("a plan", () => {
     test("takes no working member from a group with a dead one, and says who is dead", () => {
       expect(planFor(3, []).blockers).toEqual([]);
       const [blocker] = planFor(3, ["state-replica-2"]).blockers;
-      expect(blocker?.sentence).toMatch(/^state-replica-2 does not work: without state-replica-4, state-replica-5 /);
-      expect(blocker?.remedy).toBe("Have state-replica-2 running first: redoubt server start state-replica-2");
+      expect(blocker?.sentence).toMatch(/^state-replica-2 is down: without state-replica-4, state-replica-5 /);
+      expect(blocker?.remedy).toBe("Start state-replica-2 first: redoubt server start state-replica-2");
     });
 
     test("may take the dead ones away, and add others beside them", () => {
@@ -155,5 +155,25 @@ describe.each(["state-replica", "state-master"] as const)("%s from 3 to 7", (com
 
   test("is refused when one is down", () => {
     expect(plan(2).blockers).toHaveLength(1);
+  });
+});
+
+describe.each(["state-replica", "state-master"] as const)("a single %s", (component) => {
+  const nodes = ["node-1", "node-2", "node-3"].map((name) => ({ name, slots: 3 }));
+  const wanted = { [component]: 1 };
+  const placed = placeServers(nodes, wanted, []);
+  const placement = placed.ok ? placed.value : [];
+  const plan = (target: number, live: number) =>
+    planDegreeChange({ component, target, nodes, wanted, placement, live, collocated: true });
+
+  test.each([3, 5])("can grow to %i servers", (target) => {
+    const { blockers, availability, steps } = plan(target, 1);
+    expect(blockers).toEqual([]);
+    expect(availability.sentence).toContain("At least 1 server is up at every step; the quorum is 1");
+    expect(steps).toHaveLength(target - 1);
+  });
+
+  test("cannot grow while it is down", () => {
+    expect(plan(3, 0).blockers).toMatchObject([{ remedy: "Start the servers that are down first." }]);
   });
 });
