@@ -24,6 +24,7 @@ export default defineConfig({
     actionTimeout: minuteMs,
     navigationTimeout: minuteMs,
     screenshot: "only-on-failure",
-    trace: "retain-on-failure",
+    // Recording traces slows every test down, and CI keeps no files.
+    trace: process.env.CI === "true" ? "off" : "retain-on-failure",
   },
 });

@@ -56,10 +56,7 @@ async function look(page: Page, { path, needsLogIn }: Route, links: Set<string>)
   await expect.poll(width, `${path} does not scroll sideways`).toBe(telephone.width);
 }
 
-test("pages of the console: no fault that axe-core knows of in light and dark, and it fits a telephone", async ({
-  page,
-  run,
-}) => {
+test("@long every page passes axe-core in light and dark mode, and fits a phone", async ({ page, run }) => {
   test.setTimeout(lookLimitMs);
   // So that there is something in quarantine, and an incident.
   await attack(run, run.client.url, { client: "axel", address: "127.9.0.41", body: reworded("axel") });

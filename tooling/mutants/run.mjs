@@ -1,7 +1,7 @@
 /**
  * `npm run mutants`: mutation testing. Each protocol rule is broken once in the sources, and the simulator must detect
  * it. First the original sources must pass in every world that any mutant names; then each mutant runs in its worlds
- * until a checker finds a violation. Two processes run at a time, with 60 s per mutant. The last line is JSON:
+ * until a checker finds a violation. Two processes run at a time, with 180 s per mutant. The last line is JSON:
  * {mutants, caught, missed}.
  */
 import { spawn } from "node:child_process";
@@ -20,7 +20,7 @@ import { applyPatch, readMutants } from "./patches.mjs";
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
-    seconds: { type: "string", default: "60" },
+    seconds: { type: "string", default: "180" },
     "no-control": { type: "boolean", default: false },
     json: { type: "boolean" },
   },

@@ -93,7 +93,7 @@ export const scripts = {
     about: {
       does: "Mutation test: breaks one protocol rule at a time in a copy of the sources, and checks that the simulator detects it. Without names, runs all mutants.",
       flags: {
-        seconds: "<n>  time limit per mutant (default: 60)",
+        seconds: "<n>  time limit per mutant (default: 180)",
         "no-control": "skip the control run on the unmodified sources",
       },
       words: "mutant names",

@@ -1,22 +1,26 @@
 /** A self-signed certificate in two files, as an administrator has them. */
 import "reflect-metadata";
 import { webcrypto } from "node:crypto";
-import { mkdtempSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import * as x509 from "@peculiar/x509";
+import { onTestFinished } from "vitest";
 import type { CertificateFiles } from "../../adapters/certificates/certificate-files.ts";
 
 const ALGORITHM = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" } as const;
 const DAY_MS = 86_400_000;
 
+/** Call it inside a test; the folder is removed when the test ends. */
+function temporaryFolder(): string {
+  const folder = mkdtempSync(join(tmpdir(), "redoubt-certificate-"));
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  return folder;
+}
+
 export async function writeCertificate(
   name: string,
-  {
-    folder = mkdtempSync(join(tmpdir(), "redoubt-certificate-")),
-    endsAt = Date.now() + DAY_MS,
-    lifetimeMs = 30 * DAY_MS,
-  } = {},
+  { folder = temporaryFolder(), endsAt = Date.now() + DAY_MS, lifetimeMs = 30 * DAY_MS } = {},
 ): Promise<CertificateFiles> {
   x509.cryptoProvider.set(webcrypto as never);
   const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
