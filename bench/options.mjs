@@ -3,9 +3,10 @@ import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { readFlags } from "./flags.mjs";
 import { readCosts } from "./kept-costs.mjs";
+import { programOf } from "./systems.mjs";
 
 const USAGE = `npm run bench -- [--quick] [--only redoubt,plain,postgres,bare] [--peers [--restate]] [--callers 1,10,100] [--work 1,10] [--seconds 5] [--rounds 3] [--json]
-                 [--work-callers 10] [--keep FILE | --compare FILE]
+                 [--work-callers 10] [--keep FILE | --compare FILE] [--against FOLDER]
        npm run bench -- --paper [--out FOLDER] [--seconds 1] [--rounds 3] [--json]
        npm run bench -- --idle [--requests 0] [--seconds 60] [--profile optimized] [--json]
        npm run bench -- --growth [--requests 1000000] [--seconds 5] [--rounds 3] [--profile optimized] [--json]
@@ -16,6 +17,7 @@ const USAGE = `npm run bench -- [--quick] [--only redoubt,plain,postgres,bare] [
   --peers      also measure the same transfer on three etcd nodes. etcd is downloaded from Debian into a cache folder,
                whose path is printed. A system that is unavailable is skipped and reported
   --restate    with --peers: also measure Restate, from npm. Its server calls api.github.com when it starts
+  --against    also measure transfers on another version of Redoubt: a checkout on which npm run setup has run
   --callers    numbers of concurrent clients; each sends one transfer at a time over its own connection
   --work       CPU milliseconds of computation in the handler, measured with --work-callers clients; none skips this
   --seconds    duration of each measurement
@@ -44,6 +46,7 @@ export function readOptions() {
     only: { type: "string", default: "" },
     peers: { type: "boolean", default: false },
     restate: { type: "boolean", default: false },
+    against: { type: "string", default: "" },
     callers: { type: "string", default: "1,10,100" },
     work: { type: "string", default: "1,10" },
     "work-callers": { type: "string", default: "10" },
@@ -89,6 +92,11 @@ export function readOptions() {
   const apart = [flags.paper, flags.idle, flags.growth].filter(Boolean).length;
   if (apart > 1) refuse("--paper, --idle and --growth cannot be combined");
   if (apart > 0 && flags.peers) refuse("--peers cannot be combined with --paper, --idle or --growth");
+  const against = flags.against === "" ? undefined : resolve(flags.against);
+  if (against !== undefined && (apart > 0 || !only.includes("redoubt")))
+    refuse("--against compares transfers, so --only must include redoubt, without --paper, --idle or --growth");
+  if (against !== undefined && !existsSync(programOf(against)))
+    refuse(`--against: ${against} is not a checkout of Redoubt`);
   if (flags.restate && !flags.peers) refuse("--restate requires --peers");
   if (flags.out !== "" && !flags.paper) refuse("--out requires --paper");
   const out = resolve(flags.out);
@@ -106,6 +114,7 @@ export function readOptions() {
     profile: flags.profile,
     json: flags.json,
     only,
+    against,
     peers: flags.peers ? ["etcd", ...(flags.restate ? ["restate"] : [])] : [],
     callers,
     works: flags.work === "none" ? [] : numbers("work", flags.work, DECIMAL, 1_000),

@@ -12,12 +12,13 @@ const TICKS_PER_SECOND = 100;
 
 /**
  * @param {string} data folder of the cluster
+ * @param {string} [program] the command of another checkout
  * @returns {(...args: string[]) => Promise<any>} runs the `redoubt` command and reads its one line of JSON
  */
 export const redoubtOn =
-  (data) =>
+  (data, program = PROGRAM) =>
   async (...args) => {
-    const { stdout } = await promisify(execFile)(process.execPath, [PROGRAM, ...args, "--data", data, "--json"]);
+    const { stdout } = await promisify(execFile)(process.execPath, [program, ...args, "--data", data, "--json"]);
     return JSON.parse(stdout);
   };
 

@@ -22,7 +22,7 @@ const cpuWithLoad = (/** @type {import("./measure.mjs").Point | undefined} */ po
  * @param {Points} transfer
  * @param {Points | undefined} work
  */
-export function ratiosOf({ redoubt, plain, postgres, restate, etcd, bare }, work) {
+export function ratiosOf({ redoubt, plain, postgres, restate, etcd, bare, other }, work) {
   const both = (
     /** @type {string} */ name,
     /** @type {number} */ at,
@@ -41,6 +41,9 @@ export function ratiosOf({ redoubt, plain, postgres, restate, etcd, bare }, work
     ...both("throughputOfRestateAt10", 10, redoubt, restate),
     ...both("throughputOfEtcdAt100", 100, redoubt, etcd),
     ...both("throughputOfEtcdAt10", 10, redoubt, etcd),
+    ...both("throughputOfOtherVersionAt100", 100, redoubt, other),
+    ...both("throughputOfOtherVersionAt10", 10, redoubt, other),
+    ...both("throughputOfOtherVersionAt1", 1, redoubt, other),
     ...both("throughputOfPlainWith1MsOfWork", 1, work?.redoubt, work?.plain),
     ...both("throughputOfPlainWith10MsOfWork", 10, work?.redoubt, work?.plain),
     ...both("bareOfPlainAt100", 100, bare, plain),
@@ -63,10 +66,13 @@ const RATIO_TEXTS = {
   throughputOfRestateAt10: "of Restate, 10 callers",
   throughputOfEtcdAt100: "of three nodes of etcd, 100 callers",
   throughputOfEtcdAt10: "of three nodes of etcd, 10 callers",
-  bareOfPlainAt100: "bare way: of the unprotected server, 100 callers",
-  bareOfPlainAt10: "bare way: of the unprotected server, 10 callers",
-  bareOfPlainWith1MsOfWork: "bare way: of the unprotected server, 1 ms of computation",
-  bareOfPlainWith10MsOfWork: "bare way: of the unprotected server, 10 ms of computation",
+  throughputOfOtherVersionAt100: "of the other version, 100 callers",
+  throughputOfOtherVersionAt10: "of the other version, 10 callers",
+  throughputOfOtherVersionAt1: "of the other version, 1 caller",
+  bareOfPlainAt100: "unchecked: of the unprotected server, 100 callers",
+  bareOfPlainAt10: "unchecked: of the unprotected server, 10 callers",
+  bareOfPlainWith1MsOfWork: "unchecked: of the unprotected server, 1 ms of computation",
+  bareOfPlainWith10MsOfWork: "unchecked: of the unprotected server, 10 ms of computation",
 };
 /** @param {string[][]} rows the first is the heading; columns after the first are right-aligned @returns {string} */
 function table(rows) {
@@ -115,15 +121,17 @@ function costs(points) {
 export function printReport({ transfer, work, ratios, peers }) {
   const parts = [speeds("callers", transfer)];
   if (transfer.redoubt) parts.push(costs(transfer.redoubt));
+  if (transfer.other) parts.push(`The other version:\n${costs(transfer.other)}`);
   if (work) parts.push(speeds("CPU ms of work", work));
   const shown = Object.entries(RATIO_TEXTS).flatMap(([name, text]) =>
     ratios[name] === undefined ? [] : [[text, short(ratios[name]), short(ratios[`${name}ByCpu`])]],
   );
-  if (shown.length > 0) parts.push(table([["throughput as a part of that", "by the clock", "by CPU time"], ...shown]));
+  if (shown.length > 0)
+    parts.push(table([["throughput as a fraction of that", "by the clock", "by CPU time"], ...shown]));
   if (ratios.p50MsAt1 !== undefined)
     parts.push(`p50 of one caller: ${short(ratios.p50MsAt1)} ms; unprotected ${short(ratios.p50OfPlainMsAt1)} ms\n`);
   for (const [name, version] of Object.entries(peers?.versions ?? {})) parts.push(`${name} is version ${version}\n`);
-  for (const [name, reason] of Object.entries(peers?.missing ?? {})) parts.push(`left out: ${name}, ${reason}\n`);
+  for (const [name, reason] of Object.entries(peers?.missing ?? {})) parts.push(`skipped: ${name}, ${reason}\n`);
   process.stdout.write(`\n${parts.join("\n")}\n`);
 }
 

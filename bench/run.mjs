@@ -17,7 +17,15 @@ import { currentCommit, grownComponents, keepCosts } from "./kept-costs.mjs";
 import { readOptions } from "./options.mjs";
 import { growthText, idleText, printReport, ratiosOf } from "./report.mjs";
 import { mediansOf, Session } from "./session.mjs";
-import { startBare, startEtcd, startPlain, startPostgres, startRedoubt, startRestate } from "./systems.mjs";
+import {
+  startBare,
+  startEtcd,
+  startOtherVersion,
+  startPlain,
+  startPostgres,
+  startRedoubt,
+  startRestate,
+} from "./systems.mjs";
 
 const CUSTOMERS = 1_000;
 const MONEY = CUSTOMERS * 200_000;
@@ -31,7 +39,8 @@ const path = (/** @type {string} */ relative) => fileURLToPath(new URL(relative,
 
 const BANK = { folder: path("../examples/bank"), computes: false };
 
-const warmUpOf = (/** @type {string} */ name) => (name === "redoubt" ? clusterWarmUpSeconds : warmUpSeconds);
+const warmUpOf = (/** @type {string} */ name) =>
+  ["redoubt", "other"].includes(name) ? clusterWarmUpSeconds : warmUpSeconds;
 
 /** @param {string[]} names @returns {Record<string, import("./session.mjs").Start>} */
 function startsOf(names) {
@@ -66,6 +75,11 @@ async function startPeers({ found, missing }) {
 /** @param {Peers} peers */
 async function measureTransfers(peers) {
   await session.start("transfer", BANK, startsOf(options.only));
+  const { against } = options;
+  if (against !== undefined)
+    await session.start("transfer", BANK, {
+      other: (_, place) => startOtherVersion(against, place, ["--profile", profile]),
+    });
   await startPeers(peers);
   const load = { workload: "transfer", options: { customers: CUSTOMERS } };
   for (const name of session.names) {

@@ -4,12 +4,13 @@
  */
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { rmSync } from "node:fs";
+import { mkdirSync, rmSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { setTimeout as pause } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
+import { freePortBlock } from "../tooling/setup/ports.mjs";
 import { componentsOf, redoubtOn } from "./processes.mjs";
 
 /**
@@ -35,10 +36,16 @@ const path = (/** @type {string} */ relative) => fileURLToPath(new URL(relative,
 const BUNDLE = path("../apps/cluster/dist/bundle-command.js");
 const PEERS = path("./dist/peers");
 
-/** @param {Application} application @param {Place} place @param {string[]} flags of `redoubt up` @returns {Promise<System>} */
-export async function startRedoubt(application, place, flags) {
+/**
+ * @param {Application} application
+ * @param {Place} place
+ * @param {string[]} flags of `redoubt up`
+ * @param {string} [program] the command of another checkout
+ * @returns {Promise<System>}
+ */
+export async function startRedoubt(application, place, flags, program) {
   const data = join(place.folder, "cluster");
-  const redoubt = redoubtOn(data);
+  const redoubt = redoubtOn(data, program);
   const stop = async () => {
     await redoubt("down");
   };
@@ -53,6 +60,22 @@ export async function startRedoubt(application, place, flags) {
     await stop().catch(() => undefined);
     throw error;
   }
+}
+
+/** @param {string} checkout */
+export const programOf = (checkout) => join(checkout, "apps/cli/bin/redoubt.mjs");
+
+/**
+ * A cluster of another version, with that version's own bank.
+ * @param {string} checkout on which `npm run setup` has run
+ * @param {Place} place
+ * @param {string[]} flags of `redoubt up`
+ * @returns {Promise<System>}
+ */
+export async function startOtherVersion(checkout, place, flags) {
+  const own = { ...place, folder: join(place.folder, "other"), portBase: await freePortBlock() };
+  mkdirSync(own.folder);
+  return startRedoubt({ folder: join(checkout, "examples/bank"), computes: false }, own, flags, programOf(checkout));
 }
 
 /** @param {string} folder @param {string} out @returns {string} folder of the bundle */
@@ -91,7 +114,7 @@ export const startPlain = ({ folder, computes }, place) =>
     String(computes ? availableParallelism() : 0),
   ]);
 
-/** A request's way between five processes, with nothing checked on it. @param {Application} application @param {Place} place */
+/** The unchecked baseline: a request passes through five processes that check nothing. @param {Application} application @param {Place} place */
 export const startBare = ({ folder, computes }, place) =>
   startPeer("bare-way", [
     ...[bundle(folder, join(place.folder, "bundles")), place.folder, String(computes ? availableParallelism() : 0)],
