@@ -89,7 +89,7 @@ const aboutTrouble: Readonly<Record<string, Task>> = {
     await operator.open("Incidents");
     await operator.press("Silence…", operator.incident("tessa"));
     await operator.typeAtOnce("Reason", "we know of it");
-    await operator.choose("For", "2 hours");
+    await operator.choose("Duration", "2 hours");
     await operator.pressInDialog("Silence");
     await expect(operator.incident("tessa")).toContainText("Silenced until");
   },
