@@ -304,7 +304,7 @@ const decide = (place, requestId, decision) =>
  * @param {"release" | "confirm"} decision
  */
 async function refusedDecision(place, requestId, decision) {
-  await assert.rejects(decideQuarantined(place, requestId, decision), /a decision is taken once|Its time was over/);
+  await assert.rejects(decideQuarantined(place, requestId, decision), /a decision is taken once/);
 }
 
 /**

@@ -57,10 +57,10 @@ function checkGrowth({ place, load }, component) {
       const dead = away.filter((name) => Number(name.slice(-1)) <= 3).sort();
       if (dead.length > 0) {
         const { value } = await redoubtJson(place, ["degree", "plan", component, "--count", "3"]);
-        assert.match(value.blockers[0]?.sentence, new RegExp(`${dead.join(", ")} do(es)? not work`));
+        assert.match(value.blockers[0]?.sentence, new RegExp(`${dead.join(", ")} (is|are) down: without`));
         await assert.rejects(
           order(place, "degrees.applyPlan", { planId: value.planId, version: value.version }),
-          /not work/,
+          /(is|are) down: without/,
         );
       }
       for (const name of away) await redoubtJson(place, ["server", "start", name]);
