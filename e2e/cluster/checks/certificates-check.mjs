@@ -1,10 +1,13 @@
 /** All certificates expire while the cluster runs, as after a clock change or a suspend, and the cluster recovers. */
 import { strict as assert } from "node:assert";
 import { execFileSync } from "node:child_process";
+import { X509Certificate } from "node:crypto";
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
 import { recordedProcesses, serversOf, status } from "../cluster.mjs";
 import { check } from "../harness.mjs";
 import { callUntilAnswered } from "../http.mjs";
-import { pause, projectRoot, until } from "../place.mjs";
+import { projectRoot, until } from "../place.mjs";
 
 const PROGRAM = `${projectRoot}apps/cluster/src/adapters/testing/end-certificates.ts`;
 /** Of the certificates that are put in the place of the good ones. */
@@ -12,6 +15,18 @@ const LIFETIME_MS = 1_000;
 const RECOVERY_LIMIT_MS = 90_000;
 /** Whoever starts again has no connection that rests on an older certificate. */
 const ENDED = ["configuration-manager-1", "state-replica-1", "node-2", "node-3"];
+
+/**
+ * Whether a short-lived certificate is still valid. One that the cluster has already renewed does not count.
+ * @param {string} data
+ */
+function isAnyExpiring(data) {
+  const nodes = join(data, "nodes");
+  return readdirSync(nodes, { recursive: true, encoding: "utf8" })
+    .filter((file) => file.endsWith("tls/certificate.pem"))
+    .map((file) => Date.parse(new X509Certificate(readFileSync(join(nodes, file))).validTo) - Date.now())
+    .some((leftMs) => leftMs >= 0 && leftMs <= LIFETIME_MS);
+}
 
 /**
  * @param {import("../place.mjs").Place} place
@@ -22,7 +37,7 @@ export function checkEndedCertificates(place, caller) {
     const names = serversOf(await status(place)).map(({ name }) => name);
     const command = ["--conditions=source", "--import", "tsx", PROGRAM, place.data, String(LIFETIME_MS)];
     const count = execFileSync(process.execPath, command, { cwd: projectRoot, encoding: "utf8" }).trim();
-    await pause(LIFETIME_MS);
+    await until("the certificates expire", RECOVERY_LIMIT_MS, async () => !isAnyExpiring(place.data) || undefined);
     for (const { name, pid } of recordedProcesses(place)) if (ENDED.includes(name)) process.kill(pid, "SIGKILL");
     const startedAt = performance.now();
     await until("all servers up", RECOVERY_LIMIT_MS, async () => {
