@@ -1,4 +1,4 @@
-/** Versions of an application for tests: copies of the bank, or of another one, with a line or two of another kind. */
+/** Application versions for tests: copies of the bank, or of another application, with small edits. */
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -15,7 +15,7 @@ export class ApplicationFolders {
   }
 
   /**
-   * The application with another version number and these edits. Throws when a text to be replaced is not there.
+   * Copies the application with a new version number and these edits. Throws if a string to replace is missing.
    * @param {number} version
    * @param {Edit[]} edits
    */
@@ -42,7 +42,7 @@ export class ApplicationFolders {
   }
 }
 
-/** Its acceptance test of a transfer is wrong: it expects a cent more to be taken than was asked for. @type {Edit[]} */
+/** A wrong acceptance test for transfers, which expects one cent too many to be debited. @type {Edit[]} */
 export const WRONG_TEST = [
   {
     file: "acceptance.ts",
@@ -51,7 +51,7 @@ export const WRONG_TEST = [
   },
 ];
 
-/** Statements that are quarantined wait for a person instead of being rejected. @type {Edit[]} */
+/** Quarantined statements are held for review instead of being rejected. @type {Edit[]} */
 export const HELD_STATEMENTS = [
   {
     file: "contract.ts",
@@ -60,7 +60,7 @@ export const HELD_STATEMENTS = [
   },
 ];
 
-/** Accounts count what was booked on them: a field more, filled in when an older object is read. @type {Edit[]} */
+/** Accounts get a booking counter, which an upgrade function adds to older objects. @type {Edit[]} */
 export const WITH_UPGRADE = [
   {
     file: "contract.ts",

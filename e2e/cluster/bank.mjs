@@ -1,4 +1,4 @@
-/** The bank seen from outside: sums of balances, and a load whose effect on them is known to the cent. */
+/** A client's view of the bank: sums of balances, and a load whose effect on them is known exactly. */
 import { strict as assert } from "node:assert";
 import { randomUUID } from "node:crypto";
 import { callUntilAnswered } from "./http.mjs";
@@ -20,7 +20,7 @@ export async function balance(caller, customer) {
 }
 
 /**
- * Sum of everything that the customers first … last hold, in cents.
+ * The total balance of the customers first … last, in cents.
  * @param {Caller} caller
  * @param {number} first
  * @param {number} last
@@ -47,7 +47,7 @@ export async function sumOfBalances(caller, first, last) {
  * @property {number} [answeredAt] by the clock of this machine
  */
 
-/** A steady load of deposits and transfers over customers of its own; what is asked is remembered with its key. */
+/** A steady load of deposits and transfers on dedicated customers. Every request is recorded with its key. */
 export class Load {
   /** @type {Asked[]} */
   asked = [];
@@ -104,7 +104,7 @@ export class Load {
   }
 
   /**
-   * Resolves when so many more requests have been answered.
+   * Resolves when this many more requests have been answered.
    * @param {number} count
    */
   async answers(count) {
@@ -113,14 +113,14 @@ export class Load {
     await until(`${count} answers`, ANSWERS_LIMIT_MS, async () => (answered() >= wanted ? true : undefined));
   }
 
-  /** Asks nothing new; resolves when everything has its answer. */
+  /** Stops sending, and resolves when every request has been answered. */
   async finish() {
     this.#isOver = true;
     await this.#running;
     return this.asked;
   }
 
-  /** Asks nothing new and gives up what has no answer yet. */
+  /** Stops sending, and abandons the requests in flight. */
   async abandon() {
     this.#isOver = true;
     this.#ending.abort();
@@ -134,7 +134,7 @@ export const deposited = (asked) =>
   asked.filter(({ operation }) => operation === "deposit").reduce((sum, { input }) => sum + input.amount, 0);
 
 /**
- * Every request was answered with what it asked for.
+ * Asserts that every request got the expected reply.
  * @param {Asked[]} asked
  */
 export function assertAnswered(asked) {

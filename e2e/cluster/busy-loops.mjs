@@ -1,6 +1,6 @@
 /**
- * Other work on the machine: processes that compute for ever. Each has a session of its own, since Linux gives sessions, not
- * processes, equal shares of the processors. They are ended by their process ids, and end by themselves when this program is gone.
+ * Background CPU load: processes that loop forever. Each has its own session, because Linux shares the CPU equally
+ * between sessions, not processes. They are killed by PID, and exit by themselves when this program exits.
  */
 import { spawn } from "node:child_process";
 
@@ -12,7 +12,7 @@ const LOOP =
  * @returns {{ end: () => void }}
  */
 export function startBusyLoops(count) {
-  // Without this program's environment, by which they would be taken for processes of its cluster.
+  // They must not inherit this program's environment, which would identify them as processes of its cluster.
   const loops = Array.from({ length: count }, () =>
     spawn(process.execPath, ["-e", LOOP], { stdio: "ignore", detached: true, env: {} }),
   );

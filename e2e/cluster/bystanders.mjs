@@ -1,6 +1,6 @@
 /**
- * Clients of the application of the containment tests that go on working while something is done to others: one request
- * after the other, each client on a counter of its own, every reply compared with what its client knows.
+ * Uninvolved clients for the containment tests. Each sends one request at a time to its own counter, and compares every
+ * reply with the expected count.
  */
 import { strict as assert } from "node:assert";
 import { callUntilAnswered } from "./http.mjs";
@@ -22,12 +22,12 @@ export class Bystanders {
    */
   start(caller, counter) {
     const running = this.#addSteadily(caller, counter);
-    // Looked at in the end; until then a failure must not end the whole run.
+    // The result is checked at the end. Until then, a failure must not abort the run.
     running.catch(() => undefined);
     this.#running.push(running);
   }
 
-  /** @returns {Promise<string>} figures; rejects with the first thing that was not as it should be */
+  /** @returns {Promise<string>} figures for the report; rejects with the first failure */
   async end() {
     this.#isEnding = true;
     await Promise.all(this.#running);

@@ -1,4 +1,4 @@
-/** The cluster under test: starting, looking, ending processes without warning, stopping. */
+/** Starts, inspects and stops the cluster under test, and kills its processes. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { redoubt, redoubtJson, until } from "./place.mjs";
@@ -6,7 +6,7 @@ import { redoubt, redoubtJson, until } from "./place.mjs";
 /** @typedef {import("./place.mjs").Place} Place */
 /** @typedef {{ name: string, component: string, pid: number | null, state: string, role: string, hosts?: string[], transfer?: { changes: number, bytes: number, ms: number } }} Server */
 
-/** `up` gives up by itself, on a busy machine late. */
+/** `up` has its own timeout, which is longer on a busy machine. */
 const START_LIMIT_MS = 600_000;
 const STOP_LIMIT_MS = 60_000;
 
@@ -34,7 +34,7 @@ export const serversOf = (state) => state.nodes.flatMap((/** @type {any} */ node
 
 /**
  * @param {any} state
- * @returns {string[]} components that are short of servers
+ * @returns {string[]} components with fewer live servers than configured
  */
 export const shortOf = (state) =>
   Object.entries(state.degrees)
@@ -43,7 +43,7 @@ export const shortOf = (state) =>
 
 /**
  * @param {number} pid
- * @returns {boolean} a zombie is no process any more
+ * @returns {boolean} false for a zombie
  */
 export function isAlive(pid) {
   try {
@@ -56,7 +56,7 @@ export function isAlive(pid) {
 
 /**
  * @param {Place} place
- * @returns {{ name: string, pid: number, startTicks: number }[]} what the data folder's records name
+ * @returns {{ name: string, pid: number, startTicks: number }[]} the processes recorded in the data folder
  */
 export function recordedProcesses({ data }) {
   const folder = join(data, "run");
@@ -77,7 +77,7 @@ function startTicksOf(pid) {
 }
 
 /**
- * Ends one server with SIGKILL and waits until the cluster is whole again with another process in its place.
+ * Kills one server with SIGKILL, and waits until it is replaced and every component has all its servers.
  * @param {Place} place
  * @param {(server: Server) => boolean} isWanted which one
  * @param {number} limitMs
@@ -108,8 +108,8 @@ export async function killAndAwaitReplacement(place, isWanted, limitMs) {
 }
 
 /**
- * Every process that belongs to the cluster of this folder: recorded ones, what status lists, and whatever carries the
- * folder in its environment or command line (workers, databases).
+ * Every process of this folder's cluster, including workers and databases: those that have the folder in their
+ * environment or command line.
  * @param {Place} place
  * @returns {number[]}
  */
@@ -129,7 +129,7 @@ export function processesOf({ data }) {
  * @param {number} pid
  * @param {"environ" | "cmdline"} file
  * @param {string} text
- * @param {boolean} isWhole the whole of one entry, not a part
+ * @param {boolean} isWhole match an entire entry instead of a substring
  */
 function names(pid, file, text, isWhole) {
   try {

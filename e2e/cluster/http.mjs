@@ -1,6 +1,6 @@
 /**
- * Plain HTTP as any client would speak it, with a source address of choice. On purpose not the project's own client: what
- * is checked here must not share its mistakes.
+ * A plain HTTP client with a configurable source address. The tests avoid the project's own client, so that they do not
+ * share its bugs.
  */
 import { randomUUID } from "node:crypto";
 import { Agent, request } from "node:http";
@@ -15,7 +15,7 @@ const secureAgent = new SecureAgent({ keepAlive: true });
  * @property {number} status
  * @property {import("node:http").IncomingHttpHeaders} headers
  * @property {string} text
- * @property {any} json undefined when the text is no JSON
+ * @property {any} json undefined if the body is not JSON
  */
 
 /**
@@ -27,7 +27,7 @@ const secureAgent = new SecureAgent({ keepAlive: true });
  */
 
 /**
- * One exchange, never repeated.
+ * Sends one request, without retries.
  * @param {Caller} caller
  * @param {string} path
  * @param {{ method?: string, body?: string, headers?: Record<string, string>, limitMs?: number }} [options]
@@ -79,7 +79,7 @@ function parse(text) {
 }
 
 /**
- * One operation, with or without a key.
+ * Calls one operation, with or without an idempotency key.
  * @param {Caller} caller
  * @param {string} operation
  * @param {unknown} input
@@ -94,7 +94,7 @@ export const call = (caller, operation, input, idempotencyKey) =>
 const REPEATED = new Set([429, 503, 504]);
 
 /**
- * Repeats one operation with the same key until there is an answer that is not "later".
+ * Retries one operation with the same idempotency key until the response is not retryable.
  * @param {Caller} caller
  * @param {string} operation
  * @param {unknown} input

@@ -1,4 +1,4 @@
-/** Where one end-to-end run has its cluster, and how it talks to the `redoubt` command. */
+/** The data folder and ports of an end-to-end run, and helpers that run the `redoubt` command. */
 import { spawn } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
@@ -24,13 +24,13 @@ export function readPlace() {
 }
 
 const LOOK_MS = 150;
-/** A second on a quiet machine; this is for busy ones. */
+/** A command takes about a second on an idle machine; this allows for busy ones. */
 const COMMAND_LIMIT_MS = 90_000;
 
 /** @type {Set<import("node:child_process").ChildProcess>} */
 const children = new Set();
 
-/** Ends the commands that are under way, so that none of them starts anything more. */
+/** Kills the running commands, so that they start no further processes. */
 export function endCommands() {
   for (const child of children) child.kill("SIGKILL");
 }
@@ -42,8 +42,8 @@ export function stopInBackground({ data }) {
 
 /**
  * @param {string[]} args
- * @param {number} limitMs it is ended after this
- * @returns {Promise<Ended>} what it printed for people goes to our standard error as it comes
+ * @param {number} limitMs the command is killed after this time
+ * @returns {Promise<Ended>} the command's standard error is passed through
  */
 export function redoubt(args, limitMs) {
   return new Promise((resolve, reject) => {
@@ -86,12 +86,12 @@ export async function redoubtJson(place, args, options = {}) {
 export const pause = (durationMs) => new Promise((resume) => setTimeout(resume, durationMs));
 
 /**
- * Looks until there is something.
+ * Polls until the probe returns a value.
  * @template Value
- * @param {string} what for the error when there is nothing in time
+ * @param {string} what for the timeout error
  * @param {number} limitMs
- * @param {() => Promise<Value | undefined>} look an error counts as nothing
- * @param {number} [lookMs] pause between two looks
+ * @param {() => Promise<Value | undefined>} look the probe; an error counts as no value
+ * @param {number} [lookMs] the polling interval
  * @returns {Promise<Value>}
  */
 export async function until(what, limitMs, look, lookMs = LOOK_MS) {

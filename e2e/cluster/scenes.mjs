@@ -1,4 +1,4 @@
-/** Orders to the manager by which execution servers misbehave, and what the manager says of single requests. */
+/** Calls to the manager's administration API: fault injection, request traces, quarantine and alerts. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { serversOf, status } from "./cluster.mjs";
@@ -34,21 +34,21 @@ export async function administer(place, procedure, input, method) {
 }
 
 /**
- * One request's way, as `redoubt request show` has it.
+ * The trace of one request, as `redoubt request show` prints it.
  * @param {Place} place
  * @param {string} requestId
  */
 export const showRequest = (place, requestId) => administer(place, "requests.show", { requestId }, "GET");
 
 /**
- * What people see of a quarantined request.
+ * A quarantined request, as reviewers see it.
  * @param {Place} place
  * @param {string} requestId
  */
 export const quarantined = (place, requestId) => administer(place, "quarantine.item", { requestId }, "GET");
 
 /**
- * As `redoubt quarantine release` and `confirm` do it; rejects with why the manager refused.
+ * Like `redoubt quarantine release` and `confirm`. Rejects with the manager's reason if it refuses.
  * @param {Place} place
  * @param {string} requestId
  * @param {"release" | "confirm"} decision
@@ -57,7 +57,7 @@ export const decideQuarantined = (place, requestId, decision) =>
   administer(place, `quarantine.${decision}`, { requestId, reason: "looked at it" }, "POST");
 
 /**
- * Blocks and signatures that stand.
+ * The active blocks and signatures.
  * @param {Place} place
  * @returns {Promise<{ hosts: any[], signatures: any[] }>}
  */
@@ -99,10 +99,10 @@ export const quarantineList = async (place) =>
 export const incidents = (place) => administer(place, "incidents.list", { limit: 500 }, "GET");
 
 /**
- * As the page Alerts adds a webhook: it gets every incident.
+ * Subscribes a webhook to every incident, as the Alerts page does.
  * @param {Place} place
  * @param {string} address
- * @param {number} [afterMinutes] told only of what nobody takes on for so long
+ * @param {number} [afterMinutes] notify only about incidents that stay unacknowledged for this long
  * @returns {Promise<{ subscriptionId: string }>}
  */
 export const addSubscription = (place, address, afterMinutes = 0) =>
@@ -114,7 +114,7 @@ export const addSubscription = (place, address, afterMinutes = 0) =>
   );
 
 /**
- * As `Set up the mail server` on the page Alerts: mails leave by this machine's port.
+ * Configures a mail server on a local port, as the Alerts page does.
  * @param {Place} place
  * @param {number} port
  */
@@ -124,7 +124,7 @@ export function setMailServer(place, port) {
 }
 
 /**
- * As the page Alerts adds an address and, after `Set up the mail server`, this machine's port for its mails.
+ * Configures a mail server on a local port and subscribes an address, as the Alerts page does.
  * @param {Place} place
  * @param {string} address
  * @param {number} port
@@ -143,7 +143,7 @@ export const orderTest = (place, subscriptionId) =>
   administer(place, "subscriptions.testSend", { subscriptionId }, "POST");
 
 /**
- * Of everybody's subscriptions, newest first.
+ * The deliveries of all subscriptions, newest first.
  * @param {Place} place
  * @returns {Promise<{ deliveryId: string, subscriptionId: string, purpose: string, state: string }[]>}
  */
@@ -173,7 +173,7 @@ export const newestEvents = async (place) =>
   (await administer(place, "cluster.events", { limit: 200 }, "GET")).events.reverse();
 
 /**
- * Has every execution server replaced by one that runs the scene's entry, for as long as the cluster lives.
+ * Replaces every execution server with one that runs the scene's code until the cluster stops.
  * @param {Place} place
  * @param {string} scene
  */

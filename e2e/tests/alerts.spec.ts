@@ -5,7 +5,7 @@ import { openMessenger } from "../support/messenger.ts";
 import { expect, test } from "../support/test.ts";
 import { openWebhookReceiver, type WebhookReceiver } from "../support/webhook-receiver.mjs";
 
-/** An attack: one message within 5 s, whose links lead to the request and to whoever takes it on; one more when it is decided. */
+/** An attack sends one alert within 5 s, with links to the request and the incident, and another when it is decided. */
 async function expectOneMessage(page: Page, { received }: WebhookReceiver): Promise<void> {
   const stages = () => received.flatMap(({ incident }) => incident?.stage ?? []);
   await expect.poll(stages, { timeout: 5_000 }).toEqual(["opened"]);
@@ -83,7 +83,7 @@ test("a messenger gets messages as it takes them, and is asked again when it say
     await page.getByLabel("Channel").selectOption("Discord");
     await page.getByLabel("Webhook URL").fill(discord.url);
     await page.getByRole("button", { name: "Subscribe" }).click();
-    // Whoever has the whole address can write there: it is not shown again.
+    // Anyone who has the full URL can post to it, so it is not shown again.
     const shown = `${new URL(discord.url).host}/…cret`;
     const subscription = page.getByRole("table", { name: "Subscriptions" }).getByRole("row").filter({ hasText: shown });
     await expect(subscription).toContainText("Discord");

@@ -55,7 +55,7 @@ test("who attacks is on the open page with its request; a block by hand, the all
   await page.keyboard.type("tried by keyboard");
   await tabTo(page, dialog.getByRole("button", { name: "Unblock" }));
   await page.keyboard.press("Enter");
-  // Behind an open dialog no row is to be found.
+  // Rows cannot be located while a dialog is open.
   await expect(dialog).toHaveCount(0);
   await expect(row).toHaveCount(0);
   expect(await statusFrom(address), "unblocked").toBe(200);

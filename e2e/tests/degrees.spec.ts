@@ -58,7 +58,7 @@ test("execution servers go from 3 to 5 and back: previewed first, changed by App
   }
 });
 
-/** Fifty requests a second are answered meanwhile, each at last, some maybe when they are repeated. */
+/** Runs the work under 50 requests per second. Every request must be answered, possibly after retries. */
 async function served({ client }: BrowserRun, work: () => Promise<void>): Promise<void> {
   const load = new Load(client, { first: 301, last: 340, callers: 8, ratePerSecond: 50, random: Math.random });
   load.start();
@@ -72,7 +72,7 @@ async function served({ client }: BrowserRun, work: () => Promise<void>): Promis
   expect({ unanswered: load.unanswered, harmed: load.harmed }).toEqual({ unanswered: [], harmed: [] });
 }
 
-/** One component on the page: its number is changed with the keyboard, or with the mouse. */
+/** One component's row, whose size can be changed with the keyboard or the mouse. */
 function rowOf(page: Page, title: string) {
   const row = page.getByRole("rowgroup", { name: title });
   const wanted = row.getByLabel(`${title}: size`);

@@ -13,7 +13,7 @@ import { expect, test } from "../support/test.ts";
 import { openWebhookReceiver } from "../support/webhook-receiver.mjs";
 
 const REPLACED_LIMIT_MS = 60_000;
-/** What a manager was sending when it was killed is sent by the next after a minute. */
+/** If the manager is killed while it sends a message, its successor resends it after a minute. */
 const SENT_LIMIT_MS = 120_000;
 const TEST_LIMIT_MS = 360_000;
 
@@ -23,7 +23,7 @@ const killManager = (run: BrowserRun) =>
     ({ component }: { component: string }) => component === "configuration-manager",
     REPLACED_LIMIT_MS,
   );
-/** By which a mail server knows a message that it has taken before. */
+/** The ID by which a mail server recognises a duplicate. */
 const messageId = (mail: string): string => /^Message-ID: <(.+)@redoubt>$/im.exec(mail)?.[1] ?? "none";
 
 test("@long the manager is killed before messages are sent, and while their receivers answer: each is there once", async ({
@@ -67,7 +67,7 @@ test("@long the manager is killed before messages are sent, and while their rece
       await killManager(run);
       mail.isSilent = webhook.isSilent = false;
       await expect.poll(statesOfTests, { timeout: SENT_LIMIT_MS }).toEqual(["sent", "sent", "sent", "sent"]);
-      // Whether they were taken nobody could know: they came again, under the names they had.
+      // The manager cannot know whether they arrived, so it resends them with the same IDs.
       expect([mail.mails.length, posts().length]).toEqual([3, 3]);
       expect(new Set(mail.mails.map(messageId))).toEqual(new Set(await idsOf(mailed.subscriptionId)));
       expect(new Set(posts())).toEqual(new Set(await idsOf(posted.subscriptionId)));

@@ -1,7 +1,7 @@
 import { waitUntilLive } from "../support/log-in.mjs";
 import { expect, test } from "../support/test.ts";
 
-/** The first whole minute of a cluster, and the one after it. */
+/** Covers the cluster's first full minute and the next one. */
 const FIRST_MINUTES_MS = 150_000;
 
 test("@long how nodes and servers were is drawn, told and tabled, and an address leads back to it", async ({
@@ -28,7 +28,7 @@ test("@long how nodes and servers were is drawn, told and tabled, and an address
   await health.getByRole("button", { name: "Table of Memory" }).click();
   const table = health.getByRole("table", { name: "Memory" });
   await expect(table.getByRole("row")).toHaveCount(361);
-  // Before the cluster was there nothing is known, and nothing is made up.
+  // There is no data from before the cluster started, and none is invented.
   await expect(table.getByRole("row").last()).toContainText("no data");
   await expect(table.getByRole("row").filter({ hasText: "MiB" })).not.toHaveCount(0);
   await page.reload();

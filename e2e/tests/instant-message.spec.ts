@@ -68,7 +68,7 @@ test("@long an instant message leads to the console where people use it, and ans
     server.say(ADA, "redoubt@localhost", order);
     await expect.poll(() => heard.at(-1)).toMatch(new RegExp(`^Acknowledged R-${number}: Quarantined`));
 
-    // Its first link leads whoever is not logged in there to the log-in, and then to the request.
+    // Without a session, the first link leads to the login page and then to the request.
     const [link = "", incident = ""] = alert.match(/https?:\S+/g) ?? [];
     expect(new URL(link).origin).toBe(other.url);
     const elsewhere = await browser.newPage({ storageState: { cookies: [], origins: [] } });

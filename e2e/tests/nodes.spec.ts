@@ -44,7 +44,7 @@ test("a replica and a master that are killed show as gone and then as back, with
   await expectMasters(page, run);
 });
 
-/** Resolves when it is shown as gone, or is gone: it may be back before the page has shown it. The events tell both. */
+/** Resolves when the server is shown as down or has exited: it may restart before the page updates. */
 async function end(run: BrowserRun, { name, pid }: { name: string; pid: number }, shownIn: Locator): Promise<void> {
   const shown = shownIn
     .getByText(/^(suspect|down|starting|unknown)$/)
@@ -58,7 +58,7 @@ async function end(run: BrowserRun, { name, pid }: { name: string; pid: number }
   await Promise.any([shown, other()]);
 }
 
-/** Masters page: leader, slots, databases, placement; one that does not lead is killed, and is level again afterwards. */
+/** The Masters page shows the leader, slots, databases and placement. A follower is killed and catches up again. */
 async function expectMasters(page: Page, run: BrowserRun): Promise<void> {
   await page.getByRole("navigation", { name: "Pages" }).getByRole("link", { name: "Masters" }).click();
   const headline = page.getByText(/^state-master-\d leads\. 3 masters of 3 are up, 2 must agree: 1 more may fail\.$/);

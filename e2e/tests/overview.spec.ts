@@ -46,7 +46,7 @@ test("the overview shows every component with the numbers of `redoubt status`, l
   await expect(topology.getByText(/^[\d.,]*[1-9][\d.,]*\/s$/), "all seven edges show traffic").toHaveCount(7);
   await expect(topology.getByText("–", { exact: true })).toHaveCount(0);
   await load.finish();
-  // Both are told the regulator's counters once a second, but not at the same moment.
+  // Both receive the regulator's counters once a second, but not at the same moment.
   await expect(async () => {
     const verified = (await status(run)).logs.L2.toLocaleString("en-GB");
     await expect(topology).toContainText(`L2 verified${verified}`, { timeout: 2_000 });

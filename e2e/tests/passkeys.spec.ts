@@ -4,7 +4,7 @@ import { expect, expectAccessible, test } from "../support/test.ts";
 
 test.use({ storageState: { cookies: [], origins: [] } });
 
-/** A security key of the browser's own, which answers at once. */
+/** A virtual security key that responds immediately. */
 async function plugIn(page: Page): Promise<{ key: CDPSession; authenticatorId: string }> {
   const key = await page.context().newCDPSession(page);
   await key.send("WebAuthn.enable");
@@ -31,7 +31,7 @@ test("a passkey opens the console, the password alone no longer does, a copied a
   run,
 }) => {
   const { email, password } = run.console;
-  // Browsers take no passkeys at a numeric address.
+  // Browsers do not allow passkeys on an IP address.
   const url = run.console.url.replace("127.0.0.1", "localhost");
   const { key, authenticatorId } = await plugIn(page);
   await logIn(page, { url, email, password });
@@ -64,7 +64,7 @@ test("a passkey opens the console, the password alone no longer does, a copied a
   await waitUntilLive(page);
   const { credentials: used } = await key.send("WebAuthn.getCredentials", { authenticatorId });
 
-  // A copy of before: it has counted fewer log-ins than the console.
+  // An earlier clone of the passkey has a lower signature counter than the console expects.
   const [copy] = credentials;
   const [current] = used;
   if (copy === undefined || current === undefined) throw new Error("the key holds no passkey");

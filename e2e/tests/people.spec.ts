@@ -38,7 +38,7 @@ async function typePassword(page: Page): Promise<void> {
   await page.getByRole("button", { name: "Log in" }).click();
 }
 
-/** Answers with the key that the app would keep, and a recovery code. */
+/** Returns the authenticator app's secret and a recovery code. */
 async function setUpSecondFactor(page: Page): Promise<{ key: string; recoveryCode: string }> {
   const dialog = page.getByRole("dialog");
   await page.getByRole("button", { name: "Your account" }).click();

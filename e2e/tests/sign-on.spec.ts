@@ -29,7 +29,7 @@ async function setUp(page: Page, { issuer, client }: { issuer: string; client: {
   await expect(page.getByText(`Users can log in with ${issuer}.`)).toBeVisible();
 }
 
-/** Somebody who has never been here. */
+/** A page without cookies. */
 async function stranger(browser: Browser, baseURL: string | undefined): Promise<Page> {
   const context = await browser.newContext({ ...(baseURL && { baseURL }), storageState: { cookies: [], origins: [] } });
   return context.newPage();

@@ -5,7 +5,7 @@ import { expect, test } from "../support/test.ts";
 
 const replicas = ["state-replica-1", "state-replica-2", "state-replica-3"];
 
-/** The page of one request that went well: every server's part in it, with its time. */
+/** The page of a successful request shows each server's part and its duration. */
 async function seeEveryHop(page: Page, requestId: string, server: string): Promise<void> {
   await expect(page).toHaveURL(`/requests/${requestId}`);
   const hops = page.getByRole("table", { name: "Hops" });
@@ -20,14 +20,14 @@ async function seeEveryHop(page: Page, requestId: string, server: string): Promi
   await expect(page.getByText("Fault attribution")).toHaveCount(0);
   await expect(page.getByText("Some details are missing")).toHaveCount(0);
 
-  // The parts are the whole: what the phases took is what the client waited.
+  // The phases add up to the client's latency.
   const sum = page.getByRole("paragraph").filter({ hasText: "from admission to response" });
   const total = Number.parseFloat((await sum.textContent()) ?? "");
   const parts = await page.getByRole("list", { name: "Where the time went" }).getByRole("listitem").allTextContents();
   const took = parts.map((text) => Number.parseFloat(text.match(/([\d.]+) ms$/)?.[1] ?? "NaN"));
   expect(Math.abs(took.reduce((all, each) => all + each, 0) - total), `${parts} of ${total} ms`).toBeLessThan(1);
 
-  // From anywhere by the first digits of its id, and on to what it wrote.
+  // Search from any page by a prefix of the request ID, then follow the link to the versions that it wrote.
   const box = page.getByRole("searchbox", { name: "Search", exact: true });
   await page.goto("/masters");
   await waitUntilLive(page);
@@ -93,14 +93,14 @@ test("a version is found by object, request and server as it is made, with every
   await page.getByRole("button", { name: "Open" }).click();
   await expect(page).toHaveURL("/state/account%2F1");
 
-  // The newest verified version is the chosen one: who asked, executed, tested.
+  // The newest verified version is selected, and shows its client, execution server and testers.
   const detail = page.getByRole("region", { name: /^Version \d/ });
   await expect(detail.getByTitle(requestId)).toBeVisible();
   await expect(detail).toContainText("deposit");
   await expect(detail).toContainText(/Tested by.*state-replica-\d/);
   await expect(detail).toContainText("3 of 3 replicas store the same bytes.");
 
-  // A new one joins line and grid without a reload, while the chosen one stays.
+  // A new version appears in the timeline and the grid without a reload, and the selection stays.
   const grid = page.getByRole("table", { name: "C1 per replica" });
   const chosen = grid.getByRole("row").filter({ has: page.getByRole("button", { pressed: true }) });
   const number = Number((await chosen.getByRole("button").textContent())?.split(" ")[0]);
@@ -118,7 +118,7 @@ test("a version is found by object, request and server as it is made, with every
   expect(new Set(titles.slice(0, replicas.length)).size, "one and the same C1").toBe(1);
   await expect(page.getByText(/Copies of .* differ/)).toHaveCount(0);
 
-  // Along the line with the keyboard.
+  // Move along the timeline with the keyboard.
   await line.getByRole("option", { selected: true }).press("ArrowLeft");
   await expect(detail.getByRole("heading")).toHaveText(`Version ${number - 1}`);
   await expect(line.getByRole("option", { selected: true })).toBeFocused();

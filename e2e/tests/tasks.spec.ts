@@ -45,7 +45,7 @@ class Operator {
     await this.page.keyboard.type(text);
   }
 
-  /** Where the cursor is already. */
+  /** Types into the field that already has the focus. */
   async typeAtOnce(label: string, text: string): Promise<void> {
     await expect(this.page.getByLabel(label, { exact: true })).toBeFocused();
     await this.page.keyboard.type(text);
@@ -61,7 +61,7 @@ class Operator {
     return this.page.getByRole("table", { name: table, exact: true }).getByRole("row").filter({ hasText: text });
   }
 
-  /** Of the attack by this client. */
+  /** The incident about this client's attack. */
   incident(client: string): Locator {
     return this.page
       .getByRole("listitem")

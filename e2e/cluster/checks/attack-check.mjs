@@ -23,7 +23,7 @@ export function checkAttack(place, caller) {
     before = await balances();
     const { value } = await redoubtJson(place, ["client", "add", "mallory"]);
     attacker = { url: caller.url, key: value.key, localAddress: ATTACKER_ADDRESS };
-    // The body as it stands: parsing it here would lose the very field that makes it an attack.
+    // Send the raw body: parsing it would drop the field that makes it an attack.
     const body = readFileSync(`${projectRoot}examples/bank/attacks/import-statement.json`, "utf8");
     const reply = await until("an answer other than 401", REJECTION_LIMIT_MS, async () => {
       const answer = await send(attacker, "/v1/operations/import-statement", { body, limitMs: REJECTION_LIMIT_MS });

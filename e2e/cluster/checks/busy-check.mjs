@@ -13,7 +13,7 @@ import { addClient, clusterStatus, incidents, quarantineList, screening } from "
 const CLIENTS = 20;
 const COUNTERS = 100;
 const KEY_KNOWN_MS = 60_000;
-/** However slow the machine is, a client that repeats its request has its answer by then. */
+/** Even on a slow machine, a client that retries gets its reply within this time. */
 const ANSWERED_MS = 180_000;
 const FOUND_MS = 180_000;
 

@@ -10,10 +10,10 @@ import { callUntilAnswered } from "../http.mjs";
 import { projectRoot, until } from "../place.mjs";
 
 const PROGRAM = `${projectRoot}apps/cluster/src/adapters/testing/end-certificates.ts`;
-/** Of the certificates that are put in the place of the good ones. */
+/** The lifetime of the replacement certificates. */
 const LIFETIME_MS = 1_000;
 const RECOVERY_LIMIT_MS = 90_000;
-/** Whoever starts again has no connection that rests on an older certificate. */
+/** These are killed, because a restarted process has no connection that was opened with an older certificate. */
 const ENDED = ["configuration-manager-1", "state-replica-1", "node-2", "node-3"];
 
 /**

@@ -10,14 +10,14 @@ import { until } from "../place.mjs";
 const REPLACED_LIMIT_MS = 30_000;
 const RATE_PER_SECOND = 50;
 const RESTART_LIMIT_SECONDS = 60;
-/** Answered before the first end, and between one and the next. */
+/** The number of replies to wait for before the first kill and between kills. */
 const CALM_ANSWERS = 75;
 /** Customers of the load; other checks leave them alone. */
 const CUSTOMERS = { first: 101, last: 260 };
 
 /** @typedef {import("../cluster.mjs").Server} Server */
 
-/** What may end under load, one after another. @type {Record<string, (server: Server) => boolean>} */
+/** The servers that can be killed under load. @type {Record<string, (server: Server) => boolean>} */
 export const targets = {
   "the execution server that holds the leases": ({ component, role }) =>
     component === "execution-server" && role === "lease holder",
@@ -85,7 +85,7 @@ export function checkPowerCut(place, caller, flags) {
     acknowledged = asked.filter(({ reply }) => reply?.status === 200);
     assert.ok(acknowledged.length > 0, "some deposits were acknowledged");
     await until("every process ended", 10_000, async () => (pids.some(isAlive) ? undefined : true));
-    // Databases notice the end of their parent by themselves.
+    // Databases exit by themselves when their parent dies.
     await until("nothing left behind", 10_000, async () => (processesOf(place).length === 0 ? true : undefined)).catch(
       () => undefined,
     );

@@ -10,12 +10,12 @@ import { pause, until } from "../place.mjs";
 import { newestEvents } from "../scenes.mjs";
 import { newCaller } from "./poison-check.mjs";
 
-/** Long enough for a p99 of five hundred requests, of which the flood meets a few. */
+/** Long enough for a p99 over 500 requests, a few of which overlap with the flood. */
 const PERIOD_MS = 10_000;
 const EVERY_MS = 20;
 const SHUT_DOWN_MS = 5_000;
 const FACTOR = 3;
-/** The flooder's successor starts on the processors that the clients' requests need: on a small machine that alone takes so long. */
+/** The replacement server competes with requests for CPU while it starts, which can take this long. */
 const BEARABLE_MS = 500;
 const LIMIT_MS = 30_000;
 
@@ -39,8 +39,8 @@ export function checkFlood(place, caller, escapable) {
     async () => {
       const first = await floodBySpare(place, caller);
       if (first.isBearable) return first.figures;
-      // Five requests of five hundred make the p99: one that something else on the machine delayed is no finding, two of
-      // three floods are.
+      // Five of 500 requests determine the p99, so other work on the machine can spoil one measurement. The check fails
+      // only if two of three floods exceed the limit.
       const more = [await floodBySpare(place, caller), await floodBySpare(place, caller)];
       const figures = [first, ...more].map((flood) => flood.figures).join("; ");
       assert.ok(
@@ -93,7 +93,7 @@ async function shutDownAfter(place, since) {
 }
 
 /**
- * Requests at a steady rate, whether the ones before are answered or not.
+ * Sends requests at a steady rate, without waiting for earlier replies.
  * @param {import("../http.mjs").Caller} caller
  * @param {number} durationMs
  * @returns {Promise<number[]>} milliseconds, ascending

@@ -10,14 +10,14 @@ import { until } from "../place.mjs";
 import { newestEvents, showRequest } from "../scenes.mjs";
 import { newCaller } from "./poison-check.mjs";
 
-/** Of `hang` in the contract. */
+/** The deadline of `hang` in the contract. */
 const DEADLINE_MS = 1_000;
 const TOLERANCE = 0.1;
-/** Until the node agent has said what the process could do, and the feed has told of it. */
+/** Time for the node agent to report the process's CPU use, and for the event to reach the feed. */
 const TOLD_MS = 750;
 /** The replicas of an idle cluster are probed this long before a missed deadline counts. */
 const PROBED_MS = 500;
-/** Whoever looks at a busy machine at the wrong moment looks again after half of the time that has passed. */
+/** On a busy machine, an inconclusive probe is repeated after half of the elapsed time. */
 const SECOND_LOOK = 1.5;
 
 /**
@@ -58,7 +58,7 @@ export function checkHang(place, caller) {
       const event = await discardAfter(place, askedAt);
       const foundAfter = Date.parse(event.at) - askedAt;
       assert.equal(event.server, holder.name);
-      // The limit follows what requests have lately taken on this machine, and the cause names it.
+      // The timeout adapts to recent latencies, and the cause states its value.
       const [, limitMs] = event.cause.match(/no change within (\d+) ms, and its process was stopped/) ?? [];
       const detail = `found after ${foundAfter} ms: ${event.cause}`;
       assert.ok(

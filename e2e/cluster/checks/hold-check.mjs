@@ -17,16 +17,16 @@ import { newCaller } from "./poison-check.mjs";
 /** @typedef {{ requestId: string, client: string, state: string, heldUntil?: string }} Listed */
 /** @typedef {{ owner: Caller, client: string, operation: string, counter: number, key: string, reply: import("../http.mjs").Reply, requestId: string }} Held */
 
-/** Of `add-unless-empty` in the contract. */
+/** The hold time of `add-unless-empty` in the contract. */
 const HOLD_MS = 600_000;
 const SHORT_HOLD_MS = 4_000;
 const ATTEMPTS_MAX = 3;
 const LIMIT_MS = 60_000;
-/** How much later than its time a held request may be found rejected: closed by the masters, told to the manager. */
+/** The allowed delay after a hold expires, while the masters close the request and the manager is notified. */
 const LATE_MS = 10_000;
 const CLOCKS_MS = 50;
 
-/** Counters of their own; no other check of this cluster adds to them. */
+/** No other check on this cluster uses these counters. */
 const COUNTERS = { released: 381, confirmed: 382, failing: 383, expiring: 384 };
 const BYSTANDERS = [391, 392, 393];
 
@@ -140,7 +140,7 @@ async function sendHeld(owner, client, operation, counter, holdMs) {
 }
 
 /**
- * Told to its owner, whatever its address and as often as it asks; to nobody else, and nothing but that.
+ * Only the owner can look up a held request, from any address and repeatedly, and it sees only the state.
  * @param {Place} place
  * @param {Caller} caller
  * @param {Held} held
@@ -209,7 +209,7 @@ async function checkReleased(place, caller, held) {
 }
 
 /**
- * The same client sends another, which nobody has made harmless.
+ * The same client sends another crafted request, which still fails when it is released.
  * @param {Place} place
  * @param {Caller} caller
  * @param {Held} earlier
@@ -238,7 +238,7 @@ async function checkFailsAgain(place, caller, { owner, client, operation }) {
  */
 async function checkConfirmed(place, caller, held) {
   const { requestId, counter, owner } = held;
-  // Harmless by now: whatever ran it would be seen.
+  // The request would now succeed, so the counter would show if it ran.
   await ask(caller, "add", { counter, amount: 5 });
   assert.equal((await decide(place, requestId, "confirm")).code, 0);
   await checkRejected(held);
@@ -250,7 +250,7 @@ async function checkConfirmed(place, caller, held) {
 }
 
 /**
- * Its owner's question and its repetition are refused, as those of any blocked client are, from when the masters closed it.
+ * Once the masters have closed the request, its owner's look-ups and retries get 403, as for any blocked client.
  * @param {Held} held
  */
 async function checkRejected({ owner, operation, counter, key, requestId }) {
@@ -290,7 +290,7 @@ const ask = (caller, operation, input, idempotencyKey) =>
 const countOf = async (caller, counter) => (await ask(caller, "look", { counter })).json.count;
 
 /**
- * As an administrator does it at the command line.
+ * Decides on the command line, as an administrator would.
  * @param {Place} place
  * @param {string} requestId
  * @param {"release" | "confirm"} decision
@@ -310,7 +310,7 @@ async function refusedDecision(place, requestId, decision) {
 /**
  * @param {Place} place
  * @param {Held} held
- * @returns {Promise<{ blocked: number, signatures: number }>} how many blocks of its sender and signatures of it stand
+ * @returns {Promise<{ blocked: number, signatures: number }>} the active blocks of its sender, and its signatures
  */
 async function consequencesOf(place, { client, owner, requestId }) {
   const { hosts, signatures } = await screening(place);

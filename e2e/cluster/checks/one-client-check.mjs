@@ -11,7 +11,7 @@ import { newCaller } from "./poison-check.mjs";
 
 const VICTIM = "victim";
 const LIMIT_MS = 60_000;
-/** Attacks at the same time: more would only wait for each other's workers. */
+/** The number of concurrent attacks. More would only wait for each other's workers. */
 const LANES = 1;
 
 /**
@@ -51,7 +51,7 @@ export function checkOneClient(place, caller, attempts) {
         value.filter(({ client }) => client === VICTIM),
         [],
       );
-      // An attack whose server another one's conviction ended first needs no verdict of its own.
+      // An attack gets no verdict if its server was already killed because of another attack.
       assert.ok(convicted >= attempts / 2, `${convicted} convictions in ${attempts} attacks`);
       const bystander = await callUntilAnswered(caller, "look", { counter: 1 }, { deadlineMs: LIMIT_MS });
       assert.equal(bystander.status, 200, bystander.text);

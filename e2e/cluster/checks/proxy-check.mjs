@@ -14,7 +14,7 @@ const PROXY = "127.0.0.1";
 const PROXY_PORT_OFFSET = 99;
 const ANSWER_LIMIT_MS = 20_000;
 
-/** What a cluster is started with for this check. */
+/** The `redoubt up` flags that this check needs. */
 export const PROXY_FLAGS = ["--trust-proxy", PROXY];
 
 /**
@@ -40,7 +40,7 @@ export function checkProxy(place, caller) {
     });
     const attacked = check("an attack blocks the sender's address, not a forged one", [served], async () => {
       const { value } = await redoubtJson(place, ["client", "add", "trudy"]);
-      // Another amount than in the example: what was learned from that does not know it.
+      // Use a different amount, so that the signature learned from the example does not match.
       const example = readFileSync(`${projectRoot}examples/bank/attacks/import-statement.json`, "utf8");
       const attack = example.replace("2500", "2600");
       const attacker = { ...through, key: value.key, localAddress: ATTACKER };

@@ -69,10 +69,10 @@ export function checkStatus(place, profile, transferred) {
 }
 
 /**
- * Debian's package `prometheus` brings it.
+ * Runs promtool, which is in Debian's `prometheus` package.
  * @param {"metrics" | "rules"} what
  * @param {{ input?: string, file?: string }} checked
- * @returns {boolean} false where there is none
+ * @returns {boolean} false if promtool is not installed
  */
 function promtool(what, { input = "", file }) {
   const args = ["check", what, ...(file ? [file] : [])];

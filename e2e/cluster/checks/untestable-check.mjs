@@ -40,7 +40,7 @@ export function checkUntestable(place, caller) {
     const reply = await withheld;
     const closedAfter = Date.now() - askedAt;
     const requestId = /** @type {string} */ (reply.headers["redoubt-request-id"]);
-    // The manager hears of it from the regulator, a moment after the client.
+    // The regulator notifies the manager shortly after it answers the client.
     const history = await until("its attribution", LIMIT_MS, async () => {
       const shown = await showRequest(place, requestId);
       return shown.attributions.length > 0 ? shown : undefined;

@@ -31,7 +31,7 @@ const CUSTOMERS = { first: 501, last: 560 };
 const RATE_PER_SECOND = 40;
 const CALM_ANSWERS = 120;
 const RESTORE_LIMIT_MS = 180_000;
-/** Clients do not feel it: far below any deadline. */
+/** The longest acceptable pause, which is far below any client deadline. */
 const STILL_MS_MAX = 2_000;
 
 const cluster = useCluster();

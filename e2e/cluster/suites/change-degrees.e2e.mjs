@@ -101,7 +101,7 @@ function checkReduction({ place, load }, component, grown, isManagerKilled) {
   });
 }
 
-/** @param {Run} run @param {string} component of which one serves and the others are backups */
+/** @param {Run} run @param {string} component one with a primary and backups */
 const checkBackups = ({ place, load }, component) =>
   check(`${component}: growing from 1 to 3 and back, one at a time`, async () => {
     load.startGap();

@@ -51,7 +51,7 @@ function checkBelowQuorum({ place, caller, load }, role, needs, choose) {
   const refused = check(`with one more ${role} down, clients get 503 with Retry-After in time`, needs, async () => {
     await kill(place, [choose().name]);
     const startedAtMs = performance.now();
-    // Not answered with 504: whoever asks in this moment is told before the deadline, too.
+    // A request sent at this moment must also get 503 before its deadline, not 504.
     let reply = await deposit(caller);
     while (reply.status === 200) reply = await deposit(caller);
     const ms = Math.round(performance.now() - startedAtMs);

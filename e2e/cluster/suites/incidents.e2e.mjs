@@ -15,7 +15,7 @@ import { addSubscription, decideQuarantined, quarantineList, verifySubscription 
 const TOLD_LIMIT_MS = 5_000;
 const KILLS = 3;
 const REPLACED_LIMIT_MS = 20_000;
-/** A minute without another fall, and some for a busy machine. */
+/** A minute without another crash, plus a margin for a busy machine. */
 const OVER_LIMIT_MS = 90_000;
 const VICTIM = "execution-server-2";
 

@@ -20,7 +20,7 @@ const WORDS = "seen by the intruder 5d0e7c";
 const ISOLATED_LIMIT_MS = 120_000;
 const CUSTOMER = 21;
 
-/** Where a server lies, by its name. @param {string} data */
+/** The folder of each execution server, by name. @param {string} data */
 function foldersOf(data) {
   const nodes = join(data, "nodes");
   const found = readdirSync(nodes).flatMap((node) =>

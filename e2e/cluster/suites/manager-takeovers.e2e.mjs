@@ -15,9 +15,9 @@ import { pause, redoubtJson } from "../place.mjs";
 const MANAGER = "configuration-manager";
 const ANSWER_LIMIT_MS = 60_000;
 const CHANGE_LIMIT_MS = 180_000;
-/** On a quiet machine 5 s are not reached; a busy one has several times the work for its processors. */
+/** An idle machine needs less than 5 s; a busy one can take several times as long. */
 const P99_LIMIT_MS = 20_000;
-/** When in the change the manager is killed: each attempt at another moment of it. */
+/** Delays between the start of the change and the kill. The attempts use them in turn. */
 const MOMENTS_MS = [0, 100, 250, 500, 1_000];
 
 const attempts = countFrom("E2E_ATTEMPTS", 20);
@@ -55,12 +55,12 @@ async function endsAsOrdered(place, component, changeId, wanted) {
 /** @param {Place} place @param {number} turn @returns {Promise<{ name: string, ms: number }>} */
 async function killAmidChange(place, turn) {
   const primary = await wholeManagers(place, 2);
-  // Execution servers come and go at once; state replicas copy first, and leave their group before they end.
+  // Execution servers start and stop at once. Replicas copy the state first, and leave their group before they stop.
   const component = turn % 4 < 2 ? "execution-server" : "state-replica";
   const { wanted } = await degreeOf(place, component);
   const target = wanted === 3 ? 5 : 3;
   const { changeId } = await beginChange(place, component, target);
-  // Not waiting for anything: the kill is to fall on another moment of the change each time.
+  // This delay is a test input, not a wait for a condition: it varies the phase of the change that the kill interrupts.
   await pause(MOMENTS_MS[turn % MOMENTS_MS.length] ?? 0);
   process.kill(/** @type {number} */ (primary.pid), "SIGKILL");
   const killedAtMs = performance.now();

@@ -27,8 +27,8 @@ function serialsOf(data) {
 }
 
 /**
- * Looks again and again how many more servers each component could miss, where that were any at first. One that is suspected only is
- * late on a busy machine, not missing. Nobody can say while the manager is away.
+ * Polls how many more faults each fault-tolerant component could tolerate. A suspect server counts as present, because
+ * it is only slow on a busy machine. There are no samples while the manager is down.
  * @param {import("../place.mjs").Place} place
  */
 async function watchTolerance(place) {
@@ -57,7 +57,7 @@ async function watchTolerance(place) {
 }
 
 /**
- * The cluster's own record says the same, without a gap.
+ * Checks that the cluster's own timeline also shows uninterrupted fault tolerance.
  * @param {any} round as `redoubt rejuvenate --json` prints it
  * @param {string[]} components that tolerate a fault by design
  */
@@ -66,7 +66,7 @@ function checkTimeline(round, components) {
   /** @type {any[]} */
   const recorded = round.components;
   const missing = components.filter((name) => !recorded.some(({ component }) => component === name));
-  // Acceptance tests beside the replicas are counted with them.
+  // Acceptance test servers that are collocated with replicas are counted as replicas.
   assert.deepEqual(
     missing.filter((name) => name !== "acceptance-test-server"),
     [],

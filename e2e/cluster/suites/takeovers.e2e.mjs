@@ -18,9 +18,9 @@ import { projectRoot, redoubtJson } from "../place.mjs";
 const CUSTOMERS = { first: 401, last: 450 };
 const OWN_CUSTOMER = 460;
 const LOADED_LIMIT_MS = 60_000;
-/** Until the one that was killed stands by with a copy of the logs. */
+/** Time for the killed regulator to return as a backup with a copy of the logs. */
 const WHOLE_LIMIT_MS = 120_000;
-/** On a quiet machine 3 s are not reached; a busy one has several times the work for its processors. */
+/** An idle machine needs less than 3 s; a busy one can take several times as long. */
 const P99_LIMIT_MS = 12_000;
 const RATE_PER_SECOND = 50;
 
@@ -83,7 +83,7 @@ function checkMemory(place, caller, needs) {
       return answer.status === 401 ? undefined : answer;
     });
     assert.equal(reply.status, 403, reply.text);
-    // The regulator tells the manager of it after it has answered.
+    // The regulator notifies the manager after it has answered.
     await soon("trudy's request in the quarantine", LOADED_LIMIT_MS, async () => {
       const { value: entries } = await redoubtJson(place, ["quarantine", "list"]);
       return entries.find((/** @type {any} */ { client, reason }) => client === "trudy" && reason === "signature");

@@ -21,7 +21,7 @@ import { projectRoot, redoubtJson, until } from "../place.mjs";
 /** @typedef {(...args: string[]) => Promise<any>} Command of the release */
 /** @typedef {{ client: Caller, console: { url: string, email: string, password: string } }} Started */
 
-/** It had no backup command. */
+/** This release had no backup command. */
 const FIRST_RELEASE = "47233a7";
 const run = promisify(execFile);
 const CUSTOMERS = { first: 601, last: 660 };

@@ -42,7 +42,7 @@ const transferOf = (index, amount) => ({ from: 901 + index, to: 951 + index, amo
 /** @typedef {{ client: Caller, index: number, amount: number, key: string }} Asked */
 
 /**
- * A transfer with a key of its own, asked once.
+ * Sends a transfer once, with its own idempotency key.
  * @param {Asked} asked
  */
 const transfer = ({ client, index, amount, key }) => call(client, "transfer", transferOf(index, amount), key);
@@ -52,7 +52,7 @@ const transfer = ({ client, index, amount, key }) => call(client, "transfer", tr
  * @param {Caller[]} clients
  * @param {string} folder
  * @param {string} first hash of the version before
- * @param {Asked[]} undone what was asked and not carried out
+ * @param {Asked[]} undone collects the requests that were not executed
  */
 async function tripBreaker(place, clients, folder, first, undone) {
   const deployed = await app(place, ["deploy", folder]);
@@ -100,8 +100,8 @@ async function assertNobodyHarmed(place, clients) {
 }
 
 /**
- * What waits for the restored version is done under its old key; what had ended before the breaker tripped says so, and is done
- * under a new one.
+ * Requests that waited for the rollback succeed with their original key. Those that were closed before the circuit
+ * opened report this, and succeed with a new key.
  * @param {Asked[]} undone
  */
 async function assertDone(undone) {

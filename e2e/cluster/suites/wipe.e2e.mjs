@@ -60,7 +60,7 @@ function checkCorruption(place) {
 }
 
 /**
- * Removes a server's folder of data, and what it points to: databases under root lie elsewhere.
+ * Removes a server's data folder and the location that it points to: under root, databases are stored elsewhere.
  * @param {string} folder
  */
 function wipe(folder) {
