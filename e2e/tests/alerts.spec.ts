@@ -23,10 +23,7 @@ async function expectOneMessage(page: Page, { received }: WebhookReceiver): Prom
   await expect.poll(stages).toEqual(["opened", "over"]);
 }
 
-test("a webhook is told nothing but its code until verified, then tests and alerts, each in the delivery log", async ({
-  page,
-  run,
-}) => {
+test("a webhook gets only its code until it is verified, then tests and alerts, all logged", async ({ page, run }) => {
   const receiver = await openWebhookReceiver();
   try {
     await page.goto("/alerts");
@@ -75,7 +72,7 @@ test("a webhook is told nothing but its code until verified, then tests and aler
   }
 });
 
-test("a messenger gets messages as it takes them, and is asked again when it says so", async ({ page }) => {
+test("a chat service gets messages in its own format, and is retried after a rate limit", async ({ page }) => {
   const discord = await openMessenger();
   try {
     await page.goto("/alerts");

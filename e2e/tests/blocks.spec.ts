@@ -7,7 +7,7 @@ import { expect, expectAccessible, test } from "../support/test.ts";
 
 const hostile = `<img src=x onerror="document.title='owned'">\u202e`;
 
-test("who attacks is on the open page with its request; a block by hand, the allow list and an unblocking hold at once", async ({
+test("an attacker's block appears live; manual blocks, the allow list and unblocking apply at once", async ({
   page,
   run,
 }) => {

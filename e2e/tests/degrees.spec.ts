@@ -10,10 +10,7 @@ import { Load } from "../torture/load.mjs";
 
 const changeLimitMs = 120_000;
 
-test("execution servers go from 3 to 5 and back: previewed first, changed by Apply only, counted as observed", async ({
-  page,
-  run,
-}) => {
+test("execution servers go from 3 to 5 and back, after a preview and only on Apply", async ({ page, run }) => {
   test.setTimeout(3 * changeLimitMs);
   const degree = async () => (await status(run)).degrees["execution-server"];
   const row = page.getByRole("rowgroup", { name: "Execution servers" });
@@ -113,7 +110,7 @@ for (const [component, title] of [
   ["state-replica", "State replicas"],
   ["state-master", "State masters"],
 ] as const)
-  test(`@long ${title} go from 3 to 5, lose nobody who works while one is dead, and go back to 3, under load`, async ({
+  test(`@long ${title} go from 3 to 5 and back under load, but cannot shrink while one is down`, async ({
     page,
     run,
   }) => {
@@ -150,7 +147,7 @@ for (const [component, title] of [
   ["configuration-manager", "Configuration manager"],
   ["traffic-regulator", "Traffic regulator"],
 ] as const)
-  test(`@long ${title}: 1, 2, 3, 2, 1, under load; the backup takes over while people look`, async ({ page, run }) => {
+  test(`@long ${title}: 1, 2, 3, 2, 1 under load, with a failover while the page is open`, async ({ page, run }) => {
     test.setTimeout(8 * changeLimitMs);
     const group = rowOf(page, title);
     const primary = async () =>

@@ -26,9 +26,7 @@ const killManager = (run: BrowserRun) =>
 /** The ID by which a mail server recognises a duplicate. */
 const messageId = (mail: string): string => /^Message-ID: <(.+)@redoubt>$/im.exec(mail)?.[1] ?? "none";
 
-test("@long the manager is killed before messages are sent, and while their receivers answer: each is there once", async ({
-  run,
-}) => {
+test("@long messages survive a manager crash before and during delivery, and keep their IDs", async ({ run }) => {
   test.setTimeout(TEST_LIMIT_MS);
   let mail = await openMailServer();
   let webhook = await openWebhookReceiver();
@@ -48,7 +46,7 @@ test("@long the manager is killed before messages are sent, and while their rece
     await verifySubscription(run, mailed.subscriptionId, code);
     await verifySubscription(run, posted.subscriptionId, webhook.received[0]?.code ?? "");
 
-    await test.step("queued, and not sent", async () => {
+    await test.step("queued but not sent", async () => {
       await Promise.all([mail.close(), webhook.close()]);
       for (const subscriptionId of both) await orderTest(run, subscriptionId);
       await expect.poll(statesOfTests).toEqual(["delayed", "delayed"]);
@@ -60,7 +58,7 @@ test("@long the manager is killed before messages are sent, and while their rece
       expect(posts()).toEqual(await idsOf(posted.subscriptionId));
     });
 
-    await test.step("sent, and not answered", async () => {
+    await test.step("sent but not acknowledged", async () => {
       mail.isSilent = webhook.isSilent = true;
       for (const subscriptionId of both) await orderTest(run, subscriptionId);
       await expect.poll(() => [mail.mails.length, posts().length]).toEqual([2, 2]);

@@ -28,7 +28,7 @@ async function follow(page: Page, node: string, file: string): Promise<void> {
 const processesOf = async (run: BrowserRun): Promise<string[]> =>
   serversOf(await status(run)).map(({ name, pid, state }) => `${name} ${state} ${pid}`);
 
-test("@long what AIDE finds puts its node under suspicion, and raises an alert, until it is cleared", async ({
+test("@long an AIDE finding raises an alert and puts its node under suspicion until it is cleared", async ({
   page,
   run,
 }) => {

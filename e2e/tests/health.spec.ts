@@ -4,7 +4,7 @@ import { expect, test } from "../support/test.ts";
 /** Covers the cluster's first full minute and the next one. */
 const FIRST_MINUTES_MS = 150_000;
 
-test("@long how nodes and servers were is drawn, told and tabled, and an address leads back to it", async ({
+test("@long health history has charts, text summaries and tables, and the URL keeps the selection", async ({
   page,
 }) => {
   test.setTimeout(2 * FIRST_MINUTES_MS);

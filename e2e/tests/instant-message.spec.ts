@@ -43,7 +43,7 @@ async function subscribe(page: Page, heard: readonly string[]): Promise<void> {
   await expect(subscription).toContainText("active");
 }
 
-test("@long an instant message leads to the console where people use it, and answering takes the incident on", async ({
+test("@long an XMPP alert links to the console's public address, and a reply acknowledges the incident", async ({
   page,
   run,
   browser,

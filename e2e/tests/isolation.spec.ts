@@ -4,9 +4,7 @@ import { expect, test } from "../support/test.ts";
 
 const SERVER = "execution-server-2";
 
-test("a server is isolated from the page Nodes, and what was kept of it is downloaded whole @long", async ({
-  page,
-}) => {
+test("a server is isolated from the Nodes page, and its complete archive can be downloaded @long", async ({ page }) => {
   await page.goto("/nodes");
   await waitUntilLive(page);
   await page.getByRole("button", { name: "Isolate a server…" }).click();

@@ -2,7 +2,7 @@ import { expect, test } from "../support/test.ts";
 
 test.use({ storageState: { cookies: [], origins: [] } });
 
-test("no page is shown without log-in, a wrong password is refused, the right one opens the overview", async ({
+test("every page requires a login; a wrong password is refused and the right one opens the overview", async ({
   page,
   run,
 }) => {

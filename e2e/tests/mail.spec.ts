@@ -4,7 +4,7 @@ import { expect, expectAccessible, test } from "../support/test.ts";
 
 const ADDRESS = "carol@localhost";
 
-test("@long an address gets its code by mail, then alerts, and ends them by the link in one without a log-in", async ({
+test("@long an e-mail address is verified, receives alerts, and unsubscribes by link without a login", async ({
   page,
   browser,
 }) => {

@@ -8,10 +8,7 @@ const victim = "state-replica-3";
 const GONE_LIMIT_MS = 20_000;
 const masters = ["state-master-1", "state-master-2", "state-master-3"];
 
-test("a replica and a master that are killed show as gone and then as back, without a reload", async ({
-  page,
-  run,
-}) => {
+test("a killed replica and master show as down and then as up, without a reload", async ({ page, run }) => {
   const server = serversOf(await status(run)).find(({ name }) => name === victim);
   const recorded = recordedProcesses(run).find(({ name }) => name === victim);
   if (recorded === undefined || recorded.pid !== server?.pid)

@@ -14,7 +14,7 @@ const groups = {
 
 const requestsPerSecond = 10;
 
-test("the overview shows every component with the numbers of `redoubt status`, live, and says when it is stale", async ({
+test("the overview matches `redoubt status`, updates live, and shows when it is stale", async ({
   page,
   context,
   run,

@@ -26,7 +26,7 @@ async function logOut(page: Page): Promise<void> {
   await expect(page).toHaveURL(/\/login$/);
 }
 
-test("a passkey opens the console, the password alone no longer does, a copied and a removed one are refused @long", async ({
+test("a passkey logs in; the password alone, a cloned passkey and a removed one are refused @long", async ({
   page,
   run,
 }) => {

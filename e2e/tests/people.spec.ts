@@ -59,7 +59,7 @@ async function setUpSecondFactor(page: Page): Promise<{ key: string; recoveryCod
   return { key, recoveryCode };
 }
 
-test("@long somebody is invited, sets up a second factor, and is put out by an administrator while they look", async ({
+test("@long an invited user sets up a second factor, and is logged out when an administrator disables them", async ({
   page,
   browser,
   baseURL,

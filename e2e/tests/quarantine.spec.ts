@@ -54,7 +54,7 @@ test("an attack is on the open quarantine page within two seconds of its 403, wi
 /** Markup, a terminal's escape sequence and a right-to-left override. */
 const hostile = `<img src=x onerror="document.title='owned'"><script>document.title='owned'</script>\u001b[31m\u202egnp.exe`;
 
-test("a payload is evidence and nothing else; a confirmation and a release are live everywhere and audited", async ({
+test("a payload is displayed inertly; a confirmation and a release appear live and are audited", async ({
   page,
   context,
   run,
@@ -85,7 +85,7 @@ test("a payload is evidence and nothing else; a confirmation and a release are l
     }
   });
 
-  await test.step("every hop that led here: three servers failed with it, so the request is at fault", async () => {
+  await test.step("the trace shows that three servers failed on it, so the request is at fault", async () => {
     await page.getByRole("link", { name: "Request trace" }).click();
     await expect(page).toHaveURL(/\/requests\//);
     const fault = page.getByRole("region", { name: "Fault attribution" });
@@ -139,7 +139,7 @@ test("a payload is evidence and nothing else; a confirmation and a release are l
     await expect(decision).toContainText("Released");
     await expect(rowOf(list, "oscar")).toContainText("Released");
   });
-  await test.step("the audit log has both and its chain is whole", async () => {
+  await test.step("the audit log has both decisions and its hash chain is intact", async () => {
     await list.goto("/audit");
     const log = list.getByRole("table", { name: "Audit log" });
     await expect(log.getByRole("row").filter({ hasText: "a real attack" })).toContainText(run.console.email);
@@ -150,7 +150,7 @@ test("a payload is evidence and nothing else; a confirmation and a release are l
   });
 });
 
-/** Another version is deployed by command; the page shows it without a reload, and leads one step back. */
+/** Deploys a version on the command line. The page shows it without a reload, and offers a rollback. */
 async function rollBackByKeyboard(page: Page, run: BrowserRun): Promise<void> {
   const folders = new ApplicationFolders();
   const versions = page.getByRole("table", { name: "Versions" });
@@ -187,10 +187,7 @@ async function rollBackByKeyboard(page: Page, run: BrowserRun): Promise<void> {
   }
 }
 
-test("a request is found and judged, and a version rolled back, with the keyboard alone @long", async ({
-  page,
-  run,
-}) => {
+test("a request is reviewed and a version is rolled back with the keyboard alone @long", async ({ page, run }) => {
   const client = "eve";
   const decision = page.getByRole("complementary", { name: "Decision" });
   const reply = await attack(run, run.client.url, { client, address: "127.9.0.27", body: reworded(client) });
@@ -213,7 +210,7 @@ test("a request is found and judged, and a version rolled back, with the keyboar
   await rollBackByKeyboard(page, run);
 });
 
-test("a held request says until when; its page rejects one for good, and releases one, which fails again @long", async ({
+test("held requests show their deadline; one is rejected, and one is released and fails again @long", async ({
   page,
   context,
   run,
@@ -232,7 +229,7 @@ test("a held request says until when; its page rejects one for good, and release
     if (button === "Release") await page.getByRole("dialog").getByRole("button", { name: button }).click();
   };
   try {
-    await test.step("two that are held", async () => {
+    await test.step("two requests are held", async () => {
       await redoubtJson(run, ["app", "deploy", folders.make(3, HELD_STATEMENTS)], { limitMs: deployLimitMs });
       await endTrialOfImports(run, run.client.url, { client: "trent", address: "127.9.0.49" });
       for (const [client, address] of [
@@ -246,14 +243,14 @@ test("a held request says until when; its page rejects one for good, and release
       await waitUntilLive(list);
       for (const client of ["peggy", "victor"]) await expect(rowOf(list, client)).toContainText(/New.*held until \d/);
     });
-    await test.step("confirmed, it is held no longer, on either page", async () => {
+    await test.step("a confirmed request is no longer shown as held on either page", async () => {
       await decide("peggy", "Confirm");
       await expect(decision).toContainText("Confirmed");
       await expect(decision).not.toContainText("Held until");
       await expect(rowOf(list, "peggy")).toContainText("Confirmed");
       await expect(rowOf(list, "peggy")).not.toContainText("held until");
     });
-    await test.step("released, it runs, fails again, and is there to be judged as one that was rejected", async () => {
+    await test.step("a released request runs, fails again, and returns for review as rejected", async () => {
       await decide("victor", "Release");
       await expect(rowOf(list, "victor")).not.toContainText("held until");
       await expect(rowOf(list, "victor")).toContainText("New");

@@ -47,7 +47,7 @@ async function silence(page: Page, about: string): Promise<void> {
   await expect(dialog).toHaveCount(0);
 }
 
-test("@long nobody is told of servers on a node that is worked on, nor of what is silenced", async ({ page, run }) => {
+test("@long no alert is sent for a node under maintenance or for a silenced server", async ({ page, run }) => {
   test.setTimeout(TEST_LIMIT_MS);
   const receiver = await openWebhookReceiver();
   try {

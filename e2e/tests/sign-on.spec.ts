@@ -37,7 +37,7 @@ async function stranger(browser: Browser, baseURL: string | undefined): Promise<
 
 const useSignOn = (page: Page) => page.getByRole("link", { name: "Use single sign-on" }).click();
 
-test("@long who logs in at an identity provider comes in with the role of a claim, until an administrator disables them", async ({
+test("@long single sign-on grants the role from a claim until an administrator disables the user", async ({
   page,
   browser,
   baseURL,

@@ -168,7 +168,7 @@ const aboutOrder: Readonly<Record<string, Task>> = {
   },
 };
 
-test(`@long ten tasks of operators take at most ${CLICKS_MAX} clicks each, from the overview on`, async ({
+test(`@long ten operator tasks take at most ${CLICKS_MAX} clicks each, starting from the overview`, async ({
   page,
   run,
 }) => {
