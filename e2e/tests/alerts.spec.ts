@@ -5,7 +5,7 @@ import { openMessenger } from "../support/messenger.ts";
 import { expect, test } from "../support/test.ts";
 import { openWebhookReceiver, type WebhookReceiver } from "../support/webhook-receiver.mjs";
 
-/** An attack: one message within 5 s, whose links lead to the request and to whoever takes it on; one more when it is decided. */
+/** An attack sends one alert within 5 s, with links to the request and the incident, and another when it is decided. */
 async function expectOneMessage(page: Page, { received }: WebhookReceiver): Promise<void> {
   const stages = () => received.flatMap(({ incident }) => incident?.stage ?? []);
   await expect.poll(stages, { timeout: 5_000 }).toEqual(["opened"]);
@@ -23,10 +23,7 @@ async function expectOneMessage(page: Page, { received }: WebhookReceiver): Prom
   await expect.poll(stages).toEqual(["opened", "over"]);
 }
 
-test("a webhook is told nothing but its code until verified, then tests and alerts, each in the delivery log", async ({
-  page,
-  run,
-}) => {
+test("a webhook gets only its code until it is verified, then tests and alerts, all logged", async ({ page, run }) => {
   const receiver = await openWebhookReceiver();
   try {
     await page.goto("/alerts");
@@ -75,7 +72,7 @@ test("a webhook is told nothing but its code until verified, then tests and aler
   }
 });
 
-test("a messenger gets messages as it takes them, and is asked again when it says so", async ({ page }) => {
+test("a chat service gets messages in its own format, and is retried after a rate limit", async ({ page }) => {
   const discord = await openMessenger();
   try {
     await page.goto("/alerts");
@@ -83,7 +80,7 @@ test("a messenger gets messages as it takes them, and is asked again when it say
     await page.getByLabel("Channel").selectOption("Discord");
     await page.getByLabel("Webhook URL").fill(discord.url);
     await page.getByRole("button", { name: "Subscribe" }).click();
-    // Whoever has the whole address can write there: it is not shown again.
+    // Anyone who has the full URL can post to it, so it is not shown again.
     const shown = `${new URL(discord.url).host}/…cret`;
     const subscription = page.getByRole("table", { name: "Subscriptions" }).getByRole("row").filter({ hasText: shown });
     await expect(subscription).toContainText("Discord");

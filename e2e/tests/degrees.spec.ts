@@ -10,10 +10,7 @@ import { Load } from "../torture/load.mjs";
 
 const changeLimitMs = 120_000;
 
-test("execution servers go from 3 to 5 and back: previewed first, changed by Apply only, counted as observed", async ({
-  page,
-  run,
-}) => {
+test("execution servers go from 3 to 5 and back, after a preview and only on Apply", async ({ page, run }) => {
   test.setTimeout(3 * changeLimitMs);
   const degree = async () => (await status(run)).degrees["execution-server"];
   const row = page.getByRole("rowgroup", { name: "Execution servers" });
@@ -58,7 +55,7 @@ test("execution servers go from 3 to 5 and back: previewed first, changed by App
   }
 });
 
-/** Fifty requests a second are answered meanwhile, each at last, some maybe when they are repeated. */
+/** Runs the work under 50 requests per second. Every request must be answered, possibly after retries. */
 async function served({ client }: BrowserRun, work: () => Promise<void>): Promise<void> {
   const load = new Load(client, { first: 301, last: 340, callers: 8, ratePerSecond: 50, random: Math.random });
   load.start();
@@ -72,7 +69,7 @@ async function served({ client }: BrowserRun, work: () => Promise<void>): Promis
   expect({ unanswered: load.unanswered, harmed: load.harmed }).toEqual({ unanswered: [], harmed: [] });
 }
 
-/** One component on the page: its number is changed with the keyboard, or with the mouse. */
+/** One component's row, whose size can be changed with the keyboard or the mouse. */
 function rowOf(page: Page, title: string) {
   const row = page.getByRole("rowgroup", { name: title });
   const wanted = row.getByLabel(`${title}: size`);
@@ -113,7 +110,7 @@ for (const [component, title] of [
   ["state-replica", "State replicas"],
   ["state-master", "State masters"],
 ] as const)
-  test(`@long ${title} go from 3 to 5, lose nobody who works while one is dead, and go back to 3, under load`, async ({
+  test(`@long ${title} go from 3 to 5 and back under load, but cannot shrink while one is down`, async ({
     page,
     run,
   }) => {
@@ -150,7 +147,7 @@ for (const [component, title] of [
   ["configuration-manager", "Configuration manager"],
   ["traffic-regulator", "Traffic regulator"],
 ] as const)
-  test(`@long ${title}: 1, 2, 3, 2, 1, under load; the backup takes over while people look`, async ({ page, run }) => {
+  test(`@long ${title}: 1, 2, 3, 2, 1 under load, with a failover while the page is open`, async ({ page, run }) => {
     test.setTimeout(8 * changeLimitMs);
     const group = rowOf(page, title);
     const primary = async () =>

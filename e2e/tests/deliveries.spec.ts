@@ -13,7 +13,7 @@ import { expect, test } from "../support/test.ts";
 import { openWebhookReceiver } from "../support/webhook-receiver.mjs";
 
 const REPLACED_LIMIT_MS = 60_000;
-/** What a manager was sending when it was killed is sent by the next after a minute. */
+/** If the manager is killed while it sends a message, its successor resends it after a minute. */
 const SENT_LIMIT_MS = 120_000;
 const TEST_LIMIT_MS = 360_000;
 
@@ -23,12 +23,10 @@ const killManager = (run: BrowserRun) =>
     ({ component }: { component: string }) => component === "configuration-manager",
     REPLACED_LIMIT_MS,
   );
-/** By which a mail server knows a message that it has taken before. */
+/** The ID by which a mail server recognises a duplicate. */
 const messageId = (mail: string): string => /^Message-ID: <(.+)@redoubt>$/im.exec(mail)?.[1] ?? "none";
 
-test("@long the manager is killed before messages are sent, and while their receivers answer: each is there once", async ({
-  run,
-}) => {
+test("@long messages survive a manager crash before and during delivery, and keep their IDs", async ({ run }) => {
   test.setTimeout(TEST_LIMIT_MS);
   let mail = await openMailServer();
   let webhook = await openWebhookReceiver();
@@ -48,7 +46,7 @@ test("@long the manager is killed before messages are sent, and while their rece
     await verifySubscription(run, mailed.subscriptionId, code);
     await verifySubscription(run, posted.subscriptionId, webhook.received[0]?.code ?? "");
 
-    await test.step("queued, and not sent", async () => {
+    await test.step("queued but not sent", async () => {
       await Promise.all([mail.close(), webhook.close()]);
       for (const subscriptionId of both) await orderTest(run, subscriptionId);
       await expect.poll(statesOfTests).toEqual(["delayed", "delayed"]);
@@ -60,14 +58,14 @@ test("@long the manager is killed before messages are sent, and while their rece
       expect(posts()).toEqual(await idsOf(posted.subscriptionId));
     });
 
-    await test.step("sent, and not answered", async () => {
+    await test.step("sent but not acknowledged", async () => {
       mail.isSilent = webhook.isSilent = true;
       for (const subscriptionId of both) await orderTest(run, subscriptionId);
       await expect.poll(() => [mail.mails.length, posts().length]).toEqual([2, 2]);
       await killManager(run);
       mail.isSilent = webhook.isSilent = false;
       await expect.poll(statesOfTests, { timeout: SENT_LIMIT_MS }).toEqual(["sent", "sent", "sent", "sent"]);
-      // Whether they were taken nobody could know: they came again, under the names they had.
+      // The manager cannot know whether they arrived, so it resends them with the same IDs.
       expect([mail.mails.length, posts().length]).toEqual([3, 3]);
       expect(new Set(mail.mails.map(messageId))).toEqual(new Set(await idsOf(mailed.subscriptionId)));
       expect(new Set(posts())).toEqual(new Set(await idsOf(posted.subscriptionId)));

@@ -38,7 +38,7 @@ async function typePassword(page: Page): Promise<void> {
   await page.getByRole("button", { name: "Log in" }).click();
 }
 
-/** Answers with the key that the app would keep, and a recovery code. */
+/** Returns the authenticator app's secret and a recovery code. */
 async function setUpSecondFactor(page: Page): Promise<{ key: string; recoveryCode: string }> {
   const dialog = page.getByRole("dialog");
   await page.getByRole("button", { name: "Your account" }).click();
@@ -59,7 +59,7 @@ async function setUpSecondFactor(page: Page): Promise<{ key: string; recoveryCod
   return { key, recoveryCode };
 }
 
-test("@long somebody is invited, sets up a second factor, and is put out by an administrator while they look", async ({
+test("@long an invited user sets up a second factor, and is logged out when an administrator disables them", async ({
   page,
   browser,
   baseURL,

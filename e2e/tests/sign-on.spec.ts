@@ -29,7 +29,7 @@ async function setUp(page: Page, { issuer, client }: { issuer: string; client: {
   await expect(page.getByText(`Users can log in with ${issuer}.`)).toBeVisible();
 }
 
-/** Somebody who has never been here. */
+/** A page without cookies. */
 async function stranger(browser: Browser, baseURL: string | undefined): Promise<Page> {
   const context = await browser.newContext({ ...(baseURL && { baseURL }), storageState: { cookies: [], origins: [] } });
   return context.newPage();
@@ -37,7 +37,7 @@ async function stranger(browser: Browser, baseURL: string | undefined): Promise<
 
 const useSignOn = (page: Page) => page.getByRole("link", { name: "Use single sign-on" }).click();
 
-test("@long who logs in at an identity provider comes in with the role of a claim, until an administrator disables them", async ({
+test("@long single sign-on grants the role from a claim until an administrator disables the user", async ({
   page,
   browser,
   baseURL,

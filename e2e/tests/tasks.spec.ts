@@ -45,7 +45,7 @@ class Operator {
     await this.page.keyboard.type(text);
   }
 
-  /** Where the cursor is already. */
+  /** Types into the field that already has the focus. */
   async typeAtOnce(label: string, text: string): Promise<void> {
     await expect(this.page.getByLabel(label, { exact: true })).toBeFocused();
     await this.page.keyboard.type(text);
@@ -61,7 +61,7 @@ class Operator {
     return this.page.getByRole("table", { name: table, exact: true }).getByRole("row").filter({ hasText: text });
   }
 
-  /** Of the attack by this client. */
+  /** The incident about this client's attack. */
   incident(client: string): Locator {
     return this.page
       .getByRole("listitem")
@@ -89,7 +89,7 @@ const aboutTrouble: Readonly<Record<string, Task>> = {
     await operator.open("Incidents");
     await operator.press("Silence…", operator.incident("tessa"));
     await operator.typeAtOnce("Reason", "we know of it");
-    await operator.choose("For", "2 hours");
+    await operator.choose("Duration", "2 hours");
     await operator.pressInDialog("Silence");
     await expect(operator.incident("tessa")).toContainText("Silenced until");
   },
@@ -168,7 +168,7 @@ const aboutOrder: Readonly<Record<string, Task>> = {
   },
 };
 
-test(`@long ten tasks of operators take at most ${CLICKS_MAX} clicks each, from the overview on`, async ({
+test(`@long ten operator tasks take at most ${CLICKS_MAX} clicks each, starting from the overview`, async ({
   page,
   run,
 }) => {
