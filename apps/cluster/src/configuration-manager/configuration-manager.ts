@@ -32,7 +32,7 @@ import { primaryManager, writeEndpoints } from "./storage/endpoints-file.ts";
 import { ManagerSeat } from "./storage/leader-lock.ts";
 
 const HOST = "127.0.0.1";
-/** Then the manager has to go. Longer than a backup of the data folder lets everybody stand still. */
+/** A primary that is unresponsive for this long is replaced. Longer than the pause during a backup. */
 const SILENT_MS = 6_000;
 const REHEARSE_MS = 3_000;
 
@@ -57,7 +57,7 @@ export async function runConfigurationManager(environment: ServerEnvironment): P
     database.start();
     return isFirst;
   };
-  // Before anything else: it takes longest, and mostly in another process.
+  // Start the database first: it takes longest, and mostly runs in another process.
   let isFirst = hasSeat && startDatabase();
   const authority = await openCertificateAuthority(server.layout.authority);
   await keepIdentity(server, authority);
@@ -101,7 +101,7 @@ interface Standing {
   readonly database: ManagerDatabase;
 }
 
-/** Resolves when it is this one's turn. */
+/** Resolves when this manager becomes the primary. */
 async function standBy({ server, cluster, seat, database }: Standing): Promise<void> {
   const endReports = server.reportHealth(() => ({ ready: true, role: "backup", counters: {}, processes: [] }));
   server.log.info("waiting as a backup");
@@ -114,8 +114,8 @@ async function standBy({ server, cluster, seat, database }: Standing): Promise<v
 }
 
 /**
- * What a takeover does first is done once before: then its code is there and compiled. Until it has succeeded: the database may just be
- * starting, or be of another version.
+ * Warms up a takeover by running its first steps, so that their code is loaded and compiled. Retries until it succeeds,
+ * because the database may be starting or have another version.
  */
 async function rehearse(
   database: ManagerDatabase,
@@ -130,13 +130,13 @@ async function rehearse(
     try {
       if (url !== undefined) return await database.rehearse(url);
     } catch {
-      // Who manages says what is wrong with it.
+      // The primary reports database problems.
     }
     await setTimeout(REHEARSE_MS, undefined, { signal }).catch(() => undefined);
   }
 }
 
-/** A manager certifies itself: it holds the authority, and nobody else is there at a cold start. */
+/** A manager issues its own certificate: it holds the CA, and nothing else is running at a cold start. */
 async function keepIdentity(server: ServerProcess, authority: CertificateAuthority): Promise<void> {
   const { layout, environment, log } = server;
   const folder = layout.tls(environment.node, environment.server);
@@ -151,7 +151,7 @@ async function keepIdentity(server: ServerProcess, authority: CertificateAuthori
   }, IDENTITY_LOOK_MS);
 }
 
-/** The interface for people, at the address where the manager before this one had it. */
+/** Serves the administration API at the same address as the previous manager. */
 async function servePeople(manager: Manager): Promise<void> {
   const { server, cluster, feed } = manager;
   const { layout, log, environment } = server;
@@ -162,7 +162,7 @@ async function servePeople(manager: Manager): Promise<void> {
     () => external.auth ?? embeddedDatabaseUrl(authFolder, ports.authPostgres, "auth"),
   );
   const origins = ["127.0.0.1", "localhost"].map((host) => `http://${host}:${ports.console}`);
-  // Shown before its records are read: which server runs where is known without them.
+  // The API starts before the records are loaded, because server status does not need them.
   const opened = manager.openRecords();
   const people = new People({ client: () => sessions.client, consoleUrl: () => manager.consoleAddress.url });
   const port = openAdministrationPort(manager, people);
@@ -172,7 +172,7 @@ async function servePeople(manager: Manager): Promise<void> {
     audit: port.audit,
   });
   manager.advice.start(port.audit);
-  // Whoever answers an alert may do what they may do in the console, and it is audited as there.
+  // A reply to an alert has the user's console permissions, and is audited like a console action.
   manager.alerts.answers.use({
     actorOf: (owner) => sessions.actorOf(owner),
     async takeOn(incidentId, actor) {

@@ -68,7 +68,7 @@ import { secretOf } from "./storage/secret-file.ts";
 
 const OWN_BEAT_MS = 1_000;
 const HOUSEKEEPING_MS = 60_000;
-/** Reasons for which two persons must agree to a release. */
+/** The quarantine reasons for which a release needs two people. */
 const TWO_PERSONS_SETTING = "quarantine.twoPersons";
 
 interface Sender {
@@ -121,7 +121,7 @@ export class Manager {
   };
   #twoPersons: ReadonlySet<string> = new Set();
 
-  /** @param database started already, because nothing takes a start longer */
+  /** @param database already started, because it is the slowest part of startup */
   constructor(server: ServerProcess, cluster: ClusterFile, authority: CertificateAuthority, database: ManagerDatabase) {
     this.server = server;
     this.cluster = cluster;
@@ -212,9 +212,9 @@ export class Manager {
   }
 
   /**
-   * Nodes get their orders; nothing waits for the database.
+   * Starts serving the nodes without waiting for the database.
    * @param isFirst this cluster has never had a manager
-   * @param openLinks has what comes over them given to `links`
+   * @param openLinks opens the links and routes their messages to `links`
    */
   async open(isFirst: boolean, openLinks: () => Promise<void>): Promise<void> {
     this.#listenToRegistry();
@@ -248,7 +248,7 @@ export class Manager {
     this.server.onStop(() => this.database.stop());
   }
 
-  /** Resolves when everything people decide is read and can be decided. */
+  /** Resolves when the stored settings are loaded and can be changed. */
   async openRecords(): Promise<void> {
     const opening = await this.database.opening;
     const twoPersons = opening.settings.get(TWO_PERSONS_SETTING);
@@ -267,9 +267,9 @@ export class Manager {
     await this.alerts.open(opening);
     await this.monitoring.open();
     this.storedData.open();
-    // A drill may end a manager, and be heard by the next.
+    // A drill may kill a manager and then report to the next one.
     void this.drills.resume();
-    // For a look at the state explorer only: nobody waits for it.
+    // Only the state explorer uses these marks, so nothing waits for them.
     void restoreMarks(this.marks, this.database, this.server.log);
   }
 
@@ -316,7 +316,7 @@ export class Manager {
     });
   }
 
-  /** This manager is a server of the cluster like the others, and says so of itself. */
+  /** The manager reports its own health, like any other server. */
   #beat(lateMs: number): void {
     const { server, incarnation } = this.server.environment;
     const processes = this.database.processes;
@@ -331,7 +331,7 @@ export class Manager {
     const received = message as ToConfigurationManager;
     switch (received.kind) {
       case "regulatorFacts":
-        // One whose place another has taken may not know it yet, and would have processes ended.
+        // A deposed primary may not know it yet, and its events could get processes killed.
         if (from.server !== this.regulator.name) return;
         this.facts.take(received.facts);
         if (received.facts.some(({ fact }) => fact.kind === "epochOpened")) void this.holders.look();

@@ -16,7 +16,7 @@ export interface Act {
 
 const fileOf = (data: string, server: string): string => join(data, "drills", `${server}.jsonl`);
 
-/** Begins an empty list; the function adds an act. */
+/** Starts an empty log, and returns a function that appends an act. */
 export function openActs(data: string, server: string): (id: string) => void {
   const file = fileOf(data, server);
   mkdirSync(dirname(file), { recursive: true, mode: 0o700 });

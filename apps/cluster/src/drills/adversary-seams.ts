@@ -17,14 +17,14 @@ import { createHasher } from "../runtime/hasher.ts";
 import { secureRandom } from "../server-base/component.ts";
 import type { Beginning } from "./beginning.ts";
 
-/** Objects an intruder keeps of what passed through the process; the oldest are forgotten first. */
+/** How many objects an intruder keeps from the process's traffic. The oldest are dropped first. */
 const LOOT_MAX = 1_000;
-/** What it sent last is still on its way out of the process. */
+/** Time for the last messages to leave the process before it dies. */
 const DYING_MS = 5;
 
 export interface Intrusion {
   readonly beginning: Beginning;
-  /** Hears of each act. */
+  /** Called for each act. */
   readonly acted: (id: string) => void;
   readonly conspiracy?: Conspiracy;
 }
@@ -80,7 +80,7 @@ export function adversarySeams(
   };
 }
 
-/** Replies by which each operation may refuse. */
+/** The refusal replies that each operation may give. */
 function refusalsOf(contract: ContractJson): Map<string, ExecutionOutcome["reply"][]> {
   const refusals = new Map<string, ExecutionOutcome["reply"][]>();
   for (const name of Object.keys(contract.operations)) {

@@ -12,7 +12,7 @@ export class Beginning {
     for (const act of this.#waiting.splice(0)) act();
   }
 
-  /** Calls back so long after the beginning. */
+  /** Calls back this long after the start signal. */
   after(delayMs: number, act: () => void): void {
     const start = (): void => void setTimeout(act, delayMs);
     if (this.#hasBegun) start();

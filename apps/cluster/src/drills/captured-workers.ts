@@ -25,10 +25,10 @@ const connect = (port: number): string =>
 
 export const isWorkerBehaviour = (name: string): boolean => Object.hasOwn(BEHAVIOURS, name);
 
-/** Ports of a cluster begin at a multiple of this. */
+/** A cluster's port base is a multiple of this. */
 const PORT_BLOCK = 100;
 
-/** The application as the workers load it. The file by which they begin is laid down at the beginning. */
+/** The wrapped application that the workers load. The trigger file is written at the start signal. */
 export function captureWorkers(
   { data, server, port }: ServerEnvironment,
   application: LoadedApplication,

@@ -14,13 +14,13 @@ import type { Blocks } from "../quarantine/blocks.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
 import { replaceDefaultKey } from "./default-key-file.ts";
 
-/** A timer of Node.js cannot wait longer. */
+/** The longest delay that a Node.js timer supports. */
 const TIMER_MAX_MS = 2 ** 31 - 1;
 
 const newKey = (): string => `rk_${randomBytes(32).toString("base64url")}`;
 export const hashOfKey = (key: string): Digest => createHash("sha256").update(key).digest("hex") as Digest;
 
-/** Keys that were replaced and are taken a little longer, so that nobody has to change everything in one moment. */
+/** Rotated keys that stay valid for a grace period, so that clients need not all switch at once. */
 const formerKeysSchema = z.array(z.object({ client: z.string(), keyHash: z.string(), until: z.number() }));
 type FormerKey = z.infer<typeof formerKeysSchema>[number];
 const SETTING = "clients.formerKeys";
@@ -45,7 +45,7 @@ export class Clients {
     this.#blocks = blocks;
   }
 
-  /** Tells the regulator who may call. */
+  /** Sends the authorized clients to the regulator. */
   open({ clients, settings }: Pick<ManagerOpening, "clients" | "settings">): void {
     const former = formerKeysSchema.safeParse(settings.get(SETTING));
     this.#formerKeys = former.success ? former.data : [];
@@ -76,7 +76,7 @@ export class Clients {
     return former === undefined ? null : new Date(former.until).toISOString();
   }
 
-  /** The key is in this answer and nowhere else. */
+  /** The key is returned only here. */
   async add(name: string, roles: readonly string[], actor: Actor): Promise<{ client: string; key: string }> {
     const key = newKey();
     const row = { id: name, name, keyHash: hashOfKey(key), roles, createdBy: actor.name, createdAt: new Date() };
@@ -91,14 +91,17 @@ export class Clients {
     return { client: name, key };
   }
 
-  /** A new key for a client that is there. @param keepMs how long the old one is taken beside it */
+  /**
+   * Replaces an existing client's key.
+   * @param keepMs how long the old key stays valid
+   */
   async rotate(name: string, keepMs: number, actor: Actor): Promise<{ client: string; key: string }> {
     const key = newKey();
     const now = Date.now();
     const before = await this.#database.answering((store) => store.clients.changeKey(name, hashOfKey(key)));
     if (before === undefined)
       throw new AdministrationError("not-found", `There is no active client named ${name}.`, "client");
-    // Whoever changes a key again because somebody else has it wants none of the older ones taken.
+    // A key may be rotated again because it leaked, so this also invalidates all older keys.
     const others = this.#formerKeys.filter(({ client, until }) => client !== name && until > now);
     this.#formerKeys = keepMs > 0 ? [...others, { client: name, keyHash: before, until: now + keepMs }] : others;
     const former = this.#formerKeys;
@@ -119,15 +122,15 @@ export class Clients {
     await this.#change();
   }
 
-  /** Resolves when the regulator has taken it in, so that what is answered now holds there, too. */
+  /** Resolves when the regulator has applied the change, so that it is in effect before the caller is answered. */
   async #change(): Promise<void> {
     const clients = await this.#database.answering((store) => store.clients.list());
     this.#tell(clients.filter(({ revokedAt }) => revokedAt === null));
-    // Messages on a link keep their order: what is answered after the configuration was sent was asked after it.
+    // Messages on a link are ordered, so the reply to this query shows that the configuration has arrived.
     await this.#regulator.readLog("L3", 0).catch(() => undefined);
   }
 
-  /** @param clients those that may call */
+  /** @param clients the authorized clients */
   #tell(clients: ManagerOpening["clients"]): void {
     const now = Date.now();
     const former = this.#formerKeys.filter(({ until }) => until > now);

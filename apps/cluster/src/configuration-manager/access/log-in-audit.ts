@@ -10,14 +10,14 @@ import type { AuditRecord } from "../administration/index.ts";
 import type { AuditLog } from "../administration-port/audit/audit.ts";
 
 const PERIOD_MS = 2_000;
-/** So long after the database has told of an event it is asked: refusals are due when their minute is over. */
+/** How long to poll after a notification: refused logins become due only when their minute is over. */
 const WATCHFUL_MS = 65_000;
-/** And at other times, for a word that was lost. */
+/** The polling interval at other times, in case a notification was lost. */
 const RESTING_MS = 60_000;
 const AT_ONCE_MAX = 100;
 
 export interface LogInAuditParts {
-  /** Undefined while the log-in database has not been made yet. */
+  /** Undefined until the login database is created. */
   readonly events: () => Pick<LogInEvents, "due" | "remove"> | undefined;
   readonly listen: (listener: LogInListener) => Promise<(() => Promise<void>) | undefined>;
   readonly audit: Pick<AuditLog, "list"> & { append(record: AuditRecord): Promise<unknown> };
@@ -29,14 +29,14 @@ export class LogInAudit {
   #endListening: (() => Promise<void>) | undefined;
   #stirredAt = 0;
   #askedAt = 0;
-  /** What a manager before this one, or a try before this, may have recorded already. */
+  /** True while a previous manager or a failed attempt may already have recorded some of the events. */
   #isDoubtful = true;
 
   constructor(parts: LogInAuditParts) {
     this.#parts = parts;
   }
 
-  /** From now on by itself. While either database is away, everything waits in the other. */
+  /** Starts polling. While either database is down, events wait in the login database. */
   start(): void {
     const next = async () => {
       await this.#look().catch(() => this.#stir());
@@ -63,7 +63,7 @@ export class LogInAudit {
     await this.take(new Date());
   }
 
-  /** A database that tells nothing is asked all the time. */
+  /** Subscribes to notifications. Without a subscription, the database is polled every period. */
   async #listen(): Promise<void> {
     this.#stir();
     const onEnd = (): void => {

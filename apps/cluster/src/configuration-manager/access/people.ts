@@ -11,9 +11,9 @@ import {
 } from "../administration/index.ts";
 
 export interface PeopleParts {
-  /** Undefined while the log-in database has not been made yet. */
+  /** Undefined until the login database is created. */
   readonly client: () => AuthClient | undefined;
-  /** Where people reach the console. */
+  /** The console's URL for users. */
   readonly consoleUrl: () => string;
 }
 
@@ -42,7 +42,7 @@ export class People {
     const until = new Date(Date.now() + forMs);
     const token = await this.#asking((people) => people.openLink(email, until));
     if (token === undefined) throw unknown(email);
-    // Behind the #, where neither a server's log nor a proxy's sees it.
+    // The token is in the URL fragment, which reaches neither server logs nor proxy logs.
     return { email, link: `${this.#parts.consoleUrl()}/join#${token}`, until: until.toISOString() };
   }
 
@@ -95,7 +95,7 @@ export class People {
   }
 }
 
-/** better-auth keeps addresses in small letters. */
+/** better-auth stores addresses in lower case. */
 const addressOf = (typed: string): string => typed.trim().toLowerCase();
 
 const unknown = (email: string): AdministrationError =>

@@ -18,7 +18,7 @@ export class ConsoleSessions implements JwksProvider, SessionDirectory {
   readonly #url: () => string | undefined;
   #client: AuthClient | undefined;
 
-  /** @param url the database's URL; undefined while it has not been made yet */
+  /** @param url the database's URL; undefined until it is created */
   constructor(url: () => string | undefined) {
     this.#url = url;
   }
@@ -44,7 +44,7 @@ export class ConsoleSessions implements JwksProvider, SessionDirectory {
     return new Set(sessionIds.filter((_id, index) => found[index] === null));
   }
 
-  /** Undefined for nobody, for whoever is banned, and while the database is down. */
+  /** Undefined for an unknown or banned user, and until the database is created. */
   async actorOf(email: string): Promise<Actor | undefined> {
     const found = await this.#reader()?.findRoles(email, new Date());
     const role = roles.find((each) => each === found?.[0]);
@@ -55,7 +55,7 @@ export class ConsoleSessions implements JwksProvider, SessionDirectory {
     await this.#client?.$disconnect();
   }
 
-  /** Undefined while the database has not been made yet. */
+  /** Undefined until the database is created. */
   get client(): AuthClient | undefined {
     const url = this.#url();
     if (url === undefined) return undefined;
@@ -63,13 +63,13 @@ export class ConsoleSessions implements JwksProvider, SessionDirectory {
     return this.#client;
   }
 
-  /** Undefined while the database has not been made yet. */
+  /** Undefined until the database is created. */
   get events(): LogInEvents | undefined {
     const { client } = this;
     return client && new LogInEvents(client);
   }
 
-  /** Resolves with what ends it; with undefined while the database has not been made yet. */
+  /** Resolves with a function that stops listening, or with undefined until the database is created. */
   async listen(listener: LogInListener): Promise<(() => Promise<void>) | undefined> {
     const url = this.#url();
     return url === undefined ? undefined : listenForLogIns(url, listener);

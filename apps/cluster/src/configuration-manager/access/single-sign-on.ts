@@ -52,13 +52,13 @@ export class SingleSignOnDesk {
     return { callback, provider: { issuer, clientId, claim, roles, trustsAddresses }, problem: null };
   }
 
-  /** `null`: people log in here only. Without a secret the one before holds, at the same provider. */
+  /** `null` disables single sign-on. An omitted secret keeps the stored one, if the provider is the same. */
   set(given: NewSingleSignOn | null): SingleSignOn {
     this.#file.write(given === null ? undefined : this.#whole(given));
     return this.show();
   }
 
-  /** Whether the provider is one, and knows us by this name and secret. Refuses naming the field at fault. */
+  /** Checks that the issuer is an OpenID provider and accepts the credentials. Errors name the invalid field. */
   async test(given: NewSingleSignOn): Promise<{ sentence: string }> {
     const client = this.#whole(given);
     const { token_endpoint, token_endpoint_auth_methods_supported: methods } = await this.#describe(client.issuer);
@@ -75,7 +75,7 @@ export class SingleSignOnDesk {
     });
     const { status, text } = answer;
     if (isClientRejected(answer)) throw invalid("secret", "the provider rejects this client ID and secret");
-    // A provider that accepts the client goes on to the code, which is made up.
+    // A provider that accepts the client then rejects the dummy code.
     if (/"invalid_grant"/.test(text)) return { sentence: `${client.issuer} accepts this client ID and secret.` };
     throw invalid("issuer", `its token endpoint answers ${status}: ${text.slice(0, 200)}`);
   }
@@ -89,7 +89,7 @@ export class SingleSignOnDesk {
     if (new URL(metadata.data.issuer).href !== new URL(issuer).href)
       throw invalid("issuer", `the provider there calls itself ${metadata.data.issuer}`);
     const { protocol } = new URL(issuer);
-    // A log-in uses them all, and the secret goes to the token endpoint.
+    // A login uses all of these, and the secret is sent to the token endpoint.
     for (const name of ["authorization_endpoint", "token_endpoint", "jwks_uri", "userinfo_endpoint"] as const) {
       const endpoint = metadata.data[name] ?? issuer;
       if (!endpoint.startsWith(protocol)) throw invalid("issuer", `its ${name} is ${endpoint}, expected ${protocol}//`);
@@ -106,7 +106,7 @@ export class SingleSignOnDesk {
   }
 }
 
-/** Some of a sentence may be the provider's. */
+/** The message may contain text from the provider. */
 const invalid = (field: string, sentence: string) => new AdministrationError("invalid", inert(sentence), field);
 
 async function ask(url: string, post?: { headers: Record<string, string>; body: string }): Promise<TokenAnswer> {

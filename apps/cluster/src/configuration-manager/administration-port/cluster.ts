@@ -137,11 +137,11 @@ function serverStatus(parts: PortParts, view: ServerView): ServerStatus {
   };
 }
 
-/** Of the process that runs now; none where it has not said anything yet. */
+/** The current process's confinement; empty until it has reported. */
 const confinementOf = ({ health, report }: ServerView): readonly Confinement[] =>
   health?.confinement && health.incarnation === report?.incarnation ? [health.confinement] : [];
 
-/** An execution server may say of itself what it likes: who holds leases is the masters' to say. */
+/** An execution server's own report is untrusted, so lease holders come from the masters. */
 function roleOf(parts: PortParts, { server, component, state, report, health }: ServerView): string {
   if (server === parts.server.environment.server) return "primary";
   if (parts.registry.hasLostData(server)) return "lost its data";
@@ -150,7 +150,7 @@ function roleOf(parts: PortParts, { server, component, state, report, health }: 
   return health !== undefined && health.incarnation === report?.incarnation ? health.role : "unknown";
 }
 
-/** Every process of the cluster that somebody trusted vouches for, each once, by name. */
+/** Every cluster process reported by a trusted source, deduplicated and sorted by name. */
 function processesOf({ registry, database, server }: PortParts): { name: string; pid: number }[] {
   const processes = new Map<string, number>();
   const add = (name: string, pid: number | null): void => {

@@ -30,7 +30,7 @@ export class IncidentRecords {
     return rows.map(toIncident);
   }
 
-  /** What people were told of, newest first. */
+  /** The incident groups that subscribers are notified of, newest first. */
   async groups(filter: GroupFilter): Promise<IncidentGroup[]> {
     const rows = await this.#parts.database.answering((store) => store.incidentGroups.list(filter));
     return rows.map((row) => toGroup(row, this.#silence));

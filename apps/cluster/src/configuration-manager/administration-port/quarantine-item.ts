@@ -39,7 +39,7 @@ interface Evidence {
   readonly detail: string;
   readonly executionServer: string;
   readonly blamed: boolean;
-  /** What the regulator saw on the way here; empty when a signature stopped it at the door. */
+  /** The hops that the regulator recorded; empty if a signature blocked the request at admission. */
   readonly hops: readonly RequestHop[];
 }
 
@@ -96,7 +96,7 @@ export async function quarantineItem(
   };
 }
 
-/** Those who found it wrong. */
+/** The servers that returned a failing verdict. */
 const failingTesters = ({ hops }: Evidence): string[] => [
   ...new Set(
     hops.flatMap((hop) => ("verdict" in hop && hop.verdict?.kind === "fail" && "server" in hop ? [hop.server] : [])),
@@ -119,12 +119,12 @@ function hostNote({ cluster }: PortParts, host: string): string | null {
 
 type Touched = QuarantineItem["did"]["objects"];
 
-/** Objects whose replicas are asked what the request left there. */
+/** The most objects for which replicas are asked what the request wrote. */
 const OBJECTS_ASKED_MAX = 16;
-/** A void version is remembered near the head of its time; further back nobody looks. */
+/** How far back from the newest version to search. An aborted version is numbered close to the head of its time. */
 const VERSIONS_BACK = 100;
 
-/** The objects that the operation declares for this input, with what the request's own execution stored of them. */
+/** The objects that the operation declares for this input, with the versions that the request's execution stored. */
 async function objectsOf(parts: PortParts, row: QuarantineRow, text: string, wasExecuted: boolean): Promise<Touched> {
   const declared = declaredObjects(parts, row.operation, text);
   if (!wasExecuted) return declared;
@@ -152,7 +152,7 @@ function declaredObjects({ contract }: PortParts, operation: string, text: strin
   }
 }
 
-/** Versions that replicas remember of a request: void ones, since nothing of it was verified. Silent replicas are left out. */
+/** The request's versions on the replicas that respond. All are aborted, because none was verified. */
 async function versionsLeft(
   { state }: PortParts,
   object: string,
@@ -202,7 +202,7 @@ async function confidenceOf(
   };
 }
 
-/** What speaks for or against coincidence: on which servers it failed, and whether it passed on any. Pure. */
+/** Evidence on whether the failure was a coincidence: where the request failed and whether it ever passed. Pure. */
 export function coincidence(
   hops: readonly RequestHop[],
   executionServer: string,
@@ -261,7 +261,7 @@ async function historyOf({ database }: PortParts, row: QuarantineRow): Promise<Q
   };
 }
 
-/** The last shadow run that said something; what a signature stopped was never run. */
+/** The last conclusive shadow run. A request that a signature blocked has none. */
 function replayOf(row: QuarantineRow, { hops }: Evidence): QuarantineItem["replay"] {
   const runs = hops.flatMap((hop) => (hop.kind === "shadowEnded" && hop.judgement !== "inconclusive" ? [hop] : []));
   const last = runs.at(-1);

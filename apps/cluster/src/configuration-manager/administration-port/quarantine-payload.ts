@@ -29,7 +29,7 @@ export function maskPayload(
   };
 }
 
-/** Names of fields that some object keeps confidential: an input field of that name is taken to hold the same kind of thing. */
+/** Field names that any object declares confidential. Input fields with these names are treated the same way. */
 const confidentialNames = (contract: ContractJson): ReadonlySet<string> =>
   new Set(Object.values(contract.objects).flatMap(({ confidential }) => confidential.map(({ field }) => field)));
 
@@ -37,7 +37,7 @@ function maskText(text: string, names: ReadonlySet<string>, masked: Set<string>)
   try {
     return JSON.stringify(maskValue(JSON.parse(text), names, masked, "", 0));
   } catch {
-    // What is no JSON cannot be masked field by field: it is not shown at all without a reason.
+    // Invalid JSON cannot be masked field by field, so it is hidden entirely unless a reason is given.
     masked.add("whole payload");
     return MASK;
   }

@@ -33,7 +33,7 @@ const WAITS_FOR_SECOND = "Nothing is released yet: a second person with the appr
 
 interface Reasoned {
   readonly reason: string;
-  /** Of the preview that the person has read. */
+  /** The ID of the preview that the user has read. */
   readonly previewId?: string | undefined;
 }
 
@@ -41,7 +41,7 @@ type OfOne = Reasoned & { readonly requestId: RequestId };
 
 export class Quarantine {
   readonly #parts: PortParts;
-  /** Requests about which an order is under way. */
+  /** Requests with a decision in progress. */
   readonly #deciding = new Set<string>();
 
   constructor(parts: PortParts) {
@@ -146,7 +146,7 @@ export class Quarantine {
     return { ...preview, sentences: [first, ...preview.sentences] };
   }
 
-  /** All of the requests, or none. Resolves when the regulator has carried the decision out and it is recorded. */
+  /** Applies to all of the requests or none. Resolves once the regulator has applied it and it is recorded. */
   async decide(decision: RequestDecision, { reason, previewId }: Reasoned, actor: Actor): Promise<BulkDecision> {
     const { requestIds, kind } = decision;
     if (requestIds.some((requestId) => this.#deciding.has(requestId)))
@@ -238,7 +238,7 @@ const notFound = (): AdministrationError =>
 
 const isUndecided = ({ state }: QuarantineBrief): boolean => UNDECIDED.includes(state as QuarantineState);
 
-/** Why this decision cannot be taken on this request; undefined when it can. */
+/** Why this decision is not allowed for this request; undefined if it is allowed. */
 function obstacleTo({ kind }: RequestDecision, row: QuarantineBrief): string | undefined {
   if (isUndecided(row)) return kind === "reopen" ? "This request has no decision to reopen." : undefined;
   const hasRun = row.held && row.state === "released";
@@ -247,7 +247,7 @@ function obstacleTo({ kind }: RequestDecision, row: QuarantineBrief): string | u
   return `This request was already ${row.state}${by}; a decision is taken once${hasRun ? "" : ", unless it is reopened"}.`;
 }
 
-/** The requests whose release this person can only ask for. Throws where the two-person rule refuses. */
+/** The requests that need a second person's approval for release. Throws if the two-person rule refuses. */
 function needingSecond({ kind }: RequestDecision, rows: readonly QuarantineBrief[], actor: Actor): RequestId[] {
   if (kind !== "release") return [];
   return rows.flatMap((row) => {

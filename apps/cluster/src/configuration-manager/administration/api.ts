@@ -1,2 +1,2 @@
-/** The type of the administration router: all that the console and the command line know of the manager's code. */
+/** The administration router's type: the only part of the manager's code that the console and the CLI import. */
 export type { AdministrationRouter } from "./router.ts";

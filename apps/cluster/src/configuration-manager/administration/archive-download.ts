@@ -36,7 +36,7 @@ export async function sendArchive(
     });
     await pipeline(archive.read(), response);
   } catch (error) {
-    // Whoever reads stops when they like.
+    // The client may disconnect at any time.
     if (response.headersSent) return void response.destroy();
     if (error instanceof AdministrationError) refuse(response, error.code === "not-found" ? 404 : 503, error.message);
     else refuse(response, 503, "Try again in a moment.");

@@ -10,7 +10,7 @@ import { type Actor, roles } from "./data/actor.ts";
 import { API_TOKEN_PREFIX } from "./data/tokens.ts";
 import type { SessionDirectory } from "./feed.ts";
 
-/** Public keys that sign session tokens. Asked again when a token names an unknown key, at most every few seconds. */
+/** Public keys that verify session tokens. Refetched for an unknown key ID, at most every few seconds. */
 export interface JwksProvider {
   keys(): Promise<JSONWebKeySet>;
 }
@@ -28,7 +28,7 @@ export interface AuthenticationOptions {
   apiTokens: ApiTokenDirectory;
 }
 
-/** Fixed in both ends: what the console writes into its tokens and the manager demands. */
+/** Shared constants: the console writes them into its tokens and the manager requires them. */
 export const tokenIssuer = "redoubt-console";
 export const tokenAudience = "redoubt-administration";
 
@@ -66,7 +66,7 @@ export function createAuthentication(options: AuthenticationOptions): Authentica
     if (authorization === undefined || authorization.length > authorizationLengthMax) return null;
     const token = /^Bearer (\S+)$/.exec(authorization)?.[1];
     if (token === undefined) return null;
-    // Digests have one length, so the comparison takes the same time for every wrong token.
+    // Digests have a fixed length, so the comparison takes the same time for every wrong token.
     if (timingSafeEqual(sha256(token), adminDigest)) {
       return { actor: { name: "local", role: "admin", via: "local" }, sessionId: null, expiresAtMs: null };
     }
@@ -107,7 +107,7 @@ async function sessionOf(token: string, keys: KeyLookup): Promise<Session | null
     const { email, role, sid, exp } = parsed.data;
     return { actor: { name: email, role, via: "console" }, sessionId: sid, expiresAtMs: exp * 1000 };
   } catch (error) {
-    // A token that does not verify is the caller's affair; keys that cannot be read are ours and must show.
+    // An invalid token is the caller's error. Unreadable keys are a server error and must propagate.
     if (error instanceof errors.JOSEError) return null;
     throw error;
   }

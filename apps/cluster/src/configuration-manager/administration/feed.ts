@@ -2,20 +2,20 @@
 import type { FeedEvent, TrafficCounters } from "@redoubt/shared";
 
 export interface EventFeed {
-  /** Number of the newest event, 0 before the first. */
+  /** The number of the newest event; 0 before the first. */
   readonly latest: number;
   /** Number of the oldest event that is still kept; `latest + 1` when none is. */
   readonly oldest: number;
-  /** Events with a greater number than `after`, ascending and without holes, at most `limit` of them. */
+  /** Up to `limit` events after `after`, in ascending order and without gaps. */
   since(after: number, limit: number): Promise<readonly FeedEvent[]>;
-  /** Calls the listener for each new event, in order, once `since` can return it. Returns the way to stop. */
+  /** Calls the listener for each new event, in order, once `since` can return it. Returns an unsubscribe function. */
   subscribe(listener: (event: FeedEvent) => void): () => void;
-  /** Periodic counters; never kept. */
+  /** Periodic counters, which are not stored. */
   subscribeTraffic(listener: (counters: TrafficCounters) => void): () => void;
 }
 
-/** Which console sessions are still valid; asked once a second for the sessions that hold a socket. */
+/** Checks console sessions for revocation. Polled once a second for sessions with an open socket. */
 export interface SessionDirectory {
-  /** The subset of these session ids that has been revoked or has ended. */
+  /** The subset of these session IDs that are revoked or expired. */
   revoked(sessionIds: readonly string[]): Promise<ReadonlySet<string>>;
 }

@@ -24,17 +24,17 @@ export interface LiveOptions {
   allowedOrigins: () => readonly string[];
   /** Resolves, in a few seconds at most, with whether the feed can be served. */
   opened: () => Promise<boolean>;
-  /** Told about faults of ours while a socket is served. */
+  /** Called on internal errors while serving a socket. */
   onFault: (error: unknown) => void;
 }
 
 const path = "/live";
 const socketsMax = 512;
-/** Connections that have not shown who they are; the oldest makes room for the next. */
+/** The most unauthenticated connections. The oldest is closed to admit a new one. */
 const strangersMax = 512;
 const admissionLimitMs = 10_000;
 const batchSize = 500;
-/** A reader that does not take this many packets is cut off; it comes back from its cursor. */
+/** A reader with this many unsent packets is disconnected, and resumes from its cursor. */
 const unsentPacketsMax = 5_000;
 const revocationIntervalMs = 1_000;
 
@@ -75,7 +75,10 @@ export function attachLive(http: HttpServer, options: LiveOptions): { close(): P
   };
 }
 
-/** Ends the oldest of too many connections whose handshake is not over. Returns what says that one is. */
+/**
+ * Bounds the connections that are still in their handshake, closing the oldest. Returns a function that marks a socket
+ * as admitted.
+ */
 function boundStrangers(io: LiveServer): (socket: LiveSocket) => void {
   const strangers = new Set<LiveSocket["conn"]>();
   io.engine.on("connection", (connection: LiveSocket["conn"]) => {
@@ -90,7 +93,7 @@ function boundStrangers(io: LiveServer): (socket: LiveSocket) => void {
 /** Null when the socket may connect, else the reason. Refusals are made here because a refused upgrade leaves clients hanging. */
 async function admit(socket: LiveSocket, connected: number, options: LiveOptions): Promise<string | null> {
   const { origin, authorization } = socket.handshake.headers;
-  // Web sockets ignore CORS, so the origin is ours to check. Programs that are no browser send none.
+  // WebSockets ignore CORS, so the origin must be checked here. Non-browser clients send none.
   if (origin !== undefined && !options.allowedOrigins().includes(origin)) return "origin not allowed";
   if (connected >= socketsMax) return "too many readers";
   const session = await options.authenticate(authorization);
@@ -107,7 +110,7 @@ function serve(socket: LiveSocket, options: LiveOptions): void {
   const { feed } = options;
   const { session } = socket.data;
   const { after } = feedHandshakeSchema.parse(socket.handshake.auth);
-  // A cursor from the future belongs to another life of the feed: the reader must load everything again.
+  // A cursor ahead of the feed predates a reset of the feed, so the reader must reload everything.
   const gap = after !== undefined && (after > feed.latest || after + 1 < feed.oldest);
   let cursor = after === undefined || gap ? feed.latest : after;
   let pumping = false;
@@ -161,7 +164,7 @@ function endAtExpiry(socket: LiveSocket, session: Session): NodeJS.Timeout | und
   return expiry;
 }
 
-/** Counts the packets that wait for the reader: made, but not yet handed to the transport. */
+/** Counts packets that are queued for the reader but not yet handed to the transport. */
 function countUnsent(socket: LiveSocket): () => number {
   let unsent = 0;
   socket.conn.on("packetCreate", () => {

@@ -14,10 +14,10 @@ export const permissions = {
   "metadata.read": everybody,
   /** Payload with confidential fields masked. */
   "payload.read": ["reviewer", "approver"],
-  /** Payload as it came in; always with a reason. */
+  /** The unmasked payload; always requires a reason. */
   "payload.unmask": reviewers,
   "quarantine.claim": reviewers,
-  /** Low severity: alone. High severity: a second person with the approver's role. */
+  /** Low severity needs one user. High severity needs a second user with the approver role. */
   "quarantine.release": reviewers,
   "quarantine.approve": ["approver"],
   "quarantine.confirm": reviewers,
@@ -28,14 +28,14 @@ export const permissions = {
   "degree.plan": ["operator", "admin"],
   "degree.apply": admin,
   "application.deploy": admin,
-  /** Back to what served before: whoever is on watch when an acceptance test turns out to be wrong. */
+  /** On-call staff must be able to roll back when an acceptance test turns out to be wrong. */
   "application.rollback": ["operator", "approver", "admin"],
   "effect.retry": ["operator", "admin"],
-  /** Where effects go, and giving deliveries up. */
+  /** Configure effect destinations and abandon deliveries. */
   "effect.manage": admin,
   "incident.acknowledge": ["operator", "reviewer", "approver", "admin"],
   "alert.silence": ["operator", "approver", "admin"],
-  /** How messages leave, and where their links lead. */
+  /** Configure outgoing messages and the address in their links. */
   "alert.configure": admin,
   "subscription.own": everybody,
   "subscription.all": admin,
@@ -47,14 +47,14 @@ export const permissions = {
   "drill.start": admin,
   "server.end": admin,
   "server.renew": ["operator", "admin"],
-  /** To freeze a server, and to have what it had in memory: clients' data, too. */
+  /** Freeze a server and download its memory, which includes client data. */
   "server.isolate": admin,
-  /** Damage to a replica's disk, to see it found and repaired. */
+  /** Corrupt a replica's disk to test detection and repair. */
   "state.corrupt": admin,
   "backup.schedule": admin,
   "cluster.shutdown": admin,
   "audit.read": ["admin", "auditor"],
-  /** Who may enter the console, and who is in it. */
+  /** Console users and their sessions. */
   "people.read": ["admin", "auditor"],
   "people.manage": admin,
 } as const satisfies Record<string, readonly Role[]>;
@@ -73,7 +73,7 @@ export function permissionsOf(role: Role): Permission[] {
   return (Object.keys(permissions) as Permission[]).filter((permission) => isAllowed(role, permission));
 }
 
-/** Who may see an event of this kind. Total over the catalogue: a new kind is nobody's until it is decided here. */
+/** The permission needed to see each kind of event. Exhaustive, so a new kind must be added here to be visible. */
 export const eventPermissions: Readonly<Record<FeedEventKind, Permission>> = {
   "node.state": "metadata.read",
   "server.state": "metadata.read",

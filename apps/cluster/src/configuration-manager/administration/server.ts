@@ -22,10 +22,10 @@ export interface AdministrationServerOptions {
   feed: EventFeed;
   adminToken: string;
   jwks: JwksProvider;
-  /** Null while nobody can tell (log-in database down): tokens then still end by themselves within five minutes. */
+  /** Null if revocation cannot be checked (login database down). Tokens still expire within five minutes. */
   sessions: SessionDirectory | null;
   allowedOrigins: () => readonly string[];
-  /** Resolves when everything people decide has been read; until then only {@link ALWAYS_SHOWN} is answered. Default: at once. */
+  /** Resolves when the stored settings are loaded; until then only {@link ALWAYS_SHOWN} is served. Default: at once. */
   opened?: Promise<void>;
   onFault: (error: unknown) => void;
 }
@@ -36,9 +36,9 @@ export interface AdministrationServer {
 }
 
 const bodySizeMax = 256 * 1024;
-/** What needs no records: someone who looks at a cluster in trouble must not wait for a database. */
+/** Procedures that need no stored records: diagnosing a failing cluster must not wait for a database. */
 const ALWAYS_SHOWN: readonly string[] = ["cluster.status", "monitoring.check"];
-/** Other questions wait this long for the records. */
+/** How long other calls wait for the records to load. */
 const openingPatienceMs = 5_000;
 
 /** Resolves when the server listens; rejects when the address is taken. */
@@ -94,11 +94,11 @@ function watchOpening(opened: Promise<void>) {
   const over = opened.then(() => {
     isOver = true;
   });
-  // Whoever opens the records says why that failed.
+  // The code that loads the records reports the failure.
   over.catch(() => undefined);
   return {
     isOver: () => isOver,
-    /** False when it is not over after the patience of a question. */
+    /** False if loading does not finish within the timeout. */
     async soon(): Promise<boolean> {
       if (isOver) return true;
       let timer: NodeJS.Timeout | undefined;
@@ -142,7 +142,7 @@ function answer(
 
 const queryOf = ({ url }: IncomingMessage): URLSearchParams => new URL(url ?? "/", "http://manager").searchParams;
 
-/** The one change that takes no log-in: whoever holds the link of a message ends what sends it (RFC 8058). */
+/** One-click unsubscribe (RFC 8058): the only change that needs no login, just the link from a message. */
 async function endSubscription(
   request: IncomingMessage,
   response: ServerResponse,

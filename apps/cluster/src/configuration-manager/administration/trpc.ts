@@ -19,7 +19,7 @@ import type { EventFeed } from "./feed.ts";
 import { deniedToTokens, isAllowed, type Permission, permissions } from "./permissions.ts";
 
 export interface AdministrationContext {
-  /** Null when the caller showed no valid token. */
+  /** Null if the caller presented no valid token. */
   actor: Actor | null;
   port: AdministrationPort;
   feed: EventFeed;
@@ -77,7 +77,7 @@ function describe(error: TRPCError, fields: FieldAtFault[]): string {
   return error.message;
 }
 
-/** Turns the port's own failures into answers; everything else stays an internal error without detail. */
+/** Converts an `AdministrationError` to a response. Any other error stays an internal error without detail. */
 const translateFailures = t.middleware(async ({ next }) => {
   const result = await next();
   if (!result.ok && result.error.cause instanceof AdministrationError) {
@@ -90,7 +90,7 @@ const translateFailures = t.middleware(async ({ next }) => {
 const authorise = t.middleware(({ ctx, meta, next }) => {
   if (ctx.actor === null)
     throw new TRPCError({ code: "UNAUTHORIZED", message: "Log in first, or send a valid API token." });
-  // Default deny: a procedure without a permission is nobody's.
+  // Default deny: nobody may call a procedure that has no permission.
   if (meta === undefined) throw new TRPCError({ code: "FORBIDDEN", message: "No role is permitted to do this." });
   if (!isAllowed(ctx.actor.role, meta.permission)) {
     const allowed = permissions[meta.permission].join(", ");
@@ -109,7 +109,7 @@ export function read(permission: Permission) {
   return guarded.meta({ permission, audited: false });
 }
 
-/** What an audit entry says a change is about. */
+/** The description of a change in its audit entry. */
 interface Described {
   /** Default: the name of the procedure. */
   action?: string;
@@ -162,7 +162,7 @@ export function change<Schema extends ZodType>(
     });
 }
 
-/** A web address that alerts go to lets its bearer write there; the subject says where it leads. */
+/** An alert URL is a credential: anyone who has it can post there. The entry's subject shows the destination. */
 const isSecretAddress = (key: string, value: unknown): boolean =>
   key === "address" && typeof value === "string" && /^https?:/i.test(value);
 

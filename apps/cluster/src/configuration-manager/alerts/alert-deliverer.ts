@@ -8,7 +8,7 @@ import type { ManagerFeed } from "../storage/feed.ts";
 import type { AlertSenders } from "./senders/alert-senders.ts";
 import type { DeadChannels } from "./senders/dead-channels.ts";
 
-/** What waits in the outbox: a mail is made of subject and text, a webhook gets all of it. */
+/** An outbox message. E-mail uses the subject and text; a webhook gets all fields. */
 export type AlertContent = {
   readonly purpose: "verification" | "test" | "event";
   readonly subject: string;
@@ -28,9 +28,9 @@ export interface AlertedIncident {
   readonly stage: "opened" | "worse" | "over";
   readonly severity: FeedSeverity;
   readonly title: string;
-  /** What is asked of the reader; null: nothing. */
+  /** The action required of the reader, if any. */
   readonly asks: string | null;
-  /** Page of the console. */
+  /** The console page. */
   readonly path: string;
   readonly causes: readonly { readonly number: number; readonly at: string; readonly text: string }[];
 }
@@ -44,19 +44,19 @@ export interface DelivererParts {
 }
 
 const SENDING_MAX = 64;
-/** After this, whoever was sending is taken for dead; it says in time that it is not. */
+/** A claim expires after this long unless the sender renews it. */
 const CLAIM_MS = 60_000;
 const KEEP_MS = CLAIM_MS / 4;
-/** A manager that is told to end waits so long for answers. */
+/** How long a manager that is shutting down waits for responses. */
 const END_MS = 2_000;
-/** Attempts after which others are told that nothing gets through there: after two and a half minutes. */
+/** Failed attempts before the subscription is flagged and others are alerted: two and a half minutes. */
 const DEAD_ATTEMPTS = 6;
 const LOOK_AGAIN_MS = 30_000;
 const RETRY_FIRST_MS = 5_000;
 const RETRY_MAX_MS = 15 * 60_000;
-/** Whoever asks for a longer pause is asked again after this one. */
+/** The cap on a retry delay that a receiver requests. */
 const ASKED_MAX_MS = 24 * 3_600_000;
-/** About a day with the pauses above. */
+/** About a day with the back-off above. */
 const ATTEMPTS_MAX = 100;
 /** An XMPP server reports that it cannot reach another one only after its own timeout, usually 90 s. */
 const BOUNCE_WINDOW_MS = 150_000;
@@ -70,7 +70,7 @@ export const retryDelayMs = (attempts: number, askedMs = 0): number =>
 export class AlertDeliverer {
   readonly #parts: DelivererParts;
   readonly #name = `manager-${process.pid}`;
-  /** What is being sent, by delivery. */
+  /** Sends in progress, by delivery ID. */
   readonly #sending = new Map<string, Promise<void>>();
   /** XMPP subscriptions that count as healthy unless a message bounces before the timer ends. */
   readonly #unconfirmed = new Map<string, NodeJS.Timeout>();
@@ -89,7 +89,7 @@ export class AlertDeliverer {
     this.wake();
   }
 
-  /** Nothing new is sent. Resolves when what is being sent is written down, or has to be left to whoever comes next. */
+  /** Stops sending. Resolves when the sends in progress are recorded, or after a timeout. */
   async close(): Promise<void> {
     this.#closed = true;
     clearTimeout(this.#timer);
@@ -103,7 +103,7 @@ export class AlertDeliverer {
     for (const timer of this.#unconfirmed.values()) clearTimeout(timer);
   }
 
-  /** An XMPP message that counted as sent came back: its attempt has failed after all. */
+  /** Records a failed attempt for an XMPP message that counted as sent but then bounced. */
   async bounced(deliveryId: string, attempt: WebhookOutcome): Promise<void> {
     try {
       await this.#sending.get(deliveryId);
@@ -118,7 +118,7 @@ export class AlertDeliverer {
     }
   }
 
-  /** There is something to send. */
+  /** Signals that there is something to send. */
   wake(): void {
     if (this.#isWorking) this.#again = true;
     else void this.#work();
@@ -145,7 +145,7 @@ export class AlertDeliverer {
     this.#timer = setTimeout(() => void this.#work(), this.#again ? 0 : Math.max(100, nextAt - Date.now()));
   }
 
-  /** Begins to send: nobody's message waits for somebody else's slow server. */
+  /** Starts the due sends concurrently, so that one slow server does not delay other messages. */
   async #sendDue(): Promise<number> {
     const room = SENDING_MAX - this.#sending.size;
     if (room <= 0) return 0;
@@ -195,7 +195,7 @@ export class AlertDeliverer {
     await this.#record(delivery, await this.#parts.senders.send(delivery));
   }
 
-  /** Test messages and codes take this path too, so what they show is true of real alerts. */
+  /** Test messages and verification codes take this path too, so their results hold for real alerts. */
   async #record(delivery: ClaimedDelivery, attempt: WebhookOutcome): Promise<void> {
     const { subscription, attempts, purpose } = delivery;
     const { database, channels } = this.#parts;
@@ -249,7 +249,7 @@ export class AlertDeliverer {
     return history.slice(history.findIndex((each) => each.id === id) + 1).some(({ state }) => state === "sent");
   }
 
-  /** Whoever is called only when nobody takes an incident on: is it so? Who was called is told that it is over. */
+  /** An escalation is sent only while the incident is unacknowledged, its resolution only to those notified. */
   async #isWanted({ incidentId, subscriptionId, subscription, message }: ClaimedDelivery): Promise<boolean> {
     if (incidentId === null || subscription.afterMinutes === 0) return true;
     const { incident } = message as unknown as AlertContent;

@@ -31,7 +31,7 @@ export interface AlertQueueParts {
   readonly clusterName: string;
   readonly console: { readonly url: string };
   readonly silence: Silence;
-  /** Something waits in the outbox. */
+  /** Called when deliveries have been queued. */
   readonly onQueued: () => void;
 }
 
@@ -44,11 +44,11 @@ interface Batch {
 export class AlertQueue {
   readonly #parts: AlertQueueParts;
   #unsubscribe: (() => void) | undefined;
-  /** Undefined until it is read, and again when it could not be saved. */
+  /** Undefined until loaded, and again after a failed save. */
   #grouping: IncidentGrouping | undefined;
   #through = 0;
   #isWorking = false;
-  /** Something came while the last of it was being read. */
+  /** More events arrived during the last read. */
   #hasMore = false;
   #timer: NodeJS.Timeout | undefined;
   #isClosed = false;
@@ -57,7 +57,7 @@ export class AlertQueue {
     this.#parts = parts;
   }
 
-  /** Goes on after the event that was read last. */
+  /** Resumes after the last event that was read. */
   open(through: number): void {
     this.#through = through;
     this.#unsubscribe = this.#parts.feed.subscribe(() => void this.#work());
@@ -70,7 +70,7 @@ export class AlertQueue {
     clearTimeout(this.#timer);
   }
 
-  /** What a silence kept quiet is told, if it is still wrong. */
+  /** Sends the alerts that a silence suppressed, if they are still open. */
   tellSilenced(): void {
     this.#grouping?.endSilences(Date.now());
     void this.#work();
@@ -103,7 +103,7 @@ export class AlertQueue {
     if (nextInMs !== undefined && !this.#isClosed) this.#timer = setTimeout(() => void this.#work(), nextInMs);
   }
 
-  /** Without events it is time alone that goes on. */
+  /** With no events, this only advances time. */
   async #advance(events: readonly FeedEvent[]): Promise<void> {
     const { database, onQueued } = this.#parts;
     this.#grouping ??= await this.#readGrouping();
@@ -143,7 +143,7 @@ export class AlertQueue {
     const note = (step: ReturnType<IncidentGrouping["pass"]>): void => {
       notices.push(...step.notices);
       for (const group of step.changed) changed.add(group);
-      // Written down now: the incident goes on changing.
+      // Built now, because the incident keeps changing.
       for (const notice of step.notices) deliveries.push(...this.#noticeDeliveries(notice, subscriptions, now));
     };
     const { silence } = this.#parts;
@@ -161,7 +161,7 @@ export class AlertQueue {
     const { group, stage, key } = notice;
     const { subject, text, path } = messageOf(notice);
     const { id, severity, headline, causes, event } = group;
-    // A page with a button: links are opened by programs, too.
+    // The link opens a page with a button, because programs also follow links.
     const takeOn = stage === "over" ? [] : [`Acknowledge: ${url}/incidents/${id}`];
     const body = [text, `cluster: ${clusterName}`, `${url}${path}`, ...takeOn, ""].join("\n");
     const incident = { id, stage, severity, title: headline.title, asks: headline.asks, path, causes: [...causes] };
@@ -177,7 +177,7 @@ export class AlertQueue {
         dedupeKey: `${subscription.id}:incident:${key}`,
         subject,
         message,
-        // Whoever is told only if nobody takes it on; that is looked at again when it is sent.
+        // Escalations are delayed, and checked again for an acknowledgement when they are due.
         notBefore: stage === "over" ? now : new Date(now.getTime() + subscription.afterMinutes * 60_000),
         createdAt: now,
       }));
@@ -213,17 +213,17 @@ const rank = (severity: string): number => feedSeverities.indexOf(severity as Fe
 
 type Wish = Pick<AlertSubscription, "events" | "minimumSeverity" | "verifiedAt">;
 
-/** Whoever is told that it began is told that it is over: neither depends on what happens in between. */
+/** Subscribers notified of an opening are also notified of the resolution, whatever happens in between. */
 function isToldOf({ events, minimumSeverity, verifiedAt }: Wish, { severity, openedAtMs }: IncidentGroup): boolean {
   if (events.length > 0 || verifiedAt === null || openedAtMs < verifiedAt.getTime()) return false;
   return rank(severity) >= rank(minimumSeverity);
 }
 
-/** For those who want certain kinds of events. */
+/** Whether a subscription to specific event kinds matches this event. */
 export function matches({ events, minimumSeverity, verifiedAt }: Wish, event: FeedEvent): boolean {
-  // What happened before the address was known to be right is not sent to it afterwards.
+  // Events from before the address was verified are not sent.
   if (verifiedAt === null || Date.parse(event.at) < verifiedAt.getTime()) return false;
-  // Events about deliveries would breed.
+  // Alerts about deliveries would cause a feedback loop.
   if (event.kind === "alert.delivery" || !events.includes(event.kind)) return false;
   return rank(event.severity) >= rank(minimumSeverity);
 }

@@ -29,7 +29,7 @@ export class AlertResender {
     this.#parts = parts;
   }
 
-  /** Begins at once: after a failover the alerts have already gone without a re-send for a while. */
+  /** Starts immediately, because after a failover the alerts have not been refreshed for a while. */
   start(intervalMs = RESEND_MS): void {
     void this.#resendAll()
       .catch((error: unknown) => {

@@ -81,7 +81,7 @@ export class Alerts {
     });
   }
 
-  /** Goes on after the last event that was read. */
+  /** Resumes after the last event that was read. */
   async open({ settings }: Pick<ManagerOpening, "settings">): Promise<void> {
     const { database, feed } = this.#parts;
     this.silences.open({ settings });
@@ -95,7 +95,7 @@ export class Alerts {
     this.#resender.start(this.#parts.resendMs);
   }
 
-  /** Resolves when what is being sent is written down. */
+  /** Resolves when the sends in progress are recorded. */
   async close(): Promise<void> {
     this.#queue.close();
     this.#resender.close();
@@ -103,31 +103,31 @@ export class Alerts {
     this.senders.xmpp.close();
   }
 
-  /** What it kept quiet and is still wrong is told now. */
+  /** Suppressed alerts that are still open are sent now. */
   async endSilence(silenceId: string, actor: Actor): Promise<void> {
     await this.silences.end(silenceId, actor);
     this.tellSilenced();
   }
 
-  /** What is still away is told now. */
+  /** Anything that is still down raises an alert now. */
   async endMaintenance(windowId: string, actor: Actor): Promise<void> {
     await this.maintenance.end(windowId, actor);
     this.tellSilenced();
   }
 
-  /** A silence has ended before its time. */
+  /** To be called when a silence ends early. */
   tellSilenced(): void {
     this.#queue.tellSilenced();
   }
 
-  /** The subscription whose messages have this link. */
+  /** The subscription that this unsubscribe link belongs to. */
   async holderOf({ subscriptionId, token }: { subscriptionId: string; token: string }): Promise<Subscription> {
     if (!isUnsubscribeToken(this.#parts.webhookKey, subscriptionId, token))
       throw new AdministrationError("not-found", "This link does not belong to a subscription.");
     return this.#one(subscriptionId);
   }
 
-  /** By the link of a message, without a log-in; in the audit log before anything ends. Refuses whoever does not hold it. */
+  /** Unsubscribes by a message's link, without a login. Audited first. Refuses an invalid link. */
   async unsubscribe(link: { subscriptionId: string; token: string }, audit: AuditLog): Promise<void> {
     const { owner, address } = await this.holderOf(link);
     const actor = { name: owner, role: "viewer", via: "console" } as const;
@@ -136,7 +136,7 @@ export class Alerts {
     await audited(audit, record, () => this.remove(link.subscriptionId));
   }
 
-  /** Of one owner, or of everybody when `owner` is null. */
+  /** One owner's subscriptions, or all if `owner` is null. */
   async list(owner: string | null): Promise<Subscription[]> {
     const rows = await this.#parts.database.answering((store) => store.subscriptions.list(owner));
     return rows.map((row) => ({
@@ -171,7 +171,7 @@ export class Alerts {
       subject: "Redoubt verification code",
       text: `The code is ${code}.\nEnter it on the Alerts page to receive alerts at this address.\n`,
       code,
-      // A webhook learns with its code how to check signatures.
+      // A webhook receives its signing key with its verification code.
       ...(request.channel === "webhook" ? { signingKey: deriveWebhookKey(this.#parts.webhookKey, id) } : {}),
     });
     return toSubscription(row);

@@ -9,7 +9,7 @@ import type { Logger } from "pino";
 import type { ManagerDatabase } from "../storage/database.ts";
 import type { ManagerFeed } from "../storage/feed.ts";
 
-/** A discarded server about which no verdict comes: its replacement works, and nobody was blamed. */
+/** How long a discarded server's incident waits for a verdict before it is closed with no fault attributed. */
 const VERDICT_LIMIT_MS = 10 * 60_000;
 const NEAR_LIMIT_QUIET_MS = 24 * 60 * 60_000;
 const OPEN_READ_MAX = 500;
@@ -32,12 +32,12 @@ export class Incidents {
     this.#log = log;
   }
 
-  /** The observer learns of each report at once, without waiting for the database. */
+  /** The observer is notified of each report immediately, without waiting for the database. */
   observe(observer: IncidentObserver): void {
     this.#observer = observer;
   }
 
-  /** One after the other, in the order of the calls; resolves when recorded. */
+  /** Reports are recorded in call order. Resolves when this one is recorded. */
   report(fact: IncidentFact): Promise<void> {
     this.#observer?.reported(fact);
     const at = new Date();
@@ -75,7 +75,7 @@ export class Incidents {
     });
   }
 
-  /** Closes the incident of a server that was discarded over this request. Returns that server's name through `told`. */
+  /** Closes the incident of a server that was discarded over this request, and passes the server's name to `told`. */
   exonerate(requestId: string, text: string, told: (server: string) => void): Promise<void> {
     return this.#inOrder(async () => {
       const open = await this.openOfKind("server-discarded");
@@ -87,7 +87,7 @@ export class Incidents {
     });
   }
 
-  /** Housekeeping: what waits for a verdict that does not come, and warnings that are not repeated. */
+  /** Periodic cleanup: closes incidents whose verdict never came, and warnings that have not recurred. */
   closeUndecided(): Promise<void> {
     return this.#inOrder(async () => {
       for (const incident of await this.openOfKind("server-discarded")) {

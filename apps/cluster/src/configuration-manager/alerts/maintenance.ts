@@ -27,7 +27,7 @@ const schema = z.object({
 export interface MaintainedNodes {
   /** Names of the cluster's nodes. */
   readonly nodes: readonly string[];
-  /** Why the cluster could not serve without these nodes; null: it could. */
+  /** Why the cluster could not serve without these nodes; null if it could. */
   readonly lostWithout: (nodes: readonly string[]) => string | null;
 }
 
@@ -45,12 +45,12 @@ export class Maintenance {
     this.#kept.open(opening);
   }
 
-  /** Those that come, too; the next one first. */
+  /** Current and upcoming windows, earliest first. */
   list(): MaintenanceWindow[] {
     return this.#kept.list().sort((one, other) => Date.parse(one.since) - Date.parse(other.since));
   }
 
-  /** Until when this incident is not told (ms since 1970); null: it is. */
+  /** Until when this incident's alerts are suppressed (epoch milliseconds); null if they are not. */
   until({ headline }: Pick<IncidentGroup, "headline">): number | null {
     const now = new Date().toISOString();
     const ends = this.list().flatMap(({ node, since, until }) =>
@@ -80,7 +80,7 @@ export class Maintenance {
     return window;
   }
 
-  /** The only node of a cluster may be worked on; two at a time only while the others can serve. */
+  /** One node may always be in maintenance, even the only one. Several may overlap only if the rest can serve. */
   #checkOthers(node: string, since: string, until: string): void {
     const then = this.#kept.list().filter((other) => other.since < until && other.until > since);
     const others = [...new Set(then.map((other) => other.node))].filter((other) => other !== node);

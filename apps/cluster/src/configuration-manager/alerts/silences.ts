@@ -31,7 +31,7 @@ export class Silences {
     return this.#kept.list();
   }
 
-  /** Until when this finding is silenced (ms since 1970); null: it is not. */
+  /** Until when this finding is silenced (epoch milliseconds); null if it is not. */
   until({ subjects }: Pick<Finding, "subjects">): number | null {
     const ends = this.list().flatMap(({ about, until }) =>
       about === null || subjects.includes(about) ? [Date.parse(until)] : [],

@@ -39,7 +39,7 @@ const SETTING = "applications";
 const POLL_MS = 50;
 const LOAD_LIMIT_MS = 30_000;
 const ADMIT_LIMIT_MS = 15_000;
-/** Since it was last asked for. */
+/** An operation counts as in use for this long after its last request. */
 const IN_USE_MS = 24 * 3_600_000;
 const HASH = /^[0-9a-f]{64}$/;
 
@@ -76,7 +76,7 @@ export class ApplicationVersions {
   #loading: string | undefined;
   #isBusy = false;
   #status: ApplicationStatusMessage | undefined;
-  /** Trials that were told to be over, by order. */
+  /** The order number of the last version whose canary period was reported as passed. */
   #passedOrder = 0;
 
   constructor(parts: ApplicationVersionsParts) {
@@ -88,7 +88,7 @@ export class ApplicationVersions {
     };
   }
 
-  /** What people have decided is in the database; it holds also when this manager's file is lost. */
+  /** The database holds the administrators' choice, so it survives the loss of this manager's file. */
   open({ settings }: Pick<ManagerOpening, "settings">): void {
     const stored = stateSchema.safeParse(settings.get(SETTING));
     if (!stored.success) return;
@@ -110,7 +110,7 @@ export class ApplicationVersions {
     return this.#load(hash).contract;
   }
 
-  /** The bundle of this content address on this node; refuses what is no whole bundle. */
+  /** Loads the bundle with this content address from this node. Throws unless it is intact. */
   #load(hash: string): LoadedApplication {
     try {
       return loadApplication(join(this.#parts.folder, hash));
@@ -128,13 +128,13 @@ export class ApplicationVersions {
       if (before?.order === order && before.trial && before.trial.requests < trial.of)
         this.#tell("trial-passed", "traffic");
     }
-    // A version that no request needs any more needs no workers either, unless it is the one to go back to.
+    // A version without requests in progress needs no workers, unless it is the rollback target.
     const inProgress = Object.keys(status.inProgress).sort().join();
     if (before && inProgress !== Object.keys(before.inProgress).sort().join() && this.#state.choice.order > 0)
       this.#publish();
   }
 
-  /** Every version there was, the breaker, and the way back. */
+  /** All deployed versions, the circuit breaker state and the available rollback. */
   async overview(): Promise<ApplicationsStatus> {
     const { current, replaces } = this.#state.choice;
     return {
@@ -179,7 +179,7 @@ export class ApplicationVersions {
     return this.#choose({ current: hash, replaces: current, trialRequests }, actor, "deployed");
   }
 
-  /** One step: the version before (or the one named) admits requests again; resolves when it does. */
+  /** Switches to the previous or the named version in one step. Resolves when that version admits requests. */
   async rollBack(to: string | undefined, actor: Actor): Promise<ApplicationVersion> {
     const { choice, versions } = this.#state;
     const target = to ?? choice.replaces;
@@ -256,7 +256,7 @@ export class ApplicationVersions {
     }
   }
 
-  /** To all servers by the directory, on all nodes' disks by the membership, to the regulator by its configuration. */
+  /** Publishes to servers through the directory, to node disks through the membership, and to the regulator. */
   #publish(): void {
     const { memory, membership, regulator } = this.#parts;
     const { choice, versions } = this.#state;
@@ -277,7 +277,7 @@ export class ApplicationVersions {
     regulator.configure();
   }
 
-  /** Servers that run and must have the version; those that do not run read it from their node's disk when they start. */
+  /** Splits the running servers that need the version by whether they have it. Others load it from disk at start. */
   #loadedBy(hash: string): { readonly loaded: ServerName[]; readonly missing: ServerName[] } {
     const loaded: ServerName[] = [];
     const missing: ServerName[] = [];

@@ -16,7 +16,7 @@ import type {
 
 export type ApplicationStatusMessage = Extract<ToConfigurationManager, { kind: "applicationStatus" }>;
 
-/** Bundles made before strength was counted say nothing about it. */
+/** Older bundles contain no strength counts. */
 const UNCOUNTED = { combinators: {}, refusals: 0 };
 
 export const describeOperations = (contract: ContractJson): OperationStrength[] =>
@@ -60,7 +60,7 @@ export const describeBreakers = (status: ApplicationStatusMessage | undefined): 
     openUntil: circuit.isOpen ? new Date(circuit.openUntil).toISOString() : null,
   }));
 
-/** What the current version has written, the other one must be able to read. */
+/** A rollback is possible only if the target can read what the current version has written. */
 export function describeRollback(to: string, target: ContractJson, current: ContractJson): RollbackOffer {
   const { rollback } = compareContracts(target, current);
   const serving = `Version ${target.version} admits requests again at once; what version ${current.version} admitted finishes on it.`;
@@ -72,7 +72,7 @@ export function describeRollback(to: string, target: ContractJson, current: Cont
   };
 }
 
-/** Bundles on this node, the newest first; a folder that is no whole bundle is none. */
+/** The other bundles on this node, newest first. Skips folders that are not intact bundles. */
 export async function otherBundles(folder: string, known: ReadonlySet<string>): Promise<ApplicationBundle[]> {
   const hashes = (await readdir(folder)).filter((name) => /^[0-9a-f]{64}$/.test(name) && !known.has(name));
   const bundles = hashes.flatMap((hash) => {

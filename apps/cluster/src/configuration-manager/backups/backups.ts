@@ -243,7 +243,7 @@ export class Backups {
   #setIncident(kind: string, title: string, severity: "warning" | "critical", problem: string | null): void {
     const { incidents } = this.#parts;
     const { schedule, lastScheduledGoodAt } = this.#state;
-    // A changed schedule has not proved anything yet.
+    // A changed schedule has no result yet.
     const isUndecided = problem === null && schedule !== null && lastScheduledGoodAt === null;
     if (isUndecided || this.#reported.get(kind) === problem) return;
     this.#reported.set(kind, problem);

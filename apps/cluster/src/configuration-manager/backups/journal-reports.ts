@@ -24,7 +24,7 @@ export interface JournalReportParts {
 
 type State = JournalReport["state"];
 
-/** Of the process that runs now. */
+/** The current process's health report. */
 const healthOf = ({ health, report }: ServerView): ServerView["health"] =>
   health?.incarnation === report?.incarnation ? health : undefined;
 
@@ -86,7 +86,7 @@ export class JournalReports {
     return nowMs < this.#watchfulUntil || degrees.isChanging || !views.every(({ server }) => this.isComplete(server));
   }
 
-  /** A replica cannot tell itself: while it replays old decisions into an empty journal, they name it as a member. */
+  /** A replica cannot detect this itself: old decisions that it replays into an empty journal name it as a member. */
   #replicaState(server: ServerName, groups: PlacementAnswer): State | undefined {
     const before = this.#reports[server]?.state;
     const { isChanging } = this.#parts.degrees;

@@ -6,7 +6,7 @@
 import type { ProcessOrderMessage } from "@redoubt/shared";
 import type { NodeView, Registry } from "../health/registry.ts";
 
-/** After this the next one has its turn; that an agent is away is told as for any other reason. */
+/** After this timeout the next agent is restarted. An agent that stays down raises the usual alert. */
 const BACK_LIMIT_MS = 60_000;
 
 export interface AgentRenewalParts {
@@ -55,7 +55,7 @@ export class AgentRenewal {
       this.#renewal = undefined;
     }
     const { nodes } = registry;
-    // With two of them away at once the ring that starts them again is thin.
+    // Only when all agents are up: two down at once would weaken the ring that restarts them.
     const next = nodes.every(({ state }) => state === "up")
       ? nodes.find((node) => this.#isDue(node) && mayRestart(node.name))
       : undefined;

@@ -36,7 +36,7 @@ const SETTING = "degrees.automatic";
 const KEPT_DAYS = 90;
 const KEPT_MS = KEPT_DAYS * 24 * 60 * 60_000;
 const LOOK_MS = 30_000;
-/** Who fails together is looked at together. */
+/** A short delay, so that simultaneous failures are evaluated together. */
 const SOON_MS = 1_000;
 
 const automaticSchema = z.partialRecord(z.enum(SERVER_COMPONENTS), z.number().int());
@@ -60,7 +60,7 @@ const faultsMaxOf = (component: ServerComponent): number =>
 export class DegreeAdvice {
   readonly #parts: DegreeAdviceParts;
   readonly #advice = new Map<FeedComponent, FailureAdvice>();
-  /** Missing slots are told of; absent: nothing is known of that yet. */
+  /** Whether missing slots are reported for a component; absent if not yet known. */
   readonly #isShort = new Map<FeedComponent, boolean>();
   #audit: Pick<AuditLog, "append"> | undefined;
   #timer: NodeJS.Timeout | undefined;
@@ -80,7 +80,7 @@ export class DegreeAdvice {
     clearTimeout(this.#timer);
   }
 
-  /** Something has failed. */
+  /** To be called after a failure. */
   lookSoon(): void {
     if (this.#audit) this.#lookIn(SOON_MS);
   }
@@ -106,7 +106,7 @@ export class DegreeAdvice {
     return { asOf: new Date().toISOString(), days: KEPT_DAYS, failures };
   }
 
-  /** Has the manager raise a degree by itself, up to so many faults tolerated; null: no longer. */
+  /** Enables automatic scaling up to `faultsMax` faults tolerated; null disables it. */
   async automate(request: { component: FeedComponent; faultsMax: number | null }, actor: Actor): Promise<void> {
     const { component, faultsMax } = request;
     const most = faultsMaxOf(component);
@@ -146,7 +146,7 @@ export class DegreeAdvice {
     }, ms);
   }
 
-  /** Reads what has failed, and follows it where that is to be done. */
+  /** Reads the failures, and applies the recommendation where automatic scaling is on. */
   async look(): Promise<void> {
     const { database, degrees } = this.#parts;
     const from = new Date(Date.now() - KEPT_MS);
@@ -202,7 +202,7 @@ export class DegreeAdvice {
   }
 }
 
-/** More than there is, for something that happened after a person decided last. */
+/** True if the advice exceeds the current degree and rests on a failure after the last manual decision. */
 const isCalledFor = ({ faultsToleratedByDesign, decidedBy }: DegreeDetail, { faults, at }: FailureAdvice): boolean =>
   at !== undefined &&
   faults > faultsToleratedByDesign &&

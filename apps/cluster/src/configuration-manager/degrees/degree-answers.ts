@@ -10,7 +10,7 @@ import { AdministrationError, type DegreePlan } from "../administration/index.ts
 const COUNT_MAX = 16;
 /** The smallest group that tolerates a fault. */
 const STATE_COUNT_MIN = 3;
-/** Starting a process, its certificate, its first report. */
+/** The time to start a process, issue its certificate and get its first report. */
 const START_ESTIMATE_MS = 3_000;
 const STOP_ESTIMATE_MS = 1_500;
 

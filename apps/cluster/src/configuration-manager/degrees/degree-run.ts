@@ -12,10 +12,10 @@ import type { ManagerFeed } from "../storage/feed.ts";
 import type { Seating } from "./member-admission.ts";
 
 const WATCH_MS = 200;
-/** Requests that are inside get this long to finish; what does not is run elsewhere. */
+/** In-flight requests get this long to finish; the rest are rerun elsewhere. */
 const DRAIN_MS = 300;
 const LIMIT_MS = 170_000;
-/** Without anything new to tell: copying goes on, but something is wrong. */
+/** The timeout for stateful servers, which must copy their data. */
 const STATE_LIMIT_MS = 60 * 60_000;
 
 export interface DegreeRunParts {
@@ -33,7 +33,7 @@ export class DegreeRun {
   #isClosed = false;
   readonly #sizeReached: number;
 
-  /** @param parts undefined: shows a change of the past */
+  /** @param parts undefined for a past change that is only displayed */
   constructor(row: PlanRow, parts: DegreeRunParts | undefined) {
     this.#parts = parts;
     this.#sizeReached = sizeReached(row);
@@ -84,7 +84,7 @@ export class DegreeRun {
     this.#tell();
     const { changeId, live } = this.#change;
     const finished = { state, progress: { detail, live }, finishedAt: new Date() };
-    // A manager that is ended in between finds the plan running and watches it to its end again.
+    // If the manager exits before this is recorded, the next one finds the plan running and monitors it to completion.
     await this.#parts?.database
       .persistently((store) => store.degrees.changePlan(changeId, ["running"], finished))
       .catch(() => undefined);
@@ -128,7 +128,7 @@ export class DegreeRun {
     );
   }
 
-  /** Resolves when nothing is waited for any more, or this change was closed. Fails after a limit. */
+  /** Resolves when nothing is left to wait for, or this change is closed. Rejects after a timeout. */
   async #until(waitsFor: () => Promise<string | undefined>): Promise<void> {
     const limitMs = keepsState(this.#change.component as ServerComponent) ? STATE_LIMIT_MS : LIMIT_MS;
     const startedAt = performance.now();

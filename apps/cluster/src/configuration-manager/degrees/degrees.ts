@@ -76,7 +76,7 @@ export class Degrees {
     this.#parts = parts;
   }
 
-  /** Reads the wanted degrees, or sets those of the cluster file at the first start; goes on with changes under way. */
+  /** Loads the desired degrees, seeding them from the cluster file at the first start, and resumes running changes. */
   async open({ degrees, plansRunning }: Pick<ManagerOpening, "degrees" | "plansRunning">): Promise<void> {
     const { database, cluster } = this.#parts;
     const decision = { faults: null, deciderKind: "file" as const, decidedBy: "cluster.json", at: new Date() };
@@ -96,7 +96,7 @@ export class Degrees {
     for (const run of this.#running.values()) run.close();
   }
 
-  /** Places what the database wants. */
+  /** Places servers according to the desired degrees in the database. */
   async place(): Promise<void> {
     this.#wantRows(await this.#parts.database.persistently((store) => store.degrees.list()));
   }
@@ -111,7 +111,7 @@ export class Degrees {
     if (keepsState(plan.component as ServerComponent)) this.#held.set(plan.component, sizeReached(plan));
   }
 
-  /** Before the database is there, a new cluster starts with what its file says. */
+  /** A new cluster starts with the cluster file's degrees until the database is available. */
   placeFromFile(): void {
     this.#want(this.#parts.cluster.degrees);
   }
@@ -133,7 +133,7 @@ export class Degrees {
   }
 
   wantedOf(component: ServerComponent): number {
-    // Beside every replica runs an acceptance test.
+    // With collocation, each replica hosts an acceptance test server.
     return this.#parts.membership.wanted[this.#countedAs(component)] ?? 0;
   }
 
@@ -150,7 +150,7 @@ export class Degrees {
     const counted = this.#countedAs(component);
     const { isRunning = false, change } = this.#running.get(counted) ?? {};
     if (!isRunning || !change || change.wanted < change.previous || !keepsState(counted)) return status;
-    // Until those that join have everything the group is worth what it was.
+    // Until the joining servers are in sync, the group has its previous fault tolerance.
     const before = byNumber(this.#parts.registry.of(counted)).slice(0, change.previous);
     const live = before.filter(({ state }) => state === "up").length;
     const { quorum, faultsToleratedNow } = degreeStatus(component, before.length, live, this.#isCollocated);
@@ -282,8 +282,8 @@ export class Degrees {
   }
 
   /**
-   * Stops at the number of servers that is reached: a consistent state, decided by this person. Servers that keep state go back to
-   * how many they were, since a number in between tolerates no more faults.
+   * Stops the change at the current number of servers, recorded as this user's decision. Stateful groups return to
+   * their previous size, because an intermediate size tolerates no more faults.
    */
   async stop(changeId: string, actor: Actor): Promise<DegreeChange> {
     const run = [...this.#running.values()].find((candidate) => candidate.change.changeId === changeId);
@@ -309,7 +309,7 @@ export class Degrees {
     return run.change;
   }
 
-  /** Plans the way back; applying it is a step of its own. */
+  /** Plans the rollback. Applying it is a separate step. */
   async rollback(changeId: string, actor: Actor): Promise<DegreePlan> {
     const row = await this.#parts.database.answering((store) => store.degrees.plan(changeId));
     if (!row || row.state === "planned")
@@ -317,14 +317,14 @@ export class Degrees {
     return this.plan({ component: row.component as FeedComponent, unit: "count", target: row.fromCount }, actor);
   }
 
-  /** What a new server has to be given, as one of the others has it in its journal. */
+  /** Estimates the data that new servers must copy from the largest existing journal. */
   #bytesToCopy(component: ServerComponent, { steps }: DegreePlanning): number {
     if (!keepsState(component)) return 0;
     const stored = this.#parts.registry.of(component).map(({ health }) => health?.counters.storedBytes ?? 0);
     return steps.filter(({ action }) => action === "start").length * Math.max(0, ...stored);
   }
 
-  /** What a change would do now; nothing is recorded. */
+  /** Plans a change without recording it. */
   planningFor(component: ServerComponent, target: number): DegreePlanning {
     const { membership, registry } = this.#parts;
     return planDegreeChange({

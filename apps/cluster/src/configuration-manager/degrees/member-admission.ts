@@ -29,14 +29,14 @@ export class Seating {
     this.#parts = parts;
   }
 
-  /** These are about to be stopped: they get no more work, and leave their group if they are of one. */
+  /** Prepares these servers for stopping: they get no more work and leave their group, if they have one. */
   release(servers: readonly ServerName[]): void {
     for (const server of servers) this.#leaving.add(server);
     this.#parts.regulator.drain(servers);
     this.keepMasters();
   }
 
-  /** They are gone, or stay after all. */
+  /** To be called when the servers are removed or their removal is cancelled. */
   endRelease(servers: readonly ServerName[]): void {
     for (const server of servers) {
       this.#leaving.delete(server);
@@ -45,14 +45,14 @@ export class Seating {
     this.#parts.regulator.endDrain(servers);
   }
 
-  /** What a change of these servers waits for, in words; undefined when exactly those count that shall. */
+  /** Describes what a change of this component is waiting for; undefined once the membership matches the target. */
   async waitsFor(component: ServerComponent): Promise<string | undefined> {
     if (component === "traffic-regulator") return this.#handOverRegulator() ?? this.#regulatorsWaitFor();
     if (!keepsState(component)) return undefined;
     return component === "state-master" ? this.#mastersWaitFor() : this.#replicasWaitFor();
   }
 
-  /** Called now and then: the leader of the masters takes one step towards those that shall vote whenever it is told whom. */
+  /** Called periodically. Each message moves the masters' leader one step towards the desired set of voters. */
   keepMasters(): void {
     if (this.#mastersWaitFor() === undefined) return;
     const message = { kind: "changeMasters", masters: this.#staying("state-master") } as const;
@@ -78,7 +78,7 @@ export class Seating {
     return `${primary} hands over to a backup`;
   }
 
-  /** A backup that lacks the logs would take its time to serve. */
+  /** A backup without the logs would be slow to take over. */
   #regulatorsWaitFor(): string | undefined {
     const { regulator } = this.#parts;
     const copying = this.#staying("traffic-regulator").filter(

@@ -2,7 +2,7 @@
 import type { PlacementFailure } from "@redoubt/protocol";
 import type { Incidents } from "../alerts/incidents.ts";
 
-/** @param needed undefined: there is room for all */
+/** @param needed undefined if every server has a slot */
 export function tellMissingSlots(
   incidents: Pick<Incidents, "report" | "close">,
   key: string,

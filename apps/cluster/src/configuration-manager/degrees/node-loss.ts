@@ -9,7 +9,7 @@ interface Parts {
   readonly degrees: Pick<Degrees, "statusOf">;
 }
 
-/** Why nothing could be answered without these nodes; null: it could. */
+/** Why the cluster could not serve without these nodes; null if it could. */
 export function lostWithout({ membership, degrees }: Parts, nodes: readonly string[]): string | null {
   for (const component of SERVER_COMPONENTS.filter(keepsState)) {
     const servers = membership.of(component);

@@ -27,12 +27,12 @@ import type { StandIns } from "./surge-servers.ts";
 import { type TimelineParts, ToleranceTimeline } from "./tolerance-timeline.ts";
 
 const LOOK_MS = 1_000;
-/** While a process is replaced, and the next ones wait for it. */
+/** The polling interval while a process is being replaced, because the next ones wait for it. */
 const FOLLOW_MS = 200;
 const DRAIN_MS = 300;
-/** After this somebody is told; it is waited for all the same. */
+/** After this long an incident is opened, and the wait continues. */
 const BACK_LIMIT_MS = 120_000;
-/** Until it is tried again to have others stand in, or go. */
+/** The delay before retrying to add or remove surge servers. */
 const REFUSED_MS = 5 * 60_000;
 export const REJUVENATION_PERIOD_MS = 24 * 60 * 60_000;
 
@@ -46,7 +46,7 @@ export interface RejuvenationParts {
   };
   readonly seating: Pick<Seating, "release" | "endRelease" | "waitsFor">;
   readonly agents: Pick<AgentRenewal, "ask" | "step" | "names" | "due" | "isAsked" | "isUnderWay">;
-  /** Where what was tolerated meanwhile is kept. */
+  /** Stores the fault tolerance timeline. */
   readonly memory: TimelineParts["memory"];
   readonly incidents: Pick<Incidents, "report">;
   readonly log: Logger;
@@ -58,32 +58,32 @@ export interface RejuvenationParts {
 interface Renewal {
   readonly server: ServerName;
   readonly component: ServerComponent;
-  /** The process that is to go. */
+  /** The process to replace. */
   readonly incarnation: string;
   readonly since: number;
   isTold: boolean;
 }
 
-/** What is to come for one server. */
+/** The rejuvenation schedule of one server. */
 export interface RenewalOutlook {
-  /** When its process is old enough, milliseconds since 1970; undefined where none is replaced by age. */
+  /** When its process is due, in epoch milliseconds; undefined if it is not rejuvenated by age. */
   readonly dueAt: number | undefined;
-  /** What happens with it now, or what it waits for; undefined while there is nothing to do. */
+  /** Its current step, or what it is waiting for; undefined if nothing is due. */
   readonly now: string | undefined;
 }
 
 export class Rejuvenation {
   readonly #parts: RejuvenationParts;
   readonly #asked = new Set<ServerName>();
-  /** Of those: nobody is to stand in for them. */
+  /** The requested servers that get no surge servers. */
   readonly #alone = new Set<ServerName>();
-  /** Components for which nobody could stand in, or go again, and why. */
+  /** Components whose surge servers could not be added or removed, and why. */
   readonly #refused = new Map<ServerComponent, { readonly because: string; readonly until: number }>();
   readonly #rest: () => void;
   readonly #timeline: ToleranceTimeline;
   readonly #guard: RestartGuard;
   #renewal: Renewal | undefined;
-  /** Why nothing is replaced although something is due. */
+  /** Why a due replacement is postponed. */
   #postponed: string | undefined;
   #isLooking = false;
 
@@ -105,8 +105,8 @@ export class Rejuvenation {
   }
 
   /**
-   * These get new processes as soon as each can be spared; all, and the agents of all nodes, for an empty list.
-   * @param options.standIns false: no others are started to stand in for them
+   * Requests new processes for these servers as soon as each can be spared. An empty list means all servers and agents.
+   * @param options.standIns false: add no surge servers
    */
   async ask(servers: readonly ServerName[], actor: Actor, { standIns = true } = {}): Promise<ServerName[]> {
     const { registry, membership, agents, log } = this.#parts;
@@ -149,7 +149,7 @@ export class Rejuvenation {
     return this.#renewal !== undefined;
   }
 
-  /** The agent of this node is being replaced by order. */
+  /** Whether this node's agent is being replaced deliberately. */
   isRenewing(node: string): boolean {
     return this.#parts.agents.isUnderWay(node);
   }
@@ -165,12 +165,12 @@ export class Rejuvenation {
     return { dueAt, now: isDue ? (this.#postponed ?? "waiting for other servers to be replaced first") : undefined };
   }
 
-  /** To be called whenever a server comes or goes. */
+  /** To be called whenever a server goes up or down. */
   noteTolerance(): void {
     this.#timeline.note(this.#isUnderWay);
   }
 
-  /** What was tolerated while processes were replaced the last time, or are now. */
+  /** The fault tolerance during the current or last round. */
   async round(): Promise<RenewalRound | null> {
     return this.#timeline.show();
   }
@@ -182,7 +182,7 @@ export class Rejuvenation {
     return this.#renewal !== undefined || this.#asked.size > 0 || isOfAgents || hasStandIns;
   }
 
-  /** One that is late only is there: on a busy machine many are. */
+  /** A suspect server counts as present, because many report late on a busy machine. */
   #toleratedBy(component: ServerComponent) {
     const { degrees, registry } = this.#parts;
     const servers = registry.servers.filter((each) => each.component === component);
@@ -292,7 +292,7 @@ export class Rejuvenation {
       return;
     }
     const { component, report } = view;
-    // Who is no member yet makes the group weaker than it looks.
+    // A server that is not yet a member makes the group weaker than it looks.
     const waitsFor = await seating.waitsFor(component);
     if (waitsFor !== undefined) {
       this.#postponed = waitsFor;

@@ -19,7 +19,7 @@ export class StandIns {
     this.#degrees = degrees;
   }
 
-  /** What is decided now. */
+  /** Derives from the stored degrees which components have surge servers. */
   take(rows: ManagerOpening["degrees"]): void {
     const those = rows.filter(
       ({ decidedBy, deciderKind }) => deciderKind === "policy" && decidedBy === policies.standIn.name,
@@ -31,7 +31,7 @@ export class StandIns {
     return this.#components.has(component);
   }
 
-  /** Resolves when it is ordered; rejects with the reason when there can be none. */
+  /** Resolves once the change has started; rejects with the reason if surge servers cannot be added. */
   async begin(component: ServerComponent): Promise<void> {
     await this.#changeBy(component, countFor(component), policies.standIn);
   }

@@ -8,12 +8,12 @@ import { SERVER_COMPONENTS } from "@redoubt/shared";
 import type { RenewalRound } from "../administration/index.ts";
 import type { MemoryFile } from "../storage/memory.ts";
 
-/** More than a round of every server has; a component that comes and goes all the time loses its latest. */
+/** More than a full round needs. A flapping component loses its latest points. */
 const POINTS_MAX = 500;
 
 export interface TimelineParts {
   readonly memory: Pick<MemoryFile, "value" | "changed">;
-  /** Faults that a component tolerates, and would with all of its servers there. */
+  /** The faults that a component tolerates now, and with all of its servers up. */
   readonly toleratedBy: (component: ServerComponent) => { readonly now: number; readonly byDesign: number };
 }
 
@@ -24,7 +24,10 @@ export class ToleranceTimeline {
     this.#parts = parts;
   }
 
-  /** Looks, and writes down what has changed. @param isUnderWay whether processes are being replaced, or will be */
+  /**
+   * Records any change in fault tolerance.
+   * @param isUnderWay whether replacements are running or pending
+   */
   note(isUnderWay: boolean): void {
     const { memory } = this.#parts;
     const { renewalRound: last } = memory.value;

@@ -14,12 +14,12 @@ const leftSchema = z.object({
   startedAt: z.string(),
   /** Servers that run, or ran, an entry of the drill. */
   touched: z.array(z.string()),
-  /** Servers that get no work at its word. */
+  /** Servers that the drill has drained. */
   drained: z.array(z.string()),
   clients: z.array(z.string()),
-  /** How many servers were wanted before the drill wanted others. */
+  /** The degrees from before the drill changed them. */
   degrees: z.partialRecord(z.enum(SERVER_COMPONENTS), z.number()),
-  /** Another version of the application took over at its word. */
+  /** The drill has deployed another application version. */
   isDeployed: z.boolean(),
 });
 export type DrillLeft = z.infer<typeof leftSchema>;
@@ -34,7 +34,7 @@ export function writeLeft(data: string, left: DrillLeft): void {
   renameSync(`${file}.tmp`, file);
 }
 
-/** Undefined when the last run was cleaned up after. */
+/** Undefined if the last run was cleaned up. */
 export function readLeft(data: string): DrillLeft | undefined {
   if (!existsSync(fileOf(data))) return undefined;
   try {
@@ -49,14 +49,14 @@ export function forgetLeft(data: string, { drillId }: DrillLeft): void {
   rmSync(wordsOf(data, drillId), { force: true });
 }
 
-/** The drill's side: what it says is there also for a manager that did not hear it. */
+/** Called by the drill: persists its message for a manager that did not receive it. */
 export function writeWord(data: string, drillId: string, word: FromDrill): void {
   const file = wordsOf(data, drillId);
   mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
   appendFileSync(file, `${JSON.stringify(word)}\n`, { mode: 0o600 });
 }
 
-/** Everything but orders, oldest first. */
+/** The drill's messages except commands, oldest first. */
 export function readWords(data: string, drillId: string): FromDrill[] {
   const file = wordsOf(data, drillId);
   if (!existsSync(file)) return [];

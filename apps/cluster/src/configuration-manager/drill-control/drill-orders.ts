@@ -13,7 +13,7 @@ import { z } from "zod";
 /** First argument of the drill's process, as JSON. */
 export interface DrillAssignment {
   readonly drillId: string;
-  /** Names in the catalogue with commas between them, or ALL. */
+  /** Comma-separated names from the catalogue, or ALL. */
   readonly drill: string;
   readonly data: string;
   readonly clientUrl: string;
@@ -34,23 +34,23 @@ const orderSchema = z.discriminatedUnion("kind", [
   }),
   /** Replaces the server's process by an honest one. */
   z.object({ kind: z.literal("restoreServer"), server }),
-  /** Servers that get no work for a while; what they hold goes to others. */
+  /** Drains servers temporarily; their work moves to others. */
   z.object({ kind: z.literal("drain"), servers: z.array(server).max(64) }),
   z.object({ kind: z.literal("endDrain"), servers: z.array(server).max(64) }),
-  /** A client of the drill's own; its key is in the answer. */
+  /** Creates a client for the drill and returns its key. */
   z.object({ kind: z.literal("addClient"), client: z.string().min(1).max(63), roles: z.array(z.string()).max(16) }),
   z.object({ kind: z.literal("revokeClient"), client: z.string().min(1).max(63) }),
   /** Lifts blocks that the drill caused. */
   z.object({ kind: z.literal("unblock"), host: z.string().min(1).max(200) }),
-  /** New processes, one after the other, as when a person asks for them. */
+  /** Rejuvenates the servers one at a time, as on an administrator's request. */
   z.object({ kind: z.literal("renew"), servers: z.array(server).min(1).max(64) }),
-  /** So many servers of a component are wanted, until the drill is over. */
+  /** Sets a component's number of servers until the drill ends. */
   z.object({ kind: z.literal("wantServers"), component: z.enum(SERVER_COMPONENTS), count: z.int().min(1).max(16) }),
-  /** Answered with the content address of the version that admits requests. */
+  /** Returns the content address of the active version. */
   z.object({ kind: z.literal("currentVersion") }),
-  /** Another version of the application, on this node already, takes over; answered when it does. */
+  /** Deploys a version that is already on this node, and returns once it is active. */
   z.object({ kind: z.literal("deploy"), hash: z.string().regex(/^[0-9a-f]{64}$/) }),
-  /** The version before admits requests again. */
+  /** Rolls back to the previous version. */
   z.object({ kind: z.literal("rollBack") }),
   /** Every replica reads the newest versions of this object from its disk, as for the state explorer. */
   z.object({ kind: z.literal("readObject"), object: z.string().min(1).max(200) }),
@@ -88,7 +88,7 @@ const resultSchema = z.object({
 /** Drill → manager. */
 export const fromDrillSchema = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("order"), id: z.number().int(), order: orderSchema }),
-  /** Of one drill; several may follow. */
+  /** One drill's result; several may follow. */
   z.object({ kind: z.literal("result"), result: resultSchema }),
   z.object({ kind: z.literal("done") }),
   z.object({ kind: z.literal("failed"), error: z.string().max(2_000) }),

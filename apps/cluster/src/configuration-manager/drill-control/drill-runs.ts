@@ -22,11 +22,11 @@ import {
   type ToDrill,
 } from "./drill-orders.ts";
 
-/** Some wait for every server to be renewed. */
+/** Some drills wait for every server to be rejuvenated. */
 const LIMIT_MS = 10 * 60_000;
-/** Of a run of several drills. */
+/** The timeout for a run of several drills. */
 const LONG_LIMIT_MS = 20 * 60_000;
-/** Scenes (S1, S2, …) are set for a test that judges for itself, and last as long as it does. */
+/** Scenes (S1, S2, …) set up a fault for an external test, and last as long as that test. */
 const SCENE_LIMIT_MS = 2 * 3_600_000;
 const RUNS_KEPT_MAX = 100;
 const FOLLOW_MS = 200;
@@ -55,7 +55,7 @@ export interface DrillRunsParts {
   readonly feed: ManagerFeed;
   readonly log: Logger;
   readonly recordProcess: (name: string, pid: number) => void;
-  /** Whether the process that was recorded last lives. */
+  /** Whether the last recorded process with this name is alive. */
   readonly isRecordedAlive: (name: string) => boolean;
   readonly tools: DrillTools;
 }
@@ -92,7 +92,7 @@ export class DrillRuns {
     return this.#running !== undefined;
   }
 
-  /** A run that the manager before this one began: hears what it says, and cleans up when it is over. */
+  /** Follows a run that the previous manager started, and cleans up when it ends. */
   async resume(): Promise<void> {
     const running = this.#running;
     if (!running) return;
@@ -101,7 +101,7 @@ export class DrillRuns {
     for (let isAlive = true; isAlive; ) {
       isAlive = isRecordedAlive(PROCESS);
       const run = this.#runs.get(drillId);
-      // All words are there from the beginning.
+      // The messages are reread from the beginning.
       if (run?.state === "running") this.#runs.set(drillId, { ...run, results: [] });
       for (const word of readWords(assignment.data, drillId)) this.#hear(drillId, word);
       if (isAlive) await new Promise((next) => setTimeout(next, FOLLOW_MS));
@@ -143,7 +143,7 @@ export class DrillRuns {
     const child = fork(entry, [JSON.stringify({ ...assignment, drillId, drill } satisfies DrillAssignment)], {
       env: inheritedEnvironment(),
       stdio: ["ignore", "inherit", "inherit", "ipc"],
-      // Of no group that ends with this manager's process.
+      // In its own process group, so that it survives this manager.
       detached: true,
     });
     if (child.pid !== undefined) recordProcess(PROCESS, child.pid);
@@ -237,7 +237,7 @@ export class DrillRuns {
     }
   }
 
-  /** What people order, too. */
+  /** Commands that administrators can also give. */
   async #change(
     left: DrillLeft,
     order: Extract<DrillOrder, { kind: "renew" | "wantServers" | "deploy" | "rollBack" }>,
@@ -273,14 +273,14 @@ export class DrillRuns {
     if (this.#running?.left === left) writeLeft(this.#parts.assignment.data, left);
   }
 
-  /** What comes next replaces the servers it replaced. */
+  /** No cleanup is needed: the next run replaces the same servers. */
   #endScene(running: Running): void {
     running.left.touched = [];
     running.end();
     this.#running = undefined;
   }
 
-  /** Whatever the drill left behind: its servers are honest again, its clients are gone, degrees and versions are those before. */
+  /** Undoes the drill: restores honest servers, revokes its clients, and restores the degrees and the version. */
   async #cleanUp(running: Running): Promise<void> {
     const { tools, assignment } = this.#parts;
     const { left } = running;

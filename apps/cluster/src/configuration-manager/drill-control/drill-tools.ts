@@ -6,7 +6,7 @@ import { ClusterView } from "../administration-port/cluster.ts";
 import type { Manager } from "../manager.ts";
 import { DrillRuns, type DrillTools } from "./drill-runs.ts";
 
-/** Needs everything else of the manager to be there. */
+/** Call this after the rest of the manager is constructed. */
 export function drillRunsOf(manager: Manager): DrillRuns {
   const { cluster, server, feed } = manager;
   const { layout, environment, log } = server;

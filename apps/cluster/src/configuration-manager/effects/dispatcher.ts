@@ -70,7 +70,7 @@ export class Dispatcher {
     clearTimeout(this.#timer);
   }
 
-  /** Takes the counts of a reading, whoever made it. */
+  /** Records the counts from any read of the outbox. */
   noteCounts({ pending, failed }: OutboxCounts): void {
     this.counts = { pending, failed };
     this.#parts.onCounts(this.counts);

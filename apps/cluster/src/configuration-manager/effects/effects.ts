@@ -175,7 +175,7 @@ export class Effects {
     try {
       if (id !== undefined) return { count: (await apply([await this.#entry(name, id)])).changed, isComplete: true };
       let page = await this.#page(name, "failed");
-      // What fails again meanwhile joins the end of the list, and is not taken twice.
+      // A delivery that fails again meanwhile moves to the end of the list, and is not processed twice.
       const total = page.failed;
       const wanted = Math.min(total, BULK_MAX);
       let count = 0;
@@ -218,7 +218,7 @@ export class Effects {
     return known;
   }
 
-  /** Effects of earlier versions are still delivered, as the last version that had them declares. */
+  /** Effects of earlier versions are still delivered, using their most recent declaration. */
   #followVersions(): void {
     const versions = this.#parts.versions();
     if (versions.join() === this.#versions) return;

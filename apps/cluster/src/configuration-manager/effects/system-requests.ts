@@ -47,7 +47,7 @@ export class SystemRequests {
   }
 }
 
-/** Why a request had no success, in one line. */
+/** Describes a request's failure in one line. */
 export function describeReply(reply: SystemReply | undefined): string {
   if (!reply) return "the traffic regulator does not answer";
   const { title = "The request is held in quarantine", detail } = JSON.parse(reply.bodyText) as {

@@ -10,7 +10,7 @@ interface Sum extends Omit<FailureSum, "meanBetweenMs" | "lastAt"> {
 
 type Counted = Pick<CountedFailure, "component" | "node" | "cause" | "count" | "firstAt" | "lastAt">;
 
-/** The newest first. */
+/** Newest first. */
 export function sumFailures(rows: readonly Counted[]): FailureSum[] {
   const sums = new Map<string, Sum>();
   for (const { component, node, cause, count, firstAt, lastAt } of rows) {

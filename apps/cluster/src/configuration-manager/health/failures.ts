@@ -7,10 +7,10 @@ import type { ServerName } from "@redoubt/shared";
 import type { ManagerDatabase } from "../storage/database.ts";
 import type { NodeView, ServerView } from "./registry.ts";
 
-/** How processes end that were asked to, by whomever. */
+/** Exit causes that indicate a requested stop. */
 const ASKED: ReadonlySet<string> = new Set(["exit code 0", "signal SIGTERM", "signal SIGINT"]);
 const SILENT = "silent";
-/** What ended longer before this manager began was counted by the one before it. */
+/** Exits longer than this before this manager started were counted by its predecessor. */
 const TAKEOVER_MS = 60_000;
 
 export interface FailuresParts {
@@ -26,7 +26,7 @@ type Failed = Pick<ServerView, "server" | "component" | "node">;
 export class Failures {
   readonly #parts: FailuresParts;
   readonly #since = Date.now() - TAKEOVER_MS;
-  /** The process of each server that was counted last: one that hangs and is ended for it has failed once. */
+  /** Each server's last counted process, so that one that hangs and is then killed counts once. */
   readonly #counted = new Map<ServerName, string>();
 
   constructor(parts: FailuresParts) {
@@ -40,7 +40,7 @@ export class Failures {
     this.#countProcess({ server, component, node }, incarnation, cause, exit?.at);
   }
 
-  /** One that runs and is down has not been heard from. */
+  /** A server that is down while its process runs has stopped reporting. */
   judged({ server, component, node, state, report }: Failed & Pick<ServerView, "report" | "state">): void {
     if (state === "down" && report?.state === "running")
       this.#countProcess({ server, component, node }, report.incarnation, SILENT);
@@ -70,7 +70,7 @@ export class Failures {
     const failure = { subject: server, component, node, cause, at: new Date(at) };
     this.#parts.database
       .persistently((store) => store.failures.count(failure))
-      // Only a manager that ends gives up.
+      // The write is retried, and rejects only when the manager shuts down.
       .then(this.#parts.onCounted, () => undefined);
   }
 }

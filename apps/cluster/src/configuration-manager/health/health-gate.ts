@@ -11,7 +11,7 @@ const SENDERS_MAX = 200;
 export class HealthGate {
   readonly #counts = new Map<string, { since: number; count: number }>();
 
-  /** False when this report is one too many. */
+  /** False if this report exceeds the rate limit. */
   mayPass(sender: string, now: number): boolean {
     const known = this.#counts.get(sender);
     if (known && now - known.since < WINDOW_MS) {

@@ -71,7 +71,7 @@ export class HealthHistory {
     if (syncs !== undefined && syncMs !== undefined) this.#figures.takeCounted(of, "writeMs", syncMs, syncs);
   }
 
-  /** Of the requests that a regulator answered within a second. */
+  /** Takes a regulator's request latency for the last second. */
   takeTraffic(regulator: ServerName, counters: Readonly<Record<string, number>>): void {
     const latencyMs = counters["latency.p99Ms"];
     if (latencyMs !== undefined)
@@ -79,9 +79,9 @@ export class HealthHistory {
   }
 
   /**
-   * To be called at each beat of this manager.
-   * @param now milliseconds since 1970
-   * @param lateMs how late the beat is
+   * To be called at each tick of this manager.
+   * @param now epoch milliseconds
+   * @param lateMs how late the tick is
    */
   beat(now: number, lateMs: number): void {
     this.takeHealth({ server: this.#parts.self, counters: { lagMs: lateMs } });
@@ -110,7 +110,7 @@ export class HealthHistory {
     }
   }
 
-  /** Of all servers of a component, or of the nodes; with what happened meanwhile. */
+  /** The history of a component's servers, or of the nodes, with annotations. */
   async show({ component, range }: { component: Component; range: HealthRange }): Promise<HealthHistoryView> {
     const now = Date.now();
     const steps = stepsOf(range, now);

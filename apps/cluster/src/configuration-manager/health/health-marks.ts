@@ -36,7 +36,7 @@ export async function healthMarks(store: Store, from: Date, rows: readonly Proce
   return [...ofIncidents, ...ofDegrees, ...processMarks(rows)].sort((one, other) => (one.at < other.at ? 1 : -1));
 }
 
-/** One mark for all to whom the same happened in the same stretch. */
+/** One mark for all subjects with the same kind of event in the same step. */
 export function processMarks(rows: readonly ProcessRow[]): HealthMark[] {
   const marks = new Map<string, HealthMark>();
   for (const { at, subject, restarts, renewals } of rows)

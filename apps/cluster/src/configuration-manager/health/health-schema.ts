@@ -56,12 +56,12 @@ const schema = z.object({
     .optional(),
 });
 
-/** Undefined when it is not what a server may say of itself. */
+/** Undefined unless it is a valid report about the sender itself. */
 export function parseServerHealth(message: unknown, sender: string): ServerHealthMessage | undefined {
   const parsed = schema.safeParse(message);
   if (!parsed.success || parsed.data.server !== sender) return undefined;
   if (!sender.startsWith("execution-server-")) return { ...parsed.data, confinement: undefined, attempts: undefined };
-  // It may name its own workers and nobody else's processes, accuse nobody, and is not believed about its disk.
+  // An execution server may list only its own workers. Its accusations and its disk condition are ignored.
   const processes = parsed.data.processes.filter(({ name }) => name.startsWith(`${sender}/`));
   return { ...parsed.data, processes, violations: [], condition: undefined };
 }

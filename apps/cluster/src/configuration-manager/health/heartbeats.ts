@@ -27,7 +27,7 @@ export class Heartbeats {
     this.#startedAt = startedAt;
   }
 
-  /** One counts in each period; they are sent when it begins, or a moment before. */
+  /** At most one heartbeat counts per period. They are sent at the start of a period, or slightly before. */
   beat(at: number): void {
     const period = Math.floor((at + EARLY_MS) / this.#periodMs);
     if (period === this.#lastPeriod) return;
@@ -37,7 +37,7 @@ export class Heartbeats {
     trimOldest(this.#received, INTERVALS_MAX);
   }
 
-  /** Oldest first, the interval that is running left out. */
+  /** Oldest first, excluding the current interval. */
   history(now: number): HeartbeatInterval[] {
     const current = Math.floor(now / INTERVAL_MS);
     const expected = INTERVAL_MS / this.#periodMs;

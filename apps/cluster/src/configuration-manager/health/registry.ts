@@ -37,7 +37,7 @@ export interface NodeView {
   /** Milliseconds since 1970. */
   since: number;
   pid: number | null;
-  /** When its agent's process began, milliseconds since 1970; null where it has not said so. */
+  /** When its agent's process started, in epoch milliseconds; null if not reported. */
   startedAt: number | null;
   membershipVersion: number;
   lastReportAt: number | null;
@@ -56,10 +56,10 @@ export interface ServerView {
   cause: string;
   since: number;
   report: ServerReport | undefined;
-  /** Of the process that runs now. */
+  /** The current process's report. */
   health: ServerHealthMessage | undefined;
   healthAtMs: number;
-  /** Since when this manager has seen this process run, on the observer's clock. */
+  /** When this manager first saw this process running, on the observer's clock. */
   runningSinceMs: number;
   /** What is wrong with the file system of its journal, as the manager's disk check found. */
   diskFault?: string | undefined;
@@ -75,13 +75,13 @@ export interface RegistryListener {
   readonly onEnded: (view: ServerView, ended: EndedProcess) => void;
   readonly onServerState: (view: ServerView, from: ServerState) => void;
   readonly onNodeState: (view: NodeView, from: NodeState, cause: string) => void;
-  /** A process of a server reported for the first time: it has to be told what it missed. */
+  /** A server's new process has reported for the first time, and needs the messages it missed. */
   readonly onNewProcess: (server: ServerName) => void;
   readonly onViolations: (reporter: ServerName, violations: ServerHealthMessage["violations"]) => void;
-  /** What was tried in the workers of an execution server, as it tells. */
+  /** Sandbox violations that an execution server reports for its workers. */
   readonly onAttempts: (view: ServerView, attempts: readonly AttemptReport[]) => void;
   readonly onLimitWarnings?: (server: ServerName, warnings: readonly LimitWarning[]) => void;
-  /** Something keeps a server that runs from serving, or does no longer (undefined). */
+  /** A condition prevents a running server from serving, or has cleared (undefined). */
   readonly onCondition: (server: ServerName, condition: ServerCondition | undefined) => void;
 }
 
@@ -159,7 +159,7 @@ export class Registry {
     return this.#lostData.has(server);
   }
 
-  /** The servers there shall be. One that shall not be any more is forgotten. */
+  /** Sets the expected servers, and forgets all others. */
   expect(placement: readonly { server: ServerName; component: ServerComponent; node: string }[]): void {
     const names = new Set(placement.map(({ server }) => server));
     for (const name of this.#servers.keys()) {
@@ -207,7 +207,7 @@ export class Registry {
     this.#judge(view);
   }
 
-  /** A process that was ordered to go: what it reports no longer makes it live. */
+  /** A discarded process no longer counts as live, whatever it reports. */
   noteDiscarded(server: ServerName): void {
     const view = this.#servers.get(server);
     if (view) this.#judge(view);
@@ -238,7 +238,7 @@ export class Registry {
   #judge(view: ServerView): void {
     const { report, health, component } = view;
     const now = this.#clock.at(performance.now());
-    // This manager is itself: it needs no witness.
+    // This manager needs no report to know that it is up.
     if (component === "configuration-manager" && health?.pid === process.pid) {
       this.#enterServer(view, "up", "answers");
       return;
@@ -252,7 +252,7 @@ export class Registry {
         : undefined,
       runningMs: now - view.runningSinceMs,
     });
-    // Right after this manager started, what it remembers holds until there is evidence.
+    // Right after this manager starts, the saved state holds until there is evidence.
     const waiting = verdict.state === "unknown" || (verdict.state === "starting" && health === undefined);
     const remembered = waiting && view.state === "up" && this.#isRemembered(view);
     if (remembered && now - view.runningSinceMs < 6 * REPORT_PERIOD_MS) return;
@@ -261,7 +261,7 @@ export class Registry {
     else this.#enterServer(view, verdict.state, verdict.cause);
   }
 
-  /** What was remembered is of the process that ran then: one that was started since has to report for itself. */
+  /** The saved state applies only to the process that ran then. A newer process must report itself. */
   #isRemembered({ server, report }: ServerView): boolean {
     const { incarnation } = this.#memory.value.servers[server] ?? {};
     return report === undefined || incarnation === undefined || incarnation === report.incarnation;

@@ -9,7 +9,7 @@ import type { Logger } from "pino";
 import type { ManagerDatabase } from "../storage/database.ts";
 
 const MARKS_MAX = 20_000;
-/** How far back the feed is read for them. */
+/** How many feed events are read to restore the marks. */
 const MARKS_RESTORED_MAX = 5_000;
 
 export interface StorageMark {
@@ -34,14 +34,14 @@ export class StorageMarks {
         server,
         record,
         state: state === "found" ? "corrupt" : "repaired",
-        // What was damaged is sometimes only known once it is repaired, and the other way round.
+        // The object's name may be known only at detection or only at repair.
         ...(object === "" && before ? { object: before.object, version: before.version } : { object, version }),
       });
     }
     trimOldest(this.#marks, MARKS_MAX);
   }
 
-  /** Events of the feed, newest first; what was taken since this process started is newer than all of them. */
+  /** Restores marks from feed events, given newest first. Marks since this process started take precedence. */
   restore(told: readonly FeedEventOf<"storage.damage">[]): void {
     const since = [...this.#marks.values()];
     this.#marks.clear();
@@ -55,7 +55,7 @@ export class StorageMarks {
     return record === undefined ? undefined : this.#marks.get(`${server} ${record}`)?.state;
   }
 
-  /** Versions of an object that cannot be read on a server now, as far as they are known by name. */
+  /** The object's versions that are currently known to be unreadable on a server. */
   corruptVersions(server: ServerName, object: string): number[] {
     return [...this.#marks.values()]
       .filter((mark) => mark.server === server && mark.object === object && mark.state === "corrupt")
@@ -63,7 +63,9 @@ export class StorageMarks {
   }
 }
 
-/** What was told before this manager started. For a look at the state explorer only, so a failure is no more than a line in the log. */
+/**
+ * Restores the marks from before this manager started. Only the state explorer uses them, so a failure is just logged.
+ */
 export async function restoreMarks(marks: StorageMarks, database: ManagerDatabase, log: Logger): Promise<void> {
   try {
     marks.restore(await database.persistently((store) => store.feed.newestOf("storage.damage", MARKS_RESTORED_MAX)));

@@ -9,7 +9,7 @@ import { InnerEdges } from "./inner-edges.ts";
 import { TrafficHistory } from "./traffic-history.ts";
 
 const INTERVAL_MS = 1_000;
-/** Counters older than this say nothing about now: the regulator sends none while nothing happens. */
+/** Older counters are stale: an idle regulator sends none. */
 const FRESH_MS = 2_500;
 
 interface Sample {
@@ -68,7 +68,7 @@ export class TrafficView {
     this.#logs = { ...counts };
   }
 
-  /** Counters as the regulator has told them last. */
+  /** The regulator's latest counters. */
   get latest(): Readonly<Record<string, number>> {
     return this.#newest.counters;
   }
@@ -105,7 +105,7 @@ export class TrafficView {
   #rate(name: string): number {
     const seconds = (this.#newest.at - this.#previous.at) / 1000;
     const difference = (this.#newest.counters[name] ?? 0) - (this.#previous.counters[name] ?? 0);
-    // A regulator that started again counts from 0.
+    // A restarted regulator counts from 0.
     return this.#previous.at === 0 || seconds <= 0 || difference < 0 ? 0 : difference / Math.max(seconds, 1);
   }
 }

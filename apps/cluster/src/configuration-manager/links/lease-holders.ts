@@ -13,7 +13,7 @@ export class LeaseHolders {
   readonly #rest: () => void;
   #holders: ReadonlySet<ServerName> = new Set();
   #isAsking = false;
-  /** An epoch may have been opened after the masters have answered the question under way. */
+  /** An epoch may have been opened after the masters answered the query in flight. */
   #isOutdated = false;
 
   constructor(state: StateLink) {

@@ -26,7 +26,7 @@ export class Questions<Answer> {
     return { query, answer };
   }
 
-  /** Ignored when nobody asked, or the time is up. */
+  /** Ignored if the query is unknown or has timed out. */
   answer(query: string, value: Answer | undefined): void {
     const resolve = this.#open.get(query);
     this.#open.delete(query);

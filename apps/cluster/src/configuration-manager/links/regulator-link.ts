@@ -27,10 +27,10 @@ import { type MemoryFile, nextVersion } from "../storage/memory.ts";
 import { Questions } from "./questions.ts";
 
 const REPEAT_MS = 2_000;
-/** A manager that has just started waits for agents and servers before it says which of them can work. */
+/** A new manager waits this long for reports from agents and servers before it announces which are available. */
 const SETTLE_MS = 4_000;
 const LOG_PATIENCE_MS = 3_000;
-/** Requests of an operation that a new version carries out before failures there may be anybody else's. */
+/** A new version must complete this many requests of an operation before failures there can be attributed to others. */
 const TRIAL_ANSWERS = 20;
 const ORDER_PATIENCE_MS = 5_000;
 /** Each request of a bulk decision is several database writes. */
@@ -51,12 +51,12 @@ export class RegulatorLink {
   readonly #waiting = new Set<(fact: RegulatorFact) => void>();
   /** Servers that get no more work, and state replicas that are to leave their group, because they are about to be stopped. */
   readonly #drained = new Set<ServerName>();
-  /** Processes that were ready once. */
+  /** Processes that have been ready at least once. */
   readonly #warm = new Map<ServerName, string>();
   #clients: Clients | undefined;
   #soon: NodeJS.Immediate | undefined;
   #toldTo: ServerName | undefined;
-  /** Whom no block keeps out at this moment; asked again with every beat, because entries end. */
+  /** Returns the current allow list. Called on every tick, because entries expire. */
   #allowed: () => NonNullable<RegulatorConfigurationMessage["allowed"]> = () => ({ principals: [], addresses: [] });
   #told: { readonly text: string; readonly message: RegulatorConfigurationMessage } | undefined;
 
@@ -80,7 +80,7 @@ export class RegulatorLink {
     clearImmediate(this.#soon);
   }
 
-  /** The regulator that is asked and told: of several the one with the newest lease. */
+  /** The primary regulator: the one with the newest lease. */
   get name(): ServerName {
     const epochOf = ({ health }: ServerView): number => (health?.role === "primary" ? (health.counters.epoch ?? 0) : 0);
     const views = this.#registry.of("traffic-regulator");
@@ -91,12 +91,12 @@ export class RegulatorLink {
     return newest?.server ?? this.#membership.of("traffic-regulator")[0]?.server ?? "traffic-regulator-1";
   }
 
-  /** Records of the logs that this backup lacks, as the primary knows. */
+  /** How many log records this backup lacks, according to the primary. */
   lagOf(server: ServerName): number | undefined {
     return this.#registry.server(this.name)?.health?.counters[`lag.${server}`];
   }
 
-  /** A regulator has reported: if it has taken over, it may know less than the one before was told. */
+  /** Called when a regulator reports. A new primary may lack the configuration that its predecessor received. */
   look(): void {
     const { name } = this;
     if (name === this.#toldTo) return;
@@ -104,7 +104,7 @@ export class RegulatorLink {
     this.tellAgain();
   }
 
-  /** Known once the database is there; without clients the regulator is told nothing and keeps what it has. */
+  /** Clients are loaded from the database. Until then no configuration is sent, and the regulator keeps its own. */
   setClients(clients: Clients): void {
     this.#clients = clients;
     this.configure();
@@ -138,7 +138,7 @@ export class RegulatorLink {
     this.#server.send(this.name, message);
   }
 
-  /** After a report: they come many at a time. */
+  /** Deferred, because reports arrive in bursts. */
   configureSoon(): void {
     this.#soon ??= setImmediate(() => {
       this.#soon = undefined;
@@ -146,7 +146,7 @@ export class RegulatorLink {
     });
   }
 
-  /** For a regulator that has just started. */
+  /** Resends the configuration to a regulator that has just started. */
   tellAgain(): void {
     this.configure();
     if (this.#told) this.#server.send(this.name, this.#told.message);
@@ -189,7 +189,7 @@ export class RegulatorLink {
     const order = `${randomUUID()}/${by}`;
     const { answer } = this.#pages.ask(ORDER_PATIENCE_MS, order);
     const action = { kind: "decide", decision, ...(previewId === undefined ? {} : { previewId }) } as const;
-    // The regulator's answer and its facts may arrive in either order.
+    // The regulator's answer and its events may arrive in either order.
     let recorded = 0;
     const count = (fact: RegulatorFact): void => {
       if (fact.kind === "quarantineChanged" && fact.order === order) recorded++;
@@ -228,7 +228,7 @@ export class RegulatorLink {
     this.#pages.answer(page.query, page);
   }
 
-  /** Sends an order and waits for the fact that it is done. */
+  /** Sends a command and waits for the event that confirms it. */
   async order(
     order: string,
     action: QuarantineOrderMessage["action"],
@@ -239,7 +239,7 @@ export class RegulatorLink {
     if (!(await done)) throw new UnconfirmedOrder();
   }
 
-  /** Called for each fact after it has been recorded. */
+  /** Called for each event after it has been recorded. */
   noteFact(fact: RegulatorFact): void {
     for (const listener of this.#waiting) listener(fact);
   }
@@ -259,7 +259,7 @@ export class RegulatorLink {
     });
   }
 
-  /** True once everything is known of the execution servers that were there before, or enough time has passed for those that live. */
+  /** True once all execution servers have reported, or the live ones have had enough time to. */
   #isSettled(): boolean {
     if (Date.now() - this.#startedAt > SETTLE_MS) return true;
     return this.#registry
@@ -314,7 +314,7 @@ export class RegulatorLink {
   #canWork({ server, state, report, health }: ServerView): boolean {
     if (report?.state !== "running" || report.evidenceKeyPem === "" || this.#drained.has(server)) return false;
     if (state === "discarded" || state === "down") return false;
-    // Once ready, a process stays in the list until it ends: taking it out would cost it the requests it holds.
+    // Once ready, a process stays listed until it exits: removing it would abort the requests it holds.
     if (this.#warm.get(server) === report.incarnation) return true;
     const isReady = health?.incarnation === report.incarnation && health.ready;
     if (isReady) this.#warm.set(server, report.incarnation);

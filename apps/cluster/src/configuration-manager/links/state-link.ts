@@ -43,7 +43,7 @@ export interface StoredRequestStep {
   readonly versions: readonly VersionRow[];
 }
 
-/** From where on a master keeps everything (ADR 0022). */
+/** The start of a master's retention window (ADR 0022). */
 export interface KeptMetadata {
   readonly after: number;
   /** Milliseconds since 1970; null while it keeps everything. */
@@ -52,7 +52,7 @@ export interface KeptMetadata {
 
 export interface StoredObjectVersions {
   readonly versions: readonly StoredVersionEntry[];
-  /** There are older ones that the master does not keep any more. */
+  /** Older versions exist, but the master no longer retains them. */
   readonly isCut: boolean;
   readonly kept: KeptMetadata;
 }
@@ -64,7 +64,7 @@ export interface StoredRequest {
 
 export interface MasterDigestAnswer {
   readonly appliedSlot: number;
-  /** Older slots are not compared: this master, or the one that was asked for, keeps them no longer. */
+  /** Older slots are not compared: this master, or another one in the comparison, no longer retains them. */
   readonly comparedAfter: number;
   readonly decidedThrough: number;
   readonly digest: string;
@@ -82,13 +82,13 @@ export interface ObjectHeadEntry {
 }
 
 export interface FoundVersions {
-  /** `index`: how many versions of its slot come behind it. */
+  /** `index`: how many versions of its slot follow it. */
   readonly versions: readonly (StoredVersionEntry & { readonly index: number })[];
   readonly next: VersionCursor | null;
   readonly kept: KeptMetadata;
 }
 
-/** Where object clusters are. What newer masters say of members beyond the first six fields may be missing. */
+/** The placement of object clusters. Older masters may omit the later fields about members. */
 const placementSchema = z.array(
   z.object({
     clusters: z.array(z.object({ from: z.number(), to: z.number() })),
@@ -97,13 +97,13 @@ const placementSchema = z.array(
     holder: z.string(),
     members: z.array(z.string()),
     faultsTolerated: z.number(),
-    /** Wanted, and still taking in what they lack. */
+    /** Configured replicas that are still catching up. */
     joining: z.array(z.string()).default([]),
-    /** Lost their journals: they are not the members they were. */
+    /** Replicas that were evicted because they lost their journals. */
     struckOff: z.array(z.string()).default([]),
     /** Lost their journals, but remain members because too few others are left. */
     lostMembers: z.array(z.string()).optional(),
-    /** Seats among the t faulty ones that nobody has. */
+    /** Empty member slots, which count against t. */
     vacant: z.number().default(0),
     /** When the epoch was opened, milliseconds since 1970. */
     openedAt: z.number().nullable().default(null),
@@ -147,7 +147,7 @@ export class StateLink {
     return [...names.filter(isPrimary), ...names.filter((server) => !isPrimary(server))];
   }
 
-  /** One master's answer; undefined when it is silent, cannot reach its database, or says anything unusable. */
+  /** One master's answer; undefined if it times out, cannot reach its database or returns an error. */
   async ask(master: ServerName, about: MetadataQueryMessage["about"], patienceMs: number): Promise<unknown> {
     const { query, answer } = this.#metadata.ask(patienceMs);
     this.#server.send(master, { kind: "metadataQuery", query, about });
@@ -155,7 +155,7 @@ export class StateLink {
     return found === undefined || isFailure(found.answer) ? undefined : found.answer;
   }
 
-  /** The first usable answer, the primary asked first. */
+  /** The first usable answer, trying the primary first. */
   async askAny(about: MetadataQueryMessage["about"]): Promise<unknown> {
     for (const master of this.masters) {
       const answer = await this.ask(master, about, METADATA_PATIENCE_MS);
@@ -195,7 +195,7 @@ export class StateLink {
     return this.#membership.of("state-replica").map(({ server }) => server);
   }
 
-  /** What every replica knows of changes that are not verified; those that do not answer in time are left out. */
+  /** Each replica's unverified changes. Omits replicas that time out. */
   async unverified(search: ChangeSearch): Promise<ToldChanges[]> {
     const answers = await Promise.all(
       this.#replicas.map(async (server) => {
@@ -206,7 +206,7 @@ export class StateLink {
     return answers.flat();
   }
 
-  /** What these requests read and wrote when they were verified, as the first replica that answers has it on its disk. */
+  /** The reads and writes of these verified requests, from the disk of the first replica that answers. */
   async verifiedChanges(verified: readonly RequestId[]): Promise<readonly ChangeDescription[] | undefined> {
     if (verified.length === 0) return [];
     for (const server of this.#replicas) {
@@ -222,7 +222,7 @@ export class StateLink {
     return answer;
   }
 
-  /** What every replica says it stores of an object; those that do not answer in time are left out. */
+  /** Each replica's stored versions of an object. Omits replicas that time out. */
   async describe(
     object: string,
     numbers?: { readonly from: number; readonly to: number },

@@ -33,7 +33,7 @@ export class CertificateDesk {
     this.#memory = memory;
   }
 
-  /** The same question gets the same certificate: agents repeat it until they have an answer. */
+  /** Idempotent, because agents repeat the request until it is answered. */
   issue({ server, component, incarnation, publicKeyPem }: CertifyMessage): Promise<Issued> {
     const key = `${server} ${incarnation} ${publicKeyPem}`;
     const known = this.#issued.get(key);
@@ -50,7 +50,7 @@ export class CertificateDesk {
     return issued;
   }
 
-  /** What an agent reports of a process that was certified before this manager started. */
+  /** Records the serial that an agent reports for a process certified before this manager started. */
   noteSerial(server: ServerName, incarnation: string, serial: string): void {
     if (serial === "") return;
     const key = `${server} ${incarnation}`;
@@ -60,7 +60,7 @@ export class CertificateDesk {
     trimOldest(this.#serials, ISSUED_MAX);
   }
 
-  /** Revokes what this process was given. True when something was revoked that was not before; remembered when it returns. */
+  /** Revokes this process's certificates. True if any was newly revoked; that is persisted before it returns. */
   revokeProcess(server: ServerName, incarnation: string, reportedSerial = ""): boolean {
     this.noteSerial(server, incarnation, reportedSerial);
     const serials = [...(this.#serials.get(`${server} ${incarnation}`) ?? [])];
@@ -86,6 +86,6 @@ export class CertificateDesk {
   }
 }
 
-/** The key by which agents know that a membership is the manager's. */
+/** The key with which agents verify that a membership comes from the manager. */
 export const readMembershipKey = (authorityFolder: string): string =>
   readFileSync(join(authorityFolder, "membership-key.pem"), "utf8");

@@ -7,7 +7,7 @@ import type { ServerHealthMessage, ServerName } from "@redoubt/shared";
 import type { Incidents } from "../alerts/incidents.ts";
 
 const KEY = "certificates-ended";
-/** Several rounds in which agents and servers look at their certificates. */
+/** Long enough for agents and servers to check their certificates several times. */
 const QUIET_MS = 30_000;
 const REFUSED = /\(CERT_(HAS_EXPIRED|NOT_YET_VALID)\)/;
 
@@ -15,7 +15,7 @@ type Violations = ServerHealthMessage["violations"];
 
 export class EndedCertificates {
   readonly #incidents: Pick<Incidents, "report" | "close">;
-  /** One that an earlier manager opened is closed by this one. */
+  /** Starts as true, so that an incident opened by an earlier manager is closed. */
   #isOpen = true;
   #toldAtMs = performance.now();
 
@@ -23,7 +23,7 @@ export class EndedCertificates {
     this.#incidents = incidents;
   }
 
-  /** Returns the violations that are something else. */
+  /** Returns the violations that are not about certificate validity. */
   take(reporter: ServerName, violations: Violations): Violations {
     const ended = violations.find(({ reason }) => REFUSED.test(reason));
     if (ended === undefined) return violations;
@@ -42,7 +42,7 @@ export class EndedCertificates {
     return violations.filter(({ reason }) => !REFUSED.test(reason));
   }
 
-  /** Every second or so: closes the incident when no certificate has been refused for a while. */
+  /** Called about once a second. Closes the incident when no certificate has been refused for a while. */
   look(): void {
     if (!this.#isOpen || performance.now() - this.#toldAtMs < QUIET_MS) return;
     this.#isOpen = false;

@@ -20,7 +20,7 @@ import { type MemoryFile, nextVersion } from "../storage/memory.ts";
 import type { CertificateDesk } from "./certificates.ts";
 import { companionsOf, FIRST_INCARNATION, orderOf, type PlacedServer, peersOf } from "./orders.ts";
 
-/** The process's ends of the links. */
+/** The process's interface to the links. */
 export interface MembershipLinks {
   readonly environment: Pick<ServerProcess["environment"], "server">;
   readonly send: (to: ServerName, message: MembershipMessage | DirectoryMessage) => void;
@@ -35,7 +35,7 @@ export class Membership {
   readonly #signingKey: string;
   readonly #onPlaced: (placement: readonly PlacedServer[]) => void;
   #directory: DirectoryMessage | undefined;
-  /** What the current version says, to see whether anything changed. */
+  /** A digest of the current version, to detect changes. */
   #ordered = "";
 
   constructor(parts: {
@@ -100,7 +100,7 @@ export class Membership {
     return ok(undefined);
   }
 
-  /** Has the server's process replaced by a new one; with `entry` the next process, or every one (`isLasting`), is a drill's. */
+  /** Replaces the server's process. `entry` is a drill's entry file for the next process, or for all if `isLasting`. */
   replace(server: ServerName, entry?: string, isLasting = false): boolean {
     const placed = this.#memory.value.placement.find((candidate) => candidate.server === server);
     if (!placed) return false;
@@ -113,7 +113,7 @@ export class Membership {
     return true;
   }
 
-  /** Has a server ended and kept so, or (undefined) run again. It keeps its place. False when there is none of that name. */
+  /** Stops a server and keeps it stopped, or restarts it (undefined). It keeps its slot. False if it is unknown. */
   end(server: ServerName, ended: "stopped" | "killed" | undefined): boolean {
     const placed = this.#memory.value.placement.find((candidate) => candidate.server === server);
     if (!placed) return false;
@@ -123,9 +123,9 @@ export class Membership {
     return true;
   }
 
-  /** Sends a node its orders when it has older ones. */
+  /** Sends a node its membership if it has an older version. */
   bringUpToDate(node: string, knownVersion: number): void {
-    // An agent that knows a later version than this manager has lived under a manager whose memory is lost.
+    // An agent with a newer version got it from a manager whose memory file was lost.
     if (knownVersion > this.version) {
       this.#memory.value.membershipVersion = nextVersion(knownVersion);
       this.#memory.changed();
@@ -134,7 +134,7 @@ export class Membership {
     this.#server.send(node, this.#membershipOf(node));
   }
 
-  /** A new address book for everybody, at once: after a change of placement or a revocation. */
+  /** Sends everyone a new directory immediately, after a placement change or a revocation. */
   publishDirectory(): void {
     const { value } = this.#memory;
     value.directoryVersion = nextVersion(value.directoryVersion);
@@ -149,12 +149,12 @@ export class Membership {
     if (server !== this.#server.environment.server) this.#server.send(server, this.directory);
   }
 
-  /** Others are to be known: to servers at once, and to nodes' disks with a new version of their orders. */
+  /** Publishes changed application versions: to servers at once, and to node disks with a new membership. */
   applicationsChanged(): void {
     if (this.isPlaced) this.#issue();
   }
 
-  /** Has agents follow these files of intrusion detection systems, and no others. */
+  /** Sets the detector files that the agents follow. */
   watch(detectors: readonly DetectorFeed[]): void {
     this.#memory.value.detectors = [...detectors];
     if (this.isPlaced) this.#issue();
@@ -177,7 +177,7 @@ export class Membership {
     return this.#directory;
   }
 
-  /** After a start: the placement that is remembered holds again, without a new version unless its orders differ. */
+  /** Reissues the saved placement after a start. The version changes only if the content does. */
   resume(): void {
     if (this.isPlaced) this.#issue();
   }

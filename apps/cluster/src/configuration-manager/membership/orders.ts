@@ -15,15 +15,15 @@ export interface PlacedServer {
   readonly node: string;
   readonly incarnation: string;
   readonly entry?: string | undefined;
-  /** Not only the next process runs it. */
+  /** Every later process runs the entry too, not only the next one. */
   readonly entryLasts?: boolean | undefined;
   readonly ended?: "stopped" | "killed" | undefined;
 }
 
-/** As the launcher ordered it: a manager that changed its own order would have itself restarted. */
+/** Must match the launcher's value, or the manager would cause its own restart. */
 export const FIRST_INCARNATION = "1";
 
-/** Whom a server turns to first. Those added or removed since are in the directory: no process starts anew for them. */
+/** A server's initial peers. Later changes come through the directory, so they restart no process. */
 const firstOf = ({ degrees }: ClusterFile, component: ServerComponent): string =>
   Array.from({ length: degrees[component] }, (_, index) => `${component}-${index + 1}`).join();
 
@@ -44,7 +44,7 @@ function settingsOf({ server, component }: PlacedServer, cluster: ClusterFile): 
     application: cluster.application,
     masters: firstOf(cluster, "state-master"),
     regulators: firstOf(cluster, "traffic-regulator"),
-    // Whichever manages: the directory says who that is.
+    // Stands for the primary manager, which the directory identifies.
     managers: "configuration-manager-1",
     profile: cluster.profile,
   };
@@ -82,7 +82,7 @@ export function companionsOf(node: string, placement: readonly PlacedServer[], c
   return [{ name: "console", incarnation: FIRST_INCARNATION, settings }];
 }
 
-/** Everybody's address: agents first, then servers by name. */
+/** All addresses: agents first, then servers by name. */
 export function peersOf(placement: readonly PlacedServer[], cluster: ClusterFile): PeerAddress[] {
   const ports = portsOf(cluster.portBase);
   const addresses = new Map(cluster.nodes.map(({ name, address }) => [name, address]));

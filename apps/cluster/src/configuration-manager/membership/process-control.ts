@@ -50,7 +50,7 @@ export class ProcessControl {
     }
   }
 
-  /** An agent for itself, and for the processes that the membership places on its node. */
+  /** An agent may request certificates for itself and for the processes that the membership places on its node. */
   #mayHaveCertificate(node: string, { server, component, incarnation }: CertifyMessage): boolean {
     const { registry, membership } = this.#parts;
     if (component === "node-agent") return server === node && registry.node(node) !== undefined;
@@ -71,8 +71,8 @@ export class ProcessControl {
   }
 
   /**
-   * A regulator that stands still holds the clients' address: its backup can take over only when the process is gone. A manager that
-   * stands still takes nobody's place.
+   * Kills a hung regulator or manager if another one is up. A hung regulator holds the clients' address, so its backup
+   * can take over only once the process is gone. A hung manager cannot take over from another.
    */
   judged({ server, component, state, report }: ServerView): void {
     const hasBackups = component === "traffic-regulator" || component === "configuration-manager";
@@ -83,8 +83,8 @@ export class ProcessControl {
   }
 
   /**
-   * The fence first: from here on nobody believes the process, whatever it still does until it is killed.
-   * @param archive under which it is frozen and kept before; without, it is shut down at once
+   * Fences the process first, so that it is distrusted whatever it does until it is killed.
+   * @param archive freeze the process and save it to this archive first; without it, the process is killed immediately
    */
   discard(server: ServerName, incarnation: string, archive?: ProcessOrderMessage["archive"]): void {
     const { server: links, memory, registry, certificates, membership } = this.#parts;

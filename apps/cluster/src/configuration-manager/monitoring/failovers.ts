@@ -29,7 +29,7 @@ export class Failovers {
     this.#run = run;
   }
 
-  /** A manager that shuts down in order clears its name, so a name that is still there belongs to one that failed. */
+  /** A manager clears its name on a graceful shutdown, so a remaining name belongs to one that failed. */
   managerStarted(self: ServerName, nowMs: number): void {
     const former = this.#run.manager;
     this.#run.manager = self;

@@ -53,7 +53,7 @@ interface Named {
 
 interface Order extends Named {
   readonly reason: string;
-  /** Null: until somebody lifts it. */
+  /** Null: no expiry. */
   readonly forMs: number | null;
 }
 
@@ -93,7 +93,7 @@ export class Blocks {
     return isCoveredBy(this.#allowedNow, sender);
   }
 
-  /** What was learned from attacks. */
+  /** The signatures learned from attacks. */
   async signatures(): Promise<Signature[]> {
     const rows = await this.#parts.database.answering((store) => store.screening.signatures());
     return rows.map(({ id, operation, requestId, mode, stopped, createdAt }) => ({
@@ -121,8 +121,8 @@ export class Blocks {
   }
 
   /**
-   * Lifts every block of this client or this address, and of nobody else; resolves when the regulator confirmed. The kind
-   * may be left out where only one of the two is blocked under this name.
+   * Removes all blocks of exactly this client or address, and resolves when the regulator confirms. The kind may be
+   * omitted if the name is unambiguous.
    */
   async unblock({ host, kind }: Named, actor: Actor): Promise<Unblocked> {
     const rows = await this.rows();
@@ -144,7 +144,7 @@ export class Blocks {
     return { ...preview, sentences: [...preview.sentences, ...networks, ...stay] };
   }
 
-  /** A later order about the same name replaces an earlier one. */
+  /** A later command for the same name replaces an earlier one. */
   async block({ host, kind, reason, forMs }: Order, actor: Actor): Promise<Block> {
     const sender = await this.#senderFor({ host, kind });
     const exempt = sender.kind === "address" ? exemptWithin(sender.name, this.#parts.exemptAddresses) : undefined;
@@ -169,7 +169,7 @@ export class Blocks {
     return found;
   }
 
-  /** Onto the allow list: no block keeps this client or address out, and requests are judged as ever. */
+  /** Adds a client or address to the allow list. Blocks no longer apply to it, but its requests are still tested. */
   async allow({ host, kind, reason, forMs }: Order, actor: Actor): Promise<AllowedSender> {
     const found = await this.#senderFor({ host, kind });
     // An IPv4 network stays on the list as it was typed.
@@ -211,7 +211,7 @@ export class Blocks {
     return { sender, rest, stays: distinct(reached).filter((each) => !isCoveredBy(rest, each)) };
   }
 
-  /** Resolves when the regulator has taken it in: what is answered after its configuration was sent was asked after it. */
+  /** Resolves when the regulator has applied it: the reply to a later query shows that the configuration arrived. */
   async #save(allowed: readonly AllowedSender[], by: string): Promise<void> {
     const { database, regulator } = this.#parts;
     await database.answering((store) => store.settings.set(SETTING, allowed, by, new Date()));
@@ -220,7 +220,7 @@ export class Blocks {
     await regulator.readLog("L3", 0).catch(() => undefined);
   }
 
-  /** Somebody who need not be known yet: an address by its form, an end user by its prefix, else a client that exists. */
+  /** Resolves a sender that may be unseen: an address by its form, an end user by its prefix, else a known client. */
   async #senderFor({ host, kind }: Named): Promise<SenderName> {
     const range = kind === "client" ? undefined : parseRange(host);
     if (range !== undefined) return { kind: "address", name: range };
@@ -272,7 +272,7 @@ const networksAround = ({ kind, name }: SenderName, rows: readonly BlockRow[]): 
       ),
   );
 
-/** An address or a network in its one spelling; undefined when the text does not begin with an address. */
+/** The canonical form of an address or network; undefined if the text does not begin with an address. */
 export function parseRange(text: string): string | undefined {
   const [written = "", bits, ...rest] = text.split("/");
   const address = parseIpAddress(written);
@@ -304,7 +304,7 @@ function anonymousName(text: string): string | undefined {
 const distinct = (senders: readonly SenderName[]): SenderName[] =>
   senders.filter((sender, index) => senders.findIndex((other) => isSame(other, sender)) === index);
 
-/** The one of these that is meant. A client may be named like an address: then the kind has to be said. */
+/** Picks the sender that the name refers to. If a client is named like an address, the kind must be specified. */
 export function chooseSender(among: readonly SenderName[], { host, kind }: Named, state: string): SenderName {
   const range = normaliseRange(parseIpAddress(host) ?? host);
   const isMeant = (sender: SenderName): boolean =>
@@ -323,7 +323,7 @@ export function chooseSender(among: readonly SenderName[], { host, kind }: Named
   return found;
 }
 
-/** Pure. One line a name, newest first; it ends when the last of its causes does. */
+/** Pure. One entry per name, newest first. A block expires with the last of its causes. */
 export function toBlocks(rows: readonly BlockRow[], isAllowed: (sender: SenderName) => boolean): Block[] {
   return distinct(rows.map(senderOf)).map((sender) => {
     const own = rows.filter((row) => isSame(senderOf(row), sender));
@@ -344,7 +344,7 @@ export function toBlocks(rows: readonly BlockRow[], isAllowed: (sender: SenderNa
   });
 }
 
-/** Principal and address that one request had blocked are one line for people. */
+/** A principal and an address that were blocked for the same request are shown as one entry. */
 function groupBlocks(blocks: readonly BlockRow[]): BlockedHost[] {
   const groups = new Map<string, BlockRow[]>();
   for (const block of blocks) {

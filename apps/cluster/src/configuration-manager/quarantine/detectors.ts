@@ -45,7 +45,7 @@ export class Detectors {
   readonly #parts: DetectorParts;
   #feeds: readonly DetectorFeed[] = [];
   readonly #reports = new Map<string, DetectorReport>();
-  /** By feed: what was recorded last, or is being recorded. */
+  /** By feed: the last batch that was recorded or is being recorded. */
   readonly #taken = new Map<string, { readonly number: number; isRecorded: boolean }>();
 
   constructor(parts: DetectorParts) {
@@ -57,7 +57,7 @@ export class Detectors {
     this.#parts.membership.watch(this.#feeds);
   }
 
-  /** What an agent says of the files that it follows; it says so again until it is told that it is recorded. */
+  /** Takes an agent's reports on its files. The agent repeats findings until they are acknowledged. */
   take(node: string, reports: readonly DetectorReport[] = []): void {
     for (const report of reports) {
       const feed = this.#feeds.find(({ feedId }) => feedId === report.feedId);
@@ -130,7 +130,7 @@ export class Detectors {
     this.#taken.delete(feedId);
   }
 
-  /** Somebody has looked, and found what was found to be in order, or has put it in order. */
+  /** Clears a node's suspicion after an operator has reviewed or fixed the findings. */
   async clear({ node, reason }: { node: string; reason: string }, { name }: Actor): Promise<void> {
     const open = await this.#open();
     if (!open.some(({ subject }) => subject === node))
@@ -138,7 +138,7 @@ export class Detectors {
     await this.#parts.incidents.closeAbout(KIND, node, `cleared by ${name}: ${reason}`);
   }
 
-  /** Fails soon where the database does not answer: people wait for it. */
+  /** Fails fast if the database is down, because a user is waiting. */
   async #open(): Promise<Incident[]> {
     const open = await this.#parts.database.answering((store) =>
       store.incidents.list({ limit: OPEN_MAX, openOnly: true }),
@@ -162,7 +162,7 @@ const statusOf = (feed: DetectorFeed, report: DetectorReport | undefined): Detec
   skippedBytes: report?.skippedBytes ?? 0,
 });
 
-/** What is graver is an incident of its own, since people may want to hear of it only. */
+/** Each severity gets its own incident, because subscribers may want only the more severe one. */
 function reportsOf({ node, detector }: DetectorFeed, { findings, more }: DetectorFindings) {
   return (["warning", "notice"] as const).flatMap((severity) => {
     const found = findings.filter((finding) => finding.severity === severity);

@@ -15,7 +15,7 @@ import type { RegulatorLink } from "../links/regulator-link.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
 import type { ManagerFeed } from "../storage/feed.ts";
 
-/** A missing number that is still missing after this long was given up by the regulator. */
+/** A sequence number that is still missing after this long was dropped by the regulator. */
 const GAP_PATIENCE_MS = 2_000;
 const PAYLOAD_BYTES_MAX = 256 * 1024;
 const SETTING = "regulator.facts";
@@ -44,7 +44,7 @@ export interface FactsParts {
   readonly nodeOf: (server: ServerName) => string;
   readonly titleOf: (operation: string, payload: string) => string;
   readonly severityOf: (reason: string) => "low" | "high";
-  /** Fences a process at once, and ends it. May be called again for the same. */
+  /** Fences a process immediately and kills it. Idempotent. */
   readonly discard: (server: ServerName, incarnation: string, because: string) => void;
   readonly onFailure: (error: unknown) => void;
 }
@@ -58,11 +58,11 @@ export class FactIntake {
   #cursor: Cursor | undefined;
   #queue: NumberedFact[] = [];
   #isWorking = false;
-  /** Something came while the last acknowledgement was under way. */
+  /** More events arrived during the last acknowledgement. */
   #hasMore = false;
   #hasRead = false;
   #gapSince: number | undefined;
-  /** Recordings that must be through before their facts are acknowledged. */
+  /** Writes that must finish before their events are acknowledged. */
   #unfinished: Promise<unknown>[] = [];
 
   constructor(parts: FactsParts) {
@@ -80,7 +80,7 @@ export class FactIntake {
       if (fact.kind !== "discardServer") continue;
       this.#parts.discard(fact.server, fact.incarnation, `check ${fact.check}, request ${fact.requestId}`);
     }
-    // The regulator repeats everything unread: the newest message says all that waits.
+    // The regulator repeats all unacknowledged events, so the newest message contains everything pending.
     this.#queue = mergeByNumber(this.#queue, facts);
     this.#hasMore = true;
     if (this.#cursor && !this.#isWorking) void this.#work();
@@ -95,7 +95,7 @@ export class FactIntake {
           await this.#record(next);
           this.#cursor = { number: next.number, at: next.at };
         }
-        // Only what this regulator has told: a cursor from another life of it would acknowledge what nobody has read.
+        // Only after reading from this regulator: a cursor from an earlier journal would acknowledge unread events.
         if (this.#hasRead) await this.#acknowledge();
       } while (this.#hasMore);
     } catch (error) {
@@ -105,7 +105,7 @@ export class FactIntake {
     }
   }
 
-  /** The fact whose turn it is; what was recorded before is dropped. */
+  /** The next event in sequence. Drops events that are already recorded. */
   #next(): NumberedFact | undefined {
     const cursor = this.#cursor;
     if (!cursor) return undefined;
@@ -220,7 +220,7 @@ export class FactIntake {
     };
   }
 
-  /** The order's name says who gave it (`<id>/<name>`), so that a manager that was killed in between still knows. */
+  /** The command's ID includes its author (`<id>/<name>`), so the author survives a manager crash. */
   async #decide(
     store: ManagerStore,
     { requestId, state, order }: FactOf<"quarantineChanged">,
@@ -254,7 +254,7 @@ function mergeByNumber(waiting: readonly NumberedFact[], arrived: readonly Numbe
 const rowId = (name: string, kind: string): string =>
   createHash("sha256").update(`${name}:${kind}`).digest("hex").slice(0, 32);
 
-/** What is there already was held and released, and has failed again. */
+/** An existing row means that the request was held, released, and has failed again. */
 async function addQuarantined(store: ManagerStore, row: NewQuarantinedRequest): Promise<void> {
   if (!(await store.quarantine.add(row))) await store.quarantine.takeBack(row);
 }
@@ -275,7 +275,7 @@ async function addBlocks(store: ManagerStore, fact: FactOf<"hostBlocked">, name:
       at,
       expiresAt: fact.until === undefined ? null : new Date(fact.until),
     };
-    // A person's later word on the same name replaces the earlier one.
+    // A later manual block of the same name replaces the earlier one.
     if (fact.requestId === undefined) await store.screening.liftOrdered(kind, value, at);
     await addOnce(() => store.screening.block(block));
   }
@@ -301,7 +301,7 @@ async function addSignature(store: ManagerStore, fact: FactOf<"signatureLearned"
   });
 }
 
-/** A row that is there already stays: the fact is a repeated one. */
+/** Keeps an existing row, because the event is then a duplicate. */
 async function addOnce(add: () => Promise<unknown>): Promise<void> {
   try {
     await add();

@@ -25,12 +25,12 @@ import type { ManagerDatabase } from "../storage/database.ts";
 
 const SETTING = "isolation.policy";
 const BY_POLICY = "policy";
-/** Who sends attack after attack could have the archive of the first pushed out otherwise, and servers away all the time. */
+/** Without this pause, repeated attacks could evict the first archive and keep servers down constantly. */
 const POLICY_PAUSE_MS = 10 * 60_000;
 const UNDER_WAY_MAX_MS = CAPTURE_LIMIT_MS + 30_000;
 const INCIDENT = "isolation";
 
-/** Those that run the application's code, or whose word is not taken for it. The others hold keys and passwords of the whole cluster. */
+/** Servers that run application code or are untrusted. The others hold cluster-wide keys and passwords. */
 const ISOLABLE: readonly ServerComponent[] = ["execution-server", "acceptance-test-server", "state-replica"];
 
 export interface IsolationParts {
@@ -40,7 +40,7 @@ export interface IsolationParts {
   readonly registry: Pick<Registry, "server" | "of">;
   readonly degrees: Pick<Degrees, "statusOf">;
   readonly incidents: Pick<Incidents, "report" | "close">;
-  /** Fences the process; with an archive it is frozen and kept, else it ends at once. */
+  /** Fences the process. With an archive it is frozen and captured; otherwise it is killed immediately. */
   readonly discard: (server: ServerName, incarnation: string, archive?: ProcessOrderMessage["archive"]) => void;
 }
 
@@ -77,7 +77,7 @@ export class Isolation {
     this.#policy = policy;
   }
 
-  /** A server was found at fault; may be said again of the same process. */
+  /** Handles a server that was found faulty. May be called repeatedly for the same process. */
   discard(server: ServerName, incarnation: string, because: string): void {
     const known = this.#underWay.get(server);
     if (known?.incarnation === incarnation && this.#isUnderWay(server)) return;
@@ -85,7 +85,7 @@ export class Isolation {
     else this.#parts.discard(server, incarnation);
   }
 
-  /** Returns once it is ordered: the archive is there when the server is back, at most a minute and a half later. */
+  /** Returns once the command is sent. The archive exists when the server is back, at most 90 seconds later. */
   async isolate(
     { server, reason, force }: { server: string; reason: string; force: boolean },
     { name }: Actor,
@@ -107,7 +107,7 @@ export class Isolation {
     return { archiveId: this.#begin(server, report.incarnation, { reason, by: name }) };
   }
 
-  /** The process of a server has ended: what was kept of it is there, or never will be. */
+  /** Called when a server's process has exited, at which point its archive is final or will never exist. */
   async ended(server: ServerName, incarnation: string): Promise<void> {
     const known = this.#underWay.get(server);
     if (known?.incarnation !== incarnation) return;
@@ -126,7 +126,7 @@ export class Isolation {
     });
   }
 
-  /** @throws when there is none of that name */
+  /** @throws if there is no such archive */
   async archive(archiveId: string): Promise<IsolationArchive & { readonly read: () => ReadStream }> {
     const { folder } = this.#parts;
     const archive = listArchives(folder).find((each) => each.archiveId === archiveId);
@@ -141,7 +141,7 @@ export class Isolation {
     return known !== undefined && performance.now() - known.since < UNDER_WAY_MAX_MS;
   }
 
-  /** One at a time, while others do its work. */
+  /** Only one server is isolated at a time, and only while others can do its work. */
   #mayIsolate(server: ServerName): boolean {
     const { registry, folder } = this.#parts;
     if (this.#policy !== "isolate" || [...this.#underWay.keys()].some((each) => this.#isUnderWay(each))) return false;

@@ -8,9 +8,9 @@ import { portsOf } from "../../runtime/ports.ts";
 import type { Incidents } from "../alerts/incidents.ts";
 import type { ManagerFeed } from "../storage/feed.ts";
 
-/** Equal attempts are told again after this long, with their number. */
+/** Identical violations are reported again after this long, with their count. */
 const REPEAT_MS = 10_000;
-/** Events about attempts in one server per {@link REPEAT_MS}; the rest are counted in the next ones. */
+/** The most events per server and {@link REPEAT_MS}. Further violations are counted in later events. */
 const EVENTS_MAX = 50;
 const KNOWN_MAX = 2_000;
 
@@ -98,7 +98,7 @@ export class WorkerAttempts {
   }
 }
 
-/** Is a target, as a worker's watch names it, one of the databases of the cluster with this base of ports? */
+/** Whether a target that a worker's monitor reports is a database of the cluster with this port base. */
 export function isDatabase(target: string, portBase: number): boolean {
   if (target.includes("/.s.PGSQL.")) return true;
   const port = Number(/:(\d+)$/.exec(target)?.[1]);

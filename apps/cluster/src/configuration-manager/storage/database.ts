@@ -16,7 +16,7 @@ import { recordProcess } from "../../runtime/record-process.ts";
 import type { ServerProcess } from "../../runtime/server-process.ts";
 import { AdministrationError } from "../administration/index.ts";
 
-/** What it needs of the process it is in. */
+/** What the database needs from its host process. */
 export interface DatabaseSurroundings {
   readonly layout: Pick<ServerProcess["layout"], "run" | "postgres">;
   readonly log: ServerProcess["log"];
@@ -29,9 +29,9 @@ const RETRY_FIRST_MS = 50;
 const RETRY_MAX_MS = 2_000;
 /** About nine seconds of retries. */
 const PERSISTENT_FAILURES = 10;
-/** A person waits this long for a database that is just being started again. */
+/** How long an interactive call waits for a restarting database. */
 const ANSWER_PATIENCE_MS = 5_000;
-/** Events whose sources a starting manager reads: more than can be under way in the moment one is killed. */
+/** How many event sources a new manager reads: more than can be in flight when a manager is killed. */
 const SOURCES_READ = 2_000;
 
 export class ManagerDatabase {
@@ -42,7 +42,7 @@ export class ManagerDatabase {
   readonly #opening: Promise<ManagerOpening>;
   #resolveOpening: (opening: ManagerOpening) => void = () => undefined;
   #store: ManagerStore | undefined;
-  /** Opened while another manager kept the database. */
+  /** The store that was opened as a backup, while another manager owned the database. */
   #rehearsed: { readonly url: string; readonly store: ManagerStore } | undefined;
   readonly #retrying = new Map<symbol, { readonly failures: number; readonly error: unknown }>();
   #closed = false;
@@ -74,8 +74,8 @@ export class ManagerDatabase {
   }
 
   /**
-   * For a manager that stands by: asks what people ask first, so that its engine has computed what that takes when it has to answer.
-   * The database stays another's to keep.
+   * Warms up a backup manager by running the first queries of a takeover, so that the query engine has compiled them.
+   * The primary still owns the database.
    */
   async rehearse(url: string): Promise<void> {
     await readManagerOpening(url, SOURCES_READ);
@@ -90,17 +90,17 @@ export class ManagerDatabase {
     void this.#open();
   }
 
-  /** The store once the database was there for the first time. */
+  /** Resolves with the store when the database first becomes available. */
   get opened(): Promise<ManagerStore> {
     return this.#opened;
   }
 
-  /** What was found when the database was there for the first time; before `opened`, because people wait for it. */
+  /** The startup data, read when the database first becomes available. Resolves before `opened`: users wait for it. */
   get opening(): Promise<ManagerOpening> {
     return this.#opening;
   }
 
-  /** The same as it is now. Rejects when the database is away. */
+  /** Reads the startup data again. Rejects if the database is down. */
   readOpening(): Promise<ManagerOpening> {
     return readManagerOpening(this.#keeper.url(), SOURCES_READ);
   }
@@ -114,7 +114,7 @@ export class ManagerDatabase {
     return state.kind === "up" && state.pid !== undefined ? [{ name: `postgres-${INSTANCE}`, pid: state.pid }] : [];
   }
 
-  /** Repeats the work until the database takes it. Only for work that may be done twice. */
+  /** Retries the work until the database accepts it. The work must be idempotent. */
   async persistently<Value>(work: (store: ManagerStore) => Promise<Value>): Promise<Value> {
     const store = await this.#opened;
     const call = Symbol();
@@ -141,7 +141,7 @@ export class ManagerDatabase {
     return stuck && `queries keep failing (${text?.slice(0, 200) ?? "unknown error"})`;
   }
 
-  /** For an answer to a person: a database that stays away is said, not waited for. */
+  /** For interactive calls: retries briefly, then reports that the database is unavailable. */
   async answering<Value>(work: (store: ManagerStore) => Promise<Value>): Promise<Value> {
     const deadline = performance.now() + ANSWER_PATIENCE_MS;
     for (let pauseMs = RETRY_FIRST_MS; ; pauseMs *= 2) {
@@ -161,7 +161,7 @@ export class ManagerDatabase {
     }
   }
 
-  /** The instance goes on: the next manager adopts it, and `redoubt down` ends it by its record. */
+  /** Postgres keeps running: the next manager adopts it, and `redoubt down` stops it using its process record. */
   async stop(): Promise<void> {
     this.#closed = true;
     await (this.#store ?? this.#rehearsed?.store)?.close();
@@ -173,7 +173,7 @@ export class ManagerDatabase {
       const kept = this.#keeper.start();
       kept.catch(() => undefined);
       const { url } = this.#rehearsed ?? {};
-      // Where it was a moment ago it most likely is; who is to keep it from now on need not be settled first.
+      // Try the last known address first, without waiting for ownership of the database to be settled.
       const isThere = url !== undefined && (await this.#openAt(url).catch(() => false));
       await kept;
       if (!isThere) await this.#openAt(this.#keeper.url());
@@ -190,8 +190,8 @@ export class ManagerDatabase {
     this.#resolveOpening(await readManagerOpening(url, SOURCES_READ));
     const store = this.#rehearsed?.store ?? openManagerStore(url);
     this.#store = store;
-    // Those who wait for the store make its engine compute for some hundred milliseconds in which nobody is answered: nodes
-    // and people who wait for this manager to be back come first.
+    // Background users of the store keep the query engine busy for a few hundred milliseconds, blocking all responses.
+    // Nodes and users that are waiting for this manager go first.
     setTimeout(() => this.#resolveOpened(store), BACKGROUND_AFTER_MS);
     return true;
   }

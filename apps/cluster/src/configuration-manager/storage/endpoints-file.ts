@@ -14,7 +14,7 @@ export function writeEndpoints(file: string, administration: readonly Administra
   renameSync(`${file}.${process.pid}.tmp`, file);
 }
 
-/** The server that manages, or did last. */
+/** The current or most recent primary manager. */
 export function primaryManager(file: string): string | undefined {
   if (!existsSync(file)) return undefined;
   const { administration } = JSON.parse(readFileSync(file, "utf8")) as { administration: AdministrationEndpoint[] };

@@ -31,7 +31,7 @@ export class ManagerFeed implements EventFeed {
   #latest = 0;
   #oldest = 1;
   #sincePrune = 0;
-  /** What managers before this one recorded last. */
+  /** The sources of the last events that earlier managers recorded. */
   #recordedBefore: ReadonlySet<string> = new Set();
 
   constructor(database: ManagerDatabase, log: Logger) {
@@ -39,7 +39,7 @@ export class ManagerFeed implements EventFeed {
     this.#log = log;
   }
 
-  /** To be called before the feed is served: until then it stands at 0. */
+  /** To be called before the feed is served. Until then its position is 0. */
   open({ feed, newestSources }: Pick<ManagerOpening, "feed" | "newestSources">): void {
     this.#latest = Math.max(this.#latest, feed.latest);
     this.#oldest = Math.max(1, feed.oldest);
@@ -78,15 +78,15 @@ export class ManagerFeed implements EventFeed {
     for (const listener of this.#trafficListeners) listener(counters);
   }
 
-  /** Resolves with the numbered events when they are durable and were told. */
+  /** Resolves with the numbered events once they are durable and listeners have been notified. */
   record(...facts: FeedFact[]): Promise<FeedEvent[]> {
     return this.#record(facts.map((fact) => ({ fact, source: undefined })));
   }
 
   /**
-   * The same for facts that will be taken in again if this manager is killed before it has noted that they were: the next
-   * one leaves out what it finds recorded.
-   * @param source names what the facts follow from, always with the same facts
+   * Like `record`, for events that are replayed if this manager is killed before it saves its cursor. The next manager
+   * skips those that are already recorded.
+   * @param source identifies the cause; the same source must always give the same events
    */
   recordOnce(source: string, ...facts: FeedFact[]): Promise<FeedEvent[]> {
     const named = facts.map((fact, index) => ({ fact, source: `${source} ${index}` }));
@@ -106,7 +106,7 @@ export class ManagerFeed implements EventFeed {
     });
   }
 
-  /** A fact outside the catalogue is a bug here; it is logged instead of stopping every fact behind it. */
+  /** An event outside the catalogue is a bug. It is logged and dropped, so that it does not block later events. */
   #isInCatalogue(fact: FeedFact): boolean {
     const parsed = feedEventSchema.safeParse({ ...fact, number: 1, at: new Date().toISOString() });
     if (!parsed.success)

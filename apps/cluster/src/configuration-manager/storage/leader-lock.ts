@@ -13,10 +13,10 @@ const TRY_AGAIN_MS = 50;
 
 export interface SeatParts {
   readonly port: number;
-  /** False while the cluster is being ended: nobody is to take over then. */
+  /** False during a cluster shutdown, when no manager may take over. */
   readonly mayTake: () => boolean;
   readonly silentMs: number;
-  /** Who has the seat has given no sign of life for so long. */
+  /** Called when the lock holder has sent no heartbeat for `silentMs`. */
   readonly onSilent: () => void;
 }
 
@@ -29,11 +29,11 @@ export class ManagerSeat {
     this.#parts = parts;
   }
 
-  /** False while another process has it. */
+  /** False while another process holds the lock. */
   async tryTake(): Promise<boolean> {
     if (!this.#parts.mayTake()) return false;
     const server = createServer((socket) => {
-      // Written by the loop that does all other work: while that stands still, nothing comes.
+      // Sent from the main event loop, so heartbeats stop if it hangs.
       const beat = setInterval(() => socket.write("."), BEAT_MS);
       this.#waiting.add(socket);
       socket.on("close", () => {
@@ -52,7 +52,7 @@ export class ManagerSeat {
     return isTaken;
   }
 
-  /** Resolves when this process has it. It keeps it until it ends: what it still writes while it stops is nobody else's yet. */
+  /** Resolves once this process holds the lock. It keeps it until it exits, which protects its shutdown writes. */
   async take(): Promise<void> {
     while (!(await this.tryTake())) {
       await this.#othersEnd();
@@ -60,14 +60,14 @@ export class ManagerSeat {
     }
   }
 
-  /** As the end of the process does. */
+  /** Releases the lock, as a process exit would. */
   async leave(): Promise<void> {
     const left = new Promise((resolve) => this.#server?.close(resolve) ?? resolve(undefined));
     for (const socket of this.#waiting) socket.destroy();
     await left;
   }
 
-  /** Resolves as soon as the connection to who has the seat ends, or there is none. */
+  /** Resolves when the connection to the lock holder closes or cannot be made. */
   #othersEnd(): Promise<void> {
     return new Promise((resolve) => {
       const clock = new ObserverClock(LOOK_MS);

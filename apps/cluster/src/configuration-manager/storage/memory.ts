@@ -25,7 +25,7 @@ export type JournalReport = z.infer<typeof journalReportsSchema>[string];
 const memorySchema = z.object({
   format: z.literal(1),
   membershipVersion: z.number().int(),
-  /** SHA-256 of the orders of that version: a manager that would order the same makes no new version. */
+  /** SHA-256 of that version's content. A manager issues no new version if the content is unchanged. */
   orderedDigest: z.string(),
   directoryVersion: z.number().int(),
   configurationVersion: z.number().int(),
@@ -39,15 +39,15 @@ const memorySchema = z.object({
       /** Entry file of a drill that its next process runs, below `dist`. */
       entry: z.string().optional(),
       entryLasts: z.boolean().optional(),
-      /** Ended by an administrator, until one starts it again. */
+      /** Stopped by an administrator, until it is started again. */
       ended: z.enum(["stopped", "killed"]).optional(),
     }),
   ),
-  /** Serial → when the certificate would have ended anyway (ms since 1970). */
+  /** Serial → when the certificate expires (epoch milliseconds). */
   revoked: z.record(z.string(), z.number()),
   /** `server incarnation` of processes that were ordered to be discarded. */
   discarded: z.array(z.string()),
-  /** What everybody is told of the application's versions; absent before the first order. */
+  /** The published application versions; absent before the first deploy. */
   applications: z
     .object({
       known: z.array(z.string()),
@@ -66,7 +66,7 @@ const memorySchema = z.object({
   detectors: z
     .array(z.object({ feedId: z.string(), node: z.string(), detector: z.enum(DETECTORS), file: z.string() }))
     .optional(),
-  /** The last time that processes were replaced; absent: never. */
+  /** The last rejuvenation round, if any. */
   renewalRound: z
     .object({
       startedAt: z.number(),
@@ -120,7 +120,7 @@ const fresh = (): ManagerMemory => ({
   servers: {},
 });
 
-/** Larger than everything handed out before, also when the file was lost: versions start from the clock. */
+/** Larger than any earlier version, even if the file was lost, because versions are based on the clock. */
 export const nextVersion = (previous: number): number => Math.max(previous + 1, Date.now());
 
 export class MemoryFile {
@@ -137,7 +137,7 @@ export class MemoryFile {
     this.value = known?.success ? known.data : fresh();
   }
 
-  /** Written a moment later, together with what else changes until then. */
+  /** Schedules a write, batched with other changes. */
   changed(): void {
     this.#timer ??= setTimeout(() => this.write(), WRITE_DELAY_MS);
   }
@@ -155,7 +155,7 @@ export class MemoryFile {
   }
 }
 
-/** What was ordered last of degrees and versions, for whoever has to know it while no manager runs. */
+/** The last configured degrees and application versions, for use while no manager is running. */
 export const lastOrders = (folder: string): Pick<ManagerMemory, "wanted" | "applications"> =>
   new MemoryFile(folder).value;
 

@@ -8,7 +8,7 @@ const ENTRIES_MAX = 100;
 
 interface Kind<Entry> {
   readonly setting: string;
-  /** Of what there may be so many: `silences`. */
+  /** The plural noun for messages, such as `silences`. */
   readonly plural: string;
   readonly schema: z.ZodType<Entry>;
 }
@@ -43,7 +43,7 @@ export class TimedSetting<Entry extends { readonly until: string }> {
     await this.#save([...others, entry], actor);
   }
 
-  /** False when there is none, or it has ended. */
+  /** False if there is no such entry, or it has expired. */
   async end(isMeant: (entry: Entry) => boolean, actor: Actor): Promise<boolean> {
     const entries = this.list();
     const others = entries.filter((entry) => !isMeant(entry));

@@ -7,13 +7,13 @@ import { Incidents } from "../alerts/incidents.ts";
 import { ManagerDatabase } from "../storage/database.ts";
 import { ManagerFeed } from "../storage/feed.ts";
 
-/** Generous: the first use of a machine copies files. */
+/** Generous, because the first use on a machine copies files. */
 export const DATABASE_START_MS = 120_000;
 
 export interface TestDatabase {
   readonly folder: string;
   readonly database: ManagerDatabase;
-  /** Of the same records, for a manager that stands by. */
+  /** A second handle on the same database, for a backup manager. */
   readonly next: ManagerDatabase;
   readonly url: string;
   readonly feed: ManagerFeed;

@@ -1,4 +1,4 @@
-/** Entries of the audit log as a table for spreadsheets. Pure. */
+/** Formats audit entries as CSV. Pure. */
 import type { AuditEntry } from "../../administration/index.ts";
 
 const columns = [
@@ -8,7 +8,7 @@ const columns = [
   "error",
 ] as readonly (keyof AuditEntry)[];
 
-/** A cell that begins so is run by spreadsheets, quoted or not (also in the wide forms of East Asian scripts). */
+/** Spreadsheets evaluate a cell with this prefix as a formula, even if quoted. Includes the full-width forms. */
 const startsFormula = /^\s*[=+\-@\t\r＝＋－＠]/;
 
 function cellOf(value: string | number | null): string {
@@ -17,7 +17,7 @@ function cellOf(value: string | number | null): string {
   return `"${startsFormula.test(text) ? "'" : ""}${text.replaceAll('"', '""')}"`;
 }
 
-/** RFC 4180, with a first line of names. Text that a spreadsheet would run has an apostrophe before it. */
+/** RFC 4180, with a header row. Text that a spreadsheet would evaluate is prefixed with an apostrophe. */
 export const csvOf = (entries: readonly AuditEntry[]): string =>
   [columns.join(","), ...entries.map((entry) => columns.map((column) => cellOf(entry[column])).join(","))]
     .map((line) => `${line}\r\n`)

@@ -26,7 +26,7 @@ export class AuditHead {
     this.#parts = parts;
   }
 
-  /** The caller has seen that the log goes on from the end before. */
+  /** The caller must have checked that the log extends the previously signed head. */
   sign(entry: number, hash: string, at: Date): void {
     const { file, cluster, privateKey } = this.#parts;
     const head = { cluster, entry, hash, at: at.toISOString() };
@@ -35,7 +35,7 @@ export class AuditHead {
     renameSync(`${file}.tmp`, file);
   }
 
-  /** Undefined when there is none yet; `forged` when what is there was not written by {@link sign}. */
+  /** Undefined if there is no head yet; `forged` if the file was not written by {@link sign}. */
   read(): SignedAuditHead | "forged" | undefined {
     const { file } = this.#parts;
     if (!existsSync(file)) return undefined;

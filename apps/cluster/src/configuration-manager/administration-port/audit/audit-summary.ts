@@ -76,7 +76,7 @@ function newValueOf(action: string, detail: string): string {
     if (action.startsWith("hosts.") && forMs !== undefined)
       return typeof forMs === "number" ? ` for ${Number((forMs / 3_600_000).toFixed(2))} h` : " without expiry";
   } catch {
-    // The detail is cut at 4 KiB, and is no JSON then.
+    // The detail is truncated at 4 KiB, which makes it invalid JSON.
   }
   return "";
 }

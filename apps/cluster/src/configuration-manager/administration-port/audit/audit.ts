@@ -111,8 +111,8 @@ export class AuditLog {
   }
 
   /**
-   * One after the other, and only what goes on from the end signed before: a log that was cut keeps the signature that tells. When
-   * it cannot be written nothing is held up; verification then names the older moment.
+   * Signs the head, one call at a time, and only if the log extends the previous head: a truncated log keeps the
+   * signature that exposes it. A failed write blocks nothing; verification then reports the older time.
    */
   #signEnd(): Promise<void> {
     const work = async () => {
@@ -137,7 +137,7 @@ export class AuditLog {
     return { asOf: new Date().toISOString(), total, entries: rows.map(toEntry) };
   }
 
-  /** The newest first. */
+  /** Newest first. */
   async export({ format, ...filter }: AuditFilter & { format: "csv" | "json" }): Promise<AuditExport> {
     const which = whichRows(filter);
     const entries: AuditEntry[] = [];
@@ -155,7 +155,7 @@ export class AuditLog {
     }
   }
 
-  /** @param copy a signed head that was kept elsewhere; without one, the one in the data folder counts */
+  /** @param copy a signed head that was stored elsewhere; defaults to the one in the data folder */
   async verify(copy?: SignedAuditHead): Promise<AuditVerification> {
     if (copy !== undefined && !this.#head.isSigned(copy))
       throw new AdministrationError("invalid", "expected an unmodified head that this cluster signed", "head");

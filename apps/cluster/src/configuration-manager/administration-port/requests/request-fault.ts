@@ -5,7 +5,7 @@
 import { checkTitle, type RequestHop } from "@redoubt/shared";
 import type { HopTone, RequestAttribution, RequestFault } from "../../administration/index.ts";
 
-/** What the manager has on record; each may be missing. */
+/** The manager's records; each may be missing. */
 export interface FaultSources {
   readonly hops: readonly RequestHop[];
   readonly log: "L1" | "L2" | "L3";
@@ -94,7 +94,7 @@ const failuresOf = (hops: readonly RequestHop[]) =>
     hop.kind === "failed" || (hop.kind === "shadowEnded" && hop.judgement === "malformed") ? [hop] : [],
   );
 
-/** The regulator's hops where it remembers them; else the evidence it once told; else what the manager wrote down. */
+/** Uses the first available of: the regulator's hops, its attribution evidence, the manager's own records. */
 function evidenceOf({ hops, quarantined, attributions, incidents }: FaultSources): Evidence[] {
   const seen = hops.flatMap(evidenceOfHop);
   if (seen.length > 0) return seen;
@@ -122,7 +122,7 @@ function evidenceOfHop(hop: RequestHop): Evidence[] {
 
 type Run = RequestAttribution["evidence"]["runs"][number];
 
-/** Attempts and shadow runs of all attributions, each once: a later attribution repeats those before it. */
+/** The attempts and shadow runs of all attributions, deduplicated: a later attribution repeats earlier runs. */
 export function runsOf(attributions: readonly RequestAttribution[]): Run[] {
   const runs = new Map(attributions.flatMap(({ evidence }) => evidence.runs.map((run) => [run.attempt, run] as const)));
   return [...runs.values()].sort((left, right) => left.attempt - right.attempt);

@@ -88,7 +88,7 @@ export class Requests {
     };
   }
 
-  /** `internal`: with the requests by which the cluster makes the first objects. */
+  /** `internal` includes the cluster's genesis requests. */
   async log(request: {
     log: LogName;
     limit: number;
@@ -101,7 +101,7 @@ export class Requests {
     const { entries, counts } = await regulator.readLog(log, PAGE_MAX, undefined, client);
     traffic.takeLogs(counts);
     const total = client === undefined ? counts[log] : entries.length;
-    // L3 is told oldest first, the others newest first; people read newest first and numbers grow with time.
+    // L3 arrives oldest first, the other logs newest first. The result is newest first, and numbers grow with time.
     const newestFirst = log === "L3" ? [...entries].reverse() : entries;
     const numbered = newestFirst.map((entry, index) => toLogEntry(log, entry, Math.max(1, total - index)));
     const isWanted = (entry: LogEntry): boolean =>
@@ -134,7 +134,7 @@ export function outcomeOf(log: string, entry: Readonly<Record<string, unknown>>)
   return `${text(entry.review) ?? "quarantined"}: ${text(entry.reason) ?? "unknown"} (${text(entry.check) ?? "unknown"})`;
 }
 
-/** L2 keeps replies, not addresses: the regulator's memory of the hops does for a while. */
+/** L2 stores no addresses, so the host is known only while the regulator keeps the request's trace in memory. */
 const hostOf = (trace: RequestTraceSeen | undefined): string =>
   trace === undefined || trace.host === "" ? "unknown" : trace.host;
 
@@ -146,7 +146,7 @@ const notFound = (keptFrom: string | null): string =>
 interface Found {
   readonly log: LogName | undefined;
   readonly entry: Entry | undefined;
-  /** The regulator answered, whether it knows the request or not. */
+  /** True if the regulator answered, even if it does not know the request. */
   readonly answered: boolean;
 }
 
@@ -171,7 +171,7 @@ function receivedAtOf(
   return typeof at === "number" && Number.isFinite(at) ? new Date(at).toISOString() : undefined;
 }
 
-/** Without the regulator's memory: what its attributions told, and what logs and decisions name. */
+/** Reconstructs the attempts from attributions, logs and decisions when the regulator has no trace. */
 function attemptsKnown(
   entry: Entry,
   [verified]: RequestHistory["versions"],
@@ -228,7 +228,7 @@ function hopsKnown(
   ];
 }
 
-/** The masters' decisions with their slots: added to the hop of their arrival, or as hops of their own. */
+/** Adds the masters' decisions and their slots to the hop at which each arrived, or as separate hops. */
 export function withSlots(hops: readonly RequestHopTold[], steps: readonly StoredRequestStep[]): RequestHopTold[] {
   const told = hops.map((hop) => ({ ...hop }));
   for (const { slot, at, decisions } of steps)
@@ -248,7 +248,7 @@ export function withSlots(hops: readonly RequestHopTold[], steps: readonly Store
           tone: decision.kind === "verified" ? "good" : "plain",
         });
     }
-  // Hops of one clock keep their order; those of another are put where their time says.
+  // Hops timed by the same clock keep their order; the others are placed by timestamp.
   return told.sort(
     (left, right) =>
       Date.parse(left.at) - Date.parse(right.at) || (left.ms === null || right.ms === null ? 0 : left.ms - right.ms),
@@ -261,7 +261,7 @@ function verdictOf(log: LogName, entry: Entry, steps: readonly StoredRequestStep
   return isVerified ? "verified" : null;
 }
 
-/** What nobody could say, and why. */
+/** Explains what could not be determined, and why. */
 export function unknownOf(known: {
   readonly found: Pick<Found, "entry" | "answered">;
   readonly steps: readonly unknown[] | undefined;
@@ -270,7 +270,7 @@ export function unknownOf(known: {
   readonly silent: boolean;
   /** The manager's own database did not answer. */
   readonly recordsAway: boolean;
-  /** The masters keep decisions about requests since then; null while they keep all. */
+  /** The start of the masters' retention window; null if they still have all decisions. */
   readonly keptFrom?: string | null;
 }): string[] {
   const { found, steps, trace, silent, recordsAway, keptFrom = null } = known;

@@ -27,7 +27,7 @@ interface Words {
 
 export const timeAt = ({ since }: RequestTraceSeen, ms: number): string => new Date(since + ms).toISOString();
 
-/** What each state of the regulator's table means; states that another hop tells better are left out. */
+/** Descriptions of the regulator's request states. Omits states that another hop describes better. */
 const STATES: Readonly<Record<string, readonly [event: string, detail: string, tone: HopTone]>> = {
   checking: ["looked up", "checks with the masters whether this ID already has an outcome", "plain"],
   waiting: ["waiting in L3", "for its domain to be settled and its execution server to have capacity", "plain"],
@@ -183,7 +183,7 @@ function verdictWords(verdict: Verdict | undefined): string {
   }
 }
 
-/** One run of an attribution's evidence, which outlives the regulator's memory. */
+/** Converts one run of an attribution's evidence, which outlives the regulator's in-memory trace. */
 export function attemptOf(run: AttributionRun): RequestAttempt {
   const { attempt, kind, server, at, epoch, members, acceptance, outcome, check, detail } = run;
   const failed = outcome === "failed";
@@ -233,7 +233,7 @@ function beginning(
   };
 }
 
-/** What became of the attempt that the hop is about; the newest word counts. */
+/** Updates the outcome of the attempt that the hop refers to. The latest hop wins. */
 function follow(attempts: Map<number, RequestAttempt>, hop: RequestHop): void {
   const last = [...attempts.values()].findLast(({ kind }) => kind === "attempt");
   const set = (attempt: RequestAttempt | undefined, outcome: string, tone: HopTone): void => {

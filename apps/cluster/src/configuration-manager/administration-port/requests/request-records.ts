@@ -31,9 +31,9 @@ export interface Recorded {
   readonly trace: RequestTraceSeen | undefined;
   readonly attributions: readonly RequestAttribution[];
   readonly incidents: readonly IncidentOfRequest[];
-  /** There is nothing on this request. */
+  /** There are no records of this request. */
   readonly isEmpty: boolean;
-  /** The database does not answer: what regulator and masters know is shown all the same. */
+  /** The database is unavailable. Data from the regulator and the masters is still shown. */
   readonly isAway: boolean;
 }
 
@@ -47,7 +47,7 @@ export async function recordsOf({ database }: PortParts, requestId: RequestId): 
   return {
     quarantined: row ? quarantinedOf(row) : undefined,
     trace: traceOf(evidence),
-    // Written from the regulator's own facts, whose shape is this one.
+    // The rows were written from the regulator's events, which have this shape.
     attributions: attributions.map((each) => ({ ...each, at: each.at.toISOString() })) as RequestAttribution[],
     incidents: incidents
       .filter((incident) => (incident.evidence as Entry | null)?.requestId === requestId)
@@ -101,6 +101,6 @@ function quarantinedOf(row: QuarantineRow): NonNullable<Recorded["quarantined"]>
 
 export const text = (value: unknown): string | null => (typeof value === "string" && value !== "" ? value : null);
 
-/** The regulator is trusted: the shape is only checked for its presence. */
+/** The regulator is trusted, so this checks only that a trace is present. */
 export const traceOf = ({ trace }: Entry): RequestTraceSeen | undefined =>
   typeof trace === "object" && trace !== null && "hops" in trace ? (trace as RequestTraceSeen) : undefined;

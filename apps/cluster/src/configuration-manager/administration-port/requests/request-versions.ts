@@ -8,9 +8,9 @@ import type { RequestVersion } from "../../administration/index.ts";
 import type { StoredRequestStep } from "../../links/state-link.ts";
 import type { PortParts } from "../parts.ts";
 
-/** Objects whose replicas are asked. */
+/** The most objects for which replicas are queried. */
 const OBJECTS_ASKED_MAX = 8;
-/** How far around the version known, or back from the newest, a version of the same request is looked for. */
+/** The search range for the request's other versions: around a known version, or back from the newest. */
 const NUMBERS_AROUND = 8;
 const NUMBERS_BACK = 100;
 
@@ -31,7 +31,7 @@ export function verifiedVersions(steps: readonly StoredRequestStep[]): RequestVe
   );
 }
 
-/** Objects the request may have written: those it is known to have, or those that the contract gives its input. */
+/** The objects that the request may have written: the known ones, or else those the contract declares for its input. */
 export function objectsWritten(
   { contract }: Pick<PortParts, "contract">,
   verified: readonly RequestVersion[],
@@ -48,7 +48,7 @@ export function objectsWritten(
   }
 }
 
-/** Completes the versions by what the replicas store now of each object; `silent` when none of them answered. */
+/** Adds what the replicas currently store of each object. `silent` is true if no replica answered. */
 export async function storedVersions(
   { state }: Pick<PortParts, "state">,
   requestId: RequestId,

@@ -15,7 +15,7 @@ interface Ended {
 
 export type WhyInvalid = (change: Ended) => string;
 
-/** Looks up all failed ones at once. Without the database the sentence says no more than replicas know. */
+/** Looks up all failed changes at once. Without the database, the explanation uses only the replicas' data. */
 export async function whyInvalid(
   { database }: Pick<PortParts, "database">,
   changes: readonly Ended[],
@@ -28,7 +28,7 @@ export async function whyInvalid(
 
 export interface Records {
   readonly attributions: readonly AttributionRow[];
-  /** Requests rejected for good. */
+  /** Permanently rejected requests. */
   readonly rejected: ReadonlySet<string>;
 }
 
@@ -69,7 +69,7 @@ export function explain({ requestId, attempt, end }: Ended, { attributions, reje
   }
 }
 
-/** Of that very attempt where it is on record, else of the request. */
+/** The check that this attempt failed, if recorded; otherwise the check that the request failed. */
 function failedCheck(attributions: readonly AttributionRow[], attempt: number | undefined): string | undefined {
   const runs = attributions.flatMap(({ evidence }) => (evidence as AttributionEvidence | null)?.runs ?? []);
   const run = runs.find((each) => each.outcome === "failed" && each.attempt === attempt && each.check !== "");

@@ -40,7 +40,7 @@ export class Corruption {
       );
     const { path, offset, bytes } = location;
     await flip(path, offset + Math.floor(Math.max(0, bytes - FLIPPED_BYTES) / 2), Math.min(FLIPPED_BYTES, bytes));
-    // Who reads the object meets the damage at once; the scrub would some day of the week.
+    // Reading the object detects the corruption immediately; the scrub could take up to a week.
     await state.describe(object);
     const { number: version, record } = newest;
     return { server, object, version, record, path, offset, bytes, at: new Date().toISOString() };

@@ -6,12 +6,12 @@ import type { ChangeDescription, ServerName, VersionCursor, VersionReference } f
 import type { FoundVersion } from "../../administration/index.ts";
 import type { FoundVersions, StoredVersionEntry, ToldChanges } from "../../links/state-link.ts";
 
-/** A change with everybody who tells of it. */
+/** A change and the replicas that report it. */
 export interface KnownChange extends ChangeDescription {
   readonly toldBy: readonly ServerName[];
 }
 
-/** Where a page ended: `ended` versions that its slot ended were on it. */
+/** A page cursor. `ended` counts the versions aborted in its slot that were already returned. */
 export interface PagePlace extends VersionCursor {
   readonly ended: number;
 }
@@ -24,7 +24,7 @@ export function readPlace(place: string): PagePlace {
   return { at, slot, index, ended };
 }
 
-/** A change that one replica has seen end is not pending, though others have yet to hear of it. */
+/** A change is no longer pending once any replica reports its outcome, even if others lag. */
 export function mergeChanges(told: readonly ToldChanges[]): KnownChange[] {
   const known = new Map<string, KnownChange>();
   for (const { server, changes } of told)
@@ -55,7 +55,7 @@ export const toVerified = (entry: StoredVersionEntry): FoundVersion => {
   };
 };
 
-/** A version that is not verified, with the change that made it: why it is invalid is found out by that. */
+/** An unverified version and the change that wrote it, which is used to explain why it is invalid. */
 export interface UnverifiedRow {
   readonly version: FoundVersion;
   readonly change: KnownChange;
@@ -80,7 +80,7 @@ function toUnverified(change: KnownChange, { object, number, epoch, c1 }: Versio
   return { version, change };
 }
 
-/** `order`: verified versions count down to 0 within their slot, ended ones go on below. */
+/** `order`: within a slot, verified versions count down to 0 and aborted ones continue below 0. */
 interface Placed {
   readonly at: number;
   readonly slot: number;
@@ -90,14 +90,14 @@ interface Placed {
 }
 
 export interface PageParts {
-  /** Verified versions from the place on, and whether there are more behind them. */
+  /** Verified versions from the cursor on, and whether more follow. */
   readonly verified: Pick<FoundVersions, "versions" | "next">;
   readonly changes: readonly KnownChange[];
   readonly before: PagePlace | undefined;
   readonly limit: number;
-  /** Versions of one server are told in the order of slots, others by time. */
+  /** Versions filtered by server are ordered by slot, others by time. */
   readonly byTime: boolean;
-  /** How many pending ones may be on the page. */
+  /** The most pending versions on the page. */
   readonly pendingMax: number;
 }
 

@@ -29,9 +29,8 @@ export class Masters {
   }
 
   /**
-   * Reads every row of every master's database: for when somebody asks, not for every second. Masters apply the same slots at
-   * slightly different times, and reduce old ones at different moments: they are asked again until they stand at the same slot
-   * and compare from the same one.
+   * Reads every row of every master's database, so call it on demand only. Masters apply and compact slots at slightly
+   * different times, so they are polled until their digests cover the same slot range.
    */
   async compare(): Promise<MastersComparison> {
     const { state } = this.#parts;
@@ -56,7 +55,7 @@ type HealthView = Pick<ServerView, "server" | "node" | "state" | "since"> & {
   readonly health: Pick<NonNullable<ServerView["health"]>, "role" | "counters"> | undefined;
 };
 
-/** Pure. A master that is not up says nothing that counts: its last numbers are not shown as if they were true. */
+/** Pure. The last counters of a master that is not up are stale and are not shown. */
 export function toMastersStatus(masters: readonly HealthView[], replicas: readonly HealthView[]): MastersStatus {
   const known = masters.map((view) => counterOf(view, "decidedThrough"));
   const decided = known.filter((slot) => slot !== null);

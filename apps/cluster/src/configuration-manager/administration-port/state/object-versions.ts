@@ -8,7 +8,7 @@ import type { ObjectDescription, StoredVersionEntry } from "../../links/state-li
 
 type Described = readonly { readonly server: string; readonly versions: ObjectDescription["versions"] }[];
 
-/** What scrubs found, for one object. */
+/** Scrub results for one object. */
 export interface Marks {
   readonly of: (server: string, record: number | undefined) => "corrupt" | "repaired" | undefined;
   /** Versions that a server cannot read now. */
@@ -52,7 +52,7 @@ export function mergeVersions(
   for (const { server, versions: held } of described) {
     for (const version of held) {
       const { number, epoch, c1, requestId, executionServer, record, end } = version;
-      // A server can send different versions of one number: what ended is not a copy of what was verified.
+      // A server can send different versions with one number: an aborted one is not a copy of the verified one.
       const isEnded = version.status !== "verified" && ended.has(keyOfEnded(version));
       const status = isEnded ? "invalid" : version.status;
       const key = isEnded ? keyOfEnded(version) : `${number}.${epoch}`;
@@ -87,7 +87,7 @@ export function mergeVersions(
 
 const keyOfEnded = ({ number, epoch, c1 }: Held): string => `${number}.${epoch} ${c1}`;
 
-/** A replica reads an object's versions from the newest back, and ends where it cannot read: what is older is not missing. */
+/** A replica reads versions newest first and stops at a corrupt one, so older versions are unread, not missing. */
 function markUnreadable(versions: ReadonlyMap<string, StateVersion>, server: string, corrupt: readonly number[]): void {
   if (corrupt.length === 0) return;
   const newest = Math.max(...corrupt);
@@ -97,7 +97,7 @@ function markUnreadable(versions: ReadonlyMap<string, StateVersion>, server: str
   }
 }
 
-/** What only replicas know has no time and no parent of its own: it comes after the verified version before it. */
+/** A version that only replicas know has no time or parent. Its parent is the preceding verified version. */
 function fillIn(versions: readonly StateVersion[]): StateVersion[] {
   let previous: StateVersion | undefined;
   return versions.map((version) => {

@@ -26,7 +26,7 @@ export class StateExplorer {
     this.#parts = parts;
   }
 
-  /** By name, those after `after`. */
+  /** Sorted by name, starting after `after`. */
   async list(request: { prefix: string; limit: number; after?: string | undefined }): Promise<StateObjectSummary[]> {
     const { prefix, limit, after } = request;
     const about = { kind: "objects", prefix, limit, ...(after === undefined ? {} : { after }) } as const;
@@ -35,7 +35,7 @@ export class StateExplorer {
     return (answer as ObjectHeadEntry[]).map(toSummary);
   }
 
-  /** The newest `limit` versions, or those before `before` (`older` of the page before). */
+  /** The newest `limit` versions, or those before `before` (the previous page's `older`). */
   async show(request: { object: string; limit: number; before?: string | undefined }): Promise<StateObjectHistory> {
     const { object, limit, before } = request;
     const { state, marks } = this.#parts;
@@ -47,7 +47,7 @@ export class StateExplorer {
     const stored = answer?.versions;
     const oldest = stored?.at(-1);
     const to = before === undefined ? Number.MAX_SAFE_INTEGER : number - 1;
-    // Without a master the replicas' own newest versions are all there is to show.
+    // Without a master, only the replicas' newest versions can be shown.
     const from = oldest?.number ?? (before === undefined ? undefined : Math.max(1, number - limit));
     const described = await state.describe(object, from === undefined ? undefined : { from, to });
     if (stored === undefined && described.length === 0)
@@ -101,7 +101,10 @@ const toSummary = ({ object, number, epoch, status, requestId, at }: ObjectHeadE
   head: { number, epoch, status, requestId, at: isoOf(at) },
 });
 
-/** Where a page ends. What masters no longer keep is shown as replicas have it, with no decision to name as a place. */
+/**
+ * The cursor for the next page. Versions that masters no longer retain come from replicas and have no decision to use
+ * as a cursor.
+ */
 function endOf(
   answer: StoredObjectVersions | undefined,
   versions: StateObjectHistory["versions"],
@@ -115,7 +118,7 @@ function endOf(
   };
 }
 
-/** Pure. What counts against t: a member that is not up, and a seat that nobody has who holds everything. */
+/** Pure. A member that is not up counts against t, as does a member slot without an in-sync replica. */
 export function toPlacementGroups(answer: PlacementAnswer, stateOf: (server: string) => string): PlacementGroup[] {
   return answer.map((entry) => {
     const { clusters, epoch, settledEpoch, holder, members, joining, struckOff, vacant, openedAt } = entry;
@@ -139,7 +142,7 @@ export function toPlacementGroups(answer: PlacementAnswer, stateOf: (server: str
         ),
         ...of(struckOff, "struck off"),
       ].sort((left, right) => left.server.localeCompare(right.server, "en", { numeric: true })),
-      // t+1 copies must remain, of which one is honest.
+      // t+1 copies must remain, so that at least one is honest.
       faultsToleratedNow: Math.max(0, Math.min(faultsTolerated, up - weakQuorum(faultsTolerated))),
       fullyReplicatedAt: isWhole && openedAt !== null ? isoOf(openedAt) : null,
     };

@@ -13,7 +13,7 @@ import { whyInvalid } from "../requests/why-invalid.ts";
 import { isoOf, type KnownChange, mergeChanges, type Page, pageOf, readPlace, writePlace } from "./found-versions.ts";
 
 export const NO_MASTER = "No state master is responding; try again in a moment.";
-/** Versions told as read in one answer. */
+/** The most reads in one response. */
 const READS_MAX = 1_000;
 const NO_VERSIONS: FoundVersions = { versions: [], next: null, kept: { after: 0, at: null } };
 
@@ -42,7 +42,7 @@ export class VersionSearch {
       limit,
       byTime: filter.executionServer === undefined,
       changes: changes.filter((change) => status === undefined || change.status === status),
-      // Under load there are always some that will be verified in a moment: they must not be all that is seen.
+      // Under load, some versions are always pending. They must not fill the page.
       pendingMax: status === "pending" ? limit : Math.floor(limit / 2),
     });
     return {
@@ -65,7 +65,7 @@ export class VersionSearch {
     const { state } = this.#parts;
     const search = toSearch(filter);
     if (filter.requestId === undefined) return state.findVersions(search);
-    // A request changes a bounded number of objects, so all its versions are one page; other filters narrow them down.
+    // A request changes a bounded number of objects, so its versions fit on one page. Other filters narrow them down.
     const found = await state.requestSteps(filter.requestId as RequestId);
     if (found === undefined) return undefined;
     const { from = 0, to = Number.POSITIVE_INFINITY } = search;
@@ -79,8 +79,8 @@ export class VersionSearch {
   }
 
   /**
-   * What the requests on the page read, and what was read between its first and its last version by requests that change
-   * nothing. Replicas remember the newest of the latter, until they restart.
+   * The reads of the requests on the page, plus those of read-only requests in the page's time range. Replicas keep
+   * only the most recent read-only requests, and only until they restart.
    */
   async #findReads(filter: VersionFilter, { rows, next }: Page, changes: readonly KnownChange[]): Promise<FoundRead[]> {
     const { state } = this.#parts;

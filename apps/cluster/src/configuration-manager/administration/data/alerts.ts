@@ -1,7 +1,7 @@
 /** API types for alert subscriptions and their deliveries. */
 import type { FeedEventKind, FeedSeverity } from "@redoubt/shared";
 
-/** `webhook`: a receiver of one's own; the rest are messengers. */
+/** `webhook` is a custom receiver; the others are specific services and protocols. */
 export const alertChannels = [
   "email",
   "webhook",
@@ -26,7 +26,7 @@ export interface Subscription {
   minimumSeverity: FeedSeverity;
   /** Only these kinds of events; empty means all. */
   kinds: FeedEventKind[];
-  /** Told of an incident only when nobody has taken it on for so long; 0: at once. */
+  /** Notified only after an incident has been unacknowledged for this long; 0 means immediately. */
   afterMinutes: number;
   /** An unverified address gets nothing but its code; deliveries to a flagged one fail, but are still attempted. */
   state: "unverified" | "active" | "flagged";
@@ -43,7 +43,7 @@ export interface NewSubscription {
   afterMinutes: number;
 }
 
-/** Incidents about this are not told before its end. */
+/** Suppresses alerts about its subject until it expires. */
 export interface Silence {
   silenceId: string;
   /** A server, node, client or operation; null: everything. */
@@ -60,7 +60,7 @@ export interface NewSilence {
   forMs: number;
 }
 
-/** Somebody works on a node: that it or a server of it is away is not told before its end. */
+/** Suppresses down alerts for a node and its servers until the window ends. */
 export interface MaintenanceWindow {
   windowId: string;
   node: string;

@@ -1,37 +1,37 @@
 /** API types for application versions: the active version, acceptance test strength and circuit breaker state. */
 
-/** `loading`: its bundle is on its way to the servers. `retired`: neither serves nor is the one to go back to. */
+/** `loading`: its bundle is being distributed. `retired`: neither current nor the rollback target. */
 export type ApplicationVersionState = "loading" | "current" | "previous" | "retired";
 
-/** How an operation's change and reply are judged, counted when its bundle was made. */
+/** How thoroughly an operation's change and reply are tested, as measured at bundle time. */
 export interface OperationStrength {
   operation: string;
   title: string;
   readOnly: boolean;
-  /** What the execution server has for it. */
+  /** The execution server's time limit. */
   deadlineMs: number;
-  /** What its client gets when it is quarantined: a definite rejection, or it waits for a person. */
+  /** Whether a quarantined request is rejected or held for review. */
   onQuarantine: "reject" | "hold";
-  /** Combinators of its acceptance test by kind (`conserves`, `only-changes`, `unchanged`, `must`, `custom`), most first. */
+  /** Test combinators by kind (`conserves`, `only-changes`, `unchanged`, `must`, `custom`), most frequent first. */
   combinators: { kind: string; count: number }[];
   /** Refusals, each proved by a predicate. */
   refusals: number;
-  /** Access templates in all, and those of which every object must really be read or written. */
+  /** The number of access templates, and of those whose objects must all actually be read or written. */
   templates: number;
   completeTemplates: number;
-  /** False: nothing but the built-in checks would notice a wrong change. */
+  /** False if only the built-in checks would detect a wrong change. */
   hasOwnChecks: boolean;
 }
 
 export interface ApplicationObject {
   type: string;
   title: string;
-  /** Version of its schema; bytes of older ones are upgraded when they are read. */
+  /** Its schema version. Data in older versions is upgraded on read. */
   schemaVersion: number;
   confidentialFields: string[];
 }
 
-/** The first requests after a version replaced another: the breaker looks at all of them, not at the last 60 s. */
+/** The canary period: the breaker evaluates all of a new version's first requests, not just the last 60 s. */
 export interface ApplicationTrial {
   requests: number;
   of: number;
@@ -42,42 +42,42 @@ export interface ApplicationVersion {
   hash: string;
   name: string;
   title: string;
-  /** The developer's number of it. */
+  /** The version number that the developer assigned. */
   version: number;
   state: ApplicationVersionState;
   deployedAt: string;
   deployedBy: string;
-  /** Null when it is over, or when the version replaced no other. */
+  /** Null after the canary period, or if the version did not replace another. */
   trial: ApplicationTrial | null;
   operations: OperationStrength[];
   objects: ApplicationObject[];
-  /** Servers that have loaded it, of those that run and must. */
+  /** How many servers have loaded it, out of the running servers that need it. */
   servers: { loaded: number; of: number };
 }
 
-/** One circuit of the breaker (docs/PROTOCOL.md §6), from its first failure that counts. */
+/** One circuit of the breaker (docs/PROTOCOL.md §6). It exists from its first counted failure. */
 export interface BreakerState {
   applicationVersion: string;
   operation: string;
   check: string;
-  /** `open`: failing requests are withheld (503); nobody is blamed, blocked or learned from. */
+  /** `open`: failing requests get 503, with no fault attribution, blocking or signature learning. */
   state: "closed" | "open";
-  /** Clients of good standing whose requests failed, and how many are needed to open it. */
+  /** Clients in good standing whose requests failed, and how many are needed to open the circuit. */
   principals: number;
   principalsNeeded: number;
-  /** Confirmed failures that were withheld. */
+  /** Confirmed failures that were refused while the circuit was open. */
   withheld: number;
   openedAt: string | null;
   /** When it closes if nothing more fails. */
   openUntil: string | null;
 }
 
-/** The one step back. */
+/** The available rollback to the previous version. */
 export interface RollbackOffer {
   to: string;
   version: number;
   possible: boolean;
-  /** For the person who is about to do it: what happens, or why it cannot be done. */
+  /** Tells the operator what the rollback does, or why it is not possible. */
   sentence: string;
 }
 
@@ -101,7 +101,7 @@ export interface ApplicationsStatus {
   bundles: ApplicationBundle[];
 }
 
-/** One thing that is wrong, by operation or object and field. */
+/** One problem, located by operation or object and field. */
 export interface ApplicationProblem {
   /** `operation transfer`, `object account`, `contract`. */
   where: string;
@@ -109,15 +109,15 @@ export interface ApplicationProblem {
   message: string;
 }
 
-/** What deploying a bundle in the place of the current version would mean. Changes nothing. */
+/** The result of a dry run of deploying a bundle over the current version. */
 export interface ApplicationCheck {
   hash: string;
   version: number;
   /** Hash of the version it was compared with. */
   comparedWith: string;
-  /** It may be deployed when there are none. */
+  /** The bundle can be deployed only if this is empty. */
   problems: ApplicationProblem[];
-  /** What people should know before they do it. */
+  /** Warnings to read before deploying. */
   notes: ApplicationProblem[];
   /** Can the current version be restored after the new one has written? */
   rollback: { possible: boolean; sentence: string };

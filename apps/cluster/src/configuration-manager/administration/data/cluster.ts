@@ -1,4 +1,4 @@
-/** Plain data about nodes, servers, degrees and traffic as the administration interface shows it. Times are ISO 8601 UTC. */
+/** API types for nodes, servers, degrees and traffic. Times are ISO 8601 UTC. */
 import type { Component, Confinement, DegreeChangeState, FeedComponent, NodeState, ServerState } from "@redoubt/shared";
 import type { BackupSummary } from "./backups.ts";
 import type { ClusterHealth } from "./monitoring.ts";
@@ -17,41 +17,41 @@ export interface ServerStatus {
   stopped?: true;
   /** Components hosted in the same process (optimized profile: a state replica hosts an acceptance test server). */
   hosts?: FeedComponent[];
-  /** Execution servers: how the processes that run the application's code are confined, as the server says itself. */
+  /** Execution servers: the self-reported confinement of the processes that run application code. */
   confinement?: Confinement;
-  /** State replicas whose process started without a journal: what it fetched from the others, and how long until it was a member. */
+  /** State replicas that started without a journal: the size and duration of their state transfer. */
   transfer?: { changes: number; bytes: number; ms: number };
-  /** Backups of the traffic regulator: records of the primary's logs that have not come yet. */
+  /** Backup regulators: how many of the primary's log records they have not yet received. */
   lag?: number;
 }
 
-/** Processes being replaced by clean ones, and how many faults were tolerated meanwhile. */
+/** One rejuvenation round, and the fault tolerance during it. */
 export interface RenewalRound {
   startedAt: string;
-  /** Null: it goes on. */
+  /** Null while in progress. */
   endedAt: string | null;
-  /** Those that tolerate a fault by design. */
+  /** The components that are configured to tolerate a fault. */
   components: {
     component: ServerAge["component"];
     byDesign: number;
-    /** The fewest that were tolerated at any moment. */
+    /** The lowest fault tolerance during the round. */
     least: number;
-    /** From this moment on so many. */
+    /** The number of faults tolerated from each time on. */
     timeline: { at: string; faults: number }[];
   }[];
 }
 
-/** For so long somebody could have hidden in the process of a server, or of a node's agent. */
+/** The age of a server's or node agent's process, which bounds how long an intruder could have been in it. */
 export interface ServerAge {
   name: string;
   component: Component;
   node: string;
   state: ServerState | NodeState;
-  /** When its process began; null while there is none. */
+  /** When its process started; null if none is running. */
   startedAt: string | null;
-  /** When it is replaced by a clean one at the latest, if it can be spared; null where none is replaced by age. */
+  /** When it is due for rejuvenation, if it can be spared; null if it is not rejuvenated by age. */
   dueAt: string | null;
-  /** What happens with it now, or why it has to wait; null while nothing is due. */
+  /** The progress of its rejuvenation, or why that must wait; null if none is due. */
   renewal: string | null;
 }
 
@@ -75,7 +75,7 @@ export interface DegreeStatus {
   faultsToleratedByDesign: number;
 }
 
-/** Exactly what `redoubt status --json` prints, and when it was true. */
+/** The output of `redoubt status --json`. */
 export interface ClusterStatus {
   asOf: string;
   cluster: { name: string; profile: string; startedAt: string };
@@ -99,14 +99,14 @@ export interface PostgresBuildStatus {
   databases: string[];
 }
 
-/** A node with what its observers know of it. */
+/** A node with its monitoring details. */
 export interface NodeDetail extends NodeStatus {
   asOf: string;
   slotsUsed: number;
   since: string;
-  /** Last heartbeat the manager has from this node's agent; null when it never had one. */
+  /** The last heartbeat from this node's agent; null if there has been none. */
   lastHeartbeatAt: string | null;
-  /** Share of beats received per interval, oldest first, 0…1; null where nothing is known. At most 60. */
+  /** The fraction of heartbeats received per interval, 0…1, or null if unknown. Oldest first, at most 60. */
   heartbeats: {
     at: string;
     fraction: number | null;
@@ -124,42 +124,42 @@ export interface DecidedBy {
 export interface DegreeDetail extends DegreeStatus {
   component: FeedComponent;
   asOf: string;
-  /** What the operator turns: servers of a farm without quorum by count, the others by faults tolerated. */
+  /** The unit that the operator sets: a count for farms without a quorum, faults tolerated for the others. */
   unit: "count" | "faults";
   adjustable: boolean;
-  /** Why it cannot be changed from here, when it cannot. */
+  /** Why it is not adjustable; null if it is. */
   fixedBecause: string | null;
   minimum: number;
   maximum: number;
-  /** Token of this decision; a plan made on an older one is refused. */
+  /** The version of this setting. A plan based on an older version is refused. */
   version: string;
   decidedBy: DecidedBy;
   change: DegreeChange | null;
 }
 
-/** A degree with what the failures so far recommend. */
+/** A degree with a recommendation based on past failures. */
 export interface AdvisedDegree extends DegreeDetail {
-  /** Null where the degree is fixed, or the failures are still being read. */
+  /** Null if the degree is fixed, or the failures are still being read. */
   recommended: { faults: number; servers: number; sentence: string } | null;
-  /** The manager raises it by itself, up to so many faults tolerated; null: people do. */
+  /** Automatic scaling raises it up to `faultsMax` faults tolerated; null if that is off. */
   automatic: { faultsMax: number } | null;
 }
 
-/** Servers of one component on one node, or the node's agent, that failed of one cause. */
+/** Failures with the same cause of one component's servers, or of the agent, on one node. */
 export interface FailureSum {
   component: Component;
   node: string;
   cause: string;
   count: number;
-  /** Mean time between two of them; null for a single one. */
+  /** Mean time between failures; null if there was only one. */
   meanBetweenMs: number | null;
   lastAt: string;
 }
 
-/** The newest first. */
+/** Newest first. */
 export interface FailureStatistics {
   asOf: string;
-  /** Failures are kept for so many days. */
+  /** The retention period for failures, in days. */
   days: number;
   failures: FailureSum[];
 }
@@ -188,16 +188,16 @@ export interface DegreePlan {
   steps: DegreePlanStep[];
   bytesToCopy: number;
   estimatedMs: number;
-  /** Does the group stay able to answer at every step? */
+  /** Whether the group stays available at every step. */
   availability: DegreeVerdict;
-  /** Does every verified version keep t+1 copies at every step? */
+  /** Whether every verified version keeps t+1 copies at every step. */
   durability: DegreeVerdict;
   warnings: string[];
   blockers: { sentence: string; remedy: string }[];
   expiresAt: string;
 }
 
-/** A plan being carried out; counts are observed, never the wish. */
+/** A plan in execution. Progress is the observed state, never the desired state. */
 export interface DegreeChange {
   changeId: string;
   component: FeedComponent;
@@ -207,7 +207,7 @@ export interface DegreeChange {
   live: number;
   stepsDone: number;
   stepsTotal: number;
-  /** What is happening now, or what it is stuck on and why. */
+  /** The current step, or what blocks it and why. */
   detail: string;
   startedAt: string;
   endedAt: string | null;

@@ -19,25 +19,25 @@ export interface NewDetectorFeed {
 /** A file that a node's agent follows. */
 export interface DetectorStatus extends NewDetectorFeed {
   feedId: string;
-  /** Why nothing can be read; null: all is well. */
+  /** Why the file cannot be read; null if it can. */
   problem: string | null;
-  /** When something new was last read there. */
+  /** When a new line was last read. */
   lastLineAt: string | null;
   lines: number;
   /** Lines that are not in the tool's format. */
   unreadable: number;
-  /** The last of them, with long tokens masked. Only for those who may configure detectors. */
+  /** The last such line, with long tokens masked. Shown only to users who may configure detectors. */
   lastUnreadable?: string;
-  /** Passed over, because too much came at once. */
+  /** Bytes skipped because too much arrived at once. */
   skippedBytes: number;
 }
 
-/** What one tool found on a node, until somebody has looked. */
+/** One detector's findings on a node, kept until they are reviewed. */
 export interface Suspicion {
   node: string;
   title: string;
   severity: "notice" | "warning";
   since: string;
-  /** Oldest first; lines of a text. */
+  /** Oldest first, one line of text each. */
   findings: { at: string; text: string }[];
 }

@@ -2,7 +2,7 @@
 
 export type EffectDestination =
   | { kind: "webhook"; origin: string }
-  /** `from` null: the mail server's sender. The domain `*` allows every recipient. */
+  /** A null `from` means the mail server's sender. The domain `*` allows every recipient. */
   | { kind: "mail"; from: string | null; domains: string[] };
 
 export interface EffectStatus {
@@ -15,7 +15,7 @@ export interface EffectStatus {
   /** Null until the outbox has been read. */
   pending: number | null;
   failed: number | null;
-  /** Why nothing is delivered at the moment. */
+  /** Why delivery is currently blocked. */
   problem: string | null;
 }
 

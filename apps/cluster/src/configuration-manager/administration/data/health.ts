@@ -1,42 +1,42 @@
 /** API types for health history. Times are ISO 8601 UTC, except for the steps of a series. */
 import type { FeedSeverity } from "@redoubt/shared";
 
-/** Null: nothing is known of that step. */
+/** Null for a step without data. */
 type Values = readonly (number | null)[];
 
 export interface HealthHistoryView {
   asOf: string;
-  /** Beginning of the first step, and the length of each: seconds. */
+  /** Start of the first step, and the length of each, in seconds. */
   from: number;
   step: number;
   count: number;
-  /** Of each server or node that was there, one value a step. */
+  /** One series per server or node in the range, with one value per step. */
   series: readonly {
     subject: string;
-    /** Processors in use; of a node the share of all. */
+    /** CPUs in use; for a node, the fraction of all its CPUs. */
     cpu: Values;
     memoryBytes: Values;
-    /** Of a node's file system; of a server's journal. */
+    /** A node's file system usage, or a server's journal size. */
     diskBytes: Values;
-    /** From arrival to reply, for 99 of 100 requests. */
+    /** The 99th percentile of the time from arrival to reply. */
     requestMs: Values;
-    /** Until written records were on the disk. */
+    /** The time until written records were durable. */
     writeMs: Values;
-    /** By which the event loop was late, at most. */
+    /** The maximum event loop lag. */
     lagMs: Values;
   }[];
-  /** What happened meanwhile, newest first. */
+  /** Events in the range, newest first. */
   marks: HealthMark[];
 }
 
 export interface HealthMark {
-  /** `restart`: a process that had ended was started again; `renewal`: one was replaced by order. */
+  /** `restart`: a process exited and was started again. `renewal`: a process was replaced deliberately. */
   kind: "incident" | "degree" | "restart" | "renewal";
   at: string;
-  /** Null: still, or a moment. */
+  /** Null if it is ongoing or instantaneous. */
   until: string | null;
   text: string;
   severity: FeedSeverity;
-  /** Page of the console that has more; null: none. */
+  /** The console page with details, if any. */
   path: string | null;
 }

@@ -1,7 +1,7 @@
 /** API types for servers that were frozen instead of shut down, and for their forensic archives. */
 import type { IsolationArchive } from "../../../isolation/isolation-archive.ts";
 
-/** What becomes of a server that is discarded for what it did. */
+/** What happens to a server that is discarded for misbehaviour. */
 export const isolationPolicies = ["shut-down", "isolate"] as const;
 export type IsolationPolicy = (typeof isolationPolicies)[number];
 

@@ -1,10 +1,10 @@
 /** API types for the state masters and for the state farm's integrity checks and repairs. */
 
-/** What the masters' own databases hold, side by side. */
+/** A comparison of the masters' databases. */
 export interface MastersComparison {
   at: string;
   equal: boolean;
-  /** Of decisions up to this slot only those that made newest versions are compared: some master keeps no more. 0: all are. */
+  /** Up to this slot, only decisions behind newest versions are compared: a master has compacted the rest. 0: none. */
   comparedAfter: number;
   masters: {
     server: string;
@@ -23,37 +23,37 @@ export interface MasterStatus {
   /** "leader" decides, "follower" votes, "learner" catches up and has no vote yet. */
   role: "leader" | "follower" | "learner" | "unknown";
   since: string;
-  /** Slot through which it knows all decisions; null when it does not say. */
+  /** The slot through which it knows all decisions; null if not reported. */
   decidedThrough: number | null;
-  /** Slot through which its own database is. */
+  /** The last slot applied to its database. */
   appliedSlot: number | null;
-  /** Slots it knows to be decided that its database does not have yet, both as of its own last report. */
+  /** Decided slots not yet applied to its database, as of its last report. */
   lag: number | null;
   databaseUp: boolean | null;
-  /** A learner that takes in a peer's snapshot; null when none is under way. */
+  /** A learner's progress in loading a peer's snapshot; null if no transfer is in progress. */
   snapshot: { doneBytes: number; totalBytes: number } | null;
-  /** How it got back what it had lost, since its process began: time until it counted, bytes from the other masters. */
+  /** Its rebuild since its process started: the time until it could vote, and the bytes from other masters. */
   rebuilt: { ms: number; stateBytes: number; rows: number; rowBytes: number } | null;
   /**
-   * Decisions older than `windowMs` (0: none) are reduced in its database, so far up to a slot; `keptFrom` is when the
-   * newest of these was decided, null while everything is kept. Null when it does not say.
+   * Decisions older than `windowMs` (0: unlimited) are compacted, so far through `reducedThrough`. `keptFrom` is the
+   * time of the newest compacted one, or null if there is none. The whole field is null if not reported.
    */
   retention: { windowMs: number; reducedThrough: number; keptFrom: string | null } | null;
 }
 
-/** How a replica's background check of what it stores stands. */
+/** The status of a replica's scrub, the background check of its stored data. */
 export interface ScrubStatus {
   server: string;
   node: string;
   state: string;
-  /** Bytes taken from other members so far by a replica that is none yet; null for a member. */
+  /** Bytes that a joining replica has fetched from members so far; null for a member. */
   gatheredBytes: number | null;
-  /** Whole passes over its journal since its process started; null when it does not say. */
+  /** Complete passes over its journal since its process started; null if not reported. */
   passes: number | null;
-  /** How long the last whole pass took, and what it read. */
+  /** The duration of the last complete pass, and the bytes it read. */
   lastPassMs: number | null;
   lastPassBytes: number | null;
-  /** Damaged records found, and mended from peers, since its process started. */
+  /** Corrupt records found, and repaired from peers, since its process started. */
   found: number | null;
   repaired: number | null;
 }

@@ -4,7 +4,7 @@ import type { Role } from "./actor.ts";
 
 export interface PersonSession {
   sessionId: string;
-  /** As the console saw it; null when nothing was said. */
+  /** As seen by the console; null if unknown. */
   address: string | null;
   browser: string | null;
   since: string;
@@ -19,33 +19,33 @@ export interface Person {
   state: "invited" | "active" | "disabled";
   hasSecondFactor: boolean;
   since: string;
-  /** Until when a link to choose a password can be used; null: there is none. */
+  /** When the link to set a password expires; null if there is none. */
   linkUntil: string | null;
   sessions: PersonSession[];
 }
 
-/** Whoever has the link becomes this person; it is in this answer and nowhere else. */
+/** Anyone with the link can take over this account. It is returned only here. */
 export interface PasswordLink {
   email: string;
   link: string;
   until: string;
 }
 
-/** `secret` absent: the one before. */
+/** An omitted `secret` keeps the stored one. */
 export type NewSingleSignOn = Omit<SingleSignOnSettings, "secret"> & { readonly secret?: string | undefined };
 
 export interface SingleSignOn {
-  /** What the provider has to be told: where it may send people back to. */
+  /** The redirect URI to register with the provider. */
   callback: string;
-  /** Null: people log in here only. */
+  /** Null if single sign-on is off. */
   provider: {
     issuer: string;
     clientId: string;
     claim: string | null;
     roles: Record<string, Role>;
-    /** Addresses count as verified of which it does not say whether they are. */
+    /** Treat an address as verified if the provider does not state whether it is. */
     trustsAddresses: boolean;
   } | null;
-  /** What is wrong with the settings, when somebody edited them by hand. */
+  /** Why the settings are invalid, for example after a manual edit. */
   problem: string | null;
 }

@@ -4,7 +4,7 @@ import type { QuarantineReason, QuarantineState, ReviewEffects } from "@redoubt/
 export interface QuarantineSummary {
   requestId: string;
   operation: string;
-  /** The operation's title for people, filled from the input with confidential parts left out. */
+  /** The operation's display title, filled in from the input without its confidential parts. */
   title: string;
   client: string;
   host: string;
@@ -17,7 +17,7 @@ export interface QuarantineSummary {
   claimedBy: string | null;
   /** A held request is still waiting for a decision; a rejected one already had its 403. */
   onQuarantine: "reject" | "hold";
-  /** A held request that nobody has decided is rejected at this time; null: it is decided, or was rejected at once. */
+  /** When a held request is rejected unless it is reviewed; null if it is decided or was rejected immediately. */
   heldUntil: string | null;
   /** The same for all requests with this operation and payload. */
   payloadKey: string;
@@ -52,7 +52,7 @@ export interface QuarantineGroups {
 
 /** What a decision would do, or has done. The traffic regulator computes it with the code that acts. */
 export interface DecisionPreview extends ReviewEffects {
-  /** The same in sentences. */
+  /** The same effects, described in sentences. */
   sentences: string[];
 }
 
@@ -76,7 +76,7 @@ export interface QuarantineFilter {
 export interface QuarantinePage {
   asOf: string;
   items: QuarantineSummary[];
-  /** How many match the filter in all. */
+  /** The total number that match the filter. */
   total: number;
   counts: Record<QuarantineState, number>;
 }
@@ -129,13 +129,13 @@ export interface QuarantineItem extends QuarantineSummary {
     source: QuarantineReason;
     testers: string[];
   };
-  /** Block 2: the request, without its payload (that is a read of its own, with its own permission). */
+  /** Block 2: the request without its payload, which needs a separate call and permission. */
   request: {
     method: string;
     route: string;
     principal: string;
     host: string;
-    /** Why the host may not be what it looks like: trusted proxy, cluster node, this console's own address. */
+    /** Why the host may be misleading: it is a trusted proxy, a cluster node or this console's own address. */
     hostNote: string | null;
     receivedAt: string;
     sizeBytes: number;
@@ -151,7 +151,7 @@ export interface QuarantineItem extends QuarantineSummary {
     objects: ObjectTouched[];
     reply: { status: number | null; released: boolean; leakFindings: string[] };
   };
-  /** Block 4: what speaks for or against coincidence. */
+  /** Block 4: evidence on whether the failure was a coincidence. */
   confidence: {
     executionServerFailures: number;
     executionServerState: string;
@@ -171,7 +171,7 @@ export interface QuarantineItem extends QuarantineSummary {
   samePayload: QuarantineSummary[];
   /** Block 6; null when no shadow run was made. */
   replay: ShadowRun | null;
-  /** Block 7: what each button does, sentence by sentence. */
+  /** Block 7: a description of each action's effects. */
   consequences: {
     release: string[];
     rerun: string[];
@@ -210,8 +210,8 @@ export interface QuarantinePayload {
 export interface QuarantineDecision {
   requestId: string;
   state: QuarantineState;
-  /** Id of the new request when a rejected one is run again; of the same one when a held one is. */
+  /** The ID of the rerun: a new ID for a rejected request, the same ID for a held one. */
   rerunRequestId: string | null;
-  /** What happened, sentence by sentence, for the person who pressed the button. */
+  /** A description of the effects, for the reviewer. */
   effects: string[];
 }

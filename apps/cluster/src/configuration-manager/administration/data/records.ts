@@ -30,20 +30,20 @@ export interface BlockedHost {
   reason: string;
 }
 
-/** Somebody who is, or could be, kept out: a client, wherever it calls from, or an address, whoever calls from it. */
+/** The target of a block: a client at any address, or an address for any client. */
 export interface SenderName {
   kind: "client" | "address";
   name: string;
 }
 
-/** One name that is kept out. Lifting it lifts exactly this name, whatever it was blocked for. */
+/** One blocked name. Unblocking affects only this name, and clears all of its causes. */
 export interface Block extends SenderName {
   since: string;
-  /** Null: until somebody lifts it. */
+  /** Null: until it is unblocked. */
   until: string | null;
-  /** Each reason for which it stands, newest first. */
+  /** The causes of the block, newest first. */
   causes: { requestId: string | null; reason: string; at: string; until: string | null }[];
-  /** It is on the allow list, which wins: it is let in all the same. */
+  /** It is on the allow list, which overrides the block. */
   isAllowed: boolean;
 }
 
@@ -61,7 +61,7 @@ export interface Blocks {
   allowed: AllowedSender[];
 }
 
-/** What an order lifted, and what stays blocked for the same requests. */
+/** What a command unblocked, and what stays blocked for the same requests. */
 export interface Unblocked {
   confirmedBy: string[];
   lifted: SenderName[];
@@ -88,28 +88,28 @@ export interface Incident {
   timeline: { at: string; text: string }[];
 }
 
-/** What people are told of as one incident: everything that belongs together, its causes in order. */
+/** Related findings that are alerted as one incident, with its causes in order. */
 export interface IncidentGroup {
   incidentId: string;
   /** What happened to whom. */
   title: string;
   /** What the system did about it. */
   did: string;
-  /** What is asked of people; null: nothing. */
+  /** The action required of operators, if any. */
   asks: string | null;
   severity: FeedSeverity;
   /** Servers, nodes, clients and operations. The first is one whose alerts are not silenced, if there is any. */
   subjects: string[];
   /** Null unless every finding of it is silenced. */
   silencedUntil: string | null;
-  /** Page of the console where it is seen and decided. */
+  /** The console page where it is handled. */
   path: string;
   openedAt: string;
   closedAt: string | null;
-  /** How it ended. */
+  /** How it was resolved. */
   end: string | null;
   causes: { number: number; at: string; text: string }[];
-  /** Causes beyond those that were kept. */
+  /** The number of further causes that were not stored. */
   moreCauses: number;
   acknowledgedBy: string | null;
   acknowledgedAt: string | null;
@@ -155,12 +155,12 @@ export interface AuditPage {
   entries: AuditEntry[];
 }
 
-/** Which entries are meant; all of them without any of these. */
+/** Selects audit entries. An empty filter matches all. */
 export interface AuditFilter {
-  /** Somewhere in who, what, on what, why or the detail. */
+  /** Searched for in the actor, action, subject, reason and detail. */
   text?: string | undefined;
   actor?: string | undefined;
-  /** Of a subject (`quarantine`), or one alone (`quarantine.release`). */
+  /** A group of actions (`quarantine`) or a single one (`quarantine.release`). */
   action?: string | undefined;
   outcome?: AuditOutcome | undefined;
   from?: string | undefined;
@@ -169,12 +169,12 @@ export interface AuditFilter {
 
 export interface AuditExport {
   entries: number;
-  /** False when older ones match as well. */
+  /** False if the export is truncated: older entries also match. */
   isWhole: boolean;
   text: string;
 }
 
-/** Where the log ended at a moment, signed by the manager. */
+/** The last entry of the log at a given time, signed by the manager. */
 export interface SignedAuditHead {
   cluster: string;
   entry: number;
@@ -187,12 +187,12 @@ export interface AuditVerification {
   at: string;
   intact: boolean;
   entries: number;
-  /** First row that does not fit the chain; null when all do. */
+  /** The first entry that breaks the hash chain; null if none does. */
   firstBadEntry: number | null;
   sentence: string;
 }
 
-/** The event by which something was found out. */
+/** The event that shows the detection. */
 export interface DrillEvidence {
   /** Its number in the feed. */
   event: number;
@@ -202,7 +202,7 @@ export interface DrillEvidence {
   requestId: string | null;
   reporters: string[];
   changeDigests: string[];
-  /** Where a share is measured: what was found of how much. */
+  /** For drills that measure a rate: how many were detected out of how many. */
   measured?: string | undefined;
   /** Replies that leaked a secret in an undetected round. They do not count as `wrongReplyReleased`. */
   leakedReplies?: number | undefined;
@@ -218,7 +218,7 @@ export interface DrillResult {
   containedInMs: number | null;
   wrongReplyReleased: number;
   bystandersHarmed: number;
-  /** Asked by clients of the drill and by bystanders meanwhile. */
+  /** Requests sent by the drill's clients and by background clients. */
   requests: number;
   verdict: "detected" | "survived" | "failed" | "open";
 }
@@ -228,7 +228,7 @@ export interface DrillRun {
   drill: string;
   state: "running" | "done" | "failed";
   startedAt: string;
-  /** In the order in which they ended. */
+  /** In order of completion. */
   results: DrillResult[];
   error: string | null;
 }

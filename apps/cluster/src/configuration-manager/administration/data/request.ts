@@ -10,24 +10,24 @@ import type { VersionStatus } from "./state.ts";
 
 export type HopTone = "plain" | "good" | "warn" | "bad";
 
-/** One thing that happened to the request, in words. */
+/** A readable description of one step of the request. */
 export interface RequestHopTold {
-  /** ISO 8601 UTC; of the clock of whoever told it. */
+  /** ISO 8601 UTC, by the reporting server's clock. */
   at: string;
-  /** Milliseconds since its admission on the regulator's own clock; null when only another party knows of it. */
+  /** Milliseconds since admission, by the regulator's clock; null if another server reported the hop. */
   ms: number | null;
   /** Who did it, or where it happened. */
   server: string;
   event: string;
   detail: string;
-  /** Attempt it belongs to; null when to none. */
+  /** The attempt it belongs to, if any. */
   attempt: number | null;
   tone: HopTone;
 }
 
 export interface RequestAttempt {
   number: number;
-  /** Shadow runs find out who was at fault: their results are discarded. */
+  /** Shadow runs serve fault attribution, and their results are discarded. */
   kind: "attempt" | "shadow run";
   executionServer: string;
   at: string;
@@ -36,15 +36,15 @@ export interface RequestAttempt {
   epoch: number | null;
   testers: string[];
   members: string[];
-  /** In a worker process of its own. */
+  /** Whether it ran in a dedicated worker process. */
   alone: boolean;
   outcome: string;
   tone: HopTone;
-  /** What it failed with; null when it did not, or nobody knows. */
+  /** Null if it did not fail or the failure is unknown. */
   failure: { detector: string; check: string; detail: string } | null;
 }
 
-/** What one tester said of one attempt. */
+/** One tester's verdict on one attempt. */
 export interface RequestTest {
   attempt: number;
   kind: RequestAttempt["kind"];
@@ -66,11 +66,11 @@ export interface RequestVersion {
   /** Slot of the decision; null while there is none. */
   slot: number | null;
   testers: string[];
-  /** Replicas that were asked for it now and say that they store it, with C1 computed again; null when they were not asked. */
+  /** The replicas that currently report storing it, with C1 recomputed; null if they were not queried. */
   replicas: { server: string; c1: string }[] | null;
 }
 
-/** Where an attribution ended, as the regulator told it: the evidence itself. */
+/** The result of a fault attribution and its evidence, as the regulator reported them. */
 export interface RequestAttribution {
   at: string;
   guilty: GuiltyParty;
@@ -80,24 +80,24 @@ export interface RequestAttribution {
   evidence: AttributionEvidence;
 }
 
-/** The same for people, with what else is known. */
+/** A readable summary of the attribution, with related incidents. */
 export interface RequestFault {
-  /** Who was found at fault; `undecided` while it is being found out. */
+  /** The party at fault; `undecided` while attribution is in progress. */
   guilty: GuiltyParty | "nobody" | "undecided";
   sentence: string;
-  /** What it rests on, line by line. */
+  /** The supporting evidence, one line each. */
   evidence: { server: string; text: string; tone: HopTone }[];
   incidents: { incidentId: string; title: string; subject: string; openedAt: string; closedAt: string | null }[];
 }
 
-/** An answer that left for the client. */
+/** A response sent to the client. */
 export interface RequestAnswer {
   at: string;
   ms: number | null;
   status: number;
-  /** How many waiting exchanges got it; 0 when nobody waited any more. */
+  /** How many waiting exchanges received it; 0 if none was still waiting. */
   exchanges: number;
-  /** Of them repetitions of the same request, which are told so by `Idempotent-Replayed`. */
+  /** How many of those were retries, which get the `Idempotent-Replayed` header. */
   repeated: number;
   why: string;
 }
@@ -121,7 +121,7 @@ export interface RequestHistory {
   versions: RequestVersion[];
   /** Null when nothing failed. */
   fault: RequestFault | null;
-  /** Oldest first; empty for a request that nobody failed with. */
+  /** Oldest first; empty if the request never failed. */
   attributions: RequestAttribution[];
   answers: RequestAnswer[];
   quarantine: {
@@ -133,8 +133,8 @@ export interface RequestHistory {
     decisionReason: string | null;
   } | null;
   verdict: string | null;
-  /** The regulator's own record of its hops; null when it has none any more. */
+  /** The regulator's record of the hops; null once it has been dropped. */
   trace: RequestTraceSeen | null;
-  /** What nobody could say, sentence by sentence. */
+  /** Sentences that explain what could not be determined. */
   unknown: string[];
 }

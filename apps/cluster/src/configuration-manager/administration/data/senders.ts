@@ -2,11 +2,11 @@
 
 export interface ConsoleReach {
   url: string;
-  /** Only people on the cluster's machine get there. */
+  /** Reachable only from the cluster's machine. */
   isLocal: boolean;
   /** Addresses and networks of proxies in front of the console whose X-Forwarded-For is trusted. */
   trustedProxies: string[];
-  /** Why the cluster does not reach its console there; null: it does. */
+  /** Why the cluster cannot reach its console at this URL; null if it can. */
   problem: string | null;
 }
 
@@ -18,25 +18,25 @@ export interface MailServer {
   host: string;
   port: number;
   security: MailSecurity;
-  /** Sender of the mails. */
+  /** The sender address. */
   from: string;
   user: string | null;
-  /** Certificate authority of a server with a certificate of its own. */
+  /** The CA certificate for a server that uses a private CA. */
   authorityPem: string | null;
   /** The name in the server's certificate, if it is not `host`. */
   certificateName?: string | undefined;
-  /** What the server or the network objected last; null: nothing. */
+  /** The last server or network error, if any. */
   problem: string | null;
 }
 
-/** `password` undefined: the one before holds. */
+/** An undefined `password` keeps the stored one. */
 export type NewMailServer = Omit<MailServer, "problem"> & { password?: string | undefined };
 
 export interface XmppSender {
   account: string;
-  /** Where its server listens; null: the DNS says so. */
+  /** The server's address; null to look it up in DNS. */
   server: string | null;
-  /** Why it is not logged in; null: it is. */
+  /** Why it is not logged in; null if it is. */
   problem: string | null;
 }
 
@@ -47,15 +47,15 @@ export interface SmsGateway {
   method: "POST" | "PUT" | "GET";
   /** Template with `{to}` and `{text}` in it: JSON, or form fields. */
   body: string;
-  /** Name of the header that proves who sends; its value is a secret. */
+  /** The name of the authentication header. Its value is a secret. */
   header: string | null;
   /** Text that every successful response contains. */
   successText?: string | undefined;
-  /** What the gateway or the network objected last; null: nothing. */
+  /** The last gateway or network error, if any. */
   problem: string | null;
 }
 
-/** `header` whole: `Name: value`; undefined: the one before holds. */
+/** `header` is the full `Name: value`; undefined keeps the stored one. */
 export type NewSmsGateway = Omit<SmsGateway, "problem" | "header"> & { header?: string | undefined };
 
 /** Each null when it is not set up. */

@@ -5,9 +5,9 @@ export type VersionStatus = "pending" | "verified" | "invalid";
 /** What one replica stores of a version. */
 export interface ReplicaCopy {
   server: string;
-  /** Computed again from the bytes it stores, not remembered; empty when they cannot be read. */
+  /** Recomputed from the stored bytes; empty if they cannot be read. */
   c1: string;
-  /** What its scrub found; absent while nothing was ever wrong with this copy. `unread`: it lies behind a corrupt one. */
+  /** The scrub result; absent if this copy was never corrupt. `unread`: a newer corrupt version blocks reading it. */
   mark?: "corrupt" | "repaired" | "unread";
 }
 
@@ -24,9 +24,9 @@ export interface StateVersion {
   /** Members whose passing acceptance tests the masters counted; empty until the version is verified. */
   testers: string[];
   replicas: ReplicaCopy[];
-  /** When the masters decided it; for a version they have not decided, when it was looked at. */
+  /** When the masters decided it; for a pending version, the time of the query. */
   at: string;
-  /** Which attempt of its request made it. This and what follows are null until the masters decided it. */
+  /** The attempt that wrote it. This and the following fields are null until the masters decide. */
   attempt: number | null;
   /** Slot of the decision that verified it. */
   slot: number | null;
@@ -38,18 +38,18 @@ export interface StateVersion {
 /** Exactly what `redoubt state show --json` prints; versions ascending. */
 export interface StateObjectHistory {
   object: string;
-  /** Null when no master could say. */
+  /** Null if no master answered. */
   newest: number | null;
-  /** Object cluster, its lease and its members as the masters have them now; null when none could say. */
+  /** Its object cluster, lease and members according to the masters; null if none answered. */
   placement: ObjectPlacement | null;
   versions: StateVersion[];
-  /** Ask again with this as `before` for what is older; null at the beginning of the history. */
+  /** Pass this as `before` to get older versions; null at the start of the history. */
   older: string | null;
-  /** Since when the masters keep every version; null while they keep all, or when none could say. */
+  /** The start of the masters' retention window; null if they have all versions or none answered. */
   keptFrom: string | null;
   /**
-   * Versions older than the masters' retention window belong here: who tested them, their C2 and when they were decided
-   * is not known any more, and they are shown as far as replicas have them.
+   * The page reaches beyond the masters' retention window. Such versions are shown only if replicas have them, and
+   * without testers, C2 or decision time.
    */
   isCut: boolean;
 }
@@ -75,18 +75,18 @@ export interface StateObjectSummary {
   };
 }
 
-/** Which versions are wanted; newest first. */
+/** Selects versions, which are returned newest first. */
 export interface VersionFilter {
-  /** Absent: whatever became of them. */
+  /** Absent: any status. */
   status?: VersionStatus | undefined;
-  /** With what the same requests read, and what requests of that time read that change nothing. */
+  /** Also return the reads of these requests, and of read-only requests in the same period. */
   reads?: boolean | undefined;
   requestId?: string | undefined;
   executionServer?: string | undefined;
   /** ISO 8601 UTC, inclusive. */
   from?: string | undefined;
   to?: string | undefined;
-  /** `next` of the page before. */
+  /** The previous page's `next`. */
   before?: string | undefined;
   limit: number;
 }
@@ -102,13 +102,13 @@ export interface FoundVersion {
   c1: string;
   /** Null unless it is verified. */
   c2: string | null;
-  /** Slot of the decision that verified or ended it; null while it is pending. */
+  /** The slot of the decision that verified or aborted it; null while it is pending. */
   slot: number | null;
   /** When that was decided; for a pending version, when its request was admitted. */
   at: string;
   /** Only of an invalid version: why it is invalid, in a sentence. */
   why?: string;
-  /** Only of versions that are not verified: the replicas that tell of it. */
+  /** Unverified versions only: the replicas that report it. */
   toldBy?: string[];
 }
 
@@ -121,7 +121,7 @@ export interface FoundRead {
   requestId: string;
   operation: string;
   executionServer: string;
-  /** What became of the request's own changes; `read`: it makes none. */
+  /** The status of the request's changes; `read` for a read-only request. */
   status: VersionStatus | "read";
   at: string;
 }
@@ -135,7 +135,7 @@ export interface VersionPage {
   /** No replica answered: only verified versions are known. */
   unverifiedUnknown?: true;
   next: string | null;
-  /** Nothing older is found: the masters keep every version since then. Null while they keep all. */
+  /** The start of the masters' retention window: nothing older is found. Null if they have all versions. */
   keptFrom: string | null;
 }
 
@@ -160,9 +160,9 @@ export interface PlacementGroup {
     /** The manager's view of its process. */
     serverState: string;
   }[];
-  /** How many members may still fail: what counts against t is taken off. */
+  /** How many more members may fail: t minus the current faults. */
   faultsToleratedNow: number;
-  /** Since when, at the latest, every seat has a member that holds everything; null while one does not, or nobody knows. */
+  /** A time since which every member slot has had an in-sync replica; null if one has none, or if unknown. */
   fullyReplicatedAt: string | null;
 }
 
@@ -171,7 +171,7 @@ export interface CorruptedRecord {
   server: string;
   object: string;
   version: number;
-  /** Number of the record in the journal, and where its bytes lie. */
+  /** The record's number in the journal, and its location on disk. */
   record: number;
   path: string;
   offset: number;

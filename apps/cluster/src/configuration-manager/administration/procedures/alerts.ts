@@ -53,7 +53,7 @@ const addInput = z.discriminatedUnion("channel", [
   ),
 ]);
 const oneInput = z.object({ subscriptionId: identifierInput });
-/** What is left out stays as it is. */
+/** Omitted fields are unchanged. */
 const updateInput = oneInput.extend({
   minimumSeverity: feedSeveritySchema.optional(),
   kinds: kindsInput.optional(),
@@ -127,7 +127,7 @@ const MINUTE_MS = 60_000;
 /** Duration of an alert silence. @limit Administration */
 const SILENCE_MAX_MS = 30 * 24 * 60 * MINUTE_MS;
 const silenceInput = z.object({
-  /** A server, node, client or operation by its name; null: everything. */
+  /** The name of a server, node, client or operation; null for everything. */
   about: nameInput.nullable(),
   reason: reasonInput,
   forMs: z.int().min(MINUTE_MS, "expected at least a minute").max(SILENCE_MAX_MS, "expected at most 30 days"),

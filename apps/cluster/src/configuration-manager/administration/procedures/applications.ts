@@ -7,7 +7,7 @@ const TRIAL_REQUESTS_DEFAULT = 1_000;
 
 const deployInput = z.object({
   hash: hashInput,
-  /** Requests after which the version counts as proven (docs/PROTOCOL.md §6). */
+  /** The length of the canary period, in requests (docs/PROTOCOL.md §6). */
   trialRequests: z
     .int("expected a whole number")
     .min(0, "expected 0 or more")
@@ -16,7 +16,7 @@ const deployInput = z.object({
   reason: reasonInput,
 });
 const rollbackInput = z.object({
-  /** The version to go back to; the one before the current one where it is not named. */
+  /** The rollback target; defaults to the previous version. */
   to: hashInput.optional(),
   reason: reasonInput,
 });

@@ -20,7 +20,7 @@ export const clusterProcedures = router({
       const events = await ctx.port.cluster.eventsAbout(input);
       return events.filter(({ kind }) => maySeeEvent(ctx.actor.role, kind));
     }),
-  /** The newest events, newest first, and where the feed stands: where a page's live subscription goes on from. */
+  /** The newest events, newest first, and the feed position from which a live subscription continues. */
   events: read("metadata.read")
     .input(z.object({ limit: limitInput }))
     .query(async ({ ctx, input }) => {
@@ -29,7 +29,7 @@ export const clusterProcedures = router({
       return { latest, events: events.filter(({ kind }) => maySeeEvent(ctx.actor.role, kind)).reverse() };
     }),
   settings: read("metadata.read").query(({ ctx }) => ctx.port.cluster.settings()),
-  /** The caller as the manager sees it, and what it may do: for hiding what would be refused. */
+  /** The caller's identity and permissions, so that the console can hide forbidden actions. */
   whoAmI: read("metadata.read").query(({ ctx }) => ({
     ...ctx.actor,
     permissions: permissionsOf(ctx.actor.role).filter(

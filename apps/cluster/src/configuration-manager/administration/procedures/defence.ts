@@ -15,7 +15,7 @@ const YEAR_MS = 365 * 24 * 60 * 60 * 1000;
 const DAY_MS = 24 * 60 * 60 * 1000;
 const orderInput = z.object({
   ...nameOfSender,
-  /** Null: until somebody takes it back. */
+  /** Null: no expiry. */
   forMs: z
     .int()
     .min(1_000, "expected at least a second")

@@ -6,7 +6,7 @@ import { change, read, router } from "../trpc.ts";
 
 const isolateInput = z.object({
   server: nameInput,
-  /** Also when fewer servers are left than are needed. */
+  /** Proceed even if too few servers would remain. */
   force: z.boolean().default(false),
   reason: reasonInput,
 });

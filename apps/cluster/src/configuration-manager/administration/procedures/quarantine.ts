@@ -63,7 +63,7 @@ const ofOne =
     summary: `${VERBS[decision]} ${requestsText([requestId])}`,
   });
 
-/** The answer to a decision on one request. */
+/** Builds the response to a decision on one request. */
 function answerOf(
   { summarise }: { summarise: (summary: string) => void },
   decision: keyof typeof VERBS,

@@ -7,7 +7,7 @@ const logInput = z.object({
   log: z.enum(["L1", "L2", "L3"]),
   limit: limitInput,
   before: z.int().positive().optional(),
-  /** With the requests by which the cluster makes the first objects. */
+  /** Include the cluster's genesis requests. */
   internal: z.boolean().default(true),
   /** Only this client's requests; `total` then counts its newest 500 at most. */
   client: nameInput.optional(),

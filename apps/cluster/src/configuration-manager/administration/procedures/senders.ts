@@ -7,7 +7,7 @@ import { xmppAddress, xmppSettingsSchema } from "../../../adapters/xmpp/index.ts
 import { mailSecurities } from "../data/senders.ts";
 import { change, read, router } from "../trpc.ts";
 
-/** The console lives at the root of its name: everything in it names its own path. */
+/** The console uses absolute paths, so it must be served at the root of its origin. */
 const isOrigin = (url: string): boolean => {
   const { username, password, pathname, search, hash } = new URL(url);
   return `${username}${password}${search}${hash}` === "" && pathname === "/";
@@ -15,7 +15,7 @@ const isOrigin = (url: string): boolean => {
 const networkInput = z.union([z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()], {
   error: "expected an address or a network, such as 10.0.0.1 or 10.0.0.0/8",
 });
-/** What is left out stays as it is. */
+/** Omitted fields are unchanged. */
 const consoleInput = z.object({
   url: z
     .url({ protocol: /^https?$/, error: "expected an address such as https://redoubt.example.org" })

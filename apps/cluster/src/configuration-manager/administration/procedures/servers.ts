@@ -11,9 +11,9 @@ const SERVERS_MAX = 100;
 
 const endInput = z.object({
   server: nameInput,
-  /** SIGKILL instead of an orderly end. */
+  /** Use SIGKILL instead of a graceful shutdown. */
   kill: z.boolean().default(false),
-  /** Also when fewer servers are left than are needed. */
+  /** Proceed even if too few servers would remain. */
   force: z.boolean().default(false),
   reason: reasonInput,
 });
@@ -21,7 +21,7 @@ const startInput = z.object({ server: nameInput, reason: reasonInput });
 
 const renewInput = z.object({
   servers: z.array(nameInput).max(SERVERS_MAX).default([]),
-  /** Others are started to stand in where one that is away would be missed. */
+  /** Add temporary servers where a restart would leave no fault tolerance. */
   standIns: z.boolean().default(true),
   reason: reasonInput,
 });
@@ -29,12 +29,12 @@ const renewInput = z.object({
 const logInput = z.object({ name: nameInput, limit: limitInput, level: z.enum(logLevels).default("debug") });
 
 export const serverProcedures = router({
-  /** The end of the log of a server or a node's agent. */
+  /** The tail of a server's or node agent's log. */
   log: read("log.read")
     .input(logInput)
     .query(({ ctx, input }) => ctx.port.servers.log(input)),
   ages: read("metadata.read").query(({ ctx }) => ctx.port.servers.ages()),
-  /** What was tolerated while processes were replaced the last time. */
+  /** The fault tolerance during the last rejuvenation round. */
   round: read("metadata.read").query(({ ctx }) => ctx.port.rejuvenation.round()),
   renew: change("server.renew", renewInput, ({ servers, reason }) => ({
     subject: servers.length === 0 ? "all servers" : servers.join(", "),

@@ -6,7 +6,7 @@ import { isAllowed } from "../permissions.ts";
 import { change, read, router } from "../trpc.ts";
 
 const timeInput = z.iso.datetime({ error: "expected a time in UTC, such as 2026-03-01T12:00:00Z" });
-/** Places in pages are the manager's own words; they only come back. */
+/** Page cursors are opaque: callers only pass back what the manager returned. */
 const placeInput = z.string().regex(/^\d{1,16}(\.\d{1,16}){0,3}$/, "expected a cursor from an earlier response");
 
 const valueInput = z.object({
@@ -59,7 +59,7 @@ export const stateProcedures = router({
       }),
     )
     .query(({ ctx, input }) => ctx.port.versions.search(input)),
-  /** Damages a replica's disk on purpose: clusters of one machine only. */
+  /** Deliberately corrupts a replica's disk. Single-machine clusters only. */
   corrupt: change("state.corrupt", z.object({ server: nameInput, object: objectInput }), ({ server, object }) => ({
     subject: `${object} on ${server}`,
   })).mutation(({ ctx, input }) => ctx.port.corruption.cause(input)),

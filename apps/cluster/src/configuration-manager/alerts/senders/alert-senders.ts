@@ -24,14 +24,14 @@ export interface AlertSenderParts {
   readonly database: ManagerDatabase;
   /** DATA/secrets. */
   readonly secretsFolder: string;
-  /** Secret of the cluster from which webhook keys are made. */
+  /** The cluster secret from which webhook keys are derived. */
   readonly webhookKey: string;
   readonly clusterName: string;
-  /** Where links lead; it may change. */
+  /** The base URL for links, which may change. */
   readonly console: { readonly url: string };
 }
 
-/** Servers take more; people read less. */
+/** Limited for readability; servers accept more. */
 const XMPP_TEXT_MAX = 4_000;
 /**
  * A server that restarts, or a proxy in front of it, answers with these for a while, and credentials can be corrected. Only 410 means
@@ -69,7 +69,7 @@ export class AlertSenders {
     const { subscription, message, attempts, createdAt, id } = delivery;
     const content = message as unknown as AlertContent;
     const { incident } = content;
-    // In part from requests: it must not turn a sentence around, or hide some of it.
+    // Parts come from requests, so neutralize characters that could reorder or hide text.
     const subject = inert(content.subject);
     const { channel, address: to } = subscription;
     const lateMinutes = attempts > 1 ? Math.round((Date.now() - createdAt.getTime()) / 60_000) : 0;
@@ -89,7 +89,7 @@ export class AlertSenders {
         return this.xmpp.send({ id, to, text: plainMessage({ subject, text: text + order }, XMPP_TEXT_MAX) });
       }
       case "sms": {
-        // The shortest way there is: a telephone takes few characters.
+        // The shortest link, because an SMS has few characters.
         const link = incident && `${this.#parts.console.url}/incidents/${incident.id}`;
         return this.sms.send({ id, to, text: smsText(content.purpose === "verification" ? text : subject, link) });
       }

@@ -9,11 +9,11 @@ import type { ManagerDatabase } from "../../storage/database.ts";
 const ORDER = /^\s*ack\b\s*(.*?)[\s.!]*$/i;
 const INCIDENT = /^(?:R-?)?(\d{1,15})$/i;
 
-/** Who takes on what; refuses with a sentence. */
+/** Authorizes acknowledgements. A refusal carries a readable message. */
 export interface AnswerRights {
-  /** Undefined for nobody, and for whoever is shut out. */
+  /** Undefined for an unknown or disabled user. */
   actorOf(owner: string): Promise<Actor | undefined>;
-  /** Returns what the incident is called. */
+  /** Acknowledges the incident and returns its title. */
   takeOn(incidentId: string, actor: Actor): Promise<string>;
 }
 

@@ -14,7 +14,7 @@ import type { ManagerDatabase } from "../../storage/database.ts";
 const SETTING = "console.address";
 const PROXIES_SETTING = "console.trustedProxies";
 const ANSWER_MS = 5_000;
-/** So long a finding holds: pages ask whenever somebody looks. */
+/** How long a test result is cached, because every page view asks for it. */
 const KNOWN_MS = 30_000;
 const LOOPBACK = /^(localhost|127\.\d+\.\d+\.\d+|\[::1\])$/;
 
@@ -22,7 +22,7 @@ export interface ConsoleAddressParts {
   readonly database: ManagerDatabase;
   /** Where the console listens. */
   readonly localUrl: string;
-  /** Read by the console for every log-in. */
+  /** The console reads this file at every login. */
   readonly file: string;
   /** Proxies that are trusted in front of the client API are trusted in front of the console too. */
   readonly clientProxies?: readonly string[];
@@ -30,7 +30,7 @@ export interface ConsoleAddressParts {
 
 export class ConsoleAddress {
   readonly #parts: ConsoleAddressParts;
-  /** Questions to ourselves that are under way. */
+  /** Probes in flight. */
   readonly #asked = new Set<string>();
   #named: string | null = null;
   #proxies: string[] = [];
@@ -51,12 +51,12 @@ export class ConsoleAddress {
     return this.#named ?? this.#parts.localUrl;
   }
 
-  /** Pages from there may listen to events. */
+  /** Origins whose pages may subscribe to events. */
   get origins(): readonly string[] {
     return this.#named === null ? [] : [this.#named];
   }
 
-  /** @param url null: back to this machine's own; undefined: unchanged */
+  /** @param url null resets it to the local address; undefined leaves it unchanged */
   async set(url: string | null | undefined, { name }: Actor, proxies?: string[]): Promise<ConsoleReach> {
     const { database } = this.#parts;
     if (url !== undefined) {
@@ -81,12 +81,12 @@ export class ConsoleAddress {
     return { url, isLocal, trustedProxies: this.#proxies, problem: await this.#found.problem };
   }
 
-  /** A question came in through the console. */
+  /** Records that a probe arrived through the console. */
   arrived(question: string): boolean {
     return this.#asked.delete(question);
   }
 
-  /** Why the cluster does not reach itself there; null when it does. */
+  /** Why the cluster cannot reach itself at this URL; null if it can. */
   async #ask(url: string): Promise<string | null> {
     const question = randomUUID();
     this.#asked.add(question);

@@ -22,7 +22,7 @@ export class DeadChannels {
 
   async failed({ id, channel, address, owner, verifiedAt }: AlertSubscription, problem: string): Promise<void> {
     await this.#database.persistently((store) => store.subscriptions.flag(id, problem, new Date()));
-    // Whoever mistyped an address sees it where they typed it.
+    // An unverified address raises no incident: its owner sees the error where they entered it.
     if (verifiedAt === null) return;
     const subject = shownAddress(channel, address);
     const title = `Alerts do not reach ${subject} (${channel}, ${owner}): ${problem.slice(0, REPLY_MAX)}`;

@@ -13,13 +13,13 @@ import type { ManagerDatabase } from "../../storage/database.ts";
 import { SecretSettings } from "./secret-settings.ts";
 
 const FILE = "smtp.json";
-/** Where settings without a password may be as well. */
+/** Settings without a password may also be stored under this database key. */
 const SETTING = "alerts.smtp";
 
 export class MailServer {
   readonly #database: ManagerDatabase;
   readonly #file: SecretSettings<MailSettings>;
-  /** Why the last mail did not leave; null: it did. */
+  /** Why the last mail was not sent; null if it was. */
   #problem: string | null = null;
 
   constructor(database: ManagerDatabase, secretsFolder: string) {
@@ -38,7 +38,7 @@ export class MailServer {
     return outcome;
   }
 
-  /** Null when there is none. */
+  /** Null if not configured. */
   async show(): Promise<MailServerView | null> {
     const settings = await this.#settings();
     if (settings === undefined) return null;
@@ -58,7 +58,7 @@ export class MailServer {
     return { host, port, security, from, user, authorityPem, certificateName, problem: this.#problem };
   }
 
-  /** Says what the server says to a log-in, and keeps the settings in any case. Without a password the one before holds. */
+  /** Saves the settings even if the test login fails, and reports its result. An omitted password is kept. */
   async set(given: NewMailServer | null): Promise<void> {
     const before = await this.#settings();
     if (given === null) this.#file.write(undefined);

@@ -14,7 +14,7 @@ export class SecretSettings<Settings> {
     this.#schema = schema;
   }
 
-  /** Undefined when there are none; a sentence when they are wrong. */
+  /** Undefined if there are no settings; an error message if they are invalid. */
   read(): Settings | string | undefined {
     if (!existsSync(this.#file)) return undefined;
     try {

@@ -25,7 +25,7 @@ export class SmsSender {
     return outcome;
   }
 
-  /** Null when there is none. */
+  /** Null if not configured. */
   show(): SmsGateway | null {
     const settings = this.#file.read();
     if (settings === undefined) return null;
@@ -34,7 +34,7 @@ export class SmsSender {
     return { url, method, body, header: header?.split(":", 1)[0] ?? null, successText, problem: this.#problem };
   }
 
-  /** Without a header the one before holds, at the same place. */
+  /** An omitted header keeps the stored one, if the destination is the same. */
   set(given: NewSmsGateway | null): void {
     const before = this.#file.read();
     this.#problem = null;

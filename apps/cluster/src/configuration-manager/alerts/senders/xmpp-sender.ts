@@ -26,7 +26,7 @@ export class XmppSender {
     this.#onBounce = onBounce;
   }
 
-  /** Does not wait for the server: alerts do. */
+  /** Logs in without waiting for the server. Alerts wait for the login instead. */
   open(): void {
     void this.#logIn();
   }
@@ -42,7 +42,7 @@ export class XmppSender {
     return { kind: "retry", reply: reply ?? "no XMPP account is set up" };
   }
 
-  /** Null when there is none. */
+  /** Null if not configured. */
   show(): XmppSenderView | null {
     const settings = this.#file.read();
     if (settings === undefined) return null;
@@ -51,7 +51,7 @@ export class XmppSender {
     return { account, server, problem: this.#account?.problem ?? null };
   }
 
-  /** Resolves when the server has taken the log-in or refused it. Without a password the one before holds. */
+  /** Resolves when the server has accepted or refused the login. An omitted password keeps the stored one. */
   async set(given: NewXmppSender | null): Promise<void> {
     const before = this.#file.read();
     if (given === null) this.#file.write(undefined);
@@ -67,7 +67,7 @@ export class XmppSender {
     void this.#account?.close();
     const settings = this.#file.read();
     this.#account = typeof settings === "object" ? new XmppAccount(settings, this.#answer, this.#onBounce) : undefined;
-    // Tried again by itself; the page shows why it failed.
+    // The login is retried automatically, and the console shows why it failed.
     await this.#account?.open().catch(() => undefined);
   }
 }

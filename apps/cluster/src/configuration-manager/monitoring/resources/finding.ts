@@ -5,7 +5,7 @@ export interface Finding extends HealthFinding {
   /** Kind and subject identify the finding and its incident. */
   readonly kind: string;
   readonly subject: string;
-  /** Of its incident; null: it opens none. */
+  /** The severity of its incident; null if it opens none. */
   readonly severity: "warning" | "critical" | null;
 }
 
