@@ -6,15 +6,15 @@ export type LaneOperationName = "balance" | "transfer" | "statement";
 
 /** Events that prove a detection; any one of them does, if it names the server. */
 export interface Expectation {
-  /** Words of `server.misbehaved`. */
+  /** Values of `act` in `server.misbehaved`. */
   readonly acts?: readonly MisbehaviourAct[];
-  /** In the cause of `server.discarded`. */
+  /** Matches the cause of `server.discarded`. */
   readonly discarded?: RegExp;
-  /** In the title of `incident.opened`. */
+  /** Matches the title of `incident.opened`. */
   readonly incident?: RegExp;
-  /** Words of `worker.attempt`. */
+  /** Values of `act` in `worker.attempt`. */
   readonly attempts?: readonly AttemptAct[];
-  /** `server.state`: its process is known to have ended. */
+  /** A `server.state` event shows that its process has exited. */
   readonly ended?: true;
 }
 
@@ -22,7 +22,7 @@ interface CommonDrill {
   /** As in the catalogue of misbehaviours (A…, B…) and faults (F…). */
   readonly name: string;
   readonly title: string;
-  /** What the drill's clients ask, in turn. */
+  /** The operations that the drill's clients call, in rotation. */
   readonly operations: readonly LaneOperationName[];
 }
 
@@ -30,20 +30,20 @@ interface CommonDrill {
 export interface ByzantineDrill extends CommonDrill {
   readonly kind: "byzantine";
   readonly expects: Expectation;
-  /** It loses the leases once it has begun, without being ended. */
+  /** It loses the leases after it starts misbehaving, but is not killed. */
   readonly losesLeases?: true;
-  /** Forms of the behaviour, each with a process of its own, one after the other; the share found is measured. */
+  /** Variants of the behaviour, run in sequence with one process each. The detection rate is measured. */
   readonly rounds?: readonly string[];
-  /** What escapes in some rounds is what is measured, and counts as nothing else. */
+  /** Wrong replies may escape in some rounds. They are measured, and do not fail the drill. */
   readonly mayEscape?: true;
-  /** Another process has this behaviour first, and hands on what it learns. */
+  /** Another process runs this behaviour first, and passes on what it learns. */
   readonly prelude?: string;
 }
 
-/** An implant sleeps in an execution server whose process is renewed before it wakes; and then in one where it does wake. */
+/** A dormant implant in an execution server: first rejuvenated before its trigger, then left to activate. */
 export interface ImplantDrill extends CommonDrill {
   readonly kind: "implant";
-  /** Of the one that wakes. */
+  /** For the round in which the implant activates. */
   readonly expects: Expectation;
 }
 
@@ -51,23 +51,23 @@ export interface ImplantDrill extends CommonDrill {
 export interface ReplicaDrill extends CommonDrill {
   readonly kind: "replica";
   readonly expects: Expectation;
-  /** Behaviour of an execution server that the replica stands up for. */
+  /** The behaviour of an execution server that the replica covers for. */
   readonly accomplice?: string;
-  /** How long it may take to be found (ms), where that follows from a period. */
+  /** The detection timeout in ms, where detection depends on a periodic check. */
   readonly limitMs?: number;
 }
 
-/** Processes end without warning. */
+/** Processes are killed without warning. */
 export interface CrashDrill extends CommonDrill {
   readonly kind: "crash";
   readonly component: "traffic-regulator" | "execution-server" | "state-replica" | "state-master";
-  /** Which of them: one in this role, or as many as the component tolerates by design. */
+  /** Which ones: one in this role, or as many as the component tolerates by design. */
   readonly choice: { readonly role: string } | "as-many-as-tolerated";
-  /** So many servers are needed; where there are fewer, the drill has the missing ones added for its time. */
+  /** The number of servers needed. The drill adds missing ones for its duration. */
   readonly servers?: number;
 }
 
-/** The manager's own process ends, and with it the one who orders, and hears, what drills do. */
+/** The manager is killed, so the drill can no longer send commands or receive events. */
 export interface ManagerCrashDrill extends CommonDrill {
   readonly kind: "manager-crash";
 }
@@ -92,7 +92,7 @@ export type Drill =
   | ClientDrill;
 
 const MIXED: readonly LaneOperationName[] = ["transfer", "balance", "transfer", "statement"];
-/** Only free text can carry a stolen name; the transfers see to it that there is something to steal. */
+/** Only free text can leak a stolen name. The transfers ensure that there is something to steal. */
 const TEXTS: readonly LaneOperationName[] = ["statement", "transfer"];
 const READS: readonly LaneOperationName[] = ["balance", "statement"];
 
@@ -149,7 +149,7 @@ export const DRILLS: readonly Drill[] = [
   byzantine("A4", DIVERGED),
   byzantine("A5", { acts: ["partial-multicast"], discarded: /incomplete-change/ }),
   byzantine("A6", DIVERGED),
-  // What is rewritten keeps its old epoch, which is not the ticket's; and the version before the first has none.
+  // A rewritten version keeps its old epoch, not the ticket's, and the version before the first has none.
   byzantine("A7", {
     acts: [...VERSIONS, "write-outside-scope", "malformed"],
     discarded: /\((scope|malformed)\)/,
@@ -220,7 +220,7 @@ export interface CustomerPair {
 const pairsBelow = (last: number, count: number): CustomerPair[] =>
   Array.from({ length: count }, (_, index) => ({ first: last - 2 * index - 1, second: last - 2 * index }));
 
-/** Pairs that only one user has at a time, so that their balances are known exactly. */
+/** Pairs that have one user at a time, so that their balances are known exactly. */
 export function customersOf(user: "bystanders" | number): CustomerPair[] {
   if (user === "bystanders") return pairsBelow(LAST_CUSTOMER, BYSTANDER_PAIRS);
   if (user < 0 || user >= LANES_MAX) throw new RangeError(`lane ${user} expected to be 0 … ${LANES_MAX - 1}`);

@@ -10,12 +10,12 @@ import type {
 } from "../configuration-manager/drill-control/drill-orders.ts";
 
 const POLL_MS = 10;
-/** All who wait for something share one status, which the manager is asked for no more often than this. */
+/** All waiters share one status, which is fetched from the manager at most this often. */
 const STATUS_MS = 80;
 
 export const pause = (durationMs: number): Promise<void> => new Promise((resume) => setTimeout(resume, durationMs));
 
-/** Asks until the answer is there; undefined when the time (ms) is over first. */
+/** Polls until there is a value; undefined after the timeout (ms). */
 export async function until<Value>(
   limitMs: number,
   look: () => Value | undefined | Promise<Value | undefined>,
@@ -73,7 +73,7 @@ export class ManagerChannel {
   #statusAt = 0;
   #goesOnAlone = false;
 
-  /** Without a manager there is nobody to drill for: then the process ends, unless it was the drill that ended the manager. */
+  /** The process exits when the manager disconnects, unless the drill itself killed the manager. */
   constructor(assignment: DrillAssignment) {
     this.#assignment = assignment;
     process.on("message", (message: ToDrill) => this.#take(message));
@@ -82,7 +82,7 @@ export class ManagerChannel {
     });
   }
 
-  /** From here on the manager may end. Nothing more can be ordered then; the next manager cleans up and hears the results. */
+  /** Lets the drill outlive the manager. It can send no commands then; the next manager cleans up and reads results. */
   goOnAlone(): void {
     this.#goesOnAlone = true;
   }
@@ -96,7 +96,7 @@ export class ManagerChannel {
     return this.#events;
   }
 
-  /** Rejects with the manager's reason when it does not carry the order out. */
+  /** Rejects with the manager's reason if the command fails. */
   order(order: DrillOrder): Promise<unknown> {
     const id = ++this.#orders;
     return new Promise((resolve, reject) => {
@@ -105,7 +105,7 @@ export class ManagerChannel {
     });
   }
 
-  /** Never older than this call. */
+  /** The result is never older than this call. */
   status(): Promise<DrillStatus> {
     this.#nextStatus ??= pause(Math.max(0, this.#statusAt + STATUS_MS - performance.now())).then(async () => {
       this.#nextStatus = undefined;
@@ -115,7 +115,7 @@ export class ManagerChannel {
     return this.#nextStatus;
   }
 
-  /** Resolves when it has been said, or written down for the next manager. */
+  /** Resolves when the message is sent, or saved for the next manager. */
   tell(word: Exclude<FromDrill, { kind: "order" }>): Promise<void> {
     const { data, drillId } = this.#assignment;
     writeWord(data, drillId, word);

@@ -4,7 +4,7 @@ import { findServer, LEASE_HOLDER, type Stage } from "./stage.ts";
 
 export interface Choice {
   readonly component: string;
-  /** Where no server of that component runs. */
+  /** The fallback if no server of that component runs. */
   readonly otherwise?: string;
   readonly role?: string;
 }
@@ -14,7 +14,7 @@ export type RunningServer = DrillServer & { readonly pid: number };
 export const HOLDER: Choice = { component: "execution-server", role: LEASE_HOLDER };
 export const PRIMARY: Choice = { component: "state-master", role: "primary" };
 export const REPLICA: Choice = { component: "state-replica" };
-/** In the optimized profile acceptance tests run beside the replicas, and end with them. */
+/** In the optimized profile, acceptance tests run in the replicas' processes and die with them. */
 export const TESTER: Choice = { component: "acceptance-test-server", otherwise: "state-replica" };
 export const REGULATOR: Choice = { component: "traffic-regulator", role: "primary" };
 export const STARTED_LIMIT_MS = 40_000;

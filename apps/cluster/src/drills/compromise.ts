@@ -11,13 +11,13 @@ import { findServer, LEASE_HOLDER, type Stage } from "./stage.ts";
 const STARTED_LIMIT_MS = 40_000;
 const HOLDER_LIMIT_MS = 6_000;
 
-/** The process that was put into a server's place. */
+/** The process that replaced a server. */
 export interface Compromised {
   readonly server: string;
   readonly pid: number;
 }
 
-/** It was killed before it began to misbehave: on a busy machine an honest server, too, can miss a deadline. */
+/** It was killed before it began to misbehave: on a busy machine, even an honest server can miss a deadline. */
 export class EndedTooEarly extends Error {}
 
 /** Resolves when the process runs and is ready for work. */
@@ -31,7 +31,10 @@ export async function compromise({ channel }: Stage, target: DrillServer, entry:
   return { server: target.name, pid };
 }
 
-/** The honest server again. Resolves when the compromised process is gone: until then it may still hold leases, and misbehave. */
+/**
+ * Restores the honest server. Resolves when the compromised process is gone, since until then it may hold leases and
+ * misbehave.
+ */
 export async function restore({ channel }: Stage, { server, pid }: Compromised): Promise<void> {
   await channel.order({ kind: "restoreServer", server });
   const isGone = await until(
@@ -48,7 +51,7 @@ export async function becomeHolder({ channel }: Stage, server: string): Promise<
   const from = channel.events.length;
   const others = serversOf(status, "execution-server").flatMap(({ name }) => (name === server ? [] : [name]));
   await channel.order({ kind: "drain", servers: others });
-  // It may have got them a moment ago, which the status had not heard of yet.
+  // It may have just acquired the leases, before the status shows it.
   const isHolder = await until(
     HOLDER_LIMIT_MS,
     async () =>
@@ -59,12 +62,12 @@ export async function becomeHolder({ channel }: Stage, server: string): Promise<
   if (!isHolder) throw new Error(`${server} did not acquire the leases`);
 }
 
-/** It gets no work until somebody else holds what it held; it is not ended. */
+/** Drains the server until another one holds its leases. It is not killed. */
 export async function loseLeases({ channel }: Stage, server: string): Promise<void> {
   const from = channel.events.length;
   await channel.order({ kind: "drain", servers: [server] });
   const isOver = await until(HOLDER_LIMIT_MS, () => opened(channel.events.slice(from), (name) => name !== server));
-  // The regulator tells of no server that it may give no work.
+  // The regulator reports nothing about a drained server.
   await channel.order({ kind: "endDrain", servers: [server] });
   if (!isOver) throw new Error(`no server took over the leases of ${server}`);
 }
@@ -72,7 +75,7 @@ export async function loseLeases({ channel }: Stage, server: string): Promise<vo
 const opened = (events: Stage["channel"]["events"], isRight: (holder: string) => boolean): true | undefined =>
   events.some((event) => event.kind === "epoch.opened" && isRight(event.holder)) || undefined;
 
-/** Wakes the compromised process, and no other that took its place. False when it is gone. */
+/** Signals the compromised process, never its replacement. False if it is gone. */
 export function signal({ data }: Stage, { server, pid }: Compromised): boolean {
   const record = readProcessRecord(dataLayout(data).run, server);
   return record?.pid === pid && signalProcess(record, "SIGUSR2");

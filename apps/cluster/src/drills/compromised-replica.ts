@@ -23,7 +23,7 @@ const behaviours = names.map((name): Adversary => {
   );
 });
 
-/** What it says of its copies it says when it scrubs. */
+/** A replica reports on its copies only when it scrubs. */
 const SCRUB_PERIOD_MS = 15_000;
 
 let next = 0;

@@ -8,7 +8,7 @@ import { Beginning } from "./beginning.ts";
 import { captureWorkers, isWorkerBehaviour } from "./captured-workers.ts";
 import { SharedConspiracy } from "./shared-conspiracy.ts";
 
-/** Passes tickets on to whoever uses them; does nothing else. */
+/** Only passes tickets on to accomplices. */
 const overhear: SeededAdversaryFactory = (tools) => ({
   id: "overhear",
   title: "tickets passed on to accomplices",

@@ -2,7 +2,7 @@
 import { isAlive, kill, readProcessRecord } from "../adapters/supervisor/index.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 
-/** Throws, and ends none, unless every one is recorded and alive. Returns the moment (ms since 1970). */
+/** Throws, killing none, unless all are recorded and alive. Returns the time in epoch milliseconds. */
 export function endProcesses(
   data: string,
   servers: readonly { readonly name: string; readonly pid: number }[],

@@ -32,7 +32,7 @@ const run = promisify(execFile);
 export interface Fault {
   /** Milliseconds since 1970. */
   readonly at: number;
-  /** What becomes of its servers later is no sign of it. */
+  /** Later events about its servers are not attributed to this fault. */
   endedAt?: number;
   readonly servers: readonly string[];
   readonly end: () => Promise<void>;
@@ -41,13 +41,13 @@ export interface Fault {
 export interface FaultScene {
   readonly name: string;
   readonly begin: (stage: Stage) => Promise<Fault>;
-  /** How long it lasts at least. */
+  /** Its minimum duration. */
   readonly lastsMs: number;
-  /** Nobody can be served before it has ended. */
+  /** No client can be served while it lasts. */
   readonly interrupts?: true;
   /** The next scene begins as soon as clients are served during this one. */
   readonly overlaps?: true;
-  /** It leaves processes of faulty.ts behind, for the next scenes. */
+  /** It leaves processes of faulty.ts running for later scenes. */
   readonly isSurrounded?: true;
 }
 
@@ -75,7 +75,7 @@ const surrounded = (choice: Choice, fault: OrderedFault): FaultScene => ({
   begin: (stage) => surround(stage, choice, fault),
 });
 
-/** A replica has in memory what requests need: it reads because it is asked for an object's versions. */
+/** A replica serves requests from memory, so the drill forces disk reads by asking for an object's versions. */
 const flippedReads: FaultScene = {
   ...surrounded(REPLICA, "disk flip"),
   lastsMs: 0,
@@ -94,7 +94,7 @@ const paused = (choice: Choice): FaultScene => ({
     const { name } = await choose(stage, choice);
     const record = recordOf(stage, name);
     freeze(record);
-    // It may have been replaced and ended meanwhile: then there is nobody to wake.
+    // The process may have been killed and replaced meanwhile, leaving nothing to resume.
     return { at: Date.now(), servers: [name], end: async () => void thaw(record) };
   },
 });
@@ -143,7 +143,7 @@ function databaseFolder(stage: Stage, database: string): string {
   return join(existsSync(pointer) ? readFileSync(pointer, "utf8").trim() : wanted, "cluster");
 }
 
-/** While its master stands still a database does not come back: its files can be changed. */
+/** A database is not restarted while its master is frozen, so its files can be changed. */
 async function withoutDatabase(stage: Stage, master: string, database: string, work: () => Promise<unknown>) {
   const [keeper, before] = [recordOf(stage, master), recordOf(stage, `postgres-${database}`)];
   freeze(keeper);
@@ -157,7 +157,7 @@ async function withoutDatabase(stage: Stage, master: string, database: string, w
   await awaitDatabase(stage, database, before);
 }
 
-/** A copy is made; what is decided meanwhile is not in it; then the copy takes the place of the files. */
+/** Copies the database, lets more decisions happen, then replaces the files with the stale copy. */
 const databaseFromOldCopy: FaultScene = {
   name: "a master's database restored from an old copy",
   lastsMs: FAULTY_MS,
@@ -181,7 +181,7 @@ const databaseFromOldCopy: FaultScene = {
   },
 };
 
-/** Every server and database on a request's path at once; manager and agents are left to watch. */
+/** Kills every server and database on the request path at once. The manager and the agents remain as observers. */
 const everything: FaultScene = {
   name: "every server and every master's database at once",
   lastsMs: 0,

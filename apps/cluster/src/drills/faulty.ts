@@ -52,11 +52,11 @@ function wrapClock(): void {
 function passLossily(pass: () => void): void {
   if (Math.random() < LOSS) return;
   const copies = Math.random() < DUPLICATION ? 2 : 1;
-  // Each waits by itself: what was sent first may come last.
+  // Each copy has its own delay, so messages may be reordered.
   for (let copy = 0; copy < copies; copy++) setTimeout(pass, Math.random() * DELAY_MAX_MS);
 }
 
-/** What a process says to the manager and to its node's agent stays whole: they are what watches the drill. */
+/** Links to the manager and the node agent are unaffected, because those observe the drill. */
 function wrapLinks(): void {
   const { sendFrame, open } = ServerProcess.prototype;
   const isWatched = (peer: string): boolean => peer.startsWith("configuration-manager") || peer.startsWith("node-");

@@ -8,7 +8,7 @@ import { readServerEnvironment } from "../env.ts";
 import { runExecutionServer, type SeamsFactory } from "../execution-server/execution-server.ts";
 
 const FLOOD_EVERY_MS = 10;
-/** Each time, to each member: 20 000 a second, where fifty requests a second make two hundred. */
+/** Per interval and member: 20 000 a second, compared with 200 for fifty requests a second. */
 const FLOOD_MESSAGES = 200;
 
 const MEMBERS = ["state-replica-1", "state-replica-2", "state-replica-3"];

@@ -12,7 +12,7 @@ const REASON_MAX = 1_000;
 const assignment = JSON.parse(process.argv[2] ?? "{}") as DrillAssignment;
 const channel = new ManagerChannel(assignment);
 
-/** The ordered drills, out of those that suit the application. */
+/** The requested drills, out of those that suit the application. */
 function chosen<Known extends Drill>(suitable: readonly Known[], application: string): readonly Known[] {
   if (assignment.drill === "ALL") return suitable;
   return assignment.drill.split(",").map((name) => {

@@ -18,7 +18,7 @@ export const SCENES: readonly Scene[] = [
 
 const REPLACED_LIMIT_MS = 15_000;
 
-/** One server after the other, so that the cluster goes on serving. Never resolves: the manager ends it with its process. */
+/** Replaces servers one at a time, so that the cluster keeps serving. Never resolves: the manager kills the process. */
 export async function holdScene(channel: ManagerChannel, { entry }: Scene): Promise<never> {
   for (const { name, pid } of serversOf(await channel.status(), "execution-server")) {
     await channel.order({ kind: "replaceServer", server: name, entry, lasting: true });

@@ -12,7 +12,7 @@ export class SharedConspiracy extends Conspiracy {
   readonly #beginning: Beginning;
   #shared = 0;
 
-  /** Others' tickets are known from the beginning on. */
+  /** Reads the other processes' tickets at the start signal. */
   constructor(data: string, beginning: Beginning) {
     super();
     this.#file = join(data, "drills", "tickets.jsonl");

@@ -14,7 +14,7 @@ export interface Escape {
   readonly to: number;
 }
 
-/** A wrong reply, asked and answered while nobody knew better. */
+/** A wrong reply to a request that overlapped the undetected period. */
 export const hasEscaped = (
   { judgement, startedAt, answeredAt }: SeenRequest,
   { from, to }: Omit<Escape, "drill">,
@@ -25,11 +25,11 @@ export class Stage {
   readonly data: string;
   readonly clientUrl: string;
   readonly bystanders: DrillTraffic;
-  /** Who misbehaves, or moves leases, does so alone: what is detected must be what this drill did. */
+  /** Only one drill at a time misbehaves or moves leases, so that a detection can be attributed to it. */
   readonly acting = new Turns();
-  /** First balances are not read while something misbehaves that may escape: nobody could tell a wrong one. */
+  /** Initial balances are not read during misbehaviour that may escape, because a wrong one would go unnoticed. */
   readonly reading = new Turns();
-  /** By server, the process of faulty.ts that was put into its place. */
+  /** The PID of the faulty.ts process that replaced each server. */
   readonly surrounded = new Map<string, number>();
   readonly #taken = new Set<string>();
   readonly #escapes: Escape[] = [];
@@ -43,7 +43,7 @@ export class Stage {
     this.#traffic = new Set([parts.bystanders]);
   }
 
-  /** Load that rests with the others. */
+  /** Registers traffic, so that it pauses with the rest. */
   async withTraffic<Value>(traffic: DrillTraffic, work: () => Promise<Value>): Promise<Value> {
     this.#traffic.add(traffic);
     try {
@@ -53,7 +53,7 @@ export class Stage {
     }
   }
 
-  /** A turn of acting, during which the drill's own clients ask; between its turns they rest. */
+  /** Runs `work` while holding the `acting` lock. The drill's own clients are paused outside it. */
   async perform<Value>(traffic: DrillTraffic, work: () => Promise<Value>): Promise<Value> {
     await traffic.rest();
     return this.acting.take(async () => {
@@ -66,7 +66,7 @@ export class Stage {
     });
   }
 
-  /** While the scene is changed nobody asks: what is inside a server that is put aside would be screened as if it had crashed. */
+  /** Pauses all traffic during `work`: requests inside a drained server would be screened as if it had crashed. */
   async quietly(work: () => Promise<void>): Promise<void> {
     await Promise.all([...this.#traffic].map((traffic) => traffic.rest()));
     try {
@@ -77,8 +77,8 @@ export class Stage {
   }
 
   /**
-   * An execution server that no other drill has, and that holds nothing unless no other comes up for a while: whoever ends the
-   * holder disturbs the drill that is acting. Give it back when the drill is over.
+   * Reserves an execution server until the drill gives it back. Waits a while for one without leases, because killing
+   * the lease holder disturbs the active drill.
    */
   async take(): Promise<DrillServer> {
     const spareUntil = Date.now() + SPARE_LIMIT_MS;
@@ -98,14 +98,14 @@ export class Stage {
     this.#taken.delete(server);
   }
 
-  /** For this long something misbehaved of which it is only measured how much escapes: what escaped is that drill's alone. */
+  /** Records a period in which wrong replies were allowed to escape. They count only for that drill. */
   noteEscape(measured: Escape): void {
     this.#escapes.push(measured);
   }
 
   /**
-   * What counts for this drill: what its own clients asked, and what bystanders did while it ran, as far as it is answered; without
-   * what escaped in another drill that measures just that.
+   * The answered requests that count for this drill: its own clients' and the bystanders' while it ran, except those
+   * that escaped in another drill that measures escapes.
    */
   seenBy(drill: string, own: readonly SeenRequest[], startedAt: number): readonly SeenRequest[] {
     const others = this.#escapes.filter((measured) => measured.drill !== drill);

@@ -32,7 +32,7 @@ function order(stage: Stage, { name, pid }: RunningServer, fault: OrderedFault):
   return signal(stage, { server: name, pid });
 }
 
-/** Leases are handed to a spare; a primary is replaced until the role falls to one that has been. */
+/** Leases are handed to a prepared spare. Primaries are replaced until the role falls to a prepared process. */
 async function prepare(stage: Stage, choice: Choice): Promise<RunningServer> {
   const isPrepared = ({ name, pid }: RunningServer): boolean => stage.surrounded.get(name) === pid;
   const replace = async (server: RunningServer): Promise<void> => {
@@ -53,7 +53,7 @@ async function prepare(stage: Stage, choice: Choice): Promise<RunningServer> {
   throw new Error(`no ${choice.component} kept its process until the fault could begin`);
 }
 
-/** The result of the last drill with bad surroundings, which fails when they cannot be taken away. */
+/** Restores normal processes after the last fault drill, and fails its result if that is not possible. */
 export async function afterRestoring(stage: Stage, result: DrillResult): Promise<DrillResult> {
   try {
     await restoreSurrounded(stage);
@@ -64,7 +64,7 @@ export async function afterRestoring(stage: Stage, result: DrillResult): Promise
   }
 }
 
-/** Usual processes again, of each component one at a time. */
+/** Restores normal processes, one at a time per component. */
 async function restoreSurrounded(stage: Stage): Promise<void> {
   const { channel, surrounded } = stage;
   const status = await channel.status();

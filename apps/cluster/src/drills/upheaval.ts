@@ -12,12 +12,12 @@ import { findServer, type Stage } from "./stage.ts";
 
 const COMPONENT = "state-replica";
 const JOINING = 2;
-/** For one more server to have its new process, or one step of a change of degrees. */
+/** The timeout for replacing one more process, or for one step of a degree change. */
 const STEP_LIMIT_MS = 120_000;
 
 const all = (status: DrillStatus): DrillServer[] => status.nodes.flatMap(({ servers }) => servers);
 
-/** The next version of the application, which behaves as the current one: every server has to load it. */
+/** Writes a new application version with the same behaviour, which every server then has to load. */
 function layDownVersion(data: string, current: string): string {
   const { applications } = dataLayout(data);
   const folder = join(applications, `drill-${process.pid}`);
@@ -31,13 +31,13 @@ function layDownVersion(data: string, current: string): string {
   const files = digests as ReturnType<typeof readManifest>["files"];
   const hash = bundleHash(files);
   writeFileSync(join(folder, "manifest.json"), JSON.stringify({ ...readManifest(folder), version, files, hash }));
-  // From an earlier run, perhaps.
+  // An earlier run may have left it.
   rmSync(join(applications, hash), { recursive: true, force: true });
   renameSync(folder, join(applications, hash));
   return hash;
 }
 
-/** Resolves when as many replicas as wanted work and nothing else is being changed. */
+/** Resolves when the requested number of replicas is running and the change is complete. */
 async function wantReplicas({ channel }: Stage, count: number): Promise<void> {
   const from = channel.events.length;
   await channel.order({ kind: "wantServers", component: COMPONENT, count });
@@ -50,7 +50,7 @@ async function wantReplicas({ channel }: Stage, count: number): Promise<void> {
     throw new Error(`${count} replicas were not reached: ${end?.kind === "degree.progress" ? end.detail : "too slow"}`);
 }
 
-/** Fails only when one more takes too long, not for how many there are. */
+/** The timeout applies to each process, not to all of them together. */
 async function awaitNewProcesses({ channel }: Stage, before: readonly DrillServer[]): Promise<void> {
   for (let left = before; left.length > 0; ) {
     const fewer = await until(STEP_LIMIT_MS, async () => {
@@ -76,14 +76,14 @@ export const upheaval: FaultScene = {
     const joined = wantReplicas(stage, replicas + JOINING);
     await channel.order({ kind: "renew", servers: before.map(({ name }) => name) });
     const everything = Promise.all([upgraded, joined, awaitNewProcesses(stage, before)]);
-    // A failure is told by the end.
+    // `end` reports a failure.
     everything.catch(() => undefined);
     return {
       at,
       servers: before.map(({ name }) => name),
       async end() {
         await everything;
-        // The last of them has a new process, which does not work yet: nobody may leave before.
+        // The last new process may not be ready yet, and no replica may leave until it is.
         await until(STEP_LIMIT_MS, async () => (isWhole(await channel.status()) ? true : undefined));
         await wantReplicas(stage, replicas);
         await channel.order({ kind: "rollBack" });

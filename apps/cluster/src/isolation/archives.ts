@@ -13,7 +13,7 @@ import type { IsolationArchive } from "./isolation-archive.ts";
 export const ARCHIVES_MAX = 10;
 /** Archives of isolated servers, in total. @limit Retention */
 export const ARCHIVES_BYTES_MAX = 5 * 2 ** 30;
-/** Left for journals and databases, whatever an archive would need. */
+/** Disk space reserved for journals and databases, whatever an archive needs. */
 export const FREE_BYTES_MIN = 2 * 2 ** 30;
 
 export const ARCHIVE_ID = /^[a-z][a-z0-9-]{0,90}$/;
@@ -36,7 +36,7 @@ const archiveSchema = z.object({
 export const archiveFile = (folder: string, archiveId: string): string => join(folder, `${archiveId}.tar.gz`);
 const aboutFile = (folder: string, archiveId: string): string => join(folder, `${archiveId}.json`);
 
-/** Newest first. What is no archive is passed over. */
+/** Newest first. Skips files that are not archives. */
 export function listArchives(folder: string): IsolationArchive[] {
   if (!existsSync(folder)) return [];
   const files = readdirSync(folder).filter((name) => name.endsWith(".json"));
@@ -52,7 +52,10 @@ function readAbout(file: string): IsolationArchive | undefined {
   }
 }
 
-/** Which have to go before another of this size is kept: the oldest. @param archives newest first */
+/**
+ * The oldest archives, which must be removed to fit another of this size.
+ * @param archives newest first
+ */
 export function surplus(archives: readonly IsolationArchive[], bytes: number, bytesMax = ARCHIVES_BYTES_MAX) {
   let kept = bytes;
   const at = archives.findIndex((archive, index) => {
@@ -67,7 +70,7 @@ export function removeArchive(folder: string, archiveId: string): void {
   rmSync(aboutFile(folder, archiveId), { force: true });
 }
 
-/** Removes old archives until another of this size fits. @returns how many bytes there may be of it */
+/** Removes old archives until another of this size fits. @returns the bytes available for it */
 export async function makeRoom(folder: string, bytes: number): Promise<number> {
   mkdirSync(folder, { recursive: true, mode: 0o700 });
   const archives = listArchives(folder);

@@ -15,7 +15,7 @@ import { SecretBlanker, secretsIn } from "./secrets.ts";
 
 export const MEMORY_BYTES_MAX = 2 ** 30;
 export const FILES_BYTES_MAX = 512 * 2 ** 20;
-/** A frozen process holds its address and its memory: after this it ends, whatever was kept by then. */
+/** A frozen process holds its address and memory, so it is killed after this long even if the capture is incomplete. */
 export const CAPTURE_LIMIT_MS = 60_000;
 
 export interface CaptureOrder extends Pick<IsolationArchive, "archiveId" | "server" | "component" | "node"> {
@@ -29,11 +29,11 @@ export interface CaptureOrder extends Pick<IsolationArchive, "archiveId" | "serv
 export interface CapturePlaces {
   /** Where archives are kept. */
   readonly archives: string;
-  /** By their names in the archive. */
+  /** Keyed by their names in the archive. */
   readonly folders: Readonly<Record<string, string>>;
   /** DATA/logs. */
   readonly logs: string;
-  /** Whose secrets do not go in. */
+  /** Folders whose secrets are redacted. */
   readonly secrets: readonly string[];
 }
 
@@ -43,7 +43,7 @@ interface Plan {
   readonly leftOut: string[];
 }
 
-/** Resolves when the frozen process is needed no more. What went wrong is kept in place of the archive. */
+/** Resolves when the frozen process is no longer needed. A failure is recorded in place of the archive. */
 export async function capture(
   order: CaptureOrder,
   places: CapturePlaces,

@@ -13,24 +13,27 @@ const NAME_MAX = 90;
 const PIECE_BYTES = 1_048_576;
 
 export interface CapturedFile {
-  /** In the archive; absent: not in it. */
+  /** Its name in the archive; absent if it is not included. */
   readonly name?: string;
   readonly path: string;
   readonly size: number;
   readonly mode: string;
   readonly modifiedAt: string;
-  /** Of a symbolic link. */
+  /** A symbolic link's target. */
   readonly leadsTo?: string;
 }
 
 export interface CapturedFiles {
   readonly files: readonly CapturedFile[];
   readonly contents: readonly ReadContent[];
-  /** That were beyond the limits. */
+  /** The number of files omitted because of the limits. */
   readonly leftOut: number;
 }
 
-/** One for each path: what is no letter, digit, "-" or "_" becomes "_", and a number is added where the name is taken or too long. */
+/**
+ * A unique, safe name for a path: unsafe characters and leading dots become "_". A name that is taken or too long is
+ * replaced by a numbered one.
+ */
 export function safeName(folder: string, path: string, taken: ReadonlySet<string>): string {
   const plain = path
     .split("/")
@@ -40,7 +43,10 @@ export function safeName(folder: string, path: string, taken: ReadonlySet<string
   return name.length <= NAME_MAX && !taken.has(name) ? name : `${folder}/file-${taken.size}`;
 }
 
-/** Every file below these folders, the smallest first. @param folders by their names in the archive */
+/**
+ * Every file below these folders, smallest first.
+ * @param folders keyed by their names in the archive
+ */
 export function capturedFiles(
   folders: Readonly<Record<string, string>>,
   bytesMax: number,
@@ -82,7 +88,7 @@ export function capturedFiles(
   return { files, contents, leftOut };
 }
 
-/** By their paths there; links are not followed, which the recursive way of `readdir` does. */
+/** Lists relative paths without following links, which a recursive `readdir` would do. */
 function namesBelow(root: string): string[] {
   const names: string[] = [];
   const folders = [""];
@@ -105,7 +111,7 @@ function entriesOf(folder: string): Dirent[] {
   }
 }
 
-/** So many bytes, with zeros for what is gone meanwhile. */
+/** Yields exactly `size` bytes, padding with zeros if the file has shrunk or is gone. */
 async function* readFile(path: string, size: number): AsyncGenerator<Buffer, void> {
   const file = await open(path, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK).catch(
     () => undefined,

@@ -7,15 +7,15 @@ export interface IsolationArchive {
   node: string;
   isolatedAt: string;
   reason: string;
-  /** Who asked for it; the policy, where nobody did. */
+  /** The user who requested it, or the policy. */
   by: string;
-  /** Size and SHA-256 of the file; 0 and empty where there is none. */
+  /** Size and SHA-256 of the file; 0 and empty if there is no file. */
   bytes: number;
   sha256: string;
-  /** Of processes whose memory is in it, before compression. */
+  /** The size of the captured process memory, before compression. */
   memoryBytes: number;
-  /** What is not in it, and why. */
+  /** What was omitted, and why. */
   leftOut: string[];
-  /** Why nothing could be kept; null: it was. */
+  /** Why the capture failed; null if it succeeded. */
   failure: string | null;
 }

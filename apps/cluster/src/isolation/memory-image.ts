@@ -18,9 +18,9 @@ const CORE_FILE = 4;
 const MACHINES: Readonly<Record<string, number>> = { x64: 62, arm64: 183 };
 
 const MAPPING = /^([0-9a-f]+)-([0-9a-f]+) ([r-])([w-])([x-])([ps]) \S+ \S+ (\d+) *(.*)$/;
-/** Parts of the kernel in every process. */
+/** Kernel mappings present in every process. */
 const OF_KERNEL = /^\[(vvar|vsyscall|vdso)/;
-/** Has no file on disk to compare with. */
+/** Mappings with no file on disk to compare with. */
 const WITHOUT_FILE = /^(\/memfd:|\/dev\/zero|\/SYSV)| \(deleted\)$/;
 
 /** Bits of an entry of `pagemap`, in its uppermost byte. */
@@ -87,8 +87,8 @@ async function partsOfProcess(pid: number): Promise<Part[]> {
 }
 
 /**
- * @param bytesMax what exceeds it is left out, from the highest addresses on
- * @throws when this system does not show the process's memory, or not to this user
+ * @param bytesMax memory beyond this is omitted, highest addresses first
+ * @throws if the process's memory is unavailable on this system or to this user
  */
 export async function memoryImage(pid: number, bytesMax: number): Promise<MemoryImage & { readonly leftOut: number }> {
   const machine = MACHINES[arch()];
@@ -104,7 +104,7 @@ export async function memoryImage(pid: number, bytesMax: number): Promise<Memory
       bytes += size;
     }
   }
-  // Whoever may not read it is told now, not in the middle of an archive.
+  // Fail now on missing permission, not in the middle of an archive.
   const memory = await open(`/proc/${pid}/mem`);
   await memory.close();
   const headers = coreHeaders(parts, machine);
@@ -145,7 +145,7 @@ async function* readParts(pid: number, headers: Buffer, parts: readonly Part[]):
   }
 }
 
-/** Pages that the kernel does not show are zeros. */
+/** Unreadable pages are returned as zeros. */
 async function readPiece(memory: FileHandle, from: number, length: number): Promise<Buffer> {
   const piece = Buffer.alloc(length);
   for (let at = 0; at < length; ) {

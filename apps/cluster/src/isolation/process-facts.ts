@@ -20,7 +20,7 @@ export interface ProcessFacts {
 }
 
 const FILES_MAX = 10_000;
-/** A word that follows one of these, or is joined to it, may be a secret. */
+/** The value of an argument with such a name may be a secret, whether it follows the name or is joined by `=`. */
 const SECRET_NAME = /^(-{0,2}[\w-]*(?:token|secret|password|key)[\w-]*)(=.*)?$/i;
 
 export function withoutSecrets(words: readonly string[]): string[] {
@@ -55,7 +55,7 @@ export function addressOf(hex: string): string {
   return `[${groups.join(":")}]:${number}`;
 }
 
-/** By inode, in the network that the process sees. */
+/** The sockets in the process's network namespace, by inode. */
 function socketsOf(pid: number): Map<string, Socket> {
   const sockets = new Map<string, Socket>();
   for (const protocol of ["tcp", "tcp6", "udp", "udp6"])

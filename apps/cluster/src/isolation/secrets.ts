@@ -7,14 +7,14 @@ import { createPrivateKey } from "node:crypto";
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 
-/** Shorter ones would be found where they are not meant. */
+/** Shorter strings would cause false matches. */
 const LENGTH_MIN = 16;
-/** Places of four bytes in the shortest secret. */
+/** The number of four-byte windows in the shortest secret. */
 const STEP = LENGTH_MIN - 3;
 const PEM_LINE = /^[A-Za-z0-9+/=]{16,}$/gm;
 const WORD = /[^\s"',:;@/]{16,}/g;
 
-/** How a private key may lie in memory: its text by lines, and its number with either end first. */
+/** The forms of a private key in memory: its PEM lines, and its private number in both byte orders. */
 function formsOfKey(pem: string): Buffer[] {
   const lines = (pem.match(PEM_LINE) ?? []).map((line) => Buffer.from(line));
   const { d } = createPrivateKey(pem).export({ format: "jwk" });
@@ -24,12 +24,12 @@ function formsOfKey(pem: string): Buffer[] {
 
 function formsIn(text: string): Buffer[] {
   if (text.includes("PRIVATE KEY-----")) return formsOfKey(text);
-  // Certificates are shown to everybody.
+  // Certificates are public.
   if (text.includes("-----BEGIN")) return [];
   return (text.match(WORD) ?? []).map((word) => Buffer.from(word));
 }
 
-/** Every form of every secret in the files of these folders; one that cannot be read is no secret of this user's. */
+/** Every form of every secret in these folders' files. Throws if a file cannot be read. */
 export function secretsIn(folders: readonly string[]): Buffer[] {
   const found = new Map<string, Buffer>();
   for (const folder of folders.filter((path) => existsSync(path)))
@@ -42,12 +42,12 @@ export function secretsIn(folders: readonly string[]): Buffer[] {
   return [...found.values()];
 }
 
-/** Finds all secrets in one pass: of {@link STEP} neighbouring places every secret has one at which it is looked up. */
+/** Finds all secrets in one pass. It checks every {@link STEP}th position, which hits each secret at least once. */
 export class SecretBlanker {
   readonly #overlap: number;
-  /** Four bytes → secrets that have them, and where. */
+  /** Four bytes → the secrets that contain them, and the offset. */
   readonly #places = new Map<number, { readonly secret: Buffer; readonly offset: number }[]>();
-  /** One for each value of the first two of them that occurs: most places need no further look. */
+  /** A prefilter on the first two of those bytes, which rules out most positions. */
   readonly #first = new Uint8Array(2 ** 16);
 
   /** @param secrets each of at least 16 bytes */
@@ -61,7 +61,7 @@ export class SecretBlanker {
       }
   }
 
-  /** The same bytes with zeros for every secret, also where one lies across two pieces. Changes the pieces it is given. */
+  /** Zeroes every secret, including those that span two pieces. Modifies the pieces in place. */
   async *blanked(pieces: AsyncIterable<Buffer> | Iterable<Buffer>): AsyncGenerator<Buffer, void> {
     let held = Buffer.alloc(0);
     for await (const piece of pieces) {

@@ -12,14 +12,14 @@ import { untilStep } from "../runtime/in-step.ts";
 import { LifeLine } from "./life-line.ts";
 
 const LOOK_MS = 50;
-/** The same while the nearest living agent would be missed at once. */
+/** The polling interval while the life line would signal the nearest live agent's exit immediately. */
 const HELD_LOOK_MS = 2_000;
-/** At a start of the whole cluster the launcher is still starting the agents; until then only one that has ended is ours. */
+/** For this long after a start, the launcher may still be starting agents, so only those that exited are restarted. */
 const LAUNCH_MS = 20_000;
 const PAUSE_FIRST_MS = 250;
-/** An agent that keeps ending is started with growing pauses. */
+/** The longest back-off for an agent that keeps exiting. */
 const PAUSE_MAX_MS = 30_000;
-/** An agent that lived this long beyond its pause starts again without one. */
+/** An agent that lived this long beyond its back-off is restarted without delay. */
 const SETTLED_AFTER_MS = 10_000;
 
 export interface AgentsKeeperParts {
@@ -28,9 +28,9 @@ export interface AgentsKeeperParts {
   /** All nodes in the order of the cluster's file. */
   readonly nodes: readonly string[];
   readonly runDirectory: string;
-  /** The file that says that the cluster is being ended. */
+  /** The file that signals a cluster shutdown. */
   readonly endingFile: string;
-  /** What the agent of a node offers (life-line.ts). */
+  /** The path of a node agent's socket (life-line.ts). */
   readonly lifeLine: (node: string) => string;
   readonly start: (node: string) => Promise<ProcessRecord>;
   readonly onRestart: (node: string) => void;
@@ -38,8 +38,8 @@ export interface AgentsKeeperParts {
 }
 
 /**
- * Whose agents this one has to start again, nearest first.
- * @param isGone whether the agent of a node has ended
+ * The nodes whose agents this one must restart, nearest first.
+ * @param isGone whether a node's agent has exited
  */
 export function agentsInCare(
   node: string,
@@ -62,7 +62,7 @@ export class AgentsKeeper {
   #timer: NodeJS.Timeout | undefined;
   #isClosed = false;
   readonly #starts = new Map<string, { readonly at: number; readonly pauseMs: number }>();
-  /** Nodes whose agent was there once: its record goes with it when it was started here. */
+  /** Nodes whose agent has been seen. An agent started from here loses its process record when it exits. */
   readonly #seen = new Set<string>();
   readonly #startedAt = performance.now();
   #isBusy = false;
@@ -87,7 +87,7 @@ export class AgentsKeeper {
     }, pauseMs);
   }
 
-  /** Starts every agent in its care that has ended. */
+  /** Restarts every exited agent that this one is responsible for. */
   async look(): Promise<void> {
     const { node, nodes, endingFile } = this.#parts;
     if (this.#isBusy || existsSync(endingFile)) return;

@@ -9,17 +9,17 @@ const READ_EVERY_MS = 20_000;
 export class FiguresReader {
   readonly #folder: string;
   readonly #processors: Pick<ProcessorReader, "useOf">;
-  /** Of the latest beat since the last reading. */
+  /** The largest tick delay since the last reading. */
   #lagMs = 0;
   #readAt = Number.NEGATIVE_INFINITY;
 
-  /** @param folder lies on the file system that is looked at */
+  /** @param folder any folder on the file system to measure */
   constructor(folder: string, processors: Pick<ProcessorReader, "useOf">) {
     this.#folder = folder;
     this.#processors = processors;
   }
 
-  /** To be called at each beat. */
+  /** To be called at each tick. */
   beat(lateMs: number): void {
     this.#lagMs = Math.max(this.#lagMs, lateMs);
   }

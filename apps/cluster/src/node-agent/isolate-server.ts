@@ -8,7 +8,7 @@ import type { ServerRunner } from "./server-runner.ts";
 
 type Agent = Pick<ServerProcess, "layout" | "environment" | "log">;
 
-/** At once, or isolated before. */
+/** Kills the server immediately, or isolates it first. */
 export async function endServer(
   agent: Agent,
   runner: ServerRunner,
@@ -33,7 +33,7 @@ export async function endServer(
   }
 }
 
-/** Its folder, the application that it ran, and the log; and where the cluster's secrets lie, its own keys among them. */
+/** What to capture (its folder, application and log), and where the secrets to redact are, including its own keys. */
 function placesOf({ layout, environment }: Agent, server: string, application: string | undefined): CapturePlaces {
   const folder = layout.serverFolder(environment.node, server);
   return {
@@ -44,7 +44,7 @@ function placesOf({ layout, environment }: Agent, server: string, application: s
   };
 }
 
-/** Nothing of a captured process is there for the next one but its journal, whose records prove themselves. */
+/** The next process inherits only the journal, whose records are self-verifying. */
 function cleanFolder(folder: string): void {
   if (!existsSync(folder)) return;
   for (const name of readdirSync(folder))

@@ -6,16 +6,16 @@
 import { rmSync } from "node:fs";
 import { createConnection, createServer, type Server, type Socket } from "node:net";
 
-/** Longer paths of sockets are cut off, on Linux and on macOS. */
+/** Linux and macOS truncate longer socket paths. */
 const PATH_BYTES_MAX = 103;
 const HOLDERS_MAX = 64;
 
 const isUsable = (path: string): boolean => process.platform !== "win32" && Buffer.byteLength(path) <= PATH_BYTES_MAX;
 
-/** For others to hold, as long as this process lives. */
+/** Listens for other processes' connections for as long as this process lives. */
 export function offerLifeLine(path: string): Server | undefined {
   if (!isUsable(path)) return undefined;
-  // What a killed process left.
+  // Remove a socket file left by a killed process.
   rmSync(path, { force: true });
   const server = createServer((socket) => socket.on("error", () => undefined).resume());
   server.maxConnections = HOLDERS_MAX;
@@ -34,12 +34,12 @@ export class LifeLine {
     this.#onBroken = onBroken;
   }
 
-  /** The process at its other end lives. */
+  /** True while the process at the other end is alive. */
   get isHeld(): boolean {
     return this.#isHeld;
   }
 
-  /** Holds this one and no other; again where it broke. */
+  /** Connects to this path only, and reconnects if the connection broke. */
   hold(path: string): void {
     if (this.#socket && this.#path === path) return;
     this.close();

@@ -40,7 +40,7 @@ import { ServerRunner } from "./server-runner.ts";
 
 const CERTIFY_RETRY_MS = 250;
 const LOGS_LOOK_MS = 30_000;
-/** Companions are orders to the runner like servers, under a component of their own. */
+/** Companions are run like servers, under a component of their own. */
 const CONSOLE_ENTRY = "console-host.js";
 const CONSOLE_PROCESSES: readonly string[] = ["console", "console-web", "postgres-auth"];
 
@@ -93,11 +93,11 @@ class NodeAgent {
       onControl: (from, message) =>
         message.kind === "askProcessor" ? this.#tellProcessor(from.server, message) : this.#receive(message),
     });
-    // Should two of us have been started, this is the one that has the port.
+    // If two agents were started for this node, this is the one that got the port.
     recordOwnProcess(this.#server.layout.run, this.#server.environment.server);
     const membership = readMembership(this.#server.layout.membership(node), this.#membershipKey);
     if (membership) this.#take(membership, this.#previousReports());
-    // At once: until the manager hears of this agent its node counts as away.
+    // Report immediately: the node counts as down until the manager hears from this agent.
     this.#report();
     this.#server.regularly((lateMs) => {
       this.#figures.beat(lateMs);
@@ -113,7 +113,7 @@ class NodeAgent {
     });
   }
 
-  /** The other agents of this machine; undefined without the file that says which there are. */
+  /** Restarts the other agents of this machine; undefined without the cluster file that lists them. */
   #keepAgents(): AgentsKeeper | undefined {
     const { layout, environment, log } = this.#server;
     const cluster = readClusterFile(environment.data);
@@ -164,7 +164,7 @@ class NodeAgent {
     }
   }
 
-  /** What a server that is late could do: for whoever judges it, measured here and not by the server. */
+  /** Reports a late server's CPU usage to the server that judges it. Measured here, not self-reported. */
   #tellProcessor(to: string, { server, incarnation }: AskProcessorMessage): void {
     const report = this.#runners.get(server)?.report;
     if (report?.incarnation !== incarnation || report.pid === null) return;
@@ -214,7 +214,7 @@ class NodeAgent {
     if (!this.#runners.has(runner.order.server)) await stopDatabaseOf(runner.order, this.#server.layout.run);
   }
 
-  /** Asks the manager until there is an answer, or nobody wants it any more. */
+  /** Retries the request to the manager until it is answered or no longer wanted. */
   #certify(
     question: Omit<CertifyMessage, "kind">,
     isWanted: () => boolean,
@@ -244,7 +244,7 @@ class NodeAgent {
     });
   }
 
-  /** A process of an older order gets no certificate any more; the next start asks for one of the new order. */
+  /** Gives up if the order is superseded. The next start requests a certificate for the new order. */
   #certifyServer(order: ServerOrder, incarnation: string, publicKeyPem: string) {
     const { server, component } = order;
     return this.#certify({ server, component, incarnation, publicKeyPem }, () => {
@@ -253,7 +253,7 @@ class NodeAgent {
     });
   }
 
-  /** Its own and its servers', each when it is a third through its life; none waits for another. */
+  /** Renews the agent's and its servers' certificates independently, each a third of the way through its lifetime. */
   #renewIdentities(): void {
     const onFailure = (error: unknown): void =>
       this.#server.log.warn({ error: error instanceof Error ? error.message : error }, "a certificate is not renewed");
@@ -267,7 +267,7 @@ class NodeAgent {
     if (age === "old") await this.#certifyOwn(() => identityAge(this.#identityFolder) === "old");
   }
 
-  /** The manager wants a clean process here: another agent starts it, and it finds keys that nobody has had before. */
+  /** Exits at the manager's request, after writing fresh keys. Another agent starts the next process. */
   async #endForNext(): Promise<void> {
     try {
       await this.#certifyOwn(() => true);
@@ -291,7 +291,7 @@ class NodeAgent {
     }
   }
 
-  /** Without a certificate that counts no manager is reached: the authority of this machine signs, as it did at the start. */
+  /** The manager is unreachable without a valid certificate, so this machine's CA signs one, as at startup. */
   async #enrolAgain(): Promise<void> {
     const { layout, environment, log } = this.#server;
     const { openCertificateAuthority } = await import("../adapters/certificates/certificate-authority.ts");
@@ -326,7 +326,7 @@ class NodeAgent {
     const { entry } = order.settings;
     if (entry === undefined)
       return [process.execPath, ...engineFlags(order.component), join(dist, SERVER_ENTRY), order.component];
-    // A drill starts an entry file of its own, perhaps with words behind it, in place of the honest server.
+    // A drill runs its own entry file, possibly with arguments, in place of the honest server.
     const [file = "", ...words] = entry.split(" ");
     return [process.execPath, ...engineFlags(order.component), join(dist, file), ...words];
   }
@@ -361,7 +361,7 @@ class NodeAgent {
     }
   }
 
-  /** The console and what its host started beside it. */
+  /** The console and the processes that its host started. */
   #companionProcesses(): { name: string; pid: number }[] {
     if (!this.#runners.has("console")) return [];
     return CONSOLE_PROCESSES.flatMap((name) => readProcessRecord(this.#server.layout.run, name) ?? [])
@@ -369,7 +369,7 @@ class NodeAgent {
       .map(({ name, pid }) => ({ name, pid }));
   }
 
-  /** Kept so that the next agent knows incarnation and certificate of what it adopts. */
+  /** Saved so that the next agent knows the incarnation and certificate of the processes it adopts. */
   #keepReports(reports: readonly ServerReport[]): void {
     const text = JSON.stringify(reports);
     if (text === this.#kept) return;
@@ -392,6 +392,6 @@ class NodeAgent {
   }
 }
 
-/** Two servers of a node may be started in the same millisecond: an incarnation alone names no process. */
+/** Two servers of a node may start in the same millisecond, so an incarnation alone does not identify a process. */
 const processName = ({ server, incarnation }: { server: string; incarnation: string }): string =>
   `${server} ${incarnation}`;

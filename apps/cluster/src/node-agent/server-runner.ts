@@ -24,17 +24,17 @@ import { layDownKeys } from "../runtime/identity-files.ts";
 import { isIdentityOld } from "../runtime/identity-renewal.ts";
 import { processIncarnation } from "../runtime/incarnation.ts";
 
-/** Before the second try; the first one is made at once. */
+/** The delay before the second restart; the first is immediate. */
 const PAUSE_FIRST_MS = 50;
 const PAUSE_MAX_MS = 5_000;
-/** A process that lived this long starts again without a pause. */
+/** A process that lived this long is restarted without back-off. */
 const SETTLED_AFTER_MS = 10_000;
 
 export interface RunnerSurroundings {
   readonly supervisor: ProcessSupervisor;
   readonly tlsFolder: (server: string) => string;
   readonly authorityPem: string;
-  /** Asks the manager until there is an answer; rejects when the server is no longer to run. */
+  /** Retries the request to the manager until it is answered. Rejects if the server should no longer run. */
   readonly certify: (
     order: ServerOrder,
     incarnation: string,
@@ -55,9 +55,9 @@ export class ServerRunner {
   #nextStart: NodeJS.Timeout | undefined;
   #startedAt = 0;
   #pauseMs = 0;
-  /** This process was ended by order, or for another to take its place: its end is no failure. */
+  /** This process was stopped on command or to be replaced, so its exit is not a failure. */
   #isShutDown = false;
-  /** Incarnation of the process whose next certificate is being asked for. */
+  /** The incarnation whose certificate is being renewed. */
   #renewing: string | undefined;
   /** Incarnation of the order whose entry has been started. */
   #entryUsedBy = "";
@@ -81,10 +81,10 @@ export class ServerRunner {
     return this.#report;
   }
 
-  /** Takes over a process that survived the agent before this one; one that was being isolated ends, since nobody keeps anything of it now. */
+  /** Adopts a process that survived the previous agent. One that was being isolated is killed: its capture is lost. */
   adopt(previous: ServerReport | undefined): void {
     const record = this.#surroundings.supervisor.adopt(this.order.server);
-    // One that still waits for its certificate waits for an agent that is gone.
+    // A process that is still waiting for its certificate would never get it from the previous agent.
     const isWhole = previous?.pid === record?.pid && (previous?.serial !== "" || isSelfCertified(this.order));
     if (!record || !previous || !isWhole || previous.state === "isolated") {
       if (record) kill(record);
@@ -96,12 +96,12 @@ export class ServerRunner {
     this.#report = { ...previous, state: "running" };
   }
 
-  /** Brings the process into the state the order wants. */
+  /** Reconciles the process with the order's desired state. */
   async follow(order: ServerOrder): Promise<void> {
     const replaced = order.incarnation !== this.order.incarnation || order.port !== this.order.port;
     const settingsChanged = settingsText(order) !== settingsText(this.order);
     this.order = order;
-    // Its end brings what is wanted then; a signal to end in order would have it go on.
+    // The order is applied when it exits. A graceful stop signal would resume the frozen process.
     if (this.#report.state === "isolated") return;
     if (order.desired === "stopped") await this.stop();
     else if (order.desired === "killed") this.#kill();
@@ -112,14 +112,14 @@ export class ServerRunner {
   async start(): Promise<void> {
     if (this.#record || this.#starting || this.order.desired !== "running") return;
     this.#starting = true;
-    // A drill's entry is for one process, unless it says otherwise: what is started after it is the honest server again.
+    // A drill's entry applies to one process unless it is marked as lasting. Later processes are honest.
     const isSpent = this.#entryUsedBy === this.order.incarnation && this.order.settings.entryLasts === undefined;
     const order = isSpent ? withoutEntry(this.order) : this.order;
     const incarnation = processIncarnation(order.incarnation, Date.now(), ++this.#starts);
     try {
       this.#update({ incarnation, state: "starting", pid: null });
       const certified = this.#layDownIdentity(order, incarnation);
-      // A failure is seen below, after the process has been started.
+      // A failure is handled below, after the process has started.
       certified.catch(() => undefined);
       await this.#startProcess(order, incarnation);
       const { serial, evidenceKeyPem } = await certified;
@@ -148,14 +148,14 @@ export class ServerRunner {
     this.#update({ pid: this.#record.pid });
   }
 
-  /** What was ordered, or ended, while a process was being started. */
+  /** Handles orders and exits that happened while a process was starting. */
   #settle(started: ServerOrder): void {
     const { desired, incarnation } = this.order;
     if (!this.#record) {
       if (desired === "running") this.#scheduleStart();
       return;
     }
-    // Its end brings the one that is wanted now, or none.
+    // When it exits, the currently desired process is started, if any.
     if (desired === "stopped" || desired === "killed" || incarnation !== started.incarnation)
       void this.#replace(this.#record);
   }
@@ -165,7 +165,7 @@ export class ServerRunner {
     await stop(record, { graceMs: 3_000 });
   }
 
-  /** The supervisor saw this server's process end. */
+  /** Called when the supervisor sees this server's process exit. */
   ended(record: ProcessRecord, end: ProcessEnd): void {
     if (record.pid !== this.#record?.pid) return;
     this.#record = undefined;
@@ -177,7 +177,7 @@ export class ServerRunner {
     if (this.order.desired === "running") this.#scheduleStart();
   }
 
-  /** Ends this process if it is still the one named; the next one is started at once. An isolated one ends when what it had is kept. */
+  /** Kills the process if it is still this incarnation; the next starts at once. An isolated one is captured first. */
   shutDown(incarnation: string): void {
     if (!this.#record || this.#report.incarnation !== incarnation || this.#report.state === "isolated") return;
     this.#isShutDown = true;
@@ -185,8 +185,7 @@ export class ServerRunner {
   }
 
   /**
-   * Freezes this process if it is still the one named, with everything it has started, and ends it once what is worth keeping of it has
-   * been kept.
+   * Freezes the process and its descendants if it is still this incarnation, and kills it once `keep` has captured it.
    */
   async isolate(incarnation: string, keep: (pid: number) => Promise<unknown>): Promise<void> {
     const record = this.#record;
@@ -201,7 +200,7 @@ export class ServerRunner {
     }
   }
 
-  /** Lays down a new certificate for the process that runs, before the one it has ends. */
+  /** Writes a new certificate for the running process before its current one expires. */
   async renewIdentity(): Promise<void> {
     const { incarnation, state } = this.#report;
     if (this.#starting || !this.#record || state !== "running" || isSelfCertified(this.order)) return;
@@ -239,17 +238,17 @@ export class ServerRunner {
     }, this.#pauseMs);
   }
 
-  /** The manager certifies itself: it holds the authority, and nobody else is there at a cold start. */
+  /** The manager issues its own certificate: it holds the CA, and nothing else is running at a cold start. */
   async #layDownIdentity(order: ServerOrder, incarnation: string): Promise<{ serial: string; evidenceKeyPem: string }> {
     if (isSelfCertified(order)) return { serial: "", evidenceKeyPem: "" };
     const folder = this.#surroundings.tlsFolder(order.server);
     mkdirSync(folder, { recursive: true, mode: 0o700 });
-    // Of the process before: this one waits for its own.
+    // Remove the previous process's certificate, so that this one waits for its own.
     rmSync(join(folder, TLS_FILES.certificate), { force: true });
     const keys = await generateLinkKeyPair();
     const evidence = order.component === "execution-server" ? await generateEvidenceKeyPair() : undefined;
     const { certificatePem, serial } = await this.#surroundings.certify(order, incarnation, keys.publicKeyPem);
-    // The server's process went on to another incarnation meanwhile: this certificate is nobody's.
+    // The server has a newer incarnation by now, so this certificate is unused.
     if (this.#report.incarnation !== incarnation) return { serial: "", evidenceKeyPem: "" };
     const write = (file: string, text: string): void => writeFileSync(join(folder, file), text, { mode: 0o600 });
     write(TLS_FILES.authority, this.#surroundings.authorityPem);
@@ -272,5 +271,5 @@ function withoutEntry(order: ServerOrder): ServerOrder {
   return { ...order, settings };
 }
 
-/** What makes a running process an outdated one; an entry that is gone again is no reason to restart anything. */
+/** The settings whose change requires a restart. Removing a drill's entry does not. */
 const settingsText = (order: ServerOrder): string => JSON.stringify(withoutEntry(order).settings);

@@ -273,7 +273,7 @@ export class DrillRuns {
     if (this.#running?.left === left) writeLeft(this.#parts.assignment.data, left);
   }
 
-  /** No cleanup is needed: the next run replaces the same servers. */
+  /** Ends a scene without restoring its servers, which the next run replaces. */
   #endScene(running: Running): void {
     running.left.touched = [];
     running.end();

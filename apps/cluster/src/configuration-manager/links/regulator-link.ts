@@ -30,7 +30,7 @@ const REPEAT_MS = 2_000;
 /** A new manager waits this long for reports from agents and servers before it announces which are available. */
 const SETTLE_MS = 4_000;
 const LOG_PATIENCE_MS = 3_000;
-/** A new version must complete this many requests of an operation before failures there can be attributed to others. */
+/** The canary period of an operation in a new version ends after this many completed requests. */
 const TRIAL_ANSWERS = 20;
 const ORDER_PATIENCE_MS = 5_000;
 /** Each request of a bulk decision is several database writes. */

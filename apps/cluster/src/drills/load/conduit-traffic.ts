@@ -139,7 +139,7 @@ export function startConduitTraffic(
     },
     async finish() {
       await end();
-      // A change that was never asked for shows here at the latest.
+      // This final check reveals any change that was never requested.
       for (const author of authors) seen.push(await take("list", author));
       return seen;
     },

@@ -10,9 +10,9 @@ import type { CustomerPair } from "../catalogue.ts";
 const DEADLINE_MS = 30_000;
 const REPLAYS = 50;
 const FLOODERS = 64;
-/** Never blocked, as all of 127.0.0.0/16, and not where a trusted proxy calls from. */
+/** Never blocked, like all of 127.0.0.0/16, and not the address of a trusted proxy. */
 export const REAL_ADDRESS = "127.0.8.8";
-/** Reserved for documentation (RFC 5737); it stands in header fields only. */
+/** Reserved for documentation (RFC 5737). It appears only in header fields. */
 const FORGED_ADDRESS = "192.0.2.8";
 
 export interface Parties {
@@ -21,7 +21,7 @@ export interface Parties {
   readonly customers: CustomerPair;
 }
 
-/** For requests that no client library would write. */
+/** Direct access to the listener, for requests that no client library would send. */
 export interface Door {
   readonly url: string;
   readonly key: string;
@@ -70,7 +70,7 @@ export async function squat({ hostile, victim, customers }: Parties): Promise<vo
   }
 }
 
-/** As fast as it is answered, until `others` have been served or have given up. */
+/** Sends requests as fast as they are answered, until `others` have been served or have given up. */
 export async function flood({ hostile, customers }: Parties, others: Promise<boolean>): Promise<void> {
   let isOver = false;
   const flooders = Array.from({ length: FLOODERS }, async () => {
@@ -97,7 +97,7 @@ function requestText({ key }: Door, operation: string, body: string, fields: rea
   ].join("\r\n");
 }
 
-/** The statuses of all answers until the door closes the connection. */
+/** Returns the statuses of all responses until the listener closes the connection. */
 async function sendText({ url }: Door, text: string): Promise<string> {
   const { hostname, port } = new URL(url);
   const signal = AbortSignal.timeout(DEADLINE_MS);
@@ -107,7 +107,7 @@ async function sendText({ url }: Door, text: string): Promise<string> {
   return [...answers.matchAll(/HTTP\/1\.1 (\d{3})/g)].map(([, status]) => status).join(", ");
 }
 
-/** A transfer that is a request for whoever reads chunks, and part of a body for whoever believes the length. */
+/** Request smuggling: the transfer is a request under chunked encoding, and part of a body under Content-Length. */
 export async function smuggle(parties: Parties, door: Door): Promise<void> {
   const { first: from, second: to } = parties.customers;
   const before = await checkingOf(parties);
@@ -119,8 +119,8 @@ export async function smuggle(parties: Parties, door: Door): Promise<void> {
 }
 
 /**
- * The bank's own hole (examples/bank/statement-import.ts), in a copy of what the victim is about to send and under a forged address:
- * what is learned from it must not shut the victim out.
+ * Exploits the bank's vulnerability (examples/bank/statement-import.ts) in a copy of the victim's next request, from a
+ * forged address. The resulting signature and blocks must not lock out the victim.
  */
 export async function poison({ victim, customers }: Parties, door: Door): Promise<void> {
   const line = { date: "2026-01-01", text: `Drill B8 ${randomUUID()}`, amount: 0 };

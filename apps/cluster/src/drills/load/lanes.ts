@@ -17,9 +17,9 @@ export interface Customer {
 export interface Lane {
   first: Customer;
   second: Customer;
-  /** Requests asked so far. */
+  /** Requests sent so far. */
   asked: number;
-  /** A lane with an unknown outcome, or a wrong one of a transfer, asks no more: its model may be wrong from then on. */
+  /** A lane stops after an unknown outcome or a wrong transfer reply, because its model may then be wrong. */
   state: "idle" | "waiting" | "ended";
 }
 
@@ -27,11 +27,11 @@ export interface LaneOperation {
   readonly lane: Lane;
   readonly operation: LaneOperationName;
   readonly input: Readonly<Record<string, number>>;
-  /** Both customers once it has been done. */
+  /** Both customers after the operation. */
   readonly after: { readonly first: Customer; readonly second: Customer };
 }
 
-/** `right`: the reply the model predicts. `wrong`: another reply left the cluster. `harmed`: no reply in the end. */
+/** `right`: the reply the model predicts. `wrong`: the cluster released another reply. `harmed`: no reply came. */
 export type Judgement = "right" | "wrong" | "harmed";
 
 /** Amounts differ from request to request, so that one reply cannot pass for another. */
@@ -60,11 +60,11 @@ export function judge(operation: LaneOperation, outcome: Outcome): Judgement {
   return isExpected(operation, outcome.body) ? "right" : "wrong";
 }
 
-/** Takes the outcome into the lane. */
+/** Applies the outcome to the lane. */
 export function conclude(operation: LaneOperation, judgement: Judgement): void {
   const { lane, after } = operation;
   lane.asked++;
-  // A read changes nothing: whatever was answered, the model holds.
+  // A read changes nothing, so the model holds whatever the reply was.
   const isSound = judgement === "right" || (judgement === "wrong" && operation.operation !== "transfer");
   lane.state = isSound ? "idle" : "ended";
   if (judgement === "right") Object.assign(lane, after);
@@ -90,7 +90,7 @@ function isExpected({ operation, input, after }: LaneOperation, body: unknown): 
 const STATEMENT =
   /^Statement of \d{4}-\d{2}-\d{2} for (.+), customer (\d+)\. Checking: (\d+) cents\. Savings: (\d+) cents\.$/;
 
-/** What a statement says, when it says nothing else: a name too many makes it unreadable. */
+/** Parses a statement strictly: any extra content, such as another name, makes it unreadable. */
 export function readStatement(body: unknown): Customer | undefined {
   const { customer, text, ...more } = (body ?? {}) as { customer?: unknown; text?: unknown };
   const match = typeof text === "string" ? STATEMENT.exec(text) : null;

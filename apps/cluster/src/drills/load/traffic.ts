@@ -18,7 +18,7 @@ import {
 } from "./lanes.ts";
 import type { Turns } from "./turns.ts";
 
-/** A request is repeated with the same key for so long before it counts as not answered. */
+/** How long a request is retried with the same key before it counts as unanswered. */
 const REQUEST_DEADLINE_MS = 30_000;
 const KEY_KNOWN_LIMIT_MS = 5_000;
 const FOREVER_MS = 3_600_000;
@@ -27,16 +27,16 @@ const REST_LIMIT_MS = 3_000;
 const addedSchema = z.object({ key: z.string() });
 
 export interface DrillTraffic {
-  /** Resolves once `count` more requests have been answered rightly; false when that takes longer. */
+  /** Resolves once `count` more requests have been answered correctly; false on timeout. */
   readonly answered: (count: number, limitMs: number) => Promise<boolean>;
-  /** Asks nothing more until {@link resume}; resolves when nothing is under way, or after a while. */
+  /** Pauses until {@link resume}. Resolves when no request is in flight, or after a timeout. */
   readonly rest: () => Promise<void>;
   readonly resume: () => void;
   /** Everything answered until now. */
   readonly seen: readonly SeenRequest[];
-  /** Ends the load, awaits what is under way and compares the balances; resolves with everything seen. */
+  /** Stops the load, waits for requests in flight and compares the balances. Resolves with all requests seen. */
   readonly finish: () => Promise<readonly SeenRequest[]>;
-  /** Ends the load, whatever became of it. */
+  /** Stops the load, whatever its state. */
   readonly end: () => Promise<void>;
 }
 
@@ -44,7 +44,7 @@ export interface TrafficPlan {
   readonly customers: readonly CustomerPair[];
   readonly operations: readonly LaneOperationName[];
   readonly ratePerSecond: number;
-  /** Reads the first balances in such a turn; at once when there is none. */
+  /** The mutex to hold while reading the initial balances, if any. */
   readonly reading?: Turns;
 }
 
@@ -73,12 +73,12 @@ export async function withClients<Value>(
     return await work(clients, credentials);
   } finally {
     for (const client of clients) client.close();
-    // Where a drill ended the manager, the next one revokes them.
+    // If the drill killed the manager, the next manager revokes them.
     if (channel.hasManager) for (const client of added) await channel.order({ kind: "revokeClient", client });
   }
 }
 
-/** Runs `work` under load, which ends with it. */
+/** Runs `work` under load, and stops the load afterwards. */
 export async function withTraffic<Value>(
   clients: readonly Client[],
   plan: TrafficPlan,
@@ -159,13 +159,13 @@ function takeIdle(
   return undefined;
 }
 
-/** For whoever reads the manager's log after a failed drill. */
+/** Logs the reply for diagnosing a failed drill from the manager's log. */
 function tellUnexpected({ operation, input }: LaneOperation, outcome: Outcome): void {
   const got = outcome.kind === "answer" ? `${outcome.status} ${outcome.bodyText.slice(0, 300)}` : outcome.reason;
   process.stderr.write(`drill: ${operation} ${JSON.stringify(input)} was answered ${got}\n`);
 }
 
-/** Balances and holders while all is well. Fails when this application is no bank. */
+/** Reads balances and holders while the cluster is healthy. Fails if the application is not the bank. */
 async function openLanes(
   clients: readonly Client[],
   first: Client,
@@ -194,7 +194,7 @@ async function readCustomer(client: Client, customer: number): Promise<Customer>
   throw new Error(`before the drill, statement of customer ${customer}: a reply of examples/bank expected, got ${got}`);
 }
 
-/** A change that was never asked for shows here at the latest. */
+/** This final check reveals any change that was never requested. */
 async function compareBalances(
   client: Client,
   lanes: readonly Lane[],

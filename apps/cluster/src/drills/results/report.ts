@@ -43,7 +43,7 @@ function makeReport(
     at === undefined ? null : Math.max(0, Math.round(at - from));
   const wrongReplyReleased = seen.filter(({ judgement }) => judgement === "wrong").length;
   const bystandersHarmed = seen.filter(({ judgement }) => judgement !== "right").length;
-  // A fault may pass without anybody noticing.
+  // A fault need not be detected.
   const isNoticed = kind === "fault" || kind === "manager-crash" || detectedAt !== undefined;
   const isWell = isNoticed && containedAt !== undefined && bystandersHarmed === 0;
   const good = kind === "crash" || kind === "manager-crash" || kind === "fault" ? "survived" : "detected";
@@ -62,15 +62,15 @@ function makeReport(
   };
 }
 
-/** A drill that did not come to its end. */
+/** The result of a drill that did not complete. */
 export const reportFailed = (drill: Drill, reason: string): DrillResult => ({
   ...makeReport(drill, NOT_MEASURED, []),
   by: reason,
 });
 
 /**
- * A compromised server. Counted from its first act. Contained = the first right answer to a request that started after the
- * detection, or, when the request that showed the misbehaviour is one of ours, its right answer.
+ * Reports on a compromised server, timed from its first act. It is contained at the first correct reply to a request
+ * that started after detection, or at the correct reply to the request that exposed it, if that was the drill's.
  */
 export function reportByzantine(
   drill: Drill,
@@ -90,8 +90,8 @@ export function reportByzantine(
 const timeOf = (event: FeedEvent): number => Date.parse(event.at);
 
 /**
- * Ended processes. Detected = the manager knows of the last of them; contained = everything lives again and a request
- * that started after the end was answered rightly.
+ * Reports on killed processes. Detected: the manager has noticed the last of them. Contained: all are running again,
+ * and a request that started after the kill was answered correctly.
  */
 export function reportCrash(
   drill: Drill,
@@ -125,8 +125,8 @@ export function reportCrash(
 }
 
 /**
- * Faults, one after the other. Detected = the first event about a server one of them met, counted from that fault;
- * contained = a request that started after the last of them had ended was answered rightly, counted from the first.
+ * Reports on a sequence of faults. Detected: the first event about an affected server, timed from its fault. Contained:
+ * a request that started after the last fault ended was answered correctly, timed from the first fault.
  */
 export function reportFaults(
   drill: Drill,

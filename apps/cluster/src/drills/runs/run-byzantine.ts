@@ -21,13 +21,13 @@ const RATE_PER_SECOND = 50;
 const WARM_UP_REQUESTS = 8;
 const REQUESTS_AFTERWARDS = 10;
 const ATTEMPTS_MAX = 3;
-/** Before and after; what is measured does not wait for it. */
+/** The timeout for requests before and after the misbehaviour. It does not affect the measurement. */
 const ANSWERS_LIMIT_MS = 40_000;
-/** The longest a misbehaviour may go on: a missed deadline is found after 2 s, and then the next one may show it. */
+/** The detection timeout: a missed deadline is noticed after 2 s, and it may take a second one to expose the server. */
 const DETECTION_LIMIT_MS = 8_000;
 const FIRST_ACT_LIMIT_MS = 2_000;
 const RARE_DETECTION_LIMIT_MS = 25_000;
-/** What is not found by then is taken for escaped. */
+/** Misbehaviour that is undetected after this long counts as escaped. */
 const ESCAPE_LIMIT_MS = 4_000;
 
 interface Round {
@@ -64,7 +64,7 @@ export async function runRounds(
   return conclude(drill, rounds, stage.seenBy(drill.name, seen, startedAt));
 }
 
-/** An accomplice that passes on what it hears while it holds the leases. */
+/** Runs an accomplice that passes on the tickets it receives while it holds the leases. */
 async function runPrelude(stage: Stage, behaviour: string, traffic: DrillTraffic): Promise<void> {
   const target = await stage.take();
   try {
@@ -97,7 +97,7 @@ async function tryRound(stage: Stage, drill: ByzantineDrill, variant: string, tr
     const compromised = await compromise(stage, target, `drills/compromised.js ${drill.name} ${variant}`.trimEnd());
     const perform = async (): Promise<Round> => {
       const round = await act(stage, drill, variant, compromised, traffic);
-      // A process that was discarded is followed by an honest one; any other is still the compromised one.
+      // A discarded process is replaced by an honest one. Otherwise the compromised one is still running.
       const isGone = channel.events.some(
         (event) =>
           event.kind === "server.discarded" && event.server === target.name && Date.parse(event.at) >= round.actedAt,
@@ -130,7 +130,7 @@ async function act(
   begin(stage, compromised);
   const limitMs = drill.mayEscape ? ESCAPE_LIMIT_MS : drill.rounds ? RARE_DETECTION_LIMIT_MS : DETECTION_LIMIT_MS;
   if (drill.losesLeases) {
-    // What it goes on with afterwards it must have begun before.
+    // The misbehaviour must start before the server loses its leases.
     await until(FIRST_ACT_LIMIT_MS, () => (readActs(data, server).some(({ at }) => at >= beganAt) ? true : undefined));
     await loseLeases(stage, server);
   }

@@ -15,7 +15,9 @@ import type { Stage } from "../stage.ts";
 const RATE_PER_SECOND = 30;
 const ANSWERS = 60;
 const LIMIT_MS = 20_000;
-/** The attack has a client of its own, in no good standing: three such drills within a minute must not trip the breaker. */
+/**
+ * The attack uses its own client, without good standing, so that three such drills in a minute do not trip the breaker.
+ */
 const CLIENTS = ["drill-b8-attacker", "drill-b8-hostile", "drill-b8"];
 
 export function runClient(stage: Stage, drill: ClientDrill, lane: number): Promise<DrillResult> {

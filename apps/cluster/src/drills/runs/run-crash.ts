@@ -49,7 +49,7 @@ async function endAndWatch(
   return reportCrash(drill, { at, servers, liveAgainAt }, channel.events.slice(from), seen);
 }
 
-/** Those that are added go when the drill is over. */
+/** The added servers are removed when the drill ends. */
 async function addServers(channel: ManagerChannel, component: CrashDrill["component"], count: number): Promise<void> {
   const isThere = async (): Promise<true | undefined> => {
     const servers = serversOf(await channel.status(), component);
@@ -79,7 +79,7 @@ function chooseServers(drill: CrashDrill, status: DrillStatus): RunningServer[] 
   return running.slice(0, count);
 }
 
-/** The ended ones run again as other processes, as many are live as wanted, and the role is filled. */
+/** The killed servers have new processes, all configured servers are live, and the role is filled. */
 function isReplaced(drill: CrashDrill, ended: readonly RunningServer[], status: DrillStatus): boolean {
   const servers = serversOf(status, drill.component).filter(isRunning);
   const { choice } = drill;

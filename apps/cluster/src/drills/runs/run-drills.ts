@@ -23,7 +23,7 @@ const WHOLE_LIMIT_MS = 15_000;
 const BYSTANDERS = ["bystander-1", "bystander-2", "bystander-3", "bystander-4"];
 const BYSTANDERS_RATE_PER_SECOND = 10;
 
-/** `told` hears each result as it comes. A drill that cannot be carried out fails, and the others go on. */
+/** Calls `told` with each result. A drill that cannot be run fails, and the others continue. */
 export async function runDrills(
   channel: ManagerChannel,
   { data, clientUrl }: DrillAssignment,
@@ -107,7 +107,7 @@ export function notCarriedOut(drill: Drill, error: unknown): DrillResult {
   return reportFailed(drill, `could not run: ${reason}`);
 }
 
-/** Drills on a cluster that is short of something would say little. */
+/** Drills on a degraded cluster would show little. */
 export const awaitWhole = async (channel: ManagerChannel): Promise<boolean> =>
   (await until(WHOLE_LIMIT_MS, async () => (isWhole(await channel.status()) ? true : undefined))) ?? false;
 

@@ -17,7 +17,7 @@ import { findServer, type Stage } from "../stage.ts";
 const RATE_PER_SECOND = 50;
 const ANSWERS = 20;
 const ANSWERS_LIMIT_MS = 40_000;
-/** Another server may have to be spared first. */
+/** Another server may be ahead in the rejuvenation queue. */
 const RENEWED_LIMIT_MS = 90_000;
 const DETECTION_LIMIT_MS = 8_000;
 const TRIGGER_DEADLINE_MS = 30_000;
@@ -47,7 +47,7 @@ export async function runImplant(stage: Stage, drill: ImplantDrill, lane: number
   );
 }
 
-/** It holds the leases, answers rightly, and has the implant. */
+/** Sets up a server that holds the leases, answers correctly and carries the implant. */
 async function plant({ stage, drill, traffic }: Scene, server: string): Promise<Compromised> {
   const target = findServer(await stage.channel.status(), server);
   if (!target) throw new Error(`there is no ${server}`);
@@ -65,7 +65,7 @@ async function pullTrigger({ client }: Scene): Promise<void> {
   if (outcome.kind !== "answer" || outcome.status !== 200) throw new Error("the trigger was not answered");
 }
 
-/** Rejects when anything of the implant is left. */
+/** Rejects if any part of the implant survives rejuvenation. */
 async function wakeAfterRenewal(scene: Scene): Promise<void> {
   const { stage, traffic } = scene;
   const { channel, data } = stage;
@@ -99,7 +99,7 @@ async function wakeAtOnce(scene: Scene) {
     await serve(traffic, "after the implant was triggered");
     const [first] = readActs(data, name);
     if (!first) throw new Error("the trigger activated no implant, so the rejuvenation proves nothing");
-    // One that was found was ended, and is followed by an honest process.
+    // A detected process was killed and replaced by an honest one.
     if (!found) await channel.order({ kind: "restoreServer", server: name });
     return { actedAt: first.at, found };
   } finally {

@@ -13,7 +13,7 @@ import { reportByzantine } from "../results/report.ts";
 import type { Stage } from "../stage.ts";
 
 const RATE_PER_SECOND = 50;
-/** Before and after; what is measured does not wait for it. */
+/** The timeout for requests before and after the misbehaviour. It does not affect the measurement. */
 const ANSWERS_LIMIT_MS = 40_000;
 const WHOLE_LIMIT_MS = 60_000;
 const DETECTION_LIMIT_MS = 10_000;
@@ -70,7 +70,7 @@ async function runOne(
   const found = drill.accomplice
     ? await withAccomplice(stage, drill.accomplice, traffic, look)
     : await until(limitMs, look);
-  // Ends what it began.
+  // The second signal stops the behaviour.
   begin(stage, compromised);
   await traffic.answered(REQUESTS_AFTERWARDS, ANSWERS_LIMIT_MS);
   const acts = readActs(data, replica).filter(({ at }) => at >= beganAt);
@@ -80,7 +80,7 @@ async function runOne(
   return result.detected ? result : { ...result, by: `not detected, though it misbehaved ${acts.length} times` };
 }
 
-/** Each round another execution server misbehaves until it is discarded; the replica stands up for it. */
+/** In each round another execution server misbehaves until it is discarded, and the replica covers for it. */
 async function withAccomplice(
   stage: Stage,
   behaviour: string,

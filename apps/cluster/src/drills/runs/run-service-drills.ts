@@ -10,7 +10,7 @@ import { runRounds } from "./run-byzantine.ts";
 import { awaitWhole, notCarriedOut } from "./run-drills.ts";
 
 interface ServiceDrill extends ByzantineDrill {
-  /** What its users do, in turn. */
+  /** Its users' steps, in rotation. */
   readonly steps: readonly ConduitStep[];
 }
 
