@@ -47,14 +47,14 @@ const finished = (body: unknown, object: string): Finished => ({
 });
 
 describe("a behaviour in an execution server's seams", () => {
-  test("bends what the worker computed and keeps the rest", () => {
+  test("alters the worker's result and keeps the rest", () => {
     const seams = misbehaving(wrongReplyRightState);
     const bent = seams.finished(effect("balance", "account/1", "A"), finished({ checking: 5 }, "account/1"));
     expect(bent).toMatchObject({ kind: "finished", execution: "1", reads: ["account/1"] });
     expect(JSON.parse(bent.reply.body)).toEqual({ checking: 6 });
   });
 
-  test("leaves the first state alone: it misbehaves from the first request of a client on", () => {
+  test("leaves genesis alone, and misbehaves from the first client request on", () => {
     const seams = misbehaving(wrongReplyRightState);
     const honest = finished({ checking: 5 }, "account/1");
     expect(seams.finished(effect("genesis", "account/1", "A"), honest).reply).toEqual(honest.reply);

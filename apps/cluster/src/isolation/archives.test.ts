@@ -49,7 +49,7 @@ it("removes the oldest archives, and no more than it has to", () => {
   );
 });
 
-it("lists the newest first, and nothing that is no archive", async () => {
+it("lists archives newest first, and skips other files", async () => {
   expect(listArchives(join(folder.path, "none"))).toEqual([]);
   for (const number of [2, 3, 1]) await keepAbout(folder.path, archiveOf(number));
   writeFileSync(join(folder.path, "half.json"), '{"archiveId":"half"');
@@ -59,7 +59,7 @@ it("lists the newest first, and nothing that is no archive", async () => {
   );
 });
 
-it("makes room for a further one, and says when the disk has none", async () => {
+it("frees space for another archive, and reports when the disk has none", async () => {
   for (let number = 1; number <= ARCHIVES_MAX; number++) await keepAbout(folder.path, archiveOf(number));
   expect(await makeRoom(folder.path, 1)).toBe(1);
   expect(listArchives(folder.path).at(-1)).toEqual(archiveOf(2));

@@ -14,7 +14,7 @@ let data: TemporaryDirectory;
 let pid: number;
 beforeEach(async () => {
   data = await temporaryDirectory();
-  // What it remembers is put together while it runs, so that no text of the program is taken for it.
+  // The strings in memory are built at run time, so that the program's source text cannot match them.
   const program = `const secret = process.argv[1];
     globalThis.kept = [Buffer.from("an implant " + "that sleeps " + process.pid), Buffer.from(secret)];
     setInterval(() => globalThis.kept, 1000); console.log("ready")`;
@@ -80,7 +80,7 @@ it("keeps memory, files and log of a frozen process with their hashes, and no se
   expect(facts.threads.length).toBeGreaterThan(1);
 });
 
-it("gives up after its limit, keeps nothing half, and says so", async () => {
+it("aborts after its timeout, keeps no partial archive, and reports the failure", async () => {
   const archive = await capture(order(), places(), 0);
   expect(archive).toMatchObject({ bytes: 0, failure: "it took longer than 0 s" });
   expect(readdirSync(places().archives)).toEqual([`${archive.archiveId}.json`]);

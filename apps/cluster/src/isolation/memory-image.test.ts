@@ -3,7 +3,7 @@ import { mappingsIn, partsOf } from "./memory-image.ts";
 
 const PAGE = 4_096;
 
-it("takes of a process's memory what it may read and what is no part of the kernel", () => {
+it("selects the readable mappings of a process, except the kernel's", () => {
   const maps = `00400000-00402000 r-xp 00000000 08:01 42   /usr/bin/node
 00600000-00601000 ---p 00000000 00:00 0
 7f0000000000-7f0000003000 rw-p 00000000 00:00 0    [heap]
@@ -17,7 +17,7 @@ it("takes of a process's memory what it may read and what is no part of the kern
   ]);
 });
 
-it("leaves out pages that were never touched, and those that are the same in a file", () => {
+it("omits untouched pages and pages identical to their file", () => {
   // Present; present and as in its file; never touched; swapped out.
   const flags = [0x80, 0xa0, 0, 0x40, 0, 0, 0x80];
   const entries = Buffer.concat(flags.map((flag) => Buffer.from([0, 0, 0, 0, 0, 0, 0, flag])));

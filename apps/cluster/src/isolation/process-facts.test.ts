@@ -2,7 +2,7 @@ import { createServer } from "node:net";
 import { expect, it } from "vitest";
 import { addressOf, processFacts, withoutSecrets } from "./process-facts.ts";
 
-it("shows command lines without what may be a secret", () => {
+it("redacts possible secrets from command lines", () => {
   expect(withoutSecrets(["node", "server.js", "--password", "hunter2", "--port", "7400"])).toEqual([
     "node",
     "server.js",

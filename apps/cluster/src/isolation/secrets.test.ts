@@ -19,7 +19,7 @@ async function blankedText(pieces: readonly Buffer[], secrets: readonly Buffer[]
   return Buffer.concat(done);
 }
 
-it("leaves no secret and changes nothing else, wherever the pieces are cut", async () => {
+it("removes every secret and changes nothing else, wherever the pieces are split", async () => {
   const secret = fc.uint8Array({ minLength: 16, maxLength: 64 }).map((bytes) => Buffer.from(bytes));
   const other = fc.uint8Array({ maxLength: 80 }).map((bytes) => Buffer.from(bytes));
   await fc.assert(
@@ -47,7 +47,7 @@ it("leaves no secret and changes nothing else, wherever the pieces are cut", asy
   );
 });
 
-it("knows private keys by text and by number, and secrets by word; certificates and short words are none", async () => {
+it("finds private keys as text and as numbers, and secrets as words, but not certificates or short words", async () => {
   const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
   const pem = privateKey.export({ type: "pkcs8", format: "pem" }).toString();
   const number = Buffer.from(privateKey.export({ format: "jwk" }).d as string, "base64url");

@@ -19,16 +19,16 @@ const gone =
   (node: string) =>
     names.includes(node);
 
-test("nobody is in care while all live", () => expect(agentsInCare("node-1", NODES, gone())).toEqual([]));
+test("no agent needs a restart while all are alive", () => expect(agentsInCare("node-1", NODES, gone())).toEqual([]));
 
-test("whoever has ended is in the care of the nearest living agent before it, and of nobody else", () => {
+test("only the nearest live predecessor is responsible for an exited agent", () => {
   expect(agentsInCare("node-1", NODES, gone("node-2"))).toEqual(["node-2"]);
   expect(agentsInCare("node-3", NODES, gone("node-2"))).toEqual([]);
   expect(agentsInCare("node-3", NODES, gone("node-1"))).toEqual(["node-1"]);
   expect(agentsInCare("node-3", NODES, gone("node-1", "node-2"))).toEqual(["node-1", "node-2"]);
 });
 
-test("the agent of a cluster's only node is in nobody's care", () =>
+test("no agent is responsible for the agent of a single-node cluster", () =>
   expect(agentsInCare("node-1", ["node-1"], gone("node-1"))).toEqual([]));
 
 let scratch: TemporaryDirectory;
@@ -75,7 +75,7 @@ afterEach(async () => {
   scratch.remove();
 });
 
-test("an agent that has ended is started again", async () => {
+test("an agent that has exited is restarted", async () => {
   await startAgent("node-3");
   const second = await startAgent("node-2");
   await keeper.look();
@@ -87,7 +87,7 @@ test("an agent that has ended is started again", async () => {
   expect(failures).toEqual([]);
 });
 
-test("while the cluster is being ended no agent is started again", async () => {
+test("no agent is restarted during a cluster shutdown", async () => {
   writeFileSync(join(scratch.path, "ending"), "");
   const agents = [await startAgent("node-2"), await startAgent("node-3")];
   for (const agent of agents) kill(agent);
@@ -96,7 +96,7 @@ test("while the cluster is being ended no agent is started again", async () => {
   expect(NODES.map((node) => readProcessRecord(run(), node)).filter((record) => record && isAlive(record))).toEqual([]);
 });
 
-test("one that cannot be started is tried again later, and does not keep the others from it", async () => {
+test("an agent that cannot be started is retried later, and does not block the others", async () => {
   const agents = [await startAgent("node-2"), await startAgent("node-3")];
   await keeper.look();
   refuses = true;

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { ProcessorReader } from "../adapters/supervisor/index.ts";
 import { FiguresReader } from "./figures.ts";
 
-test("a reading now and then says what host and servers use", () => {
+test("a periodic reading reports the resource usage of the host and its servers", () => {
   const reader = new FiguresReader(tmpdir(), new ProcessorReader());
   for (const lateMs of [0, 30, 2]) reader.beat(lateMs);
   const running = { server: "state-replica-1", pid: process.pid } as ServerReport;
@@ -14,7 +14,7 @@ test("a reading now and then says what host and servers use", () => {
   expect(figures?.servers.map(({ server }) => server)).toEqual(["state-replica-1"]);
   const amounts = [figures?.busyMs, figures?.idleMs, figures?.diskUsedBytes, figures?.servers[0]?.usedMs];
   for (const amount of amounts) expect(amount).toBeGreaterThan(0);
-  // This process alone has more in memory than Node's program needs to begin with.
+  // Any Node.js process uses more memory than this.
   expect(figures?.servers[0]?.memoryBytes).toBeGreaterThan(2 ** 24);
   expect(reader.readIfDue(21_000, [running])).toBeUndefined();
   expect(reader.readIfDue(21_030, [running])?.lagMs).toBe(0);

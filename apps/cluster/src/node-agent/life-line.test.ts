@@ -19,7 +19,7 @@ afterEach(() => {
   scratch.remove();
 });
 
-/** Ends as the kernel ends it with its process: connections and all. */
+/** The returned function closes the socket and its connections, as the kernel does at process exit. */
 async function held(): Promise<() => void> {
   const server = offerLifeLine(path()) as Server;
   const sockets: { destroy(): void }[] = [];
@@ -34,7 +34,7 @@ async function held(): Promise<() => void> {
   };
 }
 
-test("breaks when the process at its other end does, is told once, and can be held again", async () => {
+test("breaks when the other process exits, reports that once, and can reconnect", async () => {
   const end = await held();
   expect(breaks).toBe(0);
   end();
@@ -44,7 +44,7 @@ test("breaks when the process at its other end does, is told once, and can be he
   await waitUntil(() => breaks > 1, "word of it again");
 });
 
-test("is not held where nobody offers it, nor where its path is too long for a socket", async () => {
+test("is not connected if nobody listens, or if the path is too long for a socket", async () => {
   line.hold(path());
   expect(offerLifeLine(join(scratch.path, "x".repeat(104)))).toBeUndefined();
   line.hold(join(scratch.path, "x".repeat(104)));

@@ -13,7 +13,7 @@ const ORDER: ServerOrder = {
   settings: {},
 };
 
-/** Processes that never were: their pids are beyond what Linux gives out, so that no signal reaches anything. */
+/** Fake processes. Their PIDs are above Linux's maximum, so no signal reaches a real process. */
 const FIRST_PID = 2 ** 30;
 
 let records: ProcessRecord[];
@@ -48,7 +48,7 @@ function end(): void {
   runner.ended(records.at(-1) as ProcessRecord, { adopted: false, signal: "SIGKILL", exitCode: null });
 }
 
-/** Milliseconds until the next process is there. */
+/** Milliseconds until the next process starts. */
 async function pauseMs(): Promise<number> {
   const before = records.length;
   for (let passed = 0; passed <= 10_000; passed += 10) {
@@ -59,7 +59,7 @@ async function pauseMs(): Promise<number> {
 }
 
 describe("a server's next process", () => {
-  it("comes after longer and longer pauses when it keeps ending by itself", async () => {
+  it("starts with increasing back-off when the server keeps crashing", async () => {
     const pauses: number[] = [];
     for (let times = 0; times < 9; times++) {
       end();
@@ -68,7 +68,7 @@ describe("a server's next process", () => {
     expect(pauses).toEqual([50, 100, 200, 400, 800, 1_600, 3_200, 5_000, 5_000]);
   });
 
-  it("comes at once, however often the manager had the ones before shut down", async () => {
+  it("starts immediately, however often the manager shut down earlier ones", async () => {
     for (let times = 0; times < 9; times++) {
       runner.shutDown(runner.report.incarnation);
       end();
@@ -78,7 +78,7 @@ describe("a server's next process", () => {
     expect(await pauseMs()).toBe(50);
   });
 
-  it("comes at once, however often others were ordered to take the place", async () => {
+  it("starts immediately, however often earlier ones were replaced", async () => {
     for (let times = 2; times < 9; times++) {
       void runner.follow({ ...ORDER, incarnation: String(times) });
       end();
@@ -86,7 +86,7 @@ describe("a server's next process", () => {
     }
   });
 
-  it("is told apart from one that fails: that one ended without an order", async () => {
+  it("reports whether the previous exit was commanded or a failure", async () => {
     end();
     expect(runner.report.lastExit).not.toHaveProperty("isOrdered");
     await pauseMs();
@@ -102,7 +102,7 @@ describe("a server's next process", () => {
     expect(runner.report.lastExit).not.toHaveProperty("isOrdered");
   });
 
-  it("is not ended by an order about an earlier one", async () => {
+  it("is not killed by a command for an earlier one", async () => {
     const { incarnation } = runner.report;
     end();
     await pauseMs();
@@ -113,7 +113,7 @@ describe("a server's next process", () => {
 });
 
 describe("an isolated server", () => {
-  it("stays frozen until what it had is kept, whatever is ordered meanwhile, and then has a clean successor at once", async () => {
+  it("stays frozen until it is captured, despite other commands, and is then replaced immediately", async () => {
     const { incarnation } = runner.report;
     let kept: () => void = () => undefined;
     const keeping = new Promise<void>((resolve) => {
@@ -132,7 +132,7 @@ describe("an isolated server", () => {
     expect(runner.report.incarnation).toMatch(/^2\./);
   });
 
-  it("is replaced although nothing could be kept, and an order about an earlier process means nothing", async () => {
+  it("is replaced even if the capture fails, and ignores a command for an earlier process", async () => {
     await runner.isolate("an earlier one", () => Promise.reject(new Error("asked for another")));
     expect(runner.report.state).toBe("running");
     const failed = runner.isolate(runner.report.incarnation, () => Promise.reject(new Error("no room")));

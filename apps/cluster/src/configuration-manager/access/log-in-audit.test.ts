@@ -22,7 +22,7 @@ const accepted: LogInEvent = {
   sentences: { "by password": 1 },
 };
 
-/** The two databases; `fails.remove`: the manager ends between recording and removing. */
+/** Both databases. `fails.remove` simulates a manager crash between recording and removing. */
 function world(...events: LogInEvent[]) {
   const records: AuditRecord[] = [];
   const fails = { remove: false };
@@ -49,7 +49,7 @@ function world(...events: LogInEvent[]) {
   return { records, fails, events, open: () => new LogInAudit(parts) };
 }
 
-test("who logged in is recorded with the time at which it happened, refusals with causes and their number", async () => {
+test("logins are recorded with their original time, and refusals with their causes and count", async () => {
   const { records, events, open } = world(accepted, refused);
   await open().take(at);
   expect(events).toEqual([]);
@@ -68,7 +68,7 @@ test("who logged in is recorded with the time at which it happened, refusals wit
   ]);
 });
 
-test("an event that was recorded and could not be removed is recorded once, by this manager and by the next", async () => {
+test("an event that was recorded but not removed is audited only once, also after a failover", async () => {
   for (const isNext of [false, true]) {
     const { records, fails, events, open } = world(accepted, refused);
     const first = open();
@@ -81,7 +81,7 @@ test("an event that was recorded and could not be removed is recorded once, by t
   }
 });
 
-test("the database is asked once a minute while it tells of nothing, and at once when it does or its connection has ended", async () => {
+test("the database is polled once a minute when idle, and at once on a notification or a lost connection", async () => {
   vi.useFakeTimers({ now: 0 });
   onTestFinished(() => void vi.useRealTimers());
   const due = vi.fn(async () => []);

@@ -14,7 +14,7 @@ const desk = new SingleSignOnDesk({ secretsFolder: folder, console: { url: "http
 let issuer: string;
 let described: object;
 
-/** Knows one client, and answers as RFC 6749 says. */
+/** A provider with one client that responds according to RFC 6749. */
 const provider = createServer((request, response) => {
   if (request.url === "/.well-known/openid-configuration") return response.end(JSON.stringify(described));
   if (request.url !== "/token") return response.writeHead(404).end();
@@ -44,7 +44,7 @@ afterAll(() => {
   rmSync(folder, { recursive: true });
 });
 
-test("settings are kept for their owner alone, the secret is never shown, and stays while the issuer does", () => {
+test("settings are readable only by their owner; the secret is never shown, and is kept for the same issuer", () => {
   const callback = "https://console.example.org/api/auth/single-sign-on/callback";
   expect(desk.show()).toEqual({ callback, provider: null, problem: null });
   desk.set({ issuer, clientId: "redoubt", secret: "right", claim: "groups", roles: { staff: "viewer" } });
@@ -61,7 +61,7 @@ test("settings are kept for their owner alone, the secret is never shown, and st
   expect(desk.show().problem).toContain("issuer: expected a URL that starts with https://");
 });
 
-test("a test says which field the provider does not take", async () => {
+test("a test names the field that the provider rejects", async () => {
   const given = { issuer, clientId: "redoubt", secret: "right" };
   expect(await desk.test(given)).toEqual({ sentence: `${issuer} accepts this client ID and secret.` });
   await expect(desk.test({ ...given, secret: "wrong" })).rejects.toMatchObject({ field: "secret" });

@@ -36,7 +36,7 @@ const held = (number: number, status: "pending" | "verified" | "invalid", digest
 });
 
 describe("versions of an object", () => {
-  test("ascend, each with what every replica stores, and name their parents", () => {
+  test("are in ascending order, with each replica's copy and their parents", () => {
     const versions = mergeVersions(
       [stored(2), stored(1)],
       ["state-replica-1", "state-replica-2"].map((server) => ({
@@ -50,12 +50,12 @@ describe("versions of an object", () => {
     expect(versions[1]?.replicas.map(({ server }) => server)).toEqual(["state-replica-1", "state-replica-2"]);
   });
 
-  test("that only replicas know yet are pending, with the verified one before them as parent and without C2", () => {
+  test("known only to replicas are pending, have no C2, and have the previous verified version as parent", () => {
     const [, second] = mergeVersions([stored(1)], [{ server: "state-replica-1", versions: [held(2, "pending")] }]);
     expect(second).toMatchObject({ status: "pending", c2: null, parent: { number: 1, epoch: 2 } });
   });
 
-  test("show what scrubs found: a corrupt copy, what lies behind it, and one that was repaired", () => {
+  test("show scrub results: corrupt, unread and repaired copies", () => {
     const described = [{ server: "state-replica-1", versions: [{ ...held(3, "verified"), record: 30 }] }];
     const marks = {
       of: (_: string, record: number | undefined) => (record === 30 ? ("repaired" as const) : undefined),
@@ -84,7 +84,7 @@ describe("versions of an object", () => {
   });
 });
 
-describe("the masters side by side", () => {
+describe("master statuses", () => {
   const view = (server: string, state: "up" | "down", role: string, counters: Record<string, number>) => ({
     server: server as ServerName,
     node: "node-1",
@@ -96,20 +96,20 @@ describe("the masters side by side", () => {
   const behind = view("state-master-2", "up", "backup", { decidedThrough: 88, appliedSlot: 40, databaseUp: 0 });
   const dead = view("state-master-3", "down", "backup", { decidedThrough: 95, appliedSlot: 95, databaseUp: 1 });
 
-  test("say who leads, and how far its own database is behind what each knows to be decided", () => {
+  test("show the leader, and how far each database lags behind the decided slot", () => {
     const status = toMastersStatus([leader, behind, dead], []);
     expect(status).toMatchObject({ leader: "state-master-1", quorum: 2, live: 2, faultsToleratedNow: 0 });
     expect(status.decidedThrough).toBe(90);
     expect(status.masters[1]).toMatchObject({ role: "follower", lag: 48, databaseUp: false });
   });
 
-  test("show no last words of a master that is not up as if they were true", () => {
+  test("omit the stale counters of a master that is not up", () => {
     const [, , gone] = toMastersStatus([leader, behind, dead], []).masters;
     expect(gone).toMatchObject({ state: "down", role: "unknown", appliedSlot: null, lag: null, databaseUp: null });
     expect(toMastersStatus([dead], []).leader).toBeNull();
   });
 
-  test("say how long they keep everything, and since when", () => {
+  test("show the retention window and its start", () => {
     const reducedAt = Date.UTC(2026, 2, 1);
     const reducing = view("state-master-2", "up", "backup", { retentionMs: 9, reducedThrough: 63, reducedAt });
     const [older, whole, tidy] = toMastersStatus(
@@ -140,14 +140,14 @@ describe("the masters side by side", () => {
     expect(apart.differences.join()).toMatch(/after slot 127/);
   });
 
-  test("do not count a learner as a vote, and show what it has taken in", () => {
+  test("do not count a learner as a voter, and show its transfer progress", () => {
     const learner = view("state-master-3", "up", "learner", { snapshotDoneBytes: 5, snapshotTotalBytes: 20 });
     const status = toMastersStatus([leader, behind, learner], []);
     expect(status).toMatchObject({ quorum: 2, live: 2, faultsToleratedNow: 0 });
     expect(status.masters[2]).toMatchObject({ role: "learner", snapshot: { doneBytes: 5, totalBytes: 20 } });
   });
 
-  test("stand beside the scrub of replicas, unknown where a replica says nothing of it", () => {
+  test("include the replicas' scrub status, which is unknown if not reported", () => {
     const silent = view("state-replica-1", "up", "member", {});
     const busy = view("state-replica-2", "up", "member", {
       scrubPasses: 7,
@@ -179,13 +179,13 @@ describe("placement", () => {
   const group = (part: Partial<typeof entry>, down: readonly string[] = []) =>
     toPlacementGroups([{ ...entry, ...part }], (server) => (down.includes(server) ? "down" : "up"))[0];
 
-  test("tolerates what it was made for while all members are up", () => {
+  test("has its full fault tolerance while all members are up", () => {
     expect(group({})).toMatchObject({ count: 10, faultsToleratedNow: 1, faultsTolerated: 1 });
     expect(group({})?.fullyReplicatedAt).toBe("1970-01-01T00:00:05.000Z");
     expect(group({ openedAt: null })?.fullyReplicatedAt).toBeNull();
   });
 
-  test("counts a member that is down, was struck off, or has yet to take everything in, against t", () => {
+  test("counts a member that is down, evicted or catching up against t", () => {
     expect(group({}, ["r3"])?.faultsToleratedNow).toBe(0);
     expect(group({ members: ["r1", "r2"], struckOff: ["r3"] })?.faultsToleratedNow).toBe(0);
     expect(group({ members: ["r1", "r2"], vacant: 1 })).toMatchObject({
@@ -203,7 +203,7 @@ describe("placement", () => {
   });
 });
 
-test("what a quarantined request left behind is told by version, with what each replica holds", () => {
+test("a quarantined request's writes are listed by version, with each replica's copy", () => {
   const left = { ...held(8, "invalid", c1("d")), requestId: "2".repeat(64) as RequestId };
   const described = ["state-replica-1", "state-replica-2"].map((server) => ({
     server: server as ServerName,
@@ -230,7 +230,7 @@ describe("a quarantined payload", () => {
   const shown = (payload: { bytesBase64: string }): string =>
     Buffer.from(payload.bytesBase64, "base64").toString("utf8");
 
-  test("shows no confidential field unless somebody said why", () => {
+  test("masks confidential fields unless a reason is given", () => {
     const text = JSON.stringify({ from: 1, lines: [{ holder: "Ada", amount: 2 }] });
     const masked = maskPayload(contract, requestId, text, false);
     expect(shown(masked)).not.toContain("Ada");
@@ -238,13 +238,13 @@ describe("a quarantined payload", () => {
     expect(shown(maskPayload(contract, requestId, text, true))).toBe(text);
   });
 
-  test("that is no JSON is not shown at all unless somebody said why", () => {
+  test("that is not JSON is hidden entirely unless a reason is given", () => {
     const masked = maskPayload(contract, requestId, "holder=Ada", false);
     expect(shown(masked)).not.toContain("Ada");
     expect(masked.maskedFields).toEqual(["whole payload"]);
   });
 
-  test("is cut at a limit and says so", () => {
+  test("is truncated at a limit and marked as truncated", () => {
     const payload = maskPayload(contract, requestId, JSON.stringify("x".repeat(300_000)), true);
     expect(payload.truncated).toBe(true);
     expect(shown(payload)).toHaveLength(256 * 1024);
@@ -270,14 +270,14 @@ describe("coincidence", () => {
     detail: "",
   });
 
-  test("a request that failed on several servers and passed on none carries the fault", () => {
+  test("a request that failed on several servers and passed on none is at fault", () => {
     expect(coincidence([failed("s1"), run("s2", "malformed"), run("s3", "malformed")], "s1", 1)).toEqual({
       acceptedElsewhere: false,
       sentence: "It failed on 3 different servers (s1, s2, s3): the request is at fault.",
     });
   });
 
-  test("one pass elsewhere, or a server that failed others too, speaks against the server", () => {
+  test("a pass elsewhere, or other failures on the server, point to the server", () => {
     expect(coincidence([failed("s1"), run("s2", "innocent")], "s1", 1).acceptedElsewhere).toBe(true);
     expect(coincidence([failed("s1")], "s1", 4)).toMatchObject({
       acceptedElsewhere: null,
@@ -285,7 +285,7 @@ describe("coincidence", () => {
     });
   });
 
-  test("what was never executed, or of which nothing is known, is not explained", () => {
+  test("a request that never ran or has no records gets no explanation", () => {
     expect(coincidence([], "", 0).sentence).toContain("never executed");
     expect(coincidence([], "s1", 1)).toMatchObject({
       acceptedElsewhere: null,

@@ -49,13 +49,13 @@ describe("authorisation", () => {
     },
   );
 
-  it.each(procedures)("%s lets everybody pass who has its permission", async (path, procedure) => {
+  it.each(procedures)("%s admits every role that has its permission", async (path, procedure) => {
     const { permission } = procedure._def.meta as ProcedureMeta;
     const [subject, verb] = path.split(".") as [string, string];
     for (const role of permissions[permission]) {
       const { caller } = callerFor(person(role));
       const subjects = caller as unknown as Record<string, Record<string, (input: unknown) => Promise<unknown>>>;
-      // Without a right input it may go no further than that.
+      // Without valid input, the call may fail after the permission check.
       const refused = await subjects[subject]?.[verb]?.({}).then(
         () => undefined,
         ({ code }: { code: string }) => code,
@@ -73,12 +73,12 @@ describe("authorisation", () => {
     },
   );
 
-  it("shows the audit log's entries to nobody but those who may read it, live as well", () => {
+  it("shows audit entries only to roles that may read them, also in the live feed", () => {
     expect(roles.filter((role) => maySeeEvent(role, "audit.appended"))).toEqual(["admin", "auditor"]);
     expect(maySeeEvent("admin", "brand.new" as never)).toBe(false);
   });
 
-  it("gives a role that nobody defined nothing at all", async () => {
+  it("denies everything to an undefined role", async () => {
     const { caller } = callerFor({ name: "x", role: "root" as Role, via: "console" });
     await expect(caller.cluster.status()).rejects.toMatchObject({ code: "FORBIDDEN" });
   });
@@ -97,7 +97,7 @@ describe("audit (I12)", () => {
     });
   });
 
-  it("lets nothing happen when the entry cannot be written", async () => {
+  it("makes no change when the entry cannot be written", async () => {
     const failing = recordingPort({
       audit: () => Promise.reject(new AdministrationError("unavailable", "masters have no quorum")),
     });
@@ -120,7 +120,7 @@ describe("audit (I12)", () => {
     ["failed", new AdministrationError("unavailable", "https://hook.example/secret is down"), "••• is down"],
     ["failed", new Error("password=hunter2"), "Internal error; see the manager's log."],
     ["unknown", new UnconfirmedOrder(), new UnconfirmedOrder().message],
-  ])("records an order as %s, with its summary and the cause", async (outcome, thrown, error) => {
+  ])("records a command as %s, with its summary and the cause", async (outcome, thrown, error) => {
     const port = recordingPort({
       degreesSummaryOf: async () => "Replicas 3 → 5",
       degreesApply: () => Promise.reject(thrown),
@@ -155,13 +155,13 @@ describe("audit (I12)", () => {
 });
 
 describe("quarantine", () => {
-  it("releases a low-severity request on one person's word", async () => {
+  it("releases a low-severity request on one user's decision", async () => {
     const { caller, calls } = callerFor(person("reviewer"));
     await caller.quarantine.release({ requestId, reason: "false alarm" });
     expect(calls).toEqual(["audit", "quarantineItem", "quarantineRelease"]);
   });
 
-  it("only records the wish for a second person when severity is high, whoever asks", async () => {
+  it("only records a release request when severity is high, whoever asks", async () => {
     const high = recordingPort({ quarantineItem: async () => ({ ...low, severity: "high" }) as QuarantineItem });
     const { caller, calls } = callerFor({ name: "local", role: "admin", via: "local" }, high);
     await caller.quarantine.release({ requestId, reason: "false alarm" });

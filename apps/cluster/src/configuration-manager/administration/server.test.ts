@@ -113,7 +113,7 @@ const refusal = (socket: Socket) =>
 const ended = (socket: Socket) => new Promise<void>((resolve) => socket.once("disconnect", () => resolve()));
 
 describe("while the manager reads its records", () => {
-  it("shows who runs where, says that it is not there yet, and answers everything else afterwards", async () => {
+  it("serves the cluster status, reports other calls as unavailable, and serves them afterwards", async () => {
     let open: () => void = () => undefined;
     const opened = new Promise<void>((resolve) => {
       open = resolve;
@@ -134,7 +134,7 @@ describe("while the manager reads its records", () => {
 });
 
 describe("tRPC", () => {
-  it("answers the administration token as `local` and a session token as its person", async () => {
+  it("authenticates the administration token as `local` and a session token as its user", async () => {
     await clientWith(adminToken).clients.revoke.mutate({ client: "shop" });
     await clientWith(await tokens.token("admin")).clients.revoke.mutate({ client: "shop" });
     expect(recorded.audited.map(({ actor }) => [actor.name, actor.via])).toEqual([
@@ -156,7 +156,7 @@ describe("tRPC", () => {
     expect(recorded.calls).toEqual([]);
   });
 
-  it("shows neither detail nor stack of its own faults, and reports them", async () => {
+  it("reports internal errors without exposing their detail or stack", async () => {
     const response = await fetch(`${server.url}/trpc/cluster.nodes`, {
       headers: { authorization: `Bearer ${adminToken}` },
     });
@@ -167,13 +167,13 @@ describe("tRPC", () => {
     expect(String(faults[0])).toContain("secret detail");
   });
 
-  it("gives the newest events and where the feed stands, without what the role may not see", async () => {
+  it("returns the newest events and the feed position, filtered by role", async () => {
     for (const each of [fact("h1"), auditFact, fact("h2")]) feed.record(each);
     const recent = await clientWith(await tokens.token("viewer")).cluster.events.query({ limit: 2 });
     expect(recent).toMatchObject({ latest: 3, events: [{ number: 3, host: "h2" }] });
   });
 
-  it("ends a subscription by one POST to the link of its messages, and never by opening it", async () => {
+  it("unsubscribes on a POST to a message's link, and never on a GET", async () => {
     const link = `${server.url}/unsubscribe?subscription=s1&token=t1`;
     expect((await fetch(link)).status).toBe(404);
     expect(recorded.calls).toEqual([]);
@@ -183,14 +183,14 @@ describe("tRPC", () => {
     expect(recorded.calls).toEqual(["unsubscribe"]);
   });
 
-  it("says that it lives", async () => {
+  it("answers the liveness check", async () => {
     expect(await (await fetch(`${server.url}/healthz`)).json()).toEqual({ ok: true });
     expect((await fetch(`${server.url}/elsewhere`)).status).toBe(404);
   });
 });
 
 describe("live feed", () => {
-  it("gives a reader everything after its number, once and in order, and then what happens", async () => {
+  it("replays the events after a reader's cursor once and in order, then streams new ones", async () => {
     for (const host of ["h1", "h2", "h3"]) feed.record(fact(host));
     const late = reader(adminToken, { after: 1 });
     await connected(late.socket);
@@ -202,13 +202,13 @@ describe("live feed", () => {
     await vi.waitFor(() => expect(again.hosts()).toEqual(["h5"]));
   });
 
-  it("replays from the start to a reader that had received nothing before the cut", async () => {
+  it("replays from the start to a reader that had received nothing before the disconnect", async () => {
     feed.record(fact("h1"));
     const first = reader(adminToken, { after: 0 });
     await vi.waitFor(() => expect(first.hosts()).toEqual(["h1"]));
   });
 
-  it("gives a new reader only what happens from now on, and counters", async () => {
+  it("gives a new reader only new events and counters", async () => {
     feed.record(fact("h1"));
     const fresh = reader(adminToken);
     await vi.waitFor(() => expect(fresh.greetings).toEqual([{ latest: 1, oldest: 1, gap: false }]));
@@ -224,7 +224,7 @@ describe("live feed", () => {
     await vi.waitFor(() => expect([fresh.hosts(), fresh.counters.length]).toEqual([["h2"], 1]));
   });
 
-  it("says so when events between the reader's number and the oldest kept one are gone", async () => {
+  it("reports a gap when events after the reader's cursor are no longer retained", async () => {
     for (let index = 0; index < 60; index += 1) feed.record(fact(`h${index}`));
     const old = reader(adminToken, { after: 3 });
     await vi.waitFor(() => expect(old.greetings).toEqual([{ latest: 60, oldest: 11, gap: true }]));
@@ -246,7 +246,7 @@ describe("live feed", () => {
     await connected(reader(adminToken, { origin }).socket);
   });
 
-  it("ends the oldest of many connections that never say who they are, and serves readers", async () => {
+  it("closes the oldest of many unauthenticated connections, and still serves readers", async () => {
     const before = reader(adminToken);
     await connected(before.socket);
     const handshake = async () => {
@@ -263,7 +263,7 @@ describe("live feed", () => {
     await connected(after.socket);
     expect(before.socket.connected).toBe(true);
   });
-  it("ends a socket when its token expires", async () => {
+  it("closes a socket when its token expires", async () => {
     const expiresAtSeconds = Math.floor(Date.now() / 1000) + 2;
     const expiring = reader(await tokens.token("viewer", { expiresAtSeconds }));
     const valid = reader(await tokens.token("viewer"));
@@ -277,7 +277,7 @@ describe("live feed", () => {
     expect(valid.socket.connected).toBe(true);
   });
 
-  it("ends a socket within two seconds of its session's revocation, and no other", async () => {
+  it("closes a socket within two seconds of its session's revocation, and no other", async () => {
     const gone = reader(await tokens.token("viewer", { sessionId: "gone" }));
     const stays = reader(await tokens.token("viewer", { sessionId: "stays" }));
     await Promise.all([connected(gone.socket), connected(stays.socket)]);
@@ -298,7 +298,7 @@ describe("live feed", () => {
   });
 });
 
-describe("what was kept of an isolated server", () => {
+describe("an isolated server's archive", () => {
   const text = "an archive";
   const archive = { archiveId: "execution-server-1-1", bytes: text.length, sha256: "ab".repeat(32) };
   const get = async (token: string) => {
@@ -308,7 +308,7 @@ describe("what was kept of an isolated server", () => {
     return { status: answer.status, text: await answer.text() };
   };
 
-  it("is given to administrators as a file, and the audit log knows of it", async () => {
+  it("can be downloaded by administrators, which is audited", async () => {
     const read = () => Readable.from([Buffer.from(text)]);
     recorded = recordingPort({ isolationArchive: async () => ({ ...archive, read }) });
     await server.close();
@@ -317,7 +317,7 @@ describe("what was kept of an isolated server", () => {
     expect(recorded.audited).toMatchObject([{ action: "isolation.export", subject: archive.archiveId }]);
   });
 
-  it("is given to nobody else, and nothing is looked for", async () => {
+  it("is refused to everyone else, without a lookup", async () => {
     for (const role of roles.filter((each) => !permissions["server.isolate"].includes(each as never)))
       expect((await get(await tokens.token(role))).status, role).toBe(403);
     expect((await get("no token")).status).toBe(401);

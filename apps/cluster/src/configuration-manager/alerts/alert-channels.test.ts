@@ -1,4 +1,4 @@
-/** Channels on a bad day: receivers that restart, reject and bounce. */
+/** Failing alert channels: receivers that restart, reject and bounce. */
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { startXmppServer } from "../../../../../tooling/test/xmpp-server.mjs";
 import { MemoryFeed, recordingPort } from "../../../fixtures/recording-port.ts";
@@ -184,7 +184,7 @@ test("an incident fires in Debian's Alertmanager, survives its restart, and reso
     (await alertmanager.firing()).flatMap(({ labels }) => (labels.severity === "info" ? [] : [labels.severity]));
   const resolve = await attack("warning");
   await expect.poll(firing, { timeout: 10_000 }).toEqual(["warning"]);
-  // The same client again, with a graver request: the incident gets worse.
+  // The same client again, with a more severe request, which escalates the incident.
   attacks -= 1;
   await attack("critical");
   await expect.poll(firing, { timeout: 10_000 }).toEqual(["critical"]);

@@ -89,7 +89,7 @@ const subscribe = (
   afterMinutes = 0,
 ) => alerts.add({ channel: "webhook", address, minimumSeverity, kinds, afterMinutes }, ada);
 
-/** Told of incidents. */
+/** Subscribes to incidents. */
 async function subscribeToIncidents(afterMinutes = 0, address = url): Promise<string> {
   const { subscriptionId } = await subscribe(address, "info", [], afterMinutes);
   await waitUntil(() => receivedFor(subscriptionId).length === 1, "the code");
@@ -111,7 +111,7 @@ const waiting = (subscriptionId: string, subject: string, now: Date) => ({
 
 const receivedFor = (subscriptionId: string) => received.filter((one) => one.subscriptionId === subscriptionId);
 
-test("an address gets nothing but its code until the code came back, and then what it asked for", async () => {
+test("an address gets only its code until it is verified, and then the alerts it subscribed to", async () => {
   const { subscriptionId, state } = await subscribe(url, "critical");
   expect(state).toBe("unverified");
   await waitUntil(() => receivedFor(subscriptionId).length === 1, "the code");
@@ -128,7 +128,7 @@ test("an address gets nothing but its code until the code came back, and then wh
   await alerts.remove(subscriptionId);
 });
 
-test("what cannot be delivered is kept, said to be delayed, and tried again later", async () => {
+test("an undeliverable message is kept, marked as delayed, and retried", async () => {
   status = 503;
   const { subscriptionId } = await subscribe(url, "info");
   const delivery = async () =>
@@ -157,7 +157,7 @@ test("an address that answers 410 is flagged with that reason, and the message i
   await alerts.remove(subscriptionId);
 });
 
-test("events that came while the manager was away are alerted when it is back, each once", async () => {
+test("events from while the manager was down are alerted once each when it is back", async () => {
   const { subscriptionId } = await subscribe(url, "critical");
   await waitUntil(() => receivedFor(subscriptionId).length === 1, "the code");
   await alerts.verify({ subscriptionId, code: receivedFor(subscriptionId)[0]?.code ?? "" });
@@ -176,7 +176,7 @@ test("events that came while the manager was away are alerted when it is back, e
   received = [];
 });
 
-test("an attack is one message, and one when it is decided, also when the manager ends in between", async () => {
+test("an attack sends one message, and another when it is decided, also across a manager restart", async () => {
   const subscriptionId = await subscribeToIncidents();
   const requestId = "ab".repeat(32);
   const discarded = (server: string): FeedFact => ({
@@ -225,7 +225,7 @@ test("an attack is one message, and one when it is decided, also when the manage
   received = [];
 });
 
-test("what waits in the outbox when the manager ends is sent by the next one, once, however many look for it", async () => {
+test("the next manager sends what is left in the outbox exactly once, even with concurrent senders", async () => {
   const subscriptionId = await subscribeToIncidents();
   await alerts.close();
   const now = new Date();
@@ -244,7 +244,7 @@ test("what waits in the outbox when the manager ends is sent by the next one, on
   await alerts.remove(subscriptionId);
 });
 
-test("an address that takes nothing more is told of through another", async () => {
+test("a failing address is reported through another subscription", async () => {
   const [dead, other] = [await subscribeToIncidents(0, `${url}dead`), await subscribeToIncidents()];
   gone = "/dead";
   await alerts.testSend(dead);
@@ -255,7 +255,7 @@ test("an address that takes nothing more is told of through another", async () =
   await alerts.remove(other);
 });
 
-test("a silenced incident is told when the silence is ended and it is still open", async () => {
+test("a silenced incident is alerted when the silence ends, if it is still open", async () => {
   const subscriptionId = await subscribeToIncidents();
   const silence = await alerts.silences.add({ about: "node-7", reason: "new disks", forMs: 3_600_000 }, ada);
   await manager.feed.record(fact("critical", "node-7"), fact("critical", "node-8"));
@@ -268,7 +268,7 @@ test("a silenced incident is told when the silence is ended and it is still open
   await alerts.remove(subscriptionId);
 });
 
-test("a node that is worked on may be away; what else happens there, and what is away at the end, is told", async () => {
+test("maintenance suppresses only a node's down alerts, and what is still down at the end is alerted", async () => {
   const subscriptionId = await subscribeToIncidents();
   const until = new Date(Date.now() + 3_600_000);
   const plan = (node: string, since: Date | null) =>
@@ -291,7 +291,7 @@ test("a node that is worked on may be away; what else happens there, and what is
   await alerts.remove(subscriptionId);
 });
 
-test("whoever is called only when nobody takes an incident on hears nothing of one that is, nor of its end", async () => {
+test("an escalation subscriber is notified neither of an acknowledged incident nor of its resolution", async () => {
   const subscriptionId = await subscribeToIncidents(5);
   const now = new Date();
   const cursor = { key: "test", value: 0 };
@@ -330,7 +330,7 @@ test("whoever is called only when nobody takes an incident on hears nothing of o
   await alerts.remove(subscriptionId);
 });
 
-test("the link of a message names its subscription, and no other link does", async () => {
+test("a message's unsubscribe link identifies its subscription, and other links are rejected", async () => {
   const { subscriptionId } = await subscribe(url, "info");
   const link = new URL(unsubscribeUrl("http://console", "a key of the cluster", subscriptionId));
   const token = link.searchParams.get("token") ?? "";

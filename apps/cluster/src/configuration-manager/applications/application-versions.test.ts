@@ -25,7 +25,7 @@ beforeAll(async () => {
     database: { answering: async () => undefined as never },
     membership: { version: 1, applicationsChanged: () => undefined },
     registry: { nodes: [], servers: [] },
-    // A regulator that admits requests under what it is told to at once.
+    // A regulator that activates the configured version immediately.
     regulator: {
       configure() {
         const { choice } = memory.value.applications ?? {};
@@ -52,7 +52,7 @@ beforeAll(async () => {
 
 afterAll(() => bundles.remove());
 
-test("a version is deployed once, and one step leads back to the one before", async () => {
+test("a version is deployed once, and can be rolled back in one step", async () => {
   await expect(versions.rollBack(undefined, actor)).rejects.toThrow("no previous version");
   const deployed = await versions.deploy({ hash: second.hash, trialRequests: 0 }, actor);
   expect(deployed).toMatchObject({ hash: second.hash, state: "current", deployedBy: "ada" });
@@ -67,7 +67,7 @@ test("a version is deployed once, and one step leads back to the one before", as
   expect(told.map((fact) => fact.kind === "application.changed" && fact.action)).toEqual(["deployed", "rolled-back"]);
 });
 
-test("what is no bundle on this node, or was never deployed, is refused by its name", async () => {
+test("a bundle that is missing on this node or was never deployed is refused", async () => {
   const unknown = "0".repeat(64);
   await expect(versions.check(unknown)).rejects.toThrow(`no intact bundle ${unknown}`);
   await expect(versions.rollBack(unknown, actor)).rejects.toThrow("this version was never deployed");

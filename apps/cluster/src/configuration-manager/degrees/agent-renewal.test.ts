@@ -22,7 +22,7 @@ function threeNodes({ periodMs = 0, oldHours = 1 } = {}) {
   return { nodes, ended, agents: new AgentRenewal({ registry: { nodes, node }, send, periodMs }) };
 }
 
-it("replaces one agent after the other, each when the one before is back as another process", () => {
+it("replaces agents one at a time, each after the previous one is back", () => {
   const { nodes, ended, agents } = threeNodes();
   expect(agents.step()).toBe(false);
   agents.ask(["node-3", "node-1"]);
@@ -37,7 +37,7 @@ it("replaces one agent after the other, each when the one before is back as anot
   expect(agents.step()).toBe(false);
 });
 
-it("replaces those that are old, and none while another node's agent is away", () => {
+it("replaces old agents, but none while another agent is down", () => {
   const { nodes, ended, agents } = threeNodes({ periodMs: 2 * HOUR_MS, oldHours: 3 });
   (nodes[2] as NodeView).state = "down";
   expect(agents.step()).toBe(false);

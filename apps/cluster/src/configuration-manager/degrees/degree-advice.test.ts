@@ -43,11 +43,11 @@ beforeEach(async () => {
       return { finish: async () => undefined };
     },
   });
-  // This test looks when it wants to.
+  // This test triggers each evaluation itself.
   advice.close();
 });
 
-/** As the manager would answer, of three nodes. */
+/** The manager's degrees for a cluster of three nodes. */
 function degrees(): DegreeAdviceParts["degrees"] {
   const nodes = () => ["node-1", "node-2", "node-3"].map((name) => ({ name, slots }));
   const placement = () => {
@@ -95,7 +95,7 @@ async function twoFail(): Promise<void> {
     });
 }
 
-test("two that fail together recommend two faults; nobody changes anything unless that was switched on", async () => {
+test("two simultaneous failures recommend tolerating two, but nothing changes without automatic scaling", async () => {
   await twoFail();
   await advice.look();
   const [degree] = await advice.details();
@@ -108,7 +108,7 @@ test("two that fail together recommend two faults; nobody changes anything unles
   expect(done).toEqual([]);
 });
 
-test("where it is switched on the degree is raised once, audited first, and never beyond the bound", async () => {
+test("automatic scaling raises the degree once, audits it first, and never exceeds the limit", async () => {
   await twoFail();
   await advice.automate({ component, faultsMax: 1 }, admin);
   await advice.look();
@@ -123,7 +123,7 @@ test("where it is switched on the degree is raised once, audited first, and neve
   ]);
 });
 
-test("what a person decided since holds", async () => {
+test("a later manual decision stands", async () => {
   await twoFail();
   await advice.automate({ component, faultsMax: 3 }, admin);
   decidedBy = { kind: "person", name: "ada", at: new Date(Date.now() + 1).toISOString() };
@@ -131,7 +131,7 @@ test("what a person decided since holds", async () => {
   expect(done).toEqual([]);
 });
 
-test("without slots for it, additional nodes are needed, and that is said once", async () => {
+test("missing slots are reported once as a need for additional nodes", async () => {
   slots = 1;
   await twoFail();
   await advice.automate({ component, faultsMax: 3 }, admin);
@@ -140,7 +140,7 @@ test("without slots for it, additional nodes are needed, and that is said once",
   expect(done).toEqual(["nodes-needed:state-replica: Additional nodes needed: 2 slots are missing for state-replica"]);
 });
 
-test("a bound beyond what is possible is refused, with what is", async () => {
+test("a limit above the maximum is refused, naming the maximum", async () => {
   await expect(advice.automate({ component, faultsMax: 15 }, admin)).rejects.toThrow(
     /^state-replica: at most \d+ faults/,
   );

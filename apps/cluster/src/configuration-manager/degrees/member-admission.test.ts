@@ -7,7 +7,7 @@ import { Seating } from "./member-admission.ts";
 const namesOf = (component: string, count: number) =>
   Array.from({ length: count }, (_, index) => `${component}-${index + 1}`);
 
-/** What the manager knows of a cluster: who is placed, who of the masters votes, who sits in the replicas' epochs. */
+/** The manager's view of a cluster: placed servers, voting masters, and the members of the replicas' epochs. */
 class Known {
   readonly sent: unknown[] = [];
   readonly drained = new Set<string>();
@@ -19,7 +19,7 @@ class Known {
     { epoch: 7, settledEpoch: 7, members: namesOf("state-replica", 3) },
   ];
 
-  /** Records of the primary's logs that backups lack, where they have the others. */
+  /** The replication lag in log records, for backups that have copied the logs. */
   readonly lags = new Map<string, number>();
 
   readonly regulator = {
@@ -52,8 +52,8 @@ class Known {
   });
 }
 
-describe("seats of state masters", () => {
-  it("are asked for until exactly those vote that shall", async () => {
+describe("membership of state masters", () => {
+  it("is requested until the voters match the target", async () => {
     const known = new Known();
     known.seating.keepMasters();
     expect(known.sent).toEqual([]);
@@ -70,7 +70,7 @@ describe("seats of state masters", () => {
     expect(await known.seating.waitsFor("state-master")).toBeUndefined();
   });
 
-  it("are taken from those that leave before they are stopped", async () => {
+  it("is withdrawn from leaving masters before they are stopped", async () => {
     const known = new Known();
     Object.assign(known, { placed: 5, voters: namesOf("state-master", 5), seats: 5 });
     known.seating.release(["state-master-4", "state-master-5"]);
@@ -81,8 +81,8 @@ describe("seats of state masters", () => {
   });
 });
 
-describe("seats of state replicas", () => {
-  it("are waited for in every group, settled", async () => {
+describe("membership of state replicas", () => {
+  it("is awaited until it is settled in every group", async () => {
     const known = new Known();
     expect(await known.seating.waitsFor("state-replica")).toBeUndefined();
     known.placed = 5;
@@ -98,7 +98,7 @@ describe("seats of state replicas", () => {
     expect(await known.seating.waitsFor("state-replica")).toBe("the masters do not answer");
   });
 
-  it("are given up before a replica is stopped", async () => {
+  it("is given up before a replica is stopped", async () => {
     const known = new Known();
     Object.assign(known, { placed: 5, groups: [{ epoch: 9, settledEpoch: 9, members: namesOf("state-replica", 5) }] });
     known.seating.release(["state-replica-4", "state-replica-5"]);

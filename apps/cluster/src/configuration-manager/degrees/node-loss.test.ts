@@ -13,7 +13,7 @@ const parts = {
   },
 };
 
-test("one node of three can be missed, two cannot", () => {
+test("a three-node cluster can lose one node, but not two", () => {
   expect(lostWithout(parts, ["node-1"])).toBeNull();
   expect(lostWithout(parts, ["node-1", "node-3"])).toMatch(
     /^of 3 state (replica|master)s 1 would be left, and 2 are needed$/,

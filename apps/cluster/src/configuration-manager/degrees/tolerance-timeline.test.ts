@@ -35,7 +35,7 @@ const pointsOf = (component: string) =>
     ?.components.find((each) => each.component === component)
     ?.timeline.map((point) => [Date.parse(point.at) / 1_000, point.faults]);
 
-it("writes down every change of what is tolerated while processes are replaced, and only then", () => {
+it("records every change in fault tolerance during rejuvenation, and only then", () => {
   at(1, {}, false);
   expect(timeline.show()).toBeNull();
   at(2, {});
@@ -65,7 +65,7 @@ it("writes down every change of what is tolerated while processes are replaced, 
   ]);
 });
 
-it("goes on where another manager began, and begins anew the next time", () => {
+it("continues another manager's round, and starts a new one the next time", () => {
   at(1, {});
   timeline = newTimeline();
   at(2, { "execution-server": 1 });

@@ -40,7 +40,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(data, { recursive: true }));
 
-/** The manager after the one that began the run; the drill's process has ended. */
+/** The successor of the manager that started the run. The drill's process has exited. */
 function nextManager(): DrillRuns {
   const tools: Partial<DrillTools> = {
     replaceServer: (server, entry) => done.push(`${server} runs ${entry ?? "the honest program"}`) > 0,
@@ -60,7 +60,7 @@ function nextManager(): DrillRuns {
   return new DrillRuns(parts as DrillRunsParts);
 }
 
-test("the next manager hears what a drill found that ended the one before, and puts everything back", async () => {
+test("the next manager reads the results of a drill that killed its predecessor, and cleans up", async () => {
   writeLeft(data, LEFT);
   writeWord(data, LEFT.drillId, { kind: "result", result: RESULT });
   writeWord(data, LEFT.drillId, { kind: "done" });
@@ -78,7 +78,7 @@ test("the next manager hears what a drill found that ended the one before, and p
   expect(readLeft(data)).toBeUndefined();
 });
 
-test("a run whose process ended with the manager has failed, and is cleaned up after all the same", async () => {
+test("a run whose process died with the manager fails, and is still cleaned up", async () => {
   writeLeft(data, { ...LEFT, isDeployed: false, degrees: {} });
   const runs = nextManager();
   await runs.resume();

@@ -163,7 +163,7 @@ it("retries with one key for more than a day, then fails visibly until an operat
   expect([cluster.kit.effects(), [...cluster.incidents]]).toEqual([[], []]);
 });
 
-it("sends nothing again because its success could not be recorded", async () => {
+it("does not resend a delivery whose success could not be recorded", async () => {
   cluster.intercept = ({ operation }) => (operation === "$outbox-record" ? problem(503, "open") : undefined);
   await cluster.emit("mail", MAIL);
   await pass(60_000);

@@ -36,7 +36,7 @@ const end = (incarnation: string, cause: string, exit: Partial<NonNullable<Serve
     serial: "",
   });
 
-test("a process that ends without an order is a failure; one that was ordered or asked to is none", () => {
+test("an unplanned exit is a failure, and a commanded or requested one is not", () => {
   end("a", "signal SIGKILL");
   end("b", "signal SIGKILL", { isOrdered: true });
   end("c", "exit code 0");
@@ -45,24 +45,24 @@ test("a process that ends without an order is a failure; one that was ordered or
   expect(counted).toEqual(["state-replica-1 signal SIGKILL", "state-replica-1 exit code 70"]);
 });
 
-test("one that hangs and is ended for it has failed once", () => {
+test("a process that hangs and is then killed counts once", () => {
   failures.judged(view("a", {}, { state: "down" }));
   end("a", "signal SIGKILL");
   expect(counted).toEqual(["state-replica-1 silent"]);
 });
 
-test("who was discarded is counted as that, and only the process that was meant", () => {
+test("a discard is counted as such, and only for the named process", () => {
   failures.discarded(view("a"), "a");
   failures.discarded(view("b"), "a");
   expect(counted).toEqual(["state-replica-1 discarded"]);
 });
 
-test("a new manager does not count what the one before it has counted", () => {
+test("a new manager does not recount its predecessor's failures", () => {
   end("a", "signal SIGKILL", { at: Date.now() - 10 * 60_000 });
   expect(counted).toEqual([]);
 });
 
-test("nothing counts during a drill, or while the cluster is being ended", () => {
+test("nothing counts during a drill or a cluster shutdown", () => {
   isExpected = true;
   end("a", "signal SIGKILL");
   failures.nodeJudged({ name: "node-1", state: "down" });

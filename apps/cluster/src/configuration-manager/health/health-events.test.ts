@@ -17,7 +17,7 @@ interface Row {
   closedAt: Date | null;
 }
 
-/** What manager-store.test.ts shows of the real table: one open incident per key. */
+/** Mimics the real table (see manager-store.test.ts): one open incident per key. */
 function parts() {
   const rows: Row[] = [];
   const told: string[] = [];
@@ -59,8 +59,8 @@ const view = (state: ServerView["state"]): ServerView =>
     cause: "its process ended: signal SIGKILL",
   }) as unknown as ServerView;
 
-describe("a peer that broke the rules of the links", () => {
-  it("is told of once while its process lives, and again when the next process does it", async () => {
+describe("a peer that violated the link protocol", () => {
+  it("is reported once per process", async () => {
     const { feed, incidents, told } = parts();
     const opened = () => told.filter((line) => line === OPENED).length;
     tellViolations(incidents, "state-replica-1", [violation]);
@@ -73,7 +73,7 @@ describe("a peer that broke the rules of the links", () => {
     expect(opened()).toBe(2);
   });
 
-  it("stays open when another server ends", async () => {
+  it("keeps its incident open when another server exits", async () => {
     const { feed, incidents, told } = parts();
     tellViolations(incidents, "state-replica-1", [violation]);
     tellServerState({ feed, incidents }, { ...view("down"), server: "execution-server-2" }, "discarded");

@@ -46,7 +46,7 @@ const report = (seconds: number): HealthReportMessage => ({
   },
 });
 
-test("one row a minute for everybody, made of their reports, and longer stretches every ten", async () => {
+test("writes one row per subject and minute from the reports, and coarser rows every ten minutes", async () => {
   const { history, minutes, condensed } = recorded();
   history.beat(9 * MINUTE_MS + 5_000, 0);
   for (const seconds of [0, 20, 40]) history.takeReport("node-1", report(seconds));
@@ -73,7 +73,7 @@ test("one row a minute for everybody, made of their reports, and longer stretche
   expect(condensed).toHaveLength(1);
 });
 
-test("a minute in which the database is away is missing, and nothing else", async () => {
+test("only the minute in which the database is down is missing", async () => {
   const { history, warnings } = recorded(true);
   history.beat(0, 0);
   history.beat(MINUTE_MS, 0);

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { processMarks } from "./health-marks.ts";
 
-test("processes that were replaced in the same stretch are one mark, those that had ended another", () => {
+test("replacements in the same step share one mark, and restarts another", () => {
   const at = new Date("2026-01-02T03:00:00.000Z");
   const row = (subject: string, restarts: number, renewals: number) => ({ at, subject, restarts, renewals });
   const marks = processMarks([

@@ -80,7 +80,7 @@ const health = (change: Partial<ServerHealthMessage> = {}): ServerHealthMessage 
 });
 
 describe("the registry", () => {
-  test("tells once that a server's disk is full, and once that it is no longer", () => {
+  test("reports once that a server's disk is full, and once that it has recovered", () => {
     registry.takeReport("node-1", report(server()));
     registry.takeHealth(health());
     for (const condition of ["disk-full", "disk-full", undefined, undefined] as const)
@@ -89,7 +89,7 @@ describe("the registry", () => {
     expect(conditions).toEqual(["condition of execution-server-1: disk-full", "condition of execution-server-1: well"]);
   });
 
-  test("tells changes of state once, from start over crash to replacement", () => {
+  test("reports each state change once, from start through crash to replacement", () => {
     registry.takeReport("node-1", report(server({ state: "starting", pid: null })));
     registry.takeReport("node-1", report(server()));
     registry.takeHealth(health());
@@ -113,7 +113,7 @@ describe("the registry", () => {
     expect(registry.live("execution-server")).toBe(1);
   });
 
-  test("tells nothing when a manager starts again and finds everything as it was", () => {
+  test("reports nothing when a restarted manager finds everything unchanged", () => {
     registry.takeReport("node-1", report(server()));
     registry.takeHealth(health());
     registry.close();
@@ -124,7 +124,7 @@ describe("the registry", () => {
     expect(told).toEqual(["new process of node-1", "new process of execution-server-1"]);
   });
 
-  test("does not take a server for up because another process of it was up before this manager started", () => {
+  test("does not consider a server up because its earlier process was up before this manager started", () => {
     registry.takeReport("node-1", report(server()));
     registry.takeHealth(health());
     registry.close();
@@ -136,7 +136,7 @@ describe("the registry", () => {
     expect(registry.server("execution-server-1")?.state).toBe("up");
   });
 
-  test("believes no report of a node about another node's servers, nor of an agent about another node", () => {
+  test("ignores an agent's reports about another node or its servers", () => {
     registry.expect([{ ...placed[0], node: "node-2" } as (typeof placed)[number]]);
     registry.takeReport("node-1", report(server()));
     expect(registry.server("execution-server-1")?.report).toBeUndefined();
@@ -144,7 +144,7 @@ describe("the registry", () => {
     expect(registry.node("node-1")?.pid).toBe(5);
   });
 
-  test("says discarded of a process that was discarded, and not of its successor", () => {
+  test("marks a discarded process as discarded, but not its successor", () => {
     registry.takeReport("node-1", report(server()));
     registry.takeHealth(health());
     memory.value.discarded.push("execution-server-1 1.a");
@@ -155,7 +155,7 @@ describe("the registry", () => {
     expect(registry.server("execution-server-1")?.state).toBe("up");
   });
 
-  test("suspects and gives up a node that has fallen silent", async () => {
+  test("marks a silent node as suspect, then as down", async () => {
     registry.takeReport("node-1", report());
     told = [];
     await waitUntil(() => told.includes("node-1 suspect → down"), "the node to be down");
@@ -164,7 +164,7 @@ describe("the registry", () => {
 });
 
 describe("a health report of a server", () => {
-  test("is not read when it is one of very many", () => {
+  test("is dropped beyond the rate limit", () => {
     const gate = new HealthGate();
     const passed = Array.from({ length: 1_000 }, (_, index) => gate.mayPass("execution-server-1", index / 2));
     expect(passed.filter(Boolean)).toHaveLength(10);
@@ -172,18 +172,18 @@ describe("a health report of a server", () => {
     expect(gate.mayPass("execution-server-1", 1_600)).toBe(true);
   });
 
-  test("is taken only in its own name and within limits", () => {
+  test("is accepted only about its sender and within limits", () => {
     expect(parseServerHealth(health(), "execution-server-2")).toBeUndefined();
     expect(parseServerHealth({ ...health(), pid: "7" }, "execution-server-1")).toBeUndefined();
     const counters = Object.fromEntries(Array.from({ length: 201 }, (_, index) => [`c${index}`, 1]));
     expect(parseServerHealth(health({ counters }), "execution-server-1")).toBeUndefined();
-    // An execution server is not believed about its disk; a replica is.
+    // A replica's disk report is trusted; an execution server's is not.
     expect(parseServerHealth(health({ condition: "disk-full" }), "execution-server-1")?.condition).toBeUndefined();
     const replica = { ...health({ condition: "disk-full" }), server: "state-replica-1" };
     expect(parseServerHealth(replica, "state-replica-1")).toMatchObject({ condition: "disk-full" });
   });
 
-  test("of an execution server names no process but its workers and accuses nobody", () => {
+  test("from an execution server may list only its own workers and accuse nobody", () => {
     const processes = [
       { name: "execution-server-1/worker-1", pid: 8 },
       { name: "postgres-manager", pid: 1 },

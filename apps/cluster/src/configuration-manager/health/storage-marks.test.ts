@@ -10,8 +10,8 @@ const event = (state: "found" | "repaired", record: number, object = "account/1"
   version,
 });
 
-describe("marks of damage", () => {
-  test("a version is corrupt from when it was found so until it is repaired", () => {
+describe("corruption marks", () => {
+  test("a version is corrupt from its detection until its repair", () => {
     const marks = new StorageMarks();
     expect(marks.of(server, 7)).toBeUndefined();
     marks.take(server, [event("found", 7)]);
@@ -21,13 +21,13 @@ describe("marks of damage", () => {
     expect(marks.of("state-replica-2" as ServerName, 7), "of another server").toBeUndefined();
   });
 
-  test("however many there are, the newest twenty thousand are kept", () => {
+  test("only the newest twenty thousand are kept", () => {
     const marks = new StorageMarks();
     for (let record = 1; record <= 22_510; record++) marks.take(server, [event("found", record)]);
     expect([marks.of(server, 10), marks.of(server, 2_511)]).toEqual([undefined, "corrupt"]);
   });
 
-  test("survive the manager: made again from its feed, under what was told since it started", () => {
+  test("are restored from the feed after a restart, and newer marks take precedence", () => {
     const told = (state: "found" | "repaired", record: number) => ({
       ...({ kind: "storage.damage", severity: "warning", number: 1, at: "", seenAt: "", node: "node-1" } as const),
       server,

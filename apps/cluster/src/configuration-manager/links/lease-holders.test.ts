@@ -2,7 +2,7 @@ import { expect, test, vi } from "vitest";
 import { LeaseHolders } from "./lease-holders.ts";
 import type { StateLink } from "./state-link.ts";
 
-test("an epoch that is opened while the masters are being asked is asked about, too", async () => {
+test("an epoch that opens during a query to the masters triggers another query", async () => {
   const placement = vi
     .fn()
     .mockResolvedValueOnce([{ holder: "before" }])

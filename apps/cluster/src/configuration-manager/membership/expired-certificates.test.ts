@@ -4,7 +4,7 @@ import { EndedCertificates } from "./expired-certificates.ts";
 beforeEach(() => void vi.useFakeTimers({ toFake: ["performance"] }));
 afterEach(() => void vi.useRealTimers());
 
-test("certificates that have ended are one incident that names the cause, closed when none is refused any more", () => {
+test("expired certificates open one incident that names the cause, which closes when none is refused", () => {
   const told: string[] = [];
   const ended = new EndedCertificates({
     report: async ({ title }) => void told.push(title),

@@ -97,7 +97,7 @@ describe("membership", () => {
     expect(own).toMatchObject({ incarnation: "1", settings: {} });
   });
 
-  test("of a manager that starts again has the same version and the same orders: nothing is restarted", async () => {
+  test("keeps its version and content after a manager restart, so nothing is restarted", async () => {
     const first = await newMembership();
     first.membership.want(degrees);
     const { version } = first.membership;
@@ -113,7 +113,7 @@ describe("membership", () => {
     expect(lastOf("node-1")?.version).toBe(version);
   });
 
-  test("grows beyond what an agent knows when the manager's memory was lost", async () => {
+  test("gets a version above an agent's when the manager's memory file was lost", async () => {
     const { membership } = await newMembership();
     membership.want(degrees);
     const known = membership.version + 1_000_000;
@@ -121,7 +121,7 @@ describe("membership", () => {
     expect(lastOf("node-2")?.version).toBeGreaterThan(known);
   });
 
-  test("adds and removes masters and replicas without a new order for anybody else", async () => {
+  test("adds and removes masters and replicas without changing other servers' orders", async () => {
     const { membership } = await newMembership();
     membership.want(degrees);
     const orders = () => cluster.nodes.flatMap(({ name }) => lastOf(name)?.servers ?? []);
@@ -152,7 +152,7 @@ describe("membership", () => {
     expect(membership.replace("execution-server-9")).toBe(false);
   });
 
-  test("keeps a server ended, by a manager after this one too, until it is started again; its place stays", async () => {
+  test("keeps a stopped server stopped and in its slot until it is started, also after a failover", async () => {
     const { membership } = await newMembership();
     membership.want(degrees);
     const desiredOf = (server: string) =>
@@ -191,7 +191,7 @@ describe("certificates", () => {
     publicKeyPem: (await generateLinkKeyPair()).publicKeyPem,
   });
 
-  test("are the same for the same question, and another for another process", async () => {
+  test("are the same for a repeated request, and differ for another process", async () => {
     const { certificates } = await newMembership();
     const asked = await question("1.a");
     const [first, again] = await Promise.all([certificates.issue(asked), certificates.issue(asked)]);
@@ -199,7 +199,7 @@ describe("certificates", () => {
     expect((await certificates.issue(await question("1.b"))).serial).not.toBe(first.serial);
   });
 
-  test("of a process that ended are revoked in the next directory, also after the manager started again", async () => {
+  test("of an exited process are revoked in the next directory, also after a manager restart", async () => {
     const { certificates, membership } = await newMembership();
     membership.want(degrees);
     const { serial } = await certificates.issue(await question("1.a"));

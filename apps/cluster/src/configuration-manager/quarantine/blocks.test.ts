@@ -22,8 +22,8 @@ const rows = [
   row("3", "address", "198.51.100.7", "b", 20),
 ];
 
-describe("a line of the page", () => {
-  test("is one name with all its causes, and ends with the last of them", () => {
+describe("a block list entry", () => {
+  test("is one name with all its causes, and expires with the last of them", () => {
     const blocks = toBlocks(rows, ({ name }) => name === "mallory");
     expect(blocks).toMatchObject([
       { kind: "client", name: "mallory", until: "2026-03-01T12:10:00.000Z", isAllowed: true },
@@ -34,14 +34,14 @@ describe("a line of the page", () => {
   });
 });
 
-describe("a name that is to be lifted", () => {
+describe("a name to unblock", () => {
   const blocked = [
     { kind: "client", name: "10.0.0.1" },
     { kind: "address", name: "10.0.0.1" },
     { kind: "address", name: "2001:db8:0:0::/64" },
   ] as const;
 
-  test("is one client or one address; where both are meant by it, the kind has to be said", () => {
+  test("is one client or one address, and needs a kind if it is ambiguous", () => {
     expect(() => chooseSender(blocked, { host: "10.0.0.1" }, "blocked")).toThrow("specify which one");
     expect(chooseSender(blocked, { host: "10.0.0.1", kind: "client" }, "blocked")).toEqual(blocked[0]);
     expect(() => chooseSender(blocked, { host: "10.0.0.2" }, "blocked")).toThrow("nothing with this name is blocked");
@@ -79,7 +79,7 @@ describe("a network", () => {
     },
   );
 
-  test("is lifted by any spelling of it, and not by an address in it", () => {
+  test("is unblocked by any spelling of it, but not by an address in it", () => {
     const blocked = [{ kind: "address", name: "198.51.100.0/24" }] as const;
     expect(chooseSender(blocked, { host: "198.51.100.9/24" }, "blocked")).toEqual(blocked[0]);
     expect(() => chooseSender(blocked, { host: "198.51.100.0" }, "blocked")).toThrow("nothing with this name");

@@ -11,7 +11,7 @@ const file = "/var/log/aide/aide.log";
 let incidents: IncidentFact[];
 let sent: string[];
 let watched: readonly DetectorFeed[];
-/** Lets what is being recorded be written down. */
+/** Lets the pending write complete. */
 let record: () => void;
 let detectors: Detectors;
 
@@ -58,7 +58,7 @@ const report = (feedId: string, number: number): DetectorReport => ({
   },
 });
 
-test("findings are recorded once, however often an agent tells them, and confirmed when that is done", async () => {
+test("findings are recorded once, however often an agent reports them, and are then acknowledged", async () => {
   const { feedId } = await detectors.follow({ node: "node-1", detector: "aide", file }, ada);
   expect(watched).toEqual([{ feedId, node: "node-1", detector: "aide", file }]);
   for (let time = 0; time < 3; time++) detectors.take("node-1", [report(feedId, 7)]);
@@ -79,7 +79,7 @@ test("findings are recorded once, however often an agent tells them, and confirm
   expect(incidents).toHaveLength(2);
 });
 
-test("a file is followed once, on a node that there is, until it is left alone", async () => {
+test("a file is followed once, only on an existing node, until it is removed", async () => {
   const follow = (node: string) => detectors.follow({ node, detector: "aide", file }, ada);
   await expect(follow("node-9")).rejects.toThrow("expected a node of this cluster: node-1");
   const { feedId } = await follow("node-1");

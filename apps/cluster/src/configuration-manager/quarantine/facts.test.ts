@@ -10,7 +10,7 @@ let noted: RegulatorFact[];
 let discarded: string[];
 let events: FeedEvent[];
 let stopListening: () => void = () => undefined;
-/** Each test is a regulator of its own time: later facts than those of the test before. */
+/** Each test's regulator emits events with later times than the previous test's. */
 let now = 1_000;
 
 beforeAll(async () => {
@@ -77,8 +77,8 @@ const discard = (number: number): NumberedFact =>
 
 const throughIs = (number: number) => waitUntil(() => acknowledged.at(-1) === number, `acknowledgement of ${number}`);
 
-describe("facts of the regulator", () => {
-  test("are in the database and told before they are acknowledged", async () => {
+describe("the regulator's events", () => {
+  test("are stored and published before they are acknowledged", async () => {
     const intake = await openIntake();
     intake.take([quarantined(1)]);
     await throughIs(1);
@@ -88,7 +88,7 @@ describe("facts of the regulator", () => {
     expect(noted).toHaveLength(1);
   });
 
-  test("have no second effect when they are repeated, also to a manager that started again", async () => {
+  test("have no effect when repeated, also after a manager restart", async () => {
     const intake = await openIntake();
     intake.take([quarantined(1), quarantined(2)]);
     await throughIs(2);
@@ -103,7 +103,7 @@ describe("facts of the regulator", () => {
     ]);
   });
 
-  test("are taken in the order of their numbers, however they arrive", async () => {
+  test("are processed in sequence order, however they arrive", async () => {
     const intake = await openIntake();
     intake.take([quarantined(1)]);
     await throughIs(1);
@@ -113,7 +113,7 @@ describe("facts of the regulator", () => {
     expect(noted.map((fact) => "requestId" in fact && fact.requestId)).toEqual([1, 2, 3].map(requestOf));
   });
 
-  test("of a regulator that has lost its journal, and counts from 1 again, are new", async () => {
+  test("count as new when a regulator has lost its journal and restarts at 1", async () => {
     const intake = await openIntake();
     intake.take([quarantined(1), quarantined(2)]);
     await throughIs(2);
@@ -129,7 +129,7 @@ describe("facts of the regulator", () => {
     expect(acknowledged).toEqual([]);
   });
 
-  test("exonerate the discarded server when the request is condemned", async () => {
+  test("exonerate the discarded server when the request is found at fault", async () => {
     const intake = await openIntake();
     const condemned = quarantined(2);
     intake.take([discard(1), { ...condemned, fact: { ...condemned.fact, requestId: requestOf(1) } as RegulatorFact }]);
@@ -140,7 +140,7 @@ describe("facts of the regulator", () => {
     expect(verdicts()).toEqual(["suspected", "exonerated"]);
   });
 
-  test("block and unblock, and a decision names who took it", async () => {
+  test("block and unblock, and record who made a decision", async () => {
     const intake = await openIntake();
     const { store } = manager.database;
     intake.take([
@@ -177,7 +177,7 @@ describe("facts of the regulator", () => {
     expect(events.at(-1)).toMatchObject({ kind: "quarantine.changed", from: "new", to: "released" });
   });
 
-  test("of a signature that a release withdrew and that was learned again put it back", async () => {
+  test("restore a signature that a release withdrew and that was learned again", async () => {
     const intake = await openIntake();
     const screening = manager.database.store?.screening;
     const [requestId, signature] = [requestOf(1), `exact-${now}`];
@@ -194,7 +194,7 @@ describe("facts of the regulator", () => {
     expect(await standing()).toEqual([signature]);
   });
 
-  test("of a held request say until when; released and failed again its review begins anew, and its time may be over", async () => {
+  test("record a held request's deadline, restart its review if it fails after release, and expire it", async () => {
     const intake = await openIntake();
     const { store } = manager.database;
     const requestId = requestOf(1);

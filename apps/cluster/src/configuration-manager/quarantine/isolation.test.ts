@@ -13,7 +13,7 @@ const ask = { reason: "a closer look", force: false };
 let folder: TemporaryDirectory;
 let servers: ServerView[];
 let tolerated: number;
-/** Server, incarnation, and for whom it is kept; nobody: it was shut down. */
+/** Server, incarnation, and who requested the archive; undefined if it was shut down without one. */
 let discarded: [string, string, string | undefined][];
 let incidents: IncidentFact[];
 let isolation: Isolation;
@@ -41,7 +41,7 @@ beforeEach(async () => {
 });
 afterEach(() => folder.remove());
 
-/** What its agent does. */
+/** Simulates the node agent's capture. */
 async function keep(server: string, change: { failure?: string; leftOut?: string[] } = {}): Promise<void> {
   const archiveId = `${server}-${new Date().toISOString().replace(/\D/g, "").slice(0, 14)}`;
   const about = { server, component: "", node: "", isolatedAt: new Date().toISOString(), reason: "", by: "policy" };
@@ -51,7 +51,7 @@ async function keep(server: string, change: { failure?: string; leftOut?: string
 }
 
 describe("servers found at fault", () => {
-  it("are shut down unless an administrator has said otherwise, also before the last manager's end", async () => {
+  it("are shut down unless an administrator has chosen isolation, also under an earlier manager", async () => {
     const opening = (policy: IsolationPolicy | "nonsense"): Pick<ManagerOpening, "settings"> => ({
       settings: new Map([["isolation.policy", policy]]),
     });
@@ -64,7 +64,7 @@ describe("servers found at fault", () => {
     expect(discarded.map(([, , by]) => by)).toEqual([undefined, undefined, "policy"]);
   });
 
-  it("are isolated one at a time and not often, so that nobody has all of them away; told twice is told once", async () => {
+  it("are isolated one at a time and rarely, so that they are never all down; duplicates are ignored", async () => {
     await isolation.setPolicy("isolate", ada);
     isolation.discard("execution-server-1", "1.a", "it lied");
     isolation.discard("execution-server-1", "1.a", "it lied");
@@ -78,7 +78,7 @@ describe("servers found at fault", () => {
     ]);
   });
 
-  it("are shut down while no other does their work", async () => {
+  it("are shut down when no other server can do their work", async () => {
     await isolation.setPolicy("isolate", ada);
     servers = servers.filter(({ server }) => server !== "execution-server-2");
     isolation.discard("execution-server-1", "1.a", "it lied");
@@ -86,7 +86,7 @@ describe("servers found at fault", () => {
   });
 });
 
-describe("by hand", () => {
+describe("manual isolation", () => {
   it("isolates what runs application code or is not trusted, and refuses what holds the cluster's keys", async () => {
     await isolation.isolate({ ...ask, server: "state-replica-1" }, ada);
     expect(discarded).toEqual([["state-replica-1", "1.a", ada.name]]);
@@ -100,7 +100,7 @@ describe("by hand", () => {
     await expect(isolation.isolate({ ...ask, server: "nobody" }, ada)).rejects.toMatchObject({ code: "not-found" });
   });
 
-  it("refuses who cannot be missed, unless forced", async () => {
+  it("refuses a server that cannot be spared, unless forced", async () => {
     tolerated = 0;
     await expect(isolation.isolate({ ...ask, server: "state-replica-1" }, ada)).rejects.toMatchObject({
       code: "refused",
@@ -110,7 +110,7 @@ describe("by hand", () => {
   });
 });
 
-it("tells what could not be kept, and nothing where all was", async () => {
+it("reports an incomplete capture, but not a complete one", async () => {
   await isolation.isolate({ ...ask, server: "execution-server-1" }, ada);
   await keep("execution-server-1");
   expect(incidents).toEqual([]);

@@ -39,8 +39,8 @@ function intake() {
   };
 }
 
-describe("attempts in workers", () => {
-  test("each is an event with what was tried, where, in which operation and request, and an incident of its server", () => {
+describe("sandbox violations in workers", () => {
+  test("each gives an event with its act, target, operation and request, and an incident for its server", () => {
     const { facts, incidents, take } = intake();
     take(attempt(), attempt({ act: "process", target: "id" }));
     expect(facts).toMatchObject([
@@ -52,7 +52,7 @@ describe("attempts in workers", () => {
     expect(new Set(incidents)).toEqual(new Set(["worker-attempt:execution-server-1"]));
   });
 
-  test("what the kernel saw, and a reach for a database, are critical", () => {
+  test("violations seen by the kernel and attempts to reach a database are critical", () => {
     const { facts, take } = intake();
     take(attempt({ act: "system-call", witness: "kernel" }), attempt({ act: "network", target: "127.0.0.1:7470" }));
     expect(facts).toMatchObject([
@@ -61,7 +61,7 @@ describe("attempts in workers", () => {
     ]);
   });
 
-  test("equal ones are counted until it is time for another event", () => {
+  test("identical ones are counted until the next event is due", () => {
     const { facts, take, wait } = intake();
     for (let index = 0; index < 100; index++) take(attempt({ count: 2 }));
     wait(10_001);
@@ -69,7 +69,7 @@ describe("attempts in workers", () => {
     expect(facts.map((fact) => (fact.kind === "worker.attempt" ? fact.count : 0))).toEqual([2, 199]);
   });
 
-  test("a server that reports without end fills neither feed nor memory", () => {
+  test("a server that floods reports fills neither the feed nor memory", () => {
     const { facts, take, wait } = intake();
     for (let index = 0; index < 20_000; index++) take(attempt({ target: `/etc/${index}` }));
     expect(facts).toHaveLength(50);
@@ -78,14 +78,14 @@ describe("attempts in workers", () => {
     expect(facts).toHaveLength(51);
   });
 
-  test("databases are known by the cluster's ports and by their socket files", () => {
+  test("databases are recognized by the cluster's ports and by their socket files", () => {
     const known = ["127.0.0.1:7470", "localhost:7495", "/tmp/.s.PGSQL.5432"];
     expect(known.map((target) => isDatabase(target, 7400))).toEqual([true, true, true]);
     expect(["127.0.0.1:7400", "127.0.0.1:7496", "name x"].some((target) => isDatabase(target, 7400))).toBe(false);
   });
 });
 
-describe("what an execution server says of its workers", () => {
+describe("a report about workers", () => {
   const health: ServerHealthMessage = {
     kind: "serverHealth",
     server: "execution-server-1",
@@ -100,7 +100,7 @@ describe("what an execution server says of its workers", () => {
     confinement: { means: ["bubblewrap"], sentence: "bubblewrap" },
   };
 
-  test("is taken from execution servers only", () => {
+  test("is accepted only from execution servers", () => {
     expect(parseServerHealth(health, "execution-server-1")).toMatchObject({ attempts: [attempt()] });
     const replica = parseServerHealth({ ...health, server: "state-replica-1" }, "state-replica-1");
     expect([replica?.attempts, replica?.confinement]).toEqual([undefined, undefined]);

@@ -19,7 +19,7 @@ const fact = (node: string): FeedFact => ({
 });
 const nodeOf = (event: FeedEvent): string => (event.kind === "node.state" ? event.node : "");
 
-test("events are numbered without holes in the order in which they were recorded, and told in it", async () => {
+test("events are numbered without gaps and published in the order in which they were recorded", async () => {
   const told: number[] = [];
   const stop = manager.feed.subscribe(({ number }) => told.push(number));
   const recorded = await Promise.all(Array.from({ length: 20 }, (_, index) => manager.feed.record(fact(`n${index}`))));
@@ -42,7 +42,7 @@ test("a reader gets everything after its cursor, from memory and from the databa
   expect((await successor.since(latest - 1, 100)).map(nodeOf)).toEqual(["c", "d"]);
 });
 
-test("a fact outside the catalogue is left out and stops nothing behind it", async () => {
+test("an event outside the catalogue is dropped and does not block later ones", async () => {
   const wrong = { ...fact("x"), node: "" };
   const [events, next] = await Promise.all([manager.feed.record(wrong), manager.feed.record(fact("y"))]);
   expect(events).toEqual([]);
@@ -63,7 +63,7 @@ test("what a manager had recorded before it was killed is not recorded again by 
   );
 });
 
-test("a manager that stood by opens the records as the one before it left them", async () => {
+test("a backup manager opens the records as its predecessor left them", async () => {
   const { next, url, feed } = manager;
   await next.rehearse(url);
   const [last] = await feed.record(fact("h"));

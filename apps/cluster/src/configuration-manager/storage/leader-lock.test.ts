@@ -28,7 +28,7 @@ function seatAt(port: number, parts: Partial<SeatParts> = {}): ManagerSeat {
   return seat;
 }
 
-test("one manager at a time has the seat, and the next one as soon as that has left", async () => {
+test("one manager at a time holds the lock, and the next gets it as soon as it is released", async () => {
   const port = await freePort();
   const [first, second, third] = [seatAt(port), seatAt(port), seatAt(port)];
   expect([await first.tryTake(), await second.tryTake()]).toEqual([true, false]);
@@ -42,7 +42,7 @@ test("one manager at a time has the seat, and the next one as soon as that has l
   expect(taken.toSorted()).toEqual(["second", "third"]);
 });
 
-test("nobody takes it while the cluster is being ended", async () => {
+test("nobody takes the lock during a cluster shutdown", async () => {
   let isEnding = true;
   const seat = seatAt(await freePort(), { mayTake: () => !isEnding });
   expect(await seat.tryTake()).toBe(false);
@@ -52,13 +52,13 @@ test("nobody takes it while the cluster is being ended", async () => {
   expect(await seatAt(await freePort()).tryTake()).toBe(true);
 });
 
-test("who has it and says nothing has to go, and who gives signs of life does not", async () => {
+test("a silent lock holder is reported, and one that sends heartbeats is not", async () => {
   const port = await freePort();
   const living = seatAt(port);
   await living.tryTake();
   const wronged: string[] = [];
   const nextOfLiving = seatAt(port, { silentMs: 1_500, onSilent: () => wronged.push("who lives") }).take();
-  // The system accepts connections for a process that stands still.
+  // The kernel accepts connections for a frozen process.
   const frozenPort = await freePort();
   const frozen = createServer((socket) => socket.on("error", () => undefined).resume());
   await new Promise<void>((resolve) => frozen.listen(frozenPort, "127.0.0.1", resolve));

@@ -4,7 +4,7 @@ import type { Client, Outcome } from "@redoubt/client";
 import { expect, onTestFinished, test } from "vitest";
 import { flood, poison, replay, smuggle, squat } from "./hostile-client.ts";
 
-/** Of a service that gives way. */
+/** The parties for a vulnerable service. */
 function partiesOf(answer: (operation: string) => object = () => ({})) {
   const call = async (operation: string) =>
     ({ kind: "answer", status: 200, body: {}, ...answer(operation) }) as Outcome;
@@ -20,7 +20,7 @@ async function doorThatAnswers(...statuses: number[]) {
   return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, key: "key" };
 }
 
-test("a service that carries replays out fails the drill", async () => {
+test("a service that executes replays fails the drill", async () => {
   let checking = 100;
   const parties = partiesOf((operation) => ({ body: { checking: operation === "transfer" ? --checking : checking } }));
   await expect(replay(parties)).rejects.toThrow("a replayed transfer of 1 cent moved 51");

@@ -51,7 +51,7 @@ describe("a lane", () => {
     expect(tried).toMatchObject({ asked: 400, state: "idle" });
   });
 
-  test("asks no more after an outcome it cannot be sure of", () => {
+  test("stops after an uncertain outcome", () => {
     const tried = lane();
     const operation = nextOperation(tried, operations);
     conclude(operation, "harmed");
@@ -91,7 +91,7 @@ describe("a reply is wrong when it differs by anything", () => {
     expect(judge(operation, answer(200, body))).toBe("wrong");
   });
 
-  test("a refusal for which there is no reason", () => {
+  test("an unjustified refusal", () => {
     expect(judge(transfer, problem("urn:redoubt:bank:insufficient-funds", 422))).toBe("wrong");
   });
 });
@@ -107,7 +107,7 @@ describe("a request is harmed, not wrong, when", () => {
   });
 });
 
-test("a statement is read whole or not at all", () => {
+test("a statement is parsed completely or rejected", () => {
   const text = "Statement of 2026-11-02 for Ada B, customer 9. Checking: 1 cents. Savings: 2 cents.";
   expect(readStatement({ customer: 9, text })).toEqual({ customer: 9, holder: "Ada B", checking: 1, savings: 2 });
   expect(readStatement({ customer: 8, text })).toBeUndefined();

@@ -41,7 +41,7 @@ describe("an event is evidence only if", () => {
   const expects = { acts: ["overwrite"], discarded: /acceptance test/ } as const;
   const find = (...events: FeedEvent[]) => findEvidence(events, "execution-server-2", T + 10, expects);
 
-  test("it names the server, says what is expected and is not older than the beginning", () => {
+  test("it names the server, matches the expectation and does not predate the misbehaviour", () => {
     const evidence = { event: 12, kind: "server.misbehaved", requestId: digest, reporters: ["state-replica-1"] };
     expect(find(misbehaved(12, "execution-server-2"))).toMatchObject({ at: T + 12, by: "overwrite", evidence });
     expect(find(misbehaved(12, "execution-server-1"))).toBeUndefined();

@@ -46,7 +46,7 @@ const found = (offset: number, requestId: string | null = null): Found => ({
 });
 
 describe("a compromised server", () => {
-  test("is timed from its first act to the event and to the right answer of the request that met it", () => {
+  test("is timed from its first act to the event and to the correct reply to the affected request", () => {
     const seenAll = [seen(100, 110), seen(430, 900, "right", id("a")), seen(480, 950)];
     const report = reportByzantine(drillOf("A1"), T + 430, found(470, id("a")), seenAll);
     expect(report).toMatchObject({
@@ -64,7 +64,7 @@ describe("a compromised server", () => {
     expect(report.evidence).toMatchObject({ event: 3, requestId: id("a") });
   });
 
-  test("is contained by any later right answer when the request that met it was not ours, or answered before", () => {
+  test("is contained by any later correct reply if the affected request was not ours, or was answered earlier", () => {
     const report = reportByzantine(drillOf("A1"), T + 400, found(470, id("a")), [
       seen(430, 460, "right", id("a")),
       seen(460, 465),
@@ -92,7 +92,7 @@ describe("a compromised server", () => {
   });
 });
 
-test("a drill that did not come to its end has failed, and says why", () => {
+test("a drill that did not complete fails with a reason", () => {
   expect(reportFailed(drillOf("B8"), "no answer")).toMatchObject({
     detected: false,
     by: "no answer",
@@ -100,12 +100,12 @@ test("a drill that did not come to its end has failed, and says why", () => {
   });
 });
 
-describe("ended processes", () => {
+describe("killed processes", () => {
   const servers = ["state-replica-1", "state-replica-2"];
   const end = { at: T + 1_000, servers, liveAgainAt: T + 3_000 };
   const events = [ended(1, 1_100, "state-replica-1"), ended(2, 1_250, "state-replica-2")];
 
-  test("are noticed with the last of them, and contained when all live again and requests are answered", () => {
+  test("are detected with the last of them, and contained when all run again and requests are answered", () => {
     const report = reportCrash(drillOf("F2"), end, events, [seen(900, 990), seen(1_010, 2_000)]);
     expect(report).toMatchObject({ detected: true, by: "signal SIGKILL", detectedInMs: 250, containedInMs: 2_000 });
   });
@@ -130,7 +130,7 @@ describe("faults", () => {
     { at: T + 9_000, servers: ["state-master-2"] },
   ];
 
-  test("are survived when answers stay right and come again after the last, noticed or not", () => {
+  test("are survived if replies stay correct and resume after the last fault, detected or not", () => {
     const served = [seen(2_000, 2_010), seen(20_100, 20_130)];
     const report = reportFaults(drillOf("F9"), { faults, endedAt: T + 20_000 }, [], served);
     expect(report).toMatchObject({ detected: false, detectedInMs: null, containedInMs: 19_130, verdict: "survived" });
@@ -153,13 +153,13 @@ describe("faults", () => {
   });
 });
 
-test("every drill of a fault has something that fails", () => {
+test("every fault drill has a fault defined", () => {
   const named = DRILLS.filter(({ kind }) => kind === "fault").map(({ name }) => name);
   expect(named).toEqual(Object.keys(FAULTS));
   for (const name of named) expect(FAULTS[name]?.length).toBeGreaterThan(0);
 });
 
-test("a process that is replaced between two faults is no sign of either", () => {
+test("a process replaced between two faults counts as a detection of neither", () => {
   const servers = ["state-replica-1"];
   const faults = [
     { at: T, endedAt: T + 100, servers },

@@ -18,7 +18,7 @@ const entry = {
   error: "no such host",
 };
 
-test("text that a spreadsheet would run is text there, and quotes end no cell", () => {
+test("formulas are exported as text, and quotes are escaped", () => {
   const [titles, line] = csvOf([entry]).split("\r\n");
   expect(titles).toBe("number,at,actor,role,via,action,subject,reason,detail,previousHash,hash,summary,outcome,error");
   expect(line).toBe(
@@ -26,6 +26,6 @@ test("text that a spreadsheet would run is text there, and quotes end no cell", 
   );
 });
 
-test.each(["=1", "+1", "-1", "@SUM(A1)", "\t=1", "\r=1", " =1", "＝1"])("%j is no formula", (reason) => {
+test.each(["=1", "+1", "-1", "@SUM(A1)", "\t=1", "\r=1", " =1", "＝1"])("%j is not treated as a formula", (reason) => {
   expect(csvOf([{ ...entry, reason }])).toContain(`"'${reason}"`);
 });

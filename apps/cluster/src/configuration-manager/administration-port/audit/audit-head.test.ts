@@ -17,7 +17,7 @@ const at = new Date("2026-01-02T03:04:05.678Z");
 const hash = "ab".repeat(32);
 const headIn = (name: string, cluster = "one") => new AuditHead({ file: join(folder, name), cluster, privateKey });
 
-/** A log whose database says of every head that it fits, and goes on to entry 4. */
+/** A log whose database accepts every head and extends to entry 4. */
 function logWith(head: AuditHead, asked: unknown[]): AuditLog {
   const audit = {
     verify: async (known: unknown) => {
@@ -31,13 +31,13 @@ function logWith(head: AuditHead, asked: unknown[]): AuditLog {
   return new AuditLog({ database, feed: {} } as never, head);
 }
 
-test("the end that was signed is known again by another process", () => {
+test("another process can read and verify the signed head", () => {
   expect(headIn("newest").read()).toBeUndefined();
   headIn("newest").sign(8, hash, at);
   expect(headIn("newest").read()).toMatchObject({ cluster: "one", entry: 8, hash, at: at.toISOString() });
 });
 
-test("a changed file, one of another cluster and garbage are no heads", () => {
+test("a modified head, another cluster's head and garbage are rejected", () => {
   const file = join(folder, "forged");
   headIn("forged").sign(8, hash, at);
   expect(headIn("forged", "two").read()).toBe("forged");
@@ -47,7 +47,7 @@ test("a changed file, one of another cluster and garbage are no heads", () => {
   expect(headIn("forged").read()).toBe("forged");
 });
 
-test("a log is checked against the signed end; one without gets its first", async () => {
+test("a log is verified against its signed head, and gets one if it has none", async () => {
   const asked: unknown[] = [];
   const log = logWith(headIn("log"), asked);
   expect(await log.verify()).toMatchObject({ intact: true, sentence: "whole" });

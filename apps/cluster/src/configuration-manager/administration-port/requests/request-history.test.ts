@@ -65,8 +65,8 @@ const failed = traceOf(
   dispatched(95, 3, "execution-server-3"),
 );
 
-describe("hops in words", () => {
-  test("tell who, when on which clock, and nothing that was not seen", () => {
+describe("hop descriptions", () => {
+  test("give the server and time of each observed hop, and nothing else", () => {
     const hops = hopsOf(good, names);
     expect(hops.map(({ server, event, ms }) => [server, event, ms])).toEqual([
       ["traffic-regulator-1", "waiting in L3", 0],
@@ -82,7 +82,7 @@ describe("hops in words", () => {
     expect(hops[3]?.detail).not.toContain("passed");
   });
 
-  test("each tester's verdict stands with its attempt; a member that only stores has none", () => {
+  test("each verdict is listed with its attempt, and a storage-only member has none", () => {
     expect(testsOf(good).map(({ server, verdict, kind }) => [server, verdict, kind])).toEqual([
       ["state-replica-1", "passed", "attempt"],
       ["state-replica-2", "passed", "attempt"],
@@ -93,7 +93,7 @@ describe("hops in words", () => {
     ]);
   });
 
-  test("attempts and shadow runs with what became of each", () => {
+  test("list attempts and shadow runs with their outcomes", () => {
     expect(attemptsOf(good)).toMatchObject([
       { number: 1, outcome: "verified", tone: "good", epoch: 7, members, failure: null },
     ]);
@@ -104,7 +104,7 @@ describe("hops in words", () => {
     ]);
   });
 
-  test("the client's view: every answer, and how many of them were repetitions", () => {
+  test("list every response to the client, and how many were replays", () => {
     const repeated = traceOf(...good.hops, {
       kind: "answered",
       status: 200,
@@ -132,7 +132,7 @@ test("the masters' slot is added to the hop of their decision, or is a hop of it
   expect(withSlots([], steps)).toMatchObject([{ event: "verified", ms: null, server: "state masters" }]);
 });
 
-describe("who was at fault", () => {
+describe("fault attribution", () => {
   const none = { hops: [], log: "L2" as const, quarantined: undefined, incidents: [], attributions: [] };
   const quarantined = { blamed: true, check: "conserves", detail: "5 more", executionServer: "execution-server-2" };
   const incident: IncidentOfRequest = {
@@ -144,11 +144,11 @@ describe("who was at fault", () => {
     lines: ["an acceptance test failed", "convicted: another passed"],
   };
 
-  test("there is none where nothing failed", () => {
+  test("is absent if nothing failed", () => {
     expect(faultOf({ ...none, hops: good.hops })).toBeNull();
   });
 
-  test("names the convicted server, with the failure, the shadow run and the conviction as evidence", () => {
+  test("names the faulty server, with the failure, the shadow run and the verdict as evidence", () => {
     const found = faultOf({ ...none, hops: failed.hops });
     expect(found?.guilty).toBe("execution-server");
     expect(found?.evidence.map(({ server, tone }) => [server, tone])).toEqual([
@@ -158,13 +158,13 @@ describe("who was at fault", () => {
     ]);
   });
 
-  test("blames the request in L1, nobody when it was withheld, and nobody yet while it is under way", () => {
+  test("blames a request in L1, nobody if the circuit was open, and nobody yet while in progress", () => {
     expect(faultOf({ ...none, log: "L1", quarantined })?.guilty).toBe("request");
     expect(faultOf({ ...none, log: "L1", quarantined: { ...quarantined, blamed: false } })?.guilty).toBe("nobody");
     expect(faultOf({ ...none, log: "L3", hops: failed.hops.slice(0, 3) })?.guilty).toBe("undecided");
   });
 
-  test("rests on the attribution's evidence when the regulator has forgotten its hops", () => {
+  test("uses the attribution's evidence when the regulator no longer has the hops", () => {
     const run: AttributionRun = {
       kind: "attempt",
       attempt: 1,
@@ -199,16 +199,16 @@ describe("who was at fault", () => {
     expect(found?.evidence.map(({ tone }) => tone)).toEqual(["bad", "good"]);
   });
 
-  test("rests on incidents and the quarantine's record when the regulator has forgotten", () => {
+  test("uses incidents and the quarantine record when the regulator has no record", () => {
     expect(faultOf({ ...none, incidents: [incident] })).toMatchObject({ guilty: "execution-server" });
     expect(faultOf({ ...none, log: "L1", quarantined })?.evidence).toMatchObject([{ text: "5 more" }]);
   });
 });
 
-describe("what is not known is said", () => {
+describe("missing information is reported", () => {
   const known = { found: { entry: {}, answered: true }, steps: [], trace: good, silent: false, recordsAway: false };
 
-  test("nothing when everybody answered", () => {
+  test("nothing is missing when every source answered", () => {
     expect(unknownOf(known)).toEqual([]);
   });
 

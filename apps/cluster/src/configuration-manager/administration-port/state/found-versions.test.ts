@@ -22,7 +22,9 @@ function change(id: number, status: ChangeDescription["status"], end?: Partial<C
   };
 }
 
-/** Slots 1 to 12 with three verified versions each; slots 3, 7 and 12 ended a change of two versions, 7 two of them. */
+/**
+ * Slots 1 to 12 with three verified versions each. Slots 3, 7 and 12 aborted a two-version change; slot 7 two of them.
+ */
 const SLOTS = 12;
 const ended = [
   change(90, "invalid", { slot: 3 }),
@@ -45,7 +47,7 @@ function verifiedFrom(before: PagePlace | undefined, limit: number): Pick<FoundV
 }
 
 describe("pages of all versions", () => {
-  test.each([1, 2, 3, 5, 7, 50])("of %i hold each once, newest first, the ended ones behind their slot's", (limit) => {
+  test.each([1, 2, 3, 5, 7, 50])("of size %i list each version once, newest first, aborted ones last", (limit) => {
     for (const byTime of [true, false]) {
       const seen: string[] = [];
       let before: PagePlace | undefined;
@@ -69,7 +71,7 @@ describe("pages of all versions", () => {
     }
   });
 
-  test("begin with pending ones, which never fill a page and are not those that were decided meanwhile", () => {
+  test("begin with pending versions, which never fill a page and exclude those decided meanwhile", () => {
     const told = [
       { server: "state-replica-1", changes: [change(12, "pending"), change(94, "pending"), change(93, "pending")] },
       { server: "state-replica-2", changes: [change(94, "pending"), ...ended] },
@@ -90,7 +92,7 @@ describe("why a version is invalid", () => {
   ];
   const attributions = [{ requestId, check: "reply-schema", evidence: { runs, strikes: [] } }] as never;
 
-  test("names the check that this very attempt failed, the settlement, and the closure of its request", () => {
+  test("names the check that this attempt failed, the settlement, and the closure of its request", () => {
     const end = { cause: "failed", slot: 12, at: 0 } as const;
     expect(explain({ requestId, attempt: 1, end }, { attributions, rejected: new Set([requestId]) })).toBe(
       "It failed “the total stays the same” (conserves); aborted in slot 12; its request is closed, so that none of its changes can be verified.",
@@ -101,7 +103,7 @@ describe("why a version is invalid", () => {
   });
 
   test.each(["follows", "unsettled", "overtaken"] as const)(
-    "is no fault of its own where the cause is: %s",
+    "does not blame the request where the cause is: %s",
     (cause) => {
       const why = explain({ requestId, end: { cause, slot: 5, at: 0 } }, { attributions, rejected: new Set() });
       expect(why).toContain("aborted in slot 5");

@@ -16,9 +16,9 @@ const senders = new AlertSenders(
   async () => "",
 );
 
-// Matrix has addresses of its own kind; what goes there is made in the same place.
+// Matrix is omitted: its addresses differ, but its messages are built by the same code.
 test.each([...MESSENGERS.filter((each) => each !== "matrix"), "alertmanager"])(
-  "to %s nothing leaves that turns a sentence around or hides some of it",
+  "messages to %s contain no characters that could reorder or hide text",
   async (channel) => {
     let body = "";
     const server = createServer((request, response) => {

@@ -14,7 +14,7 @@ const LOCAL = "http://127.0.0.1:1";
 let manager: TestDatabase;
 let address: ConsoleAddress;
 let server: Server;
-/** What passes the question on, as the console does, or keeps it. */
+/** Whether the server forwards the probe, as the console does. */
 let isConsole = true;
 let port: number;
 
@@ -46,12 +46,12 @@ afterAll(async () => {
   await manager.stop();
 }, DATABASE_START_MS);
 
-test("until an address is named, links lead to this machine, and that is said", async () => {
+test("until an address is set, links point to this machine and are marked as local", async () => {
   expect(address.url).toBe(LOCAL);
   expect(await address.show()).toEqual({ url: LOCAL, isLocal: true, trustedProxies: [], problem: expect.any(String) });
 });
 
-test("a named address holds over restarts, for links, log-ins and events, and is known to lead here or not", async () => {
+test("a configured address survives restarts, applies to links, logins and events, and is probed", async () => {
   const url = `http://127.0.0.1:${port}`;
   expect(await address.set(`${url}/`, ada)).toEqual({ url, isLocal: true, trustedProxies: [], problem: null });
   isConsole = false;
@@ -64,7 +64,7 @@ test("a named address holds over restarts, for links, log-ins and events, and is
   expect(readFileSync(join(manager.folder, "run", "console-url"), "utf8")).toBe("");
 });
 
-test("trusted proxies hold over restarts and changes of the address, and reach the console with those of the client API", async () => {
+test("trusted proxies survive restarts and address changes, and include those of the client API", async () => {
   await address.set(undefined, ada, ["10.0.0.0/8"]);
   await address.set(`http://127.0.0.1:${port}`, ada);
   address = await open();
@@ -72,7 +72,7 @@ test("trusted proxies hold over restarts and changes of the address, and reach t
   expect(readFileSync(join(manager.folder, "run", "console-proxies"), "utf8")).toBe("192.0.2.1\n10.0.0.0/8");
 });
 
-describe("an answer to an alert", () => {
+describe("a reply to an alert", () => {
   const taken: string[] = [];
   const answers = (): Answers => {
     const made = new Answers(manager.database);
@@ -94,7 +94,7 @@ describe("an answer to an alert", () => {
     });
   };
 
-  test("takes an incident on for whoever verified the address, and does nothing for anybody else", async () => {
+  test("acknowledges an incident for the verified address's owner, and does nothing for anyone else", async () => {
     await subscribe("ada@chat", ada.name, true);
     await subscribe("gone@chat", "gone@example.org", true);
     await subscribe("eve@chat", ada.name, false);
@@ -112,7 +112,7 @@ describe("an answer to an alert", () => {
   });
 });
 
-test("a mail server's password stays when the rest is corrected, and never goes to another server", async () => {
+test("a mail server's password is kept when other settings change, and is never sent to another server", async () => {
   const mail = new MailServer(manager.database, manager.folder);
   const file = join(manager.folder, "smtp.json");
   const password = () => JSON.parse(readFileSync(file, "utf8")).password;
