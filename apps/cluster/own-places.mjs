@@ -1,6 +1,6 @@
 /**
- * For bundles: code that works out paths from its file's own place (`import.meta.url`, `import.meta.dirname`) still gets those
- * of its file, although it has become a part of another one.
+ * Preserves each source file's `import.meta.url` and `import.meta.dirname` in a bundle, so that paths derived from them
+ * stay correct.
  */
 import { readFile } from "node:fs/promises";
 

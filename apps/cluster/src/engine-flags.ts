@@ -6,17 +6,20 @@ import type { Component } from "@redoubt/shared";
 
 type Program = Component | "console";
 
-/** Node.js does not start with a flag that its V8 does not know: later ones run as they come. */
+/** Node.js refuses to start with an unknown V8 flag, so versions newer than this run with their defaults. */
 const NEWEST_TRIED = 24;
 
-/** Threads that help to collect garbage only wait for each other where there are more processes than cores. */
+/** Parallel GC threads only contend with each other when there are more processes than cores. */
 const OF_ALL = ["--single-threaded-gc", "--v8-pool-size=1"];
-/** A pause of some seconds is no reason to throw compiled code and room away: `tidy.ts` gives memory back, later. */
+/** Keeps compiled code and heap space through short idle periods; `tidy.ts` frees memory later. */
 const KEEPING = ["--no-memory-reducer", "--no-flush-bytecode", "--heap-growing-percent=150"];
-/** What a request leaves outlives one collection and seldom many: made in the old space, it would keep its parts alive beyond its end. */
+/**
+ * A request's objects survive one collection but seldom many. Pretenured, they would keep their children alive after
+ * the request has finished.
+ */
 const ON_THE_WAY = [...KEEPING, "--no-allocation-site-pretenuring"];
 const BESIDE_THE_WAY = ["--max-semi-space-size=1", "--heap-growing-percent=30"];
-/** Prisma's compiler runs once for each kind of query: to optimize it takes more than it saves. */
+/** Prisma's compiler runs once per kind of query, so optimizing it costs more than it saves. */
 const WITH_DATABASE = ["--no-wasm-tier-up", "--no-wasm-dynamic-tiering"];
 
 const FLAGS: Readonly<Record<Program, readonly string[]>> = {
@@ -30,9 +33,9 @@ const FLAGS: Readonly<Record<Program, readonly string[]>> = {
   console: [...BESIDE_THE_WAY, ...WITH_DATABASE],
 };
 
-/** For `node`, before the script. Kept code fits only under the flags that it was made with. */
+/** Flags for `node`, before the script. A code cache is valid only with the flags that it was created with. */
 export const engineFlags = (program: Program): readonly string[] =>
   Number.parseInt(process.versions.node, 10) > NEWEST_TRIED ? [] : [...OF_ALL, ...FLAGS[program]];
 
-/** glibc's: large buffers go back to the system when they are freed, also after the first of them was. */
+/** Makes glibc always return large freed buffers to the system, instead of raising its threshold after the first. */
 export const ALLOCATOR_ENVIRONMENT = { MALLOC_MMAP_THRESHOLD_: "262144", MALLOC_TRIM_THRESHOLD_: "1048576" } as const;

@@ -21,9 +21,9 @@ const serverSchema = z.object({
   REDOUBT_PORT: port,
   /** The cluster's data folder. */
   REDOUBT_DATA: z.string().min(1),
-  /** Names this life of the server; new at every start. */
+  /** Identifies this run of the server; new at every start. */
   REDOUBT_INCARNATION: z.string().min(1).max(64),
-  /** Settings of the component, a JSON object of texts (`ServerOrder.settings`). */
+  /** The component's settings, a JSON object of strings (`ServerOrder.settings`). */
   REDOUBT_SETTINGS: z.string().default("{}"),
   REDOUBT_LOG_LEVEL: z.enum(["debug", "info", "warn", "error"]).default("info"),
 });
@@ -65,7 +65,7 @@ export function readServerEnvironment(source: NodeJS.ProcessEnv = process.env): 
   };
 }
 
-/** The variables from which {@link readServerEnvironment} reads the same back. Nothing else of ours is passed on. */
+/** The inverse of {@link readServerEnvironment}. No other variable of ours is passed on. */
 export function writeServerEnvironment(environment: ServerEnvironment): Record<string, string> {
   return {
     REDOUBT_COMPONENT: environment.component,
@@ -81,7 +81,10 @@ export function writeServerEnvironment(environment: ServerEnvironment): Record<s
   };
 }
 
-/** Of the first administrator, as `redoubt up` has checked it: the arguments of a process can be read by every user. */
+/**
+ * The first administrator's credentials, validated by `redoubt up`. They are not passed as arguments, which every user
+ * can read.
+ */
 export const readAdministratorEnvironment = (): { email?: string | undefined; password?: string | undefined } => ({
   email: process.env.REDOUBT_ADMIN_EMAIL,
   password: process.env.REDOUBT_ADMIN_PASSWORD,
@@ -175,5 +178,8 @@ export function inheritedEnvironment(component = ""): Record<string, string> {
   return kept;
 }
 
-/** They believe the cluster's own authority and no other. Where more are named, Node.js 20 reads all it knows at every start. */
+/**
+ * These components trust only the cluster's own authority. With extra authorities configured, Node.js 20 would load all
+ * its root certificates at every start.
+ */
 const INSIDE_ALONE = ["execution-server", "acceptance-test-server", "state-replica"];

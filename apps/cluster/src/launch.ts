@@ -36,7 +36,7 @@ interface Request extends BackupRequest {
   readonly command: "up" | "down" | "backup" | "verify" | "restore";
   readonly options?: object;
   readonly debug?: boolean;
-  /** Standard input is a pipe that ends with the command that asked. */
+  /** Standard input is a pipe that closes when the calling command exits. */
   readonly isAttached?: boolean;
 }
 
@@ -136,7 +136,7 @@ const COMMANDS = {
   restore: backupCommand("restore"),
 };
 
-/** Aborted by whatever a person or a system ends a command with. */
+/** A signal that aborts when a user or the system interrupts the command. */
 function interruption({ isAttached }: Request): AbortSignal {
   const controller = new AbortController();
   const interrupt = (): void => controller.abort(new RefusedError("interrupted"));
@@ -149,7 +149,7 @@ function interruption({ isAttached }: Request): AbortSignal {
   return controller.signal;
 }
 
-// A terminal that was closed takes no more words, and that must not end a stop.
+// Writes to a closed terminal fail, which must not abort a stop.
 for (const stream of [process.stdout, process.stderr]) stream.on("error", () => undefined);
 
 const request = JSON.parse(process.argv[2] ?? "{}") as Request;

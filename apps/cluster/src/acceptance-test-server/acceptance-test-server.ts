@@ -37,7 +37,7 @@ export async function runAcceptanceTestServer(environment: ServerEnvironment): P
   server.onServersOf("state-master", (masters) => driver.input({ kind: "masters", masters }));
   await server.open({
     onMessage: (from, message) => {
-      // What it is shown of the state feeds its leak check: it has no store of its own.
+      // This server stores no state; the records that it receives feed its leak check.
       if (message.kind === "record" && message.record) testing.stored(message.record);
       else if (message.kind === "stream") for (const slot of message.slots) testing.decided(slot.decisions);
       driver.input({ kind: "message", from, message: message as ToAcceptanceTestServer });

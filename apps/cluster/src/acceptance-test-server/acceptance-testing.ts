@@ -35,7 +35,7 @@ export interface AcceptanceTesting {
   readonly close: () => Promise<void>;
 }
 
-/** One worker for each version of the application: a change is judged by the routine of the version its ticket names. */
+/** One worker per application version: a change is tested by the routine of the version in its ticket. */
 export function createAcceptanceTesting(
   applications: ServedApplications,
   onTested: (input: AcceptanceTestedInput) => void,
@@ -98,8 +98,8 @@ function recordOf(contract: ContractJson, effect: AcceptanceTestEffect): Accepta
 }
 
 /**
- * Confidential fields of every version that was here at the start. A field that only a later version names is known from the
- * next start on, for older texts; its own writes are judged by then too.
+ * Merges the confidential fields of all versions present at startup. For a field that only a later version declares,
+ * existing values are indexed, and its writes checked, from the next start on.
  */
 function mergedContract(applications: readonly LoadedApplication[]): ContractJson {
   const [first] = applications;

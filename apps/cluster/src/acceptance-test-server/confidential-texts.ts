@@ -8,13 +8,13 @@
 import { ConfidentialIndex, type ContractJson } from "@redoubt/application";
 import { type ChangeRecord, type Decision, LIMITS, parseStored } from "@redoubt/shared";
 
-/** Changes remembered until the masters decide; the oldest are forgotten first (they are dead or long decided). */
+/** The most pending changes that are kept. The oldest are evicted first: they were aborted or decided long ago. */
 const UNVERIFIED_MAX = 2 * LIMITS.unlabelledChangesMax;
 /** Objects in one part of a checkpoint. */
 const PART_OBJECTS = 8_192;
 
 type Texts = readonly string[];
-/** What a change would make of the texts of an object; null: the object is forgotten. */
+/** An object's confidential values after a change; null removes the object from the index. */
 type Update = readonly [object: string, texts: Texts | null];
 type Part =
   | { readonly objects: readonly (readonly [string, Texts])[] }
@@ -22,7 +22,7 @@ type Part =
 
 export class ConfidentialTexts {
   readonly #index: ConfidentialIndex;
-  /** By request id and attempt; a change that leaves all confidential texts as they are is not in it. */
+  /** Keyed by request id and attempt. Changes that touch no confidential value are omitted. */
   readonly #unverified = new Map<string, readonly Update[]>();
   /** How many changes in {@link #unverified} would change an object's texts. */
   readonly #changing = new Map<string, number>();
@@ -128,7 +128,7 @@ export class ConfidentialTexts {
 
 const bytesOf = (part: Part): Uint8Array => Buffer.from(JSON.stringify(part));
 
-/** Undefined: no JSON. */
+/** Undefined if the input is not JSON. */
 function parse(bytes: string | null): unknown {
   if (bytes === null) return null;
   try {

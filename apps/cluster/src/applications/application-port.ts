@@ -51,7 +51,7 @@ export function createApplicationPort(
   };
 }
 
-/** All versions at hand when a server starts, as its core takes them. */
+/** The ports of all versions present at startup, in the form that a server's core expects. */
 export function applicationPorts(
   applications: { readonly all: readonly { readonly contract: ContractJson; readonly hash: string }[] },
   hasher: Hasher,

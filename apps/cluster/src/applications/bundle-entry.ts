@@ -14,14 +14,14 @@ export interface BundleEntry {
   readonly folder: string;
   /** Name of the entry file in the folder. */
   readonly entry: string;
-  /** Its text, when it is no file. */
+  /** The entry's source text, if it is not a file. */
   readonly contents?: string;
   /**
    * `acceptance`: acceptance.ts may import ./contract, @redoubt/application and zod only; contract.ts those two and files of
    * its own folder; nothing of Node. `any`: no limits.
    */
   readonly rules: "any" | "acceptance";
-  /** `cjs` for what Node shall load before anything else; default: an ES module. */
+  /** `cjs` for code that Node must preload; default: an ES module. */
   readonly format?: "esm" | "cjs";
   /** Append a source map without the sources' text, so that errors can name the author's file and line. */
   readonly isMapped?: boolean;
@@ -29,7 +29,7 @@ export interface BundleEntry {
 
 const ALLOWED_PACKAGES = /^(@?redoubt\/application|zod)(\/.*)?$/;
 
-/** The bundle's code, or what stands in its way: each problem names the file. */
+/** The bundle's code, or the problems that prevent bundling, each naming its file. */
 export async function bundleEntry(entry: BundleEntry): Promise<Result<string, readonly ContractProblem[]>> {
   building++;
   try {
@@ -77,8 +77,8 @@ const REQUIRE_BANNER =
   'import { createRequire as createRequireOfNode } from "node:module"; const require = createRequireOfNode(import.meta.url);';
 
 /**
- * Leaves whatever an acceptance test may not import outside the bundle, resolvable or not, so that it is refused by the rule and
- * not because this machine has no such package.
+ * Marks imports that an acceptance test may not use as external, so that the import rule rejects them whether or not
+ * the package is installed.
  */
 const foreignImports = (folder: string): Plugin => ({
   name: "foreign-imports",

@@ -15,7 +15,7 @@ import { nodePermissionFlags } from "../runtime/permission-flags.ts";
 import { bundleEntry } from "./bundle-entry.ts";
 
 const run = promisify(execFile);
-/** Half a second of computing; a busy machine may take its time over it. */
+/** Evaluation needs half a second of CPU time, but a busy machine can take much longer. */
 const EVALUATION_LIMIT_MS = 60_000;
 const OUTPUT_BYTES_MAX = 64 * 1024 * 1024;
 
@@ -87,7 +87,7 @@ async function evaluate(
   try {
     const options = { cwd: work, env: {}, timeout: EVALUATION_LIMIT_MS, maxBuffer: OUTPUT_BYTES_MAX };
     const { stdout } = await run(process.execPath, [...flags, join(work, script)], options);
-    // What the application logs while it is loaded comes before the answer.
+    // The result is the last line; anything that the application logs while loading precedes it.
     return ok(stdout.trimEnd().split("\n").at(-1) ?? "");
   } catch (error) {
     const { stderr, message, killed } = error as { stderr?: string; message: string; killed?: boolean };

@@ -1,6 +1,6 @@
 /**
- * Applications made up from a seed, as the text of their three files: schemas of many kinds, handlers that are right, careless or wrong,
- * and acceptance tests that compare values in ways that are right or hold only by chance.
+ * Generates the three source files of applications from a seed: varied schemas; correct, careless or wrong handlers;
+ * and acceptance tests whose comparisons are either correct or pass only by chance.
  */
 import fc from "fast-check";
 
@@ -66,7 +66,7 @@ export interface GeneratedApplication {
 
 export function generatedApplication(seed: number, count: number): GeneratedApplication {
   const choice = fc.tuple(fc.constantFrom(...SCHEMAS), fc.constantFrom(...HANDLERS), fc.constantFrom(...CHECKS));
-  // Every handler and check comes in turn, with schemas as the seed has them.
+  // Cycles through all handlers and checks; the seed chooses the schemas.
   const parts = fc.sample(choice, { seed, numRuns: count }).map(([schema, handler, check], index) => ({
     name: `operation-${index}`,
     schema,

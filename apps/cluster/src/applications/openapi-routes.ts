@@ -76,7 +76,7 @@ export function routeRequest(
   return { parameters, requestBody: { required: body.some(isRequired), content: { "application/json": { schema } } } };
 }
 
-/** An error of the regulator as the contract's `errors` makes it. */
+/** A regulator error, in the form that the contract's `errors` defines. */
 export function routeFailure({ errors }: ContractJson, { status, description }: Failure): Failure {
   const shape = errorShape(errors, status);
   return { status: shape.status, description, body: shape.body === undefined ? undefined : schemaOfBody(shape.body) };

@@ -11,7 +11,7 @@ const COMPONENT_NAME = /^[A-Za-z0-9._-]+$/;
 export class ComponentSchemas {
   readonly #components: Map<string, JsonSchema>;
 
-  /** With components that are there already. */
+  /** Starts with the given components. */
   constructor(given: Readonly<Record<string, JsonSchema>>) {
     this.#components = new Map(Object.entries(given));
   }
@@ -27,7 +27,7 @@ export class ComponentSchemas {
     return component ? this.resolve(component) : placed;
   }
 
-  /** The schema for a place in the document; `name` is for what needs a name and has none. */
+  /** Returns the schema to embed in the document; `name` is used if an unnamed schema must become a component. */
   place(schema: JsonSchema, name: string): JsonSchema {
     const { $schema: _, $defs, ...root } = schema;
     const definitions = Object.entries(($defs ?? {}) as Readonly<Record<string, JsonSchema>>);
@@ -39,7 +39,7 @@ export class ComponentSchemas {
     return this.#placed(root, definitions, prefix, withIds) ?? this.#placed(root, definitions, prefix, own) ?? {};
   }
 
-  /** Undefined when a name is another schema's already. */
+  /** Undefined if another schema already has one of the names. */
   #placed(
     root: JsonSchema,
     definitions: readonly (readonly [string, JsonSchema])[],
@@ -68,7 +68,7 @@ export class ComponentSchemas {
     return !other || JSON.stringify(other) === JSON.stringify(schema);
   }
 
-  /** Two schemas may have one id only if they are equal: others stay where they are. */
+  /** Two schemas may share an id only if they are equal; otherwise the schema stays inline. */
   #named(schema: JsonSchema): JsonSchema {
     const name = nameOfId(schema.id);
     const rest = withoutId(schema);

@@ -28,7 +28,7 @@ export function createValidators(contract: ContractJson): InputValidators {
   const validators = new Map<string, SchemaValidator>();
   let compile: ReturnType<typeof schemaCompiler> | undefined;
   for (const { name, input } of Object.values(contract.operations)) {
-    // Bundles of before rules were written down have the JSON Schema alone.
+    // Older bundles have no rules, only the JSON Schema.
     const hasRules = readersOf(contract).input(name) !== undefined;
     compile ??= hasRules ? undefined : schemaCompiler();
     validators.set(name, (hasRules ? undefined : compile?.(input)) ?? (() => []));

@@ -11,7 +11,7 @@ import { fileError } from "./file-errors.ts";
 import { SUMS_FILE } from "./format.ts";
 import { BLOCK_BYTES, encodeTarHeader, paddingOf } from "./tar.ts";
 
-/** An entry of known size that is read when it is its turn. */
+/** An entry of known size that is read lazily. */
 export interface ReadContent {
   readonly name: string;
   readonly size: number;

@@ -1,4 +1,6 @@
-/** Compares a set of files with what their cluster says it holds. `backup`, `backup verify` and `restore` all use this check. */
+/**
+ * Compares a set of files with their cluster's inventory. `backup`, `backup verify` and `restore` all use this check.
+ */
 import { decodeSegmentHeader, segmentFileName } from "../adapters/journal/segments/segment-format.ts";
 import { scanRecords } from "../adapters/journal/segments/segment-scan.ts";
 import { BUNDLE_FILES } from "../applications/load-application.ts";

@@ -1,6 +1,7 @@
 /**
- * What a cluster says it holds. The configuration manager keeps this in its `memory.json`: which servers exist and where, how many
- * durable records each has reported, and which application versions were deployed. The file is part of every backup.
+ * The cluster's inventory. The configuration manager keeps it in its `memory.json`: which servers exist and where, how
+ * many durable records each has reported, and which application versions were deployed. The file is part of every
+ * backup.
  */
 import { z } from "zod";
 import { journalReportsSchema } from "../configuration-manager/storage/memory.ts";

@@ -1,4 +1,6 @@
-/** Reads a whole backup and checks it against its checksums, its manifest, and what its cluster said it held. Changes nothing. */
+/**
+ * Reads a whole backup and checks it against its checksums, its manifest, and its cluster's inventory. Changes nothing.
+ */
 import { statSync } from "node:fs";
 import { basename, dirname } from "node:path";
 import { readArchive } from "../archive/archive-reader.ts";

@@ -6,7 +6,7 @@ import { OutputBudget, type WorkerOutput } from "../workers/index.ts";
 export class ApplicationOutput {
   readonly #log: Pick<Logger, "info" | "warn">;
   readonly #outputs = new OutputBudget();
-  /** Apart from the output, so that a handler that logs too much does not hide errors. */
+  /** A separate budget, so that a handler that logs too much cannot hide errors. */
   readonly #errors = new OutputBudget();
 
   constructor(log: Pick<Logger, "info" | "warn">) {

@@ -5,7 +5,7 @@
 import { ATTEMPTS_PER_REPORT_MAX, type AttemptReport } from "@redoubt/shared";
 import type { WorkerAttempt } from "../workers/index.ts";
 
-/** Between reports that attempts have hastened. */
+/** The minimum interval between reports that are sent early because of a violation. */
 const HASTE_MS = 200;
 const COUNT_MAX = 1_000_000;
 
@@ -31,7 +31,7 @@ export class AttemptReports {
     }, HASTE_MS);
   }
 
-  /** What has come since the last call. */
+  /** The violations since the last call. */
   take(): readonly AttemptReport[] {
     const taken = [...this.#waiting.values()];
     this.#waiting = new Map();

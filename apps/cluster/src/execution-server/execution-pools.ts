@@ -22,7 +22,7 @@ interface Pool {
 
 export interface ExecutionPoolsOptions {
   readonly applications: ServedApplications;
-  /** What is run as a version; default: the version itself. */
+  /** The code to run for a version; default: the version itself. */
   readonly runs?: (application: LoadedApplication) => LoadedApplication;
   readonly handlers: Omit<ExecutionPoolHandlers, "onReady">;
   /** A version has a worker that can start at once. */
@@ -49,7 +49,7 @@ export class ExecutionPools {
     return [...this.#pools].filter(([, { warm }]) => warm).map(([version]) => version);
   }
 
-  /** False when this version is not here. */
+  /** Returns false if this version is not loaded. */
   start(version: string, start: ExecutionStart): boolean {
     const pool = this.#pools.get(version) ?? this.#open(version);
     if (!pool) return false;

@@ -70,7 +70,7 @@ export async function runExecutionServer(
   const { server, settings, application, applications, hasher } = openComponent(environment);
   const evidenceKey = join(server.layout.tls(environment.node, environment.server), TLS_FILES.evidenceKey);
   let signEvidence: ReturnType<typeof openEvidenceSigner> | undefined;
-  /** The key is laid down with the certificate: later than this, and before there is any work to sign. */
+  /** The key is read lazily: it is written with the certificate, after this point but before there is work to sign. */
   const sign = (digest: string): string => {
     signEvidence ??= openEvidenceSigner(readFileSync(evidenceKey, "utf8"));
     return signEvidence(Buffer.from(digest, "hex")).toString("hex");
@@ -89,7 +89,9 @@ export async function runExecutionServer(
   const attempts = new AttemptReports(() => server.healthChanged());
   const limits = new LimitWarnings(({ limit, detail }) => server.log.warn({ limit, detail }, "close to a limit"));
   const written = new ApplicationOutput(server.log);
-  /** Work waits until a worker has loaded the application: the regulator's deadlines do not wait for it. */
+  /**
+   * Work waits until a worker has loaded the application, because the regulator's deadlines do not allow for loading.
+   */
   const pools = new ExecutionPools({
     applications,
     runs: (version) => (version.hash === application.hash ? seams.application : version),
@@ -131,7 +133,7 @@ export async function runExecutionServer(
       if (effect.kind === "execute") {
         running.set(effect.execution, effect);
         seams.provided(effect);
-        // The core has the contract of the version, so its bundle was here when it started.
+        // The core has this version's contract, so its bundle was present at startup.
         assert(pools.start(effect.applicationVersion, startOf(contractOf(effect), effect)), "the bundle exists");
       } else if (effect.kind === "provide") {
         const contract = contractOf(running.get(effect.execution));

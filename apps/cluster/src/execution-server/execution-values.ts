@@ -8,7 +8,7 @@ import { parseInput } from "../applications/parsed-inputs.ts";
 type ExecuteEffect = Extract<ExecutionServerEffect, { kind: "execute" }>;
 type FinishedInput = Omit<Extract<ExecutionServerInput, { kind: "finished" }>, "now" | "wall">;
 
-/** Value and, where it is another than the contract's, schema version of stored bytes. */
+/** Decodes stored bytes into a value, plus its schema version if that differs from the contract's. */
 export function readValue(
   contract: ContractJson,
   object: string,

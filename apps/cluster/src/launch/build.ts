@@ -6,7 +6,7 @@ import { dataLayout, SERVER_ENTRY } from "../runtime/data-layout.ts";
 
 const buildFile = (data: string): string => join(dataLayout(data).run, "build");
 
-/** The same for the same programs, wherever they lie. */
+/** Depends on the programs' contents, not on their location. */
 function ownBuild(): string {
   const folder = dirname(join(import.meta.dirname, "..", SERVER_ENTRY));
   const hash = createHash("sha256");
@@ -17,6 +17,6 @@ function ownBuild(): string {
 
 export const recordBuild = (data: string): void => writeFileSync(buildFile(data), ownBuild());
 
-/** False of a cluster whose version did not record it. */
+/** False if the cluster was started by a version that did not record its build. */
 export const runsThisBuild = (data: string): boolean =>
   existsSync(buildFile(data)) && readFileSync(buildFile(data), "utf8") === ownBuild();

@@ -9,10 +9,10 @@ import { PORT_BLOCK, portsOf } from "../runtime/ports.ts";
 /** Offsets in the block. */
 const SERVERS_FROM = 10;
 const POSTGRES_FROM = 70;
-/** Of a row of /proc/net/tcp: local and remote address, then the state. */
+/** Matches a listening socket in /proc/net/tcp: local address, remote address, state. */
 const LISTENING = /^\s*\d+: [0-9A-F]+:[0-9A-F]{4} [0-9A-F]+:0000 0A /;
 
-/** Refuses naming port and owner; another port is never taken instead. */
+/** Throws an error that names the port and its owner; never falls back to another port. */
 export async function checkPorts(cluster: ClusterFile, isNew: boolean): Promise<void> {
   const ports = portsOf(cluster.portBase);
   const wanted: { port: number; address: string; what: string }[] = [
@@ -26,7 +26,7 @@ export async function checkPorts(cluster: ClusterFile, isNew: boolean): Promise<
     { port: ports.metrics, address: "127.0.0.1", what: "metrics" },
     ...cluster.nodes.map((node) => ({ port: node.port, address: node.address, what: `agent of ${node.name}` })),
   ];
-  // Whoever listens at every address of the machine has these, too.
+  // A process that listens on the wildcard address also holds these ports.
   const [{ address = "127.0.0.1" } = {}] = cluster.nodes;
   for (let offset = SERVERS_FROM; offset < POSTGRES_FROM; offset++)
     wanted.push({ port: cluster.portBase + offset, address, what: "servers" });
@@ -43,7 +43,7 @@ export async function checkPorts(cluster: ClusterFile, isNew: boolean): Promise<
   }
 }
 
-/** The system's word for why nobody can listen there now; undefined: somebody can. */
+/** The system error that prevents listening there; undefined if the port is free. */
 const listenError = (port: number, address: string): Promise<string | undefined> =>
   new Promise((resolve) => {
     const probe = createServer();
@@ -55,7 +55,7 @@ const listenError = (port: number, address: string): Promise<string | undefined>
 function ownerOf(port: number): string {
   const hex = port.toString(16).toUpperCase().padStart(4, "0");
   try {
-    // Most servers listen at "::", which takes the port of every IPv4 address with it.
+    // Most servers listen on "::", which also binds the port on every IPv4 address.
     const line = ["/proc/net/tcp", "/proc/net/tcp6"]
       .filter((file) => existsSync(file))
       .flatMap((file) => readFileSync(file, "utf8").split("\n"))
@@ -76,7 +76,7 @@ function processWithSocket(inode: string): string | undefined {
         }
       }
     } catch {
-      // Another user's process, or one that has just ended.
+      // Another user's process, or one that has just exited.
     }
   }
   return undefined;

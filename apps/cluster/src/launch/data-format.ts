@@ -4,7 +4,10 @@
  */
 import { RefusedError } from "../runtime/command-errors.ts";
 
-/** What each format after the first brought, as a sentence for who starts an older folder. Migrations of databases are named by their folders. */
+/**
+ * What each format after the first added, shown when an older folder is started. Database migrations are named by their
+ * folders.
+ */
 const CHANGES = [
   "checkpoints of state replicas are rebuilt to include invalid changes",
   "the manager's database gets tables for incidents and their notifications (20260401000000_incident_groups)",

@@ -12,7 +12,7 @@ export interface ExampleRequest {
   readonly isChange: boolean;
 }
 
-/** Undefined when no input could be thought of that the contract accepts. */
+/** Undefined if no input that the contract accepts could be generated. */
 export function exampleRequest(contract: ContractJson): ExampleRequest | undefined {
   const validators = createValidators(contract);
   const open = Object.values(contract.operations).filter(
@@ -26,7 +26,7 @@ export function exampleRequest(contract: ContractJson): ExampleRequest | undefin
   return undefined;
 }
 
-/** For each field of the input that names an object: a value for which there is one. */
+/** For each input field that names an object, a key of an existing object. */
 function knownKeys(
   contract: ContractJson,
   access: readonly { readonly object: string }[],

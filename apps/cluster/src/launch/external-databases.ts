@@ -55,7 +55,7 @@ export function recordDatabases(data: string, databases: ExternalDatabases): voi
   writeSecret(dataLayout(data).databases, JSON.stringify(databases));
 }
 
-/** At a start: checks what was given and what is recorded, and records it. */
+/** At startup, validates the given and the saved URLs, and saves the result. */
 export async function settleDatabases(
   data: string,
   cluster: ClusterFile,

@@ -11,7 +11,7 @@ import { RefusedError, UsageError } from "../runtime/command-errors.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 
 type Purpose = "up" | "down" | "backup";
-/** What the holder of the lock does, and was doing. */
+/** What the lock holder is doing, in the present and the past tense. */
 const DOING: Readonly<Record<Purpose, readonly [string, string]>> = {
   up: ["starts", "was starting"],
   down: ["stops", "is stopping"],
@@ -19,10 +19,10 @@ const DOING: Readonly<Record<Purpose, readonly [string, string]>> = {
 };
 
 const LOOK_MS = 100;
-/** Longer than any stop takes: each process is killed after its time of grace. */
+/** Longer than any stop, since each process is killed after its grace period. */
 const STOP_LIMIT_MS = 120_000;
 
-/** Makes the folder if need be. Returns the function that gives the lock back. */
+/** Creates the folder if needed. Returns the function that releases the lock. */
 export async function lockFolder(data: string, command: Purpose, say: (line: string) => void): Promise<() => void> {
   const { run } = dataLayout(data);
   try {
@@ -55,7 +55,7 @@ export async function lockFolder(data: string, command: Purpose, say: (line: str
   }
 }
 
-/** It stops what it has started, and then gives the lock back. */
+/** The holder stops what it has started and then releases the lock. */
 function interrupt(holder: LockHolder): void {
   try {
     if (isSameProcess(holder)) process.kill(holder.pid, "SIGTERM");

@@ -12,12 +12,12 @@ import { CLOSED, LOCAL } from "../runtime/configuration/listener-settings.ts";
 import { parseUserIssuers } from "../runtime/configuration/user-issuers.ts";
 import { TrustedProxies } from "../traffic-regulator/http/client-address.ts";
 
-/** Takes back what an earlier start has said. */
+/** Clears a value that an earlier start saved. */
 const NONE = "none";
 
 const isLocal = (address: string): boolean => address.startsWith("127.") || address === "::1";
 
-/** What was given replaces what is recorded, flag by flag. Throws UsageError naming the flag. */
+/** Each given flag replaces its saved value. Throws UsageError naming the flag. */
 export function doorOf(recorded: Door | undefined, given: DoorOptions): Door | undefined {
   const { clientAddress, tlsCert, tlsKey, trustProxy } = given;
   const before = recorded ?? CLOSED;

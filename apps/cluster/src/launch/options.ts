@@ -9,7 +9,7 @@ import { UsageError } from "../runtime/command-errors.ts";
 import { doorOptionsSchema } from "../runtime/configuration/listener-file.ts";
 import { serversMax } from "../runtime/ports.ts";
 
-/** Settings that a cluster may be started with: of its state replicas, its acceptance test servers (basic) and its masters. */
+/** The settings accepted at startup, for state replicas, acceptance test servers (basic profile) and masters. */
 const SETTINGS = [
   "scrubPeriodMs",
   "scrubBytesPerSecond",
@@ -22,10 +22,10 @@ const SETTINGS = [
   "rejuvenationMs",
   "blockMs",
 ] as const;
-/** Clocks of masters may be apart by as much, and slots stand in no better order of time. */
+/** Masters' clocks may differ by this much, so slot times are no more accurate than this. */
 const METADATA_RETENTION_MS_MIN = 60_000;
 
-/** Every server's process is replaced within this time, one after the other. */
+/** The period in which all server processes are replaced, one after the other. */
 const REJUVENATION_MS_MIN = 10 * 60_000;
 
 const oneOf = (names: readonly string[]): string => `one of ${names.join(", ")} expected`;
@@ -40,7 +40,7 @@ const portBaseSchema = z
 const optionsSchema = z.object({
   data: z.string().min(1, "--data: a folder expected"),
   application: z.string().min(1, "--app: a folder expected").optional(),
-  /** What a first start protects when no application is named. */
+  /** The application that a first start uses if none is given. */
   defaultApplication: z.string().min(1),
   portBase: portBaseSchema,
   profile: z.enum(["optimized", "basic"], "--profile: optimized or basic expected").optional(),
@@ -60,13 +60,13 @@ const optionsSchema = z.object({
 
 type Setting = (typeof SETTINGS)[number];
 
-/** What was given, each value possible by itself. */
+/** The given options, each valid on its own. */
 export interface LaunchOptions extends Omit<z.infer<typeof optionsSchema>, "settings" | "degrees"> {
   readonly settings: Partial<Record<Setting, string>>;
   readonly degrees: Partial<Record<ServerComponent, number>>;
 }
 
-/** What a first start makes a cluster of. */
+/** The configuration of a new cluster. */
 export interface FirstStart {
   readonly profile: "optimized" | "basic";
   readonly strictPaper: boolean;
@@ -97,7 +97,7 @@ const checked = <Value>(parsed: z.ZodSafeParseResult<Value>): Value => {
 /** Throws UsageError. */
 export const checkPortBase = (given: unknown): number | undefined => checked(portBaseSchema.safeParse(given));
 
-/** Throws UsageError naming every flag that cannot be right, whatever the data folder holds. */
+/** Throws UsageError naming every flag that is invalid regardless of the data folder. */
 export function checkOptions(given: unknown): LaunchOptions {
   const options = checked(optionsSchema.safeParse(given));
   for (const [name, value] of Object.entries(options.settings))
@@ -123,11 +123,11 @@ export function checkOptions(given: unknown): LaunchOptions {
 const isAmong = <Name extends string>(names: readonly Name[], name: string): name is Name =>
   (names as readonly string[]).includes(name);
 
-/** The bank of the examples is written, and attacked in the tutorial. */
+/** The example bank is not under development: it is finished, and the tutorial attacks it. */
 const isBeingWritten = ({ application, defaultApplication }: LaunchOptions): boolean =>
   application !== undefined && application !== defaultApplication;
 
-/** The defaults for what was not given, and what has to fit together. */
+/** Applies the defaults and checks that the options are consistent. */
 export function firstStart(given: LaunchOptions): FirstStart {
   const degrees = { ...DEFAULT_DEGREES, ...given.degrees };
   checkAcceptance(given.settings, degrees["acceptance-test-server"]);

@@ -73,7 +73,7 @@ export async function prepareCluster(
   return cluster;
 }
 
-/** Journals without the file that says whose they are: a cluster that lost it, never a new one. */
+/** Journals without a cluster file belong to a cluster that lost the file, never to a new one. */
 function refuseLostRecord(data: string): void {
   const layout = dataLayout(data);
   const nodes = join(data, "nodes");
@@ -100,7 +100,7 @@ async function newCluster(given: LaunchOptions): Promise<ClusterFile> {
   refuseLostRecord(given.data);
   const application = await bundle(given);
   const { authority } = dataLayout(given.data);
-  // An authority without a cluster is what a first start left that was killed: it keeps the name it was made for.
+  // An authority without a cluster file was left by an interrupted first start; its cluster name is reused.
   const name = certificateAuthorityExists(authority)
     ? (await openCertificateAuthority(authority)).clusterName
     : `redoubt-${randomBytes(4).toString("hex")}`;
@@ -123,7 +123,7 @@ async function newCluster(given: LaunchOptions): Promise<ClusterFile> {
   };
 }
 
-/** Where the nodes of a cluster are on this machine. */
+/** The addresses of a cluster's nodes on this machine. */
 export async function nodesHere(count: number, portBase: number): Promise<ClusterFile["nodes"]> {
   const ports = portsOf(portBase);
   const separate = await canBind("127.0.1.1");
@@ -136,7 +136,10 @@ export async function nodesHere(count: number, portBase: number): Promise<Cluste
   }));
 }
 
-/** A master finds this once. Later an empty journal is a lost one, and its server comes back as a new member. */
+/**
+ * Writes a single-use marker for each master. Without it, an empty journal counts as lost, and the master rejoins as a
+ * new member.
+ */
 function allowFirstStart(data: string, { degrees, createdAt }: ClusterFile): void {
   rmSync(dirname(dataLayout(data).firstStart("state-master-1")), { recursive: true, force: true });
   for (let number = 1; number <= degrees["state-master"]; number++) {
@@ -154,7 +157,7 @@ const canBind = (address: string): Promise<boolean> =>
     probe.listen(0, address, () => probe.close(() => resolve(true)));
   });
 
-/** Whole or not at all: half a secret would be believed by the next start. */
+/** Written atomically, because the next start would accept a partial secret. */
 export function writeSecret(file: string, text: string): void {
   const draft = `${file}.tmp`;
   writeFileSync(draft, text, { mode: 0o600, flush: true });
@@ -203,7 +206,7 @@ async function enrolAgents(data: string, cluster: ClusterFile, authority: Certif
 }
 
 /**
- * Agents and the manager: enough for the manager to take over. A membership of a cluster that was there before stays: the
+ * The initial membership: the agents and the manager, which then takes over. An existing membership is kept, since the
  * manager signed it.
  */
 function firstMembership(data: string, cluster: ClusterFile, isNew: boolean): void {

@@ -19,7 +19,7 @@ import type { LaunchOptions } from "./options.ts";
 
 const MADE_WITH = "which this data folder was made with";
 
-/** The cluster as it shall start now. Throws UsageError naming every flag that contradicts the record. */
+/** The configuration for this start. Throws UsageError naming every flag that conflicts with the saved one. */
 export async function startAgain(previous: ClusterFile, given: LaunchOptions): Promise<ClusterFile> {
   const layout = dataLayout(given.data);
   const orders = ordersOf(given.data, previous);
@@ -42,7 +42,7 @@ const MAY_BE_SAID_AGAIN: ReadonlySet<string> = new Set(["metadataRetentionMs", "
 const ordersOf = (data: string, { nodes }: ClusterFile) =>
   lastOrders(dataLayout(data).managerMemory(nodes[0]?.name ?? "node-1"));
 
-/** Of the version of the application that admits requests. */
+/** The contract of the application version that admits requests. */
 export const servingContract = (data: string, cluster: ClusterFile): ContractJson =>
   loadApplication(
     join(dataLayout(data).applications, ordersOf(data, cluster).applications?.choice?.current ?? cluster.application),
@@ -77,7 +77,7 @@ function otherDegrees(
 ): string[] {
   return Object.entries(given.degrees).flatMap(([component, count]) => {
     const first = previous.degrees[component as keyof ClusterFile["degrees"]];
-    // A collocated acceptance test server is wanted 0 times as a process of its own.
+    // A collocated acceptance test server has a desired count of 0, since it is not a separate process.
     const now = wanted[component] || first;
     if (count === first || count === now) return [];
     return [
@@ -86,7 +86,7 @@ function otherDegrees(
   });
 }
 
-/** A bundle that was removed is made again from the sources it came from, if they are still the same. */
+/** Rebuilds a deleted bundle from its sources, if they are unchanged. */
 async function restoreBundle({ application: hash }: ClusterFile, given: LaunchOptions): Promise<void> {
   const { applications } = dataLayout(given.data);
   const bundled = await bundleApplication(given.application ?? given.defaultApplication, applications);
@@ -119,8 +119,8 @@ async function checkApplication(folder: string, applications: string, known: rea
 }
 
 /**
- * The same code, or code that cannot be compared: bundles of another version of Redoubt hold its workers and are made by its
- * rules, so that the same sources give other files. Then the name decides.
+ * Compares the code if possible, otherwise the name. Bundles from different Redoubt versions cannot be compared: they
+ * contain that version's workers and follow its rules, so the same sources give different files.
  */
 function isSame(served: ApplicationManifest, asked: ApplicationManifest): boolean {
   if (served.name !== asked.name) return false;

@@ -24,9 +24,9 @@ import { patienceUsed, processorPressure, stillAt, TELL_PERIOD_MS } from "./time
 
 const LOOK_MS = 250;
 const GRACE_MS = 15_000;
-/** For one server, of time in which the machine had room for it. */
+/** The timeout per server, excluding time in which the machine was overloaded. */
 const SERVER_LIMIT_MS = 180_000;
-/** Who asks comes after whom it asks: only the new version knows the new questions. */
+/** Servers are upgraded before their callers, because only the new version understands new messages. */
 const ORDER: readonly ServerComponent[] = [
   "state-replica",
   "acceptance-test-server",
@@ -43,7 +43,7 @@ export interface Replacement {
   readonly interrupted: AbortSignal;
 }
 
-/** Looks until nothing is missing. Rejects, naming what is, when that takes too long. */
+/** Polls until nothing is missing. On timeout, rejects with what is still missing. */
 async function until({ say, interrupted }: Replacement, missing: () => Promise<string | undefined>): Promise<void> {
   const startedAt = performance.now();
   let toldAt = startedAt;
@@ -74,7 +74,7 @@ async function replaceAgents({ data, cluster, logLevel }: Replacement): Promise<
     logDirectory: layout.logs,
     onEnd: () => undefined,
   });
-  // Agents look after each other: none is to start another one with the programs before.
+  // Agents restart each other; this keeps them from doing so with the old build.
   sayEnding(data);
   try {
     for (const node of cluster.nodes) {
@@ -88,7 +88,7 @@ async function replaceAgents({ data, cluster, logLevel }: Replacement): Promise<
   }
 }
 
-/** Managers and the console: their agent starts them anew, and nobody but people notices. */
+/** Stops the managers and the console, which their agents restart. Only administrators notice. */
 async function replaceAdministration(replacement: Replacement, running: RunningCluster): Promise<void> {
   const { run } = dataLayout(replacement.data);
   const before = listProcessRecords(run).filter(({ name }) => /^(configuration-manager-\d+|console)$/.test(name));
@@ -105,7 +105,7 @@ async function replaceAdministration(replacement: Replacement, running: RunningC
   });
 }
 
-/** Of the servers that have a process, those whose process is older than `since`. */
+/** The running servers whose process started before `since`. */
 const olderThan = (ages: readonly ServerAge[], since: number): string[] =>
   ages.filter(({ startedAt }) => startedAt !== null && Date.parse(startedAt) < since).map(({ name }) => name);
 

@@ -16,12 +16,12 @@ export class RunningCluster {
     this.#url = `http://127.0.0.1:${portsOf(portBase).administration}/trpc`;
   }
 
-  /** Since when the process of each server runs. */
+  /** When each server's process started. */
   ages(): Promise<readonly ServerAge[]> {
     return this.#ask("servers.ages");
   }
 
-  /** These get new processes, one after the other, whenever each can be spared; no others are started for the time. */
+  /** Restarts these servers one at a time, each when it can be spared, without starting surge replicas. */
   async renew(servers: readonly string[], reason: string): Promise<void> {
     await this.#ask("servers.renew", { servers, standIns: false, reason });
   }

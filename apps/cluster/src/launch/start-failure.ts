@@ -13,18 +13,18 @@ const ROOM_BYTES_MIN = 16 * 1024 * 1024;
 const FIRST_START_BYTES = 400 * 1024 * 1024;
 const TAIL_BYTES = 64 * 1024;
 const CAUSE_CHARACTERS_MAX = 400;
-/** What a process said that ended before it had a log. */
+/** Matches the output of a process that exited before its logger was set up. */
 const UNCAUGHT = /^(\w*Error\b.*|.*\bcannot execute\b.*|.*: not found)$/;
 const NO_ROOM = /ENOSPC|EDQUOT|No space left on device|Disk quota exceeded/i;
 
-/** What is free for us on the disk that holds the folder. */
+/** The space available to this user on the folder's file system. */
 function freeBytes(folder: string): number {
   if (!existsSync(folder)) return freeBytes(dirname(folder));
   const { bavail, bsize } = statfsSync(folder);
   return bavail * bsize;
 }
 
-/** Refuses a start for which there is no room; a new cluster needs some for its databases. */
+/** Refuses to start without enough free disk space; a new cluster needs more, for its databases. */
 export function checkRoom(data: string, isNew: boolean): void {
   if (freeBytes(data) < ROOM_BYTES_MIN) throw new RefusedError(fullDiskText(data));
   if (isNew && freeBytes(data) < FIRST_START_BYTES)
@@ -44,7 +44,7 @@ interface Complaint {
   readonly text: string;
 }
 
-/** What the system refused a command, as a sentence that names the folder and the remedy. */
+/** Turns a system error into a message that names the folder and the remedy. */
 export function systemFailure(error: unknown, data: string): string | undefined {
   const { code, path } = (error ?? {}) as NodeJS.ErrnoException;
   if (code === "ENOSPC" || code === "EDQUOT") return fullDiskText(data);
@@ -54,7 +54,7 @@ export function systemFailure(error: unknown, data: string): string | undefined 
   return `this user has no permission for ${what}: run the command as the owner of ${data}, or choose another folder with --data`;
 }
 
-/** The first fatal entry since the start, or the first error; undefined when nobody complained. */
+/** The first fatal log entry since the start, else the first error; undefined if there is neither. */
 export function startFailureCause(data: string, since: number): string | undefined {
   if (freeBytes(data) < ROOM_BYTES_MIN) return fullDiskText(data);
   const { logs } = dataLayout(data);
@@ -79,12 +79,12 @@ function complaintsIn(file: string, since: number): Complaint[] {
       if (!(isFatal || entry.level === "error") || !(at >= since)) return [];
       return [{ at, isFatal, text: `${name}: ${sentence(entry.msg, entry.error)}` }];
     } catch {
-      return []; // The first line of a tail is cut, and so is the last one of a process that was killed.
+      return []; // The first line of a log's tail may be partial, as may the last line of a killed process.
     }
   });
 }
 
-/** Of a stack trace the first line says what happened. */
+/** Uses only the first line of a stack trace, which holds the message. */
 function sentence(message: unknown, error: unknown): string {
   const cause = typeof error === "string" ? (error.split("\n")[0] ?? "") : "";
   return `${message}${cause === "" ? "" : `: ${cause}`}`.slice(0, CAUSE_CHARACTERS_MAX);

@@ -22,11 +22,11 @@ import { patienceUsed, processorPressure, stillAt, TELL_PERIOD_MS } from "./time
 
 const isAgent = (record: ProcessRecord): boolean => /^node-\d+$/.test(record.name);
 
-/** The living agents of a data folder: a cluster runs while there is one. */
+/** The live agents of a data folder; the cluster is running if there is at least one. */
 export const runningAgents = (data: string): ProcessRecord[] =>
   listProcessRecords(dataLayout(data).run).filter((record) => isAgent(record) && isAlive(record));
 
-/** From now on no manager starts an agent again. */
+/** Marks the cluster as shutting down, so that no manager restarts an agent. */
 export function sayEnding(data: string): void {
   const { run, ending } = dataLayout(data);
   if (existsSync(run)) writeFileSync(ending, "");
@@ -56,7 +56,7 @@ export async function startAgents(
     logDirectory: layout.logs,
     onEnd: () => undefined,
   });
-  // From here on a manager may start again what ends.
+  // From here on, a manager may restart processes that exit.
   rmSync(layout.ending, { force: true });
   try {
     for (const node of cluster.nodes) {
@@ -74,7 +74,7 @@ export interface Readiness {
   readonly url: string;
 }
 
-/** Of time in which the machine had room for it: see patienceUsed. */
+/** Time in which the machine was overloaded counts for less; see patienceUsed. */
 const READY_LIMIT_MS = 240_000;
 const POLL_MS = 150;
 const ENDING_ROUNDS_MAX = 5;
@@ -94,7 +94,7 @@ export async function awaitReady(
   ];
   let used = 0;
   for (const { what, url } of waiting) {
-    // Not the time of day: that may be set while we wait.
+    // A monotonic clock, because the wall clock may be changed during the wait.
     const startedAt = performance.now();
     let lookedAt = startedAt;
     let toldAt = startedAt;
@@ -126,7 +126,7 @@ async function answers(url: string): Promise<boolean> {
   }
 }
 
-/** Ends every process of the cluster: agents first, so that nothing is started again. */
+/** Stops all processes of the cluster, agents first so that nothing is restarted. */
 export async function stopCluster(data: string): Promise<number> {
   const layout = dataLayout(data);
   if (!existsSync(layout.run)) return 0;
@@ -134,7 +134,7 @@ export async function stopCluster(data: string): Promise<number> {
   const agents = listProcessRecords(layout.run).filter(isAgent);
   await Promise.all(agents.map((record) => stop(record, { graceMs: 3_000 })));
   let count = agents.length;
-  // What was just being started when the others were ended is found in the next round.
+  // A process that was starting while the others were stopped is caught in the next round.
   for (let round = 1; round <= ENDING_ROUNDS_MAX; round++) {
     const { ended } = await endLeftovers(layout.run, { graceMs: 15_000 });
     count += ended.length;

@@ -2,10 +2,10 @@
 import { readFileSync } from "node:fs";
 import { loadavg } from "node:os";
 
-/** Even a machine that never has room is given up, after ten times as long. */
+/** Even on a permanently overloaded machine the timeout expires, after ten times as long. */
 const ROOM_SHARE_MIN = 0.1;
 export const TELL_PERIOD_MS = 30_000;
-/** Percentage of the time in which processes waited for a processor. */
+/** CPU pressure: the percentage of time in which processes waited for a CPU. */
 const BUSY = 60;
 
 /**
@@ -15,7 +15,7 @@ const BUSY = 60;
 export const patienceUsed = (passedMs: number, pressure: number): number =>
   passedMs * Math.max(ROOM_SHARE_MIN, 1 - pressure / 100);
 
-/** Of the last ten seconds; 0 where the system does not tell. */
+/** CPU pressure over the last ten seconds; 0 if the system does not report it. */
 export function processorPressure(): number {
   try {
     return Number(/^some avg10=([\d.]+)/.exec(readFileSync("/proc/pressure/cpu", "utf8"))?.[1] ?? 0);
@@ -24,13 +24,13 @@ export function processorPressure(): number {
   }
 }
 
-/** What a start is at, for whoever waits for it; `sinceMs` as `performance.now()` had it. */
+/** A progress message for a slow start; `sinceMs` is a `performance.now()` value. */
 export function stillAt(what: string, sinceMs: number, pressure = processorPressure()): string {
   const busy = pressure > BUSY ? `; this machine is busy with other work (load ${loadavg()[0]?.toFixed(0)})` : "";
   return `still ${what} (${Math.round((performance.now() - sinceMs) / 1000)} s)${busy}`;
 }
 
-/** Says every half a minute that the work goes on. */
+/** Reports progress every 30 seconds while the work runs. */
 export async function telling<Value>(
   what: string,
   say: (line: string) => void,

@@ -11,11 +11,11 @@ import type { Journal } from "../adapters/journal/index.ts";
 
 export const CHECKPOINT_RECORDS = 100_000;
 const CHECKPOINT_BYTES = 256 * 1024 * 1024;
-/** A young journal: replayed in a fraction of a second, also by a process that has just begun to run. */
+/** This many records replay in a fraction of a second, even in a cold process. */
 const CHECKPOINT_RECORDS_FIRST = 500;
-/** Replaying a record costs a process that has just begun to run ten times what writing its share of a checkpoint does. */
+/** In a cold process, replaying a record costs ten times as much as writing its share of a checkpoint. */
 const GROWTH_SHARE = 32;
-/** A core that has none to give is asked again after this many records. */
+/** If the core has no checkpoint to give, it is asked again after this many records. */
 const AGAIN_RECORDS = 500;
 /** At a stop, fewer records than this are replayed faster than a checkpoint is written. */
 const STOP_RECORDS_MIN = 256;
@@ -35,13 +35,13 @@ export interface Companion {
 }
 
 export interface CheckpointOptions {
-  /** Names the state and its format: a file of another one is not used. */
+  /** Identifies the state and its format; checkpoints of other owners are ignored. */
   readonly owner: string;
-  /** At most; earlier while the journal is short. */
+  /** The maximum interval in records; it is shorter while the journal is short. */
   readonly everyRecords?: number;
-  /** At least, but for those that {@link CHECKPOINT_BYTES} asks for; default 500. */
+  /** The minimum interval in records, unless {@link CHECKPOINT_BYTES} is reached; default 500. */
   readonly fewestRecords?: number;
-  /** One is made when the journal has grown by one part in so many; default 32. */
+  /** A checkpoint is taken when the journal has grown by 1/growthShare; default 32. */
   readonly growthShare?: number;
   readonly companion?: Companion;
   readonly onFailure?: (error: Error) => void;
@@ -53,7 +53,7 @@ export class Checkpoints {
   readonly #journal: Journal;
   readonly #options: CheckpointOptions;
   #last = 0;
-  /** Number of records, and of bytes appended in this life, at which the next one is made. */
+  /** The record count, and the bytes appended in this run, at which the next checkpoint is due. */
   #dueAt = Number.POSITIVE_INFINITY;
   #dueAtBytes = Number.POSITIVE_INFINITY;
   #saving: Promise<void> | undefined;
@@ -64,7 +64,7 @@ export class Checkpoints {
     this.#options = options;
   }
 
-  /** The newest one that is good, its companion's part restored already. */
+  /** Returns the newest valid checkpoint, after restoring the companion from it. */
   async load(): Promise<Checkpoint | undefined> {
     const { owner, companion } = this.#options;
     const found = await this.#journal.loadCheckpoint(owner);
@@ -76,7 +76,7 @@ export class Checkpoints {
     return { through: found.through, parts: parts.slice(0, coreParts) };
   }
 
-  /** The core has started. */
+  /** Call once the core has started. */
   begin(): void {
     this.#dueAt = this.#dueAfter(this.#last);
     this.#dueAtBytes = CHECKPOINT_BYTES;
@@ -105,7 +105,7 @@ export class Checkpoints {
     return records + Math.min(everyRecords, Math.max(fewestRecords, Math.floor(records / growthShare)));
   }
 
-  /** At a clean stop, between steps: the last one. */
+  /** Takes the final checkpoint at a clean stop. Call between steps. */
   async end(): Promise<void> {
     await this.#saving;
     if (this.#dueAt === Number.POSITIVE_INFINITY || this.#journal.records - this.#last < STOP_RECORDS_MIN) return;
@@ -116,7 +116,7 @@ export class Checkpoints {
     const { owner, companion, onFailure, onSaved } = this.#options;
     const startedAt = performance.now();
     const checkpoint = this.#core.checkpoint();
-    // The companion has seen every record: only a checkpoint of all of them agrees with it.
+    // The companion has seen every record, so it is consistent only with a checkpoint that covers them all.
     if (checkpoint === undefined || checkpoint.through !== this.#journal.records) return undefined;
     const { through } = checkpoint;
     const source = partsOf(checkpoint, companion?.save() ?? []);
@@ -137,11 +137,11 @@ export class Checkpoints {
   }
 }
 
-/** Writes one that no core of this process has made, for the next start. */
+/** Saves a checkpoint that was created elsewhere, for the next start. */
 export const keepCheckpoint = (journal: Journal, owner: string, checkpoint: Checkpoint): Promise<void> =>
   journal.saveCheckpoint(owner, { through: checkpoint.through, parts: partsOf(checkpoint, []) });
 
-/** How many parts are the core's, these, and then the companion's. */
+/** The layout: the number of the core's parts, those parts, and then the companion's. */
 function* partsOf(checkpoint: Checkpoint, companion: Iterable<Uint8Array>): Generator<Uint8Array> {
   const head = Buffer.alloc(4);
   head.writeUInt32LE(checkpoint.parts.length, 0);

@@ -18,7 +18,7 @@ export const dataLayout = (data: string) => ({
   lastGoodCertificate: join(data, "run", "client-certificate"),
   /** Exists during cluster shutdown, so that nothing is restarted. */
   ending: join(data, "run", "ending"),
-  /** Socket that closes with the node's agent: node/life-line.ts. */
+  /** A socket that closes when the node's agent exits; see node/life-line.ts. */
   lifeLine: (node: string) => join(data, "run", `${node}.alive`),
   /** Not in backups: it detects a truncated log, and a restored log may legitimately be shorter. */
   auditHead: join(data, "audit-head.json"),
@@ -29,14 +29,14 @@ export const dataLayout = (data: string) => ({
   restoreMarker: join(data, "restore-incomplete"),
   logs: join(data, "logs"),
   applications: join(data, "applications"),
-  /** What was kept of isolated servers; not in backups. */
+  /** Forensic captures of isolated servers; not in backups. */
   isolated: join(data, "isolated"),
   nodeFolder: (node: string) => join(data, "nodes", node),
   membership: (node: string) => join(data, "nodes", node, "membership.json"),
-  /** Of the manager, whichever server that is: where the only one of a new cluster runs. */
+  /** The manager's state, whichever server is the manager. It is the folder of a new cluster's only manager. */
   managerMemory: (firstNode: string) => join(data, "nodes", firstNode, "configuration-manager-1"),
   serverFolder: (node: string, server: string) => join(data, "nodes", node, server),
-  /** Laid down once for each first master: its journal is that of the first start, and no later one is (docs/PROTOCOL.md §8). */
+  /** A single-use marker that lets an initial master start with an empty journal (docs/PROTOCOL.md §8). */
   firstStart: (server: string) => join(data, "first-start", server),
   journal: (node: string, server: string) => join(data, "nodes", node, server, "journal"),
   tls: (node: string, server: string) => join(data, "nodes", node, server, "tls"),

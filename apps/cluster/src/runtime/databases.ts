@@ -12,7 +12,7 @@ export interface ClusterDatabase {
   /** `master-1` …, `manager`, `auth`: also the name of its folder below DATA/postgres. */
   readonly name: string;
   readonly schema: SchemaName;
-  /** What it is called in the embedded instance, and the instance's port. */
+  /** The database's name in the embedded instance, and the instance's port. */
   readonly database: string;
   readonly port: number;
 }
@@ -32,7 +32,7 @@ export function databasesOf(cluster: Pick<ClusterFile, "degrees" | "portBase">):
   ];
 }
 
-/** URL of an embedded instance that another process keeps; undefined until it was made. */
+/** The URL of an embedded instance that another process manages; undefined until it has been created. */
 export function embeddedDatabaseUrl(folder: string, port: number, database: string): string | undefined {
   const pointer = join(folder, "location");
   const path = existsSync(pointer) ? readFileSync(pointer, "utf8").trim() : folder;
@@ -50,6 +50,6 @@ export function externalDatabases(data: string): ExternalDatabases {
   return existsSync(file) ? (JSON.parse(readFileSync(file, "utf8")) as ExternalDatabases) : {};
 }
 
-/** Where a database of a running cluster is; undefined until it was made. */
+/** The URL of a running cluster's database; undefined until it has been created. */
 export const databaseUrl = (data: string, { name, port, database }: ClusterDatabase): string | undefined =>
   externalDatabases(data)[name] ?? embeddedDatabaseUrl(dataLayout(data).postgres(name), port, database);

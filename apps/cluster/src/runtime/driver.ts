@@ -21,7 +21,7 @@ import type { RecordCodec } from "./record-codec.ts";
 
 type AppendEffect = { readonly kind: "append"; readonly record: unknown; readonly durability: "synced" | "written" };
 type JournalEffect = CheckpointedEffect<unknown>;
-/** What is left to the component. */
+/** The effects that the component performs itself. */
 export type OwnEffect<Effect> = Exclude<Effect, { readonly kind: "append" | "send" | JournalEffect["kind"] }>;
 export type AnyEffect = AppendEffect | SendEffect | { readonly kind: string };
 export type AnyInput = { readonly kind: string; readonly now: number; readonly wall: number };
@@ -37,26 +37,26 @@ export interface DriverParts<Input extends AnyInput, Effect extends AnyEffect> {
   readonly isInward?: (effect: Effect) => boolean;
   /** Backpressure: called with true when the disk falls behind, to pause the links until it catches up. */
   readonly onPressure?: (isHigh: boolean) => void;
-  /** After every input that the core has taken in. */
+  /** Called after every input that the core has processed. */
   readonly onStepped?: () => void;
   /** For a core that makes checkpoints. */
   readonly checkpoints?: CheckpointOptions;
-  /** The core has taken in already what the journal holds. */
+  /** The core has already applied the journal's records. */
   readonly isCurrent?: boolean;
 }
 
-/** Bytes appended and not yet written at which the links are paused, and at which they are read again. */
+/** The high and low watermarks of unwritten bytes, at which the links are paused and resumed. */
 const PENDING_HIGH_BYTES = 64 * 1024 * 1024;
 const PENDING_LOW_BYTES = 16 * 1024 * 1024;
 
 const LATE_MS = 20;
 const EARLY_MS = 100;
-/** Node's timers fire at once when they are to wait for longer; one that fires early finds nothing due and is armed again. */
+/** Node fires longer timers immediately. A capped timer fires early, finds nothing due and is rearmed. */
 const TIMER_MS_MAX = 2 ** 31 - 1;
 
 interface Waiting<Effect> {
   readonly effect: Effect;
-  /** Appends of each durability that must be through before this may leave. */
+  /** How many appends of each durability level must complete before this effect is performed. */
   readonly synced: number;
   readonly written: number;
 }
@@ -141,12 +141,12 @@ export class Driver<Input extends AnyInput, Effect extends AnyEffect> {
     return record;
   }
 
-  /** Gives the core an input that only a driver gives. */
+  /** Passes a driver-only input to the core. */
   #feed(input: { readonly kind: string } & Readonly<Record<string, unknown>>): void {
     this.input(input as unknown as WithoutClock<Input>);
   }
 
-  /** Gives the core one input, which is the core's from here on; safe to call from within `perform`. */
+  /** Passes one input to the core, which takes ownership of it. Safe to call from within `perform`. */
   input(input: WithoutClock<Input>): void {
     if (this.#stopped) return;
     // Mutated instead of copied with two more fields: V8 gives each such copy its own shape, which slows readers.
@@ -169,7 +169,7 @@ export class Driver<Input extends AnyInput, Effect extends AnyEffect> {
     this.#parts.onStepped?.();
   }
 
-  /** Nothing goes in any more; a core that makes checkpoints makes a last one. */
+  /** Stops accepting input, and takes a final checkpoint if the core supports them. */
   async stop(): Promise<void> {
     if (this.#stopped) return;
     this.#stopped = true;
@@ -192,7 +192,7 @@ export class Driver<Input extends AnyInput, Effect extends AnyEffect> {
   async #read({ number, token }: ReadEffect): Promise<void> {
     const { journal, codec } = this.#parts;
     if (!journal) throw new Error("a core without a journal tried to read records");
-    // Whatever keeps the record from being read, the core's remedy is the same: get it from a peer.
+    // Whatever the read error, the core's remedy is the same: fetch the record from a peer.
     const record = await journal
       .read(number)
       .then(codec.decode)
@@ -255,7 +255,7 @@ export class Driver<Input extends AnyInput, Effect extends AnyEffect> {
   #armTimer(): void {
     const wakeAt = this.#parts.core.wakeAt ?? Number.POSITIVE_INFINITY;
     if (wakeAt === this.#timerAt) return;
-    // A timer that is a little too early may stay: it ticks early, finds nothing due, and arms the right one.
+    // A slightly early timer is kept: it fires, finds nothing due, and arms the right one.
     if (wakeAt > this.#timerAt && wakeAt < this.#timerAt + EARLY_MS && this.#timer !== undefined) return;
     clearTimeout(this.#timer);
     this.#timer = undefined;
@@ -263,7 +263,8 @@ export class Driver<Input extends AnyInput, Effect extends AnyEffect> {
     if (wakeAt === Number.POSITIVE_INFINITY) return;
     this.#timer = setTimeout(
       () => {
-        // What came while this process was busy is read after the timers have run, and may be what the core would miss.
+        // Node reads sockets after running timers. If the timer is late, process pending input first: it may be the
+        // message that the core would otherwise time out on.
         if (performance.now() - wakeAt > LATE_MS) setImmediate(() => this.#tick());
         else this.#tick();
       },

@@ -1,4 +1,4 @@
-/** Key and certificate of a server, where its process reads them. */
+/** A server's key and certificate files. */
 import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Component, ServerName } from "@redoubt/shared";

@@ -18,11 +18,11 @@ const RENEW_AFTER_MS = 8 * 3_600_000;
 export const IDENTITY_LOOK_MS = 4_000;
 const LAID_DOWN_LOOK_MS = 10;
 
-/** When the certificate in this folder was laid down (ms since 1970); undefined when there is none. */
+/** When the certificate in this folder was written (ms since 1970); undefined if there is none. */
 export const identityTime = (folder: string): number | undefined =>
   statSync(join(folder, TLS_FILES.certificate), { throwIfNoEntry: false })?.mtimeMs;
 
-/** A process starts while its node agent still asks for its certificate, which comes last of the files. */
+/** Waits for the certificate, the last file written: a process starts while its agent is still requesting it. */
 export async function identityLaidDown(folder: string): Promise<void> {
   while (identityTime(folder) === undefined) await new Promise((resume) => setTimeout(resume, LAID_DOWN_LOOK_MS));
 }
@@ -30,7 +30,7 @@ export async function identityLaidDown(folder: string): Promise<void> {
 /** `ended`: not currently valid, either expired or, after a clock was set back, not yet valid. */
 export type IdentityAge = "fresh" | "old" | "ended";
 
-/** Of the certificate in this folder; undefined when there is none. */
+/** The age class of the certificate in this folder; undefined if there is none. */
 export function identityAge(folder: string, now = Date.now()): IdentityAge | undefined {
   if (identityTime(folder) === undefined) return undefined;
   const { begin, end } = validityOf(folder);
@@ -38,7 +38,7 @@ export function identityAge(folder: string, now = Date.now()): IdentityAge | und
   return now - begin > RENEW_AFTER_MS ? "old" : "fresh";
 }
 
-/** By folder: to take a certificate apart costs a resting agent more than all else it does. */
+/** Cached by folder, because parsing a certificate costs an idle agent more than all its other work. */
 const validities = new Map<string, { readonly text: string; readonly begin: number; readonly end: number }>();
 
 function validityOf(folder: string): { readonly begin: number; readonly end: number } {

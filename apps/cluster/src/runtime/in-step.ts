@@ -3,7 +3,7 @@
  * once for all of them, and an idle machine can sleep in between.
  */
 
-/** Milliseconds from now. Timers may come a little early: what is that near is the step at hand. */
+/** Milliseconds until the next step. Timers can fire early, so a step that is very near counts as the current one. */
 export function untilStep(periodMs: number): number {
   const left = periodMs - (Date.now() % periodMs);
   return left < periodMs / 4 ? left + periodMs : left;

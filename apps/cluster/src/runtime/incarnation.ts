@@ -4,7 +4,7 @@
 export const processIncarnation = (order: string, startedAt: number, start: number): string =>
   `${order}.${startedAt.toString(36)}-${start}`;
 
-/** Milliseconds since 1970; undefined for what is no process's name. */
+/** Milliseconds since 1970; undefined if this is not an incarnation name. */
 export function startedAtOf(incarnation: string): number | undefined {
   const [, time] = /\.([0-9a-z]{8,9})-\d+$/.exec(incarnation) ?? [];
   return time === undefined ? undefined : Number.parseInt(time, 36);

@@ -18,7 +18,7 @@ export class JournalCutter {
     this.#log = log;
   }
 
-  /** Records below are not needed for votes. */
+  /** Records before this number are no longer needed for votes. */
   allow(before: number): void {
     this.#allowed = Math.max(this.#allowed, before);
     this.#cut();

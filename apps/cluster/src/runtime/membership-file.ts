@@ -27,7 +27,7 @@ export function writeMembership(file: string, membership: MembershipMessage): vo
   renameSync(draft, file);
 }
 
-/** Undefined when there is none; throws when the file is not what the manager signed. */
+/** Undefined if the file is missing; throws if the manager's signature is invalid. */
 export function readMembership(file: string, publicKeyPem: string): MembershipMessage | undefined {
   if (!existsSync(file)) return undefined;
   const membership = JSON.parse(readFileSync(file, "utf8")) as MembershipMessage;
@@ -38,7 +38,7 @@ export function readMembership(file: string, publicKeyPem: string): MembershipMe
 
 export const companionOrder = (companion: MembershipMessage["companions"][number]): ServerOrder => ({
   server: companion.name,
-  // It needs no certificate; the runner gives none to what certifies itself.
+  // It needs no certificate, and the runner issues none to a component that certifies itself.
   component: "configuration-manager",
   port: 1,
   desired: "running",

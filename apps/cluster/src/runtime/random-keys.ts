@@ -7,7 +7,7 @@ import { randomFillSync } from "node:crypto";
 const KEY_BYTES = 32;
 const KEYS_AT_ONCE = 128;
 
-/** Each call of what it returns gives a new one, in hexadecimal. */
+/** Returns a function that yields a new hexadecimal key on each call. */
 export function randomKeys(): () => string {
   const stock = Buffer.alloc(KEY_BYTES * KEYS_AT_ONCE);
   let at = stock.length;

@@ -17,14 +17,14 @@ import { Packr, RESERVE_START_SPACE } from "msgpackr";
 
 export interface RecordCodec {
   readonly encode: (record: unknown) => Uint8Array;
-  /** Throws on bytes that are no record of ours: the journal's checksum was right, so it is a bug or another version. */
+  /** Throws on an unknown record. The journal's checksum matched, so the cause is a bug or another version. */
   readonly decode: (payload: Uint8Array) => unknown;
 }
 
 const GENERAL = 0;
 const CHANGE = 1;
 
-/** `mapsAsObjects` and no record extension: what is read depends on nothing but the bytes. */
+/** `mapsAsObjects` and no record extension, so that decoding is stateless. */
 const packr = new Packr({ useRecords: false, mapsAsObjects: true, int64AsType: "number" });
 
 /** Change records in a replica's journal: accepted from an execution server, or fetched from another member. */

@@ -54,7 +54,7 @@ export interface HealthPart {
   readonly applications?: readonly string[];
 }
 
-/** Reads what the node agent has laid down for this server. */
+/** Reads the identity files that the node agent wrote for this server. */
 export function readLinkIdentity(folder: string): LinkIdentity {
   const read = (file: string): string => readFileSync(join(folder, file), "utf8");
   return {
@@ -122,7 +122,7 @@ export class ServerProcess {
       identity,
       revocations: this.#revocations,
       onViolation: (peer, reason) => this.#violation(peer?.server ?? "unknown", reason),
-      // Who dials us is up again: what waits for it leaves now, not after the pause of the last failure.
+      // A peer that connects is up again, so its queued frames are sent without waiting for the back-off.
       onPeerConnected: (peer) => this.#links?.wake(peer.server),
       onPeerDisconnected: (peer) => {
         if (isComponent(peer.component)) handlers.onPeerGone?.(peer.server, peer.component);
@@ -165,7 +165,7 @@ export class ServerProcess {
     this.send(component === "configuration-manager" ? (this.#manager ?? to) : to, message);
   }
 
-  /** For what is encoded already. */
+  /** Sends a message that is already encoded. */
   sendFrame(to: ServerName, frame: Uint8Array): void {
     this.#links?.send(to, frame);
   }
@@ -205,7 +205,7 @@ export class ServerProcess {
     this.#links?.setPeers(new Map(addresses));
   }
 
-  /** Called with the names of a component's servers whenever they are others than before, and at once if they are known. */
+  /** Calls the listener with a component's server names whenever they change, and at once if they are known. */
   onServersOf(component: Component, listener: (names: ServerName[]) => void): void {
     this.#serverListeners.push({ component, names: "", listener });
     this.#tellServers();
@@ -221,7 +221,7 @@ export class ServerProcess {
     }
   }
 
-  /** Called for every list of versions that differs from the one before, and at once for one that is known. */
+  /** Calls the listener whenever the list of versions changes, and at once if it is known. */
   onApplications(listener: (applications: ApplicationDirectory) => void): void {
     this.#applicationListeners.push(listener);
     if (this.#applications) listener(this.#applications);
@@ -264,12 +264,12 @@ export class ServerProcess {
     };
   }
 
-  /** Something that others wait for has changed: the report does not wait for its time. */
+  /** Sends a health report early, because something that others wait for has changed. */
   healthChanged(): void {
     this.#reportNow?.();
   }
 
-  /** In step with other processes, until this one stops. */
+  /** Runs periodic work, aligned with other processes, until this one stops. */
   regularly(...[work, period]: Parameters<typeof inStep>): void {
     const end = inStep(work, period);
     this.onStop(async () => end());
@@ -286,7 +286,7 @@ export class ServerProcess {
     for (const stop of stopping) await stop().catch((error: unknown) => this.log.warn({ error }, "stopping"));
   }
 
-  /** Takes up a new certificate at once; without this, within seconds. */
+  /** Reloads the certificate now, instead of at the next poll a few seconds later. */
   identityChanged(): void {
     this.#lookAtIdentity?.();
   }
@@ -321,7 +321,7 @@ export class ServerProcess {
     }, VIOLATIONS_TOLD_AFTER_MS);
   }
 
-  /** What peers did against the rules of the links since the last call. */
+  /** The peers' link protocol violations since the last call. */
   takeViolations(): ServerHealthMessage["violations"] {
     return this.#violations.splice(0);
   }
@@ -331,7 +331,7 @@ export class ServerProcess {
     if (directory) this.takeDirectory(directory);
   }
 
-  /** As the node's agent has it on disk: what a server knows before it has heard from the manager. */
+  /** The directory that the node agent stored on disk, used until the manager sends one. */
   get storedDirectory(): DirectoryMessage | undefined {
     const file = this.layout.membership(this.environment.node);
     if (!existsSync(file)) return undefined;

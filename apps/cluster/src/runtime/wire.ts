@@ -27,7 +27,7 @@ export type Decoded =
   | { readonly ok: true; readonly message: WireMessage }
   | { readonly ok: false; readonly reason: string };
 
-/** Reads a frame of `sender` for `receiver`; not ok when it is malformed or such a sender may not send it. */
+/** Decodes a frame from `sender` to `receiver`. Fails if it is malformed or this sender may not send it. */
 export function decodeMessage(frame: Uint8Array, sender: Component, receiver: Component): Decoded {
   let message: WireMessage;
   try {
@@ -49,7 +49,10 @@ export function decodeMessage(frame: Uint8Array, sender: Component, receiver: Co
   return maySend(message.kind, sender, receiver) ? { ok: true, message } : notAllowed(message.kind, sender, receiver);
 }
 
-/** Besides execution servers, none of whose frames of the general codec are read. Their health reports have a schema. */
+/**
+ * The components that may be Byzantine, apart from execution servers, whose only general frames are health reports with
+ * a schema.
+ */
 const MAY_LIE: ReadonlySet<Component> = new Set(["state-replica", "acceptance-test-server"]);
 
 const notAllowed = (kind: string, sender: Component, receiver: Component): Decoded => ({

@@ -79,13 +79,13 @@ export function firstRegulator(settings: CommonSettings): ServerName {
   return first;
 }
 
-/** What becomes of a journal's old segments. */
+/** The retention policy for a journal's old segments. */
 export type JournalRetention = Pick<JournalOptions, "keepSegments" | "retentionMs" | "mayBeCut">;
 
 export interface ComponentBasis {
   readonly server: ServerProcess;
   readonly settings: CommonSettings;
-  /** The version the cluster was made with. */
+  /** The cluster's initial application version. */
   readonly application: LoadedApplication;
   readonly applications: ServedApplications;
   readonly hasher: ReturnType<typeof createHasher>;

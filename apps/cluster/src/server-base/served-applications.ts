@@ -15,7 +15,7 @@ const RETRY_MS = 500;
 export class ServedApplications {
   readonly #server: ServerProcess;
   readonly #byHash = new Map<string, LoadedApplication>();
-  /** What the directory names and is not here. */
+  /** Versions that the directory lists but that are not loaded yet. */
   readonly #missing = new Set<string>();
   readonly #listeners: ((application: LoadedApplication) => void)[] = [];
   readonly #readyListeners: ((ready: ReadonlySet<string>) => void)[] = [];
@@ -36,22 +36,22 @@ export class ServedApplications {
     return this.#byHash.get(hash);
   }
 
-  /** In the order in which they came. */
+  /** In load order. */
   get all(): readonly LoadedApplication[] {
     return [...this.#byHash.values()];
   }
 
-  /** For which workers are to be ready. */
+  /** The versions that should have workers ready. */
   get ready(): ReadonlySet<string> {
     return this.#ready;
   }
 
-  /** Called for each version that comes from now on. */
+  /** Called for each version loaded from now on. */
   onLoaded(listener: (application: LoadedApplication) => void): void {
     this.#listeners.push(listener);
   }
 
-  /** Called when other versions are to have workers ready. */
+  /** Called when the set of versions that should have workers ready changes. */
   onReady(listener: (ready: ReadonlySet<string>) => void): void {
     this.#readyListeners.push(listener);
   }

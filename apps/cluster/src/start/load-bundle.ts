@@ -11,10 +11,10 @@ import { createRequire, SourceMap, type SourceMapPayload } from "node:module";
 import { dirname, resolve } from "node:path";
 import { Script } from "node:vm";
 
-/** Named after what made it, so that a build may travel to a machine with another processor or Node.js. */
+/** The name includes the architecture and version, so that a build can move to another CPU or Node.js. */
 const cacheOf = (file: string): string => `${file}.${process.arch}-${process.version}.cache`;
 
-/** What the build puts around a program. */
+/** The function that the build wraps around a program. */
 type Wrapper = (
   exports: object,
   require: NodeJS.Require,
@@ -27,7 +27,7 @@ type Wrapper = (
 interface Compiled {
   readonly exports: unknown;
   readonly script: Script;
-  /** True when the code of the build was used. */
+  /** True if the build's code cache was used. */
   readonly isFromCache: boolean;
 }
 
@@ -43,19 +43,19 @@ export function loadBundle(file: string): Compiled {
   });
   const module: { exports: unknown } = { exports: {} };
   const run = script.runInThisContext() as Wrapper;
-  // V8 forgets with code that was kept how it imports: the build has the program import through us.
+  // A script loaded from the code cache loses its dynamic import handler, so the build routes imports through this.
   const importModule = (specifier: string): Promise<unknown> => import(specifier);
   run(module.exports as object, createRequire(file), module, file, dirname(file), importModule);
   const isFromCache = cachedData !== undefined && script.cachedDataRejected === false;
   return { exports: module.exports, script, isFromCache };
 }
 
-/** Keeps the code V8 has made of the program by now beside it. */
+/** Saves the program's current V8 code cache next to it. */
 export function keepCode(file: string): void {
   writeFileSync(cacheOf(file), loadBundle(file).script.createCachedData());
 }
 
-/** From here on stacks show sources' positions for what lies in `file`. */
+/** Makes stack traces show source positions for code in `file`. */
 export function mapStacks(file: string): void {
   let map: SourceMap | undefined;
   const positionIn = (frame: NodeJS.CallSite): string => {
@@ -72,7 +72,7 @@ export function mapStacks(file: string): void {
     try {
       return [describe(error), ...frames.map(positionIn)].join("\n    at ");
     } catch {
-      // Whatever is wrong with the map, the error itself must come through.
+      // A broken source map must not hide the original error.
       return [describe(error), ...frames.map(String)].join("\n    at ");
     }
   };
@@ -87,8 +87,8 @@ function describe(error: unknown): string {
 }
 
 /**
- * Node.js 20 has no `navigator`. Libraries then look for other signs of where they run and by that load Node's whole HTTP
- * client, which costs every process with a database a tenth of its start.
+ * Node.js 20 has no `navigator`. Libraries then detect their environment in ways that load Node's whole HTTP client,
+ * which adds a tenth to the startup time of every process with a database.
  */
 export function nameEnvironment(): void {
   if (!("navigator" in globalThis))

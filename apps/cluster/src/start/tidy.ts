@@ -6,14 +6,14 @@ import { busyShareSinceLast } from "../runtime/busy-share.ts";
 import { inStep } from "../runtime/in-step.ts";
 
 const LOOK_MS = 2_000;
-/** Part of the time in which this process had something to do. */
+/** The process counts as idle below this fraction of busy time. */
 const BUSY_SHARE = 0.03;
 const RESTING_LOOKS = 15;
-/** Less is not worth it. */
+/** Smaller growth is not worth a collection. */
 const GROWN_BYTES = 4 * 1024 * 1024;
 
 export interface TidyParts {
-  /** Since it was asked last. */
+  /** The busy fraction since the last call. */
   readonly busyShare: () => number;
   readonly residentBytes: () => number;
   readonly collect: () => Promise<void>;
@@ -25,7 +25,7 @@ const ofThisProcess = (): TidyParts => ({
   collect: collectGarbage,
 });
 
-/** Until the function is called that it returns. */
+/** Runs until the returned function is called. */
 export function tidyWhenResting({ busyShare, residentBytes, collect }: TidyParts = ofThisProcess()): () => void {
   let tidyBytes = 0;
   let quietLooks = 0;
@@ -51,7 +51,7 @@ export async function collectGarbage(): Promise<void> {
   try {
     await session.post("HeapProfiler.collectGarbage");
   } finally {
-    // Not from within the inspector's own call.
+    // Disconnect outside the inspector's own callback.
     setImmediate(() => session.disconnect());
   }
 }

@@ -8,11 +8,11 @@ export class Rebuild {
   readonly #metadata: MasterMetadata;
   readonly #log: Logger;
   readonly #startedAt = performance.now();
-  /** Milliseconds from the start until it counted; undefined before. */
+  /** Milliseconds from startup until the rebuild finished; undefined before that. */
   #ms: number | undefined;
   readonly #wasVoter: boolean;
 
-  /** To be made once the journal is replayed. */
+  /** Construct after the journal has been replayed. */
   constructor(core: StateMaster, metadata: MasterMetadata, log: Logger) {
     this.#core = core;
     this.#metadata = metadata;

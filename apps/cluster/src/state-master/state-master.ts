@@ -36,7 +36,7 @@ import { MetadataRetention, RETENTION_DEFAULT_MS } from "./database/metadata-ret
 import { decisionsAfter, rowsAfter } from "./database/row-fetcher.ts";
 import { Rebuild } from "./rebuild.ts";
 
-/** Names the state in a master's checkpoints and the format of the core's part; another format needs another number. */
+/** Identifies a master's checkpoint state and the core's format. Increment the number when the format changes. */
 const CHECKPOINT_OWNER = "state-master 1";
 /** Records between checkpoints: few enough that a restart replays them within a second. */
 const CHECKPOINT_RECORDS = 50_000;
@@ -54,7 +54,7 @@ export async function runStateMaster(environment: ServerEnvironment): Promise<vo
   }
 }
 
-/** An acceptor with a hole in its memory must not vote: the server starts again with an empty journal, as a learner. */
+/** An acceptor with gaps in its journal must not vote, so the server restarts with an empty journal, as a learner. */
 function setAside({ server }: ComponentBasis, error: Error): void {
   const { node, server: name } = server.environment;
   const journal = server.layout.journal(node, name);
@@ -64,7 +64,7 @@ function setAside({ server }: ComponentBasis, error: Error): void {
   process.exit(75);
 }
 
-/** The journal's own name, but that of the first start where this is it. */
+/** The journal's own identity, or the fixed first identity at the cluster's first start. */
 function identityOf({ server }: ComponentBasis, journal: Journal): string {
   const isFirst = existsSync(server.layout.firstStart(server.environment.server));
   return isFirst && journal.records === 0 ? FIRST_IDENTITY : journal.identity;
@@ -169,7 +169,7 @@ async function run(basis: ComponentBasis): Promise<void> {
   }));
 }
 
-/** Old rows get smaller in the background. */
+/** Compacts old rows in the background. */
 function keepRetention({ server }: ComponentBasis, store: () => MasterStore | undefined, metadata: MasterMetadata) {
   const isBusy = () => metadata.isBehind;
   const windowMs = Number(server.environment.settings.metadataRetentionMs ?? RETENTION_DEFAULT_MS);
@@ -189,7 +189,7 @@ function roleTeller(core: StateMaster, { server }: ComponentBasis): () => void {
   };
 }
 
-/** A learner does not count: its journal is new, or its database lacks what only the others have. */
+/** A learner has no vote: its journal is new, or its database lacks rows that only the others have. */
 function roleOf(core: StateMaster): string {
   if (core.isPrimary) return "primary";
   return core.status().isVoter ? "backup" : "learner";

@@ -35,11 +35,11 @@ import {
 } from "../server-base/component.ts";
 import { ScrubReader } from "./scrub/scrub-reader.ts";
 
-/** Names the state in a replica's checkpoints and the format of the core's part; another format needs another number. */
+/** Identifies a replica's checkpoint state and the core's format. Increment the number when the format changes. */
 const CHECKPOINT_OWNER = "state-replica 3";
 /**
- * A replica's record is one change, replayed in some 100 µs by a process that has just begun to run, and the others serve meanwhile:
- * it can do with fewer checkpoints than a master, whose record is a batch of them.
+ * A replica needs fewer checkpoints than a master: its record is one change instead of a batch, replays in about 100 µs
+ * in a cold process, and the other replicas serve meanwhile.
  */
 const CHECKPOINT_RECORDS_MIN = 2_000;
 const CHECKPOINT_GROWTH_SHARE = 8;
@@ -97,7 +97,7 @@ function watchTransfer(core: StateReplica, log: ServerProcess["log"]): () => voi
     const { state, changes, bytes, gatheredInMs } = core.transfer;
     seenTimes = gatheredInMs === seen ? seenTimes + 1 : 0;
     seen = gatheredInMs;
-    // While old decisions are taken in, the replica is once more whatever it was then.
+    // While old decisions are replayed, the replica passes through its former states again.
     if (state !== "member" || gatheredInMs === undefined || gatheredInMs === told || seenTimes < STABLE_TIMES) return;
     told = gatheredInMs;
     log.info({ changes, bytes, ms: Math.round(gatheredInMs) }, "caught up; this replica is a member again");
@@ -112,13 +112,13 @@ function readRetention(settings: Readonly<Record<string, string>>): JournalReten
   return retentionMs === undefined ? { keepSegments } : { keepSegments, retentionMs };
 }
 
-/** The confidentiality index learns from the journal alone, at start and as it grows. */
+/** The confidentiality index is fed only from the journal, on replay and on append. */
 function noteStored(testing: AcceptanceTesting, record: StateReplicaDurable): void {
   if (record.kind === "accepted" || record.kind === "fetched") testing.stored(record.record);
   else if (record.kind === "applied") testing.decided(record.slot.decisions);
 }
 
-/** Object and field, never the text. */
+/** Reports the object and field, never the value. */
 const leakReport = (
   { executionServer, requestId, attempt }: AcceptanceTestEffect,
   { object, field, replies }: PartedLeak,

@@ -3,7 +3,7 @@ import type { CheckpointOptions } from "../runtime/checkpoints.ts";
 import type { JournalCutter } from "../runtime/journal-cutter.ts";
 import type { ServerProcess } from "../runtime/server-process.ts";
 
-/** Names the state in a regulator's checkpoints and the format of the core's part; another format needs another number. */
+/** Identifies a regulator's checkpoint state and the core's format. Increment the number when the format changes. */
 const CHECKPOINT_OWNER = "traffic-regulator 1";
 /** Records between checkpoints, at most: few enough that a restart replays them within half a second. */
 const CHECKPOINT_RECORDS = 16_000;

@@ -142,7 +142,7 @@ export class ClientDoor {
     await api?.close();
   }
 
-  /** Gives the address to a backup first, and closes once the requests in progress have their answers. */
+  /** Releases the address to a backup first, and closes once the requests in progress have been answered. */
   async handOver(): Promise<void> {
     await sleep(HANDOVER_NOTICE_MS);
     await this.#api?.drain();

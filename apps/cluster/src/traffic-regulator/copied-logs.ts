@@ -69,6 +69,6 @@ export class CopiedLogs {
 type Input = Parameters<TrafficRegulator["step"]>[0];
 type Timeless<Each> = Each extends Input ? Omit<Each, "now" | "wall"> : never;
 
-/** For a core that no driver has yet. */
+/** Steps a core that has no driver yet. */
 export const step = (core: TrafficRegulator, input: Timeless<Input>): void =>
   void core.step({ ...input, now: performance.now(), wall: Date.now() } as Input);

@@ -15,7 +15,7 @@ import type { AcceptanceReady, AcceptanceWorkerData, PostedRecord } from "./acce
 export interface AcceptanceWorkerOptions {
   readonly application: LoadedApplication;
   readonly onVerdict: (id: string, verdict: Verdict) => void;
-  /** Looks confidential texts up in the host's store; without it no leak is found. */
+  /** Looks up confidential values in the host's store; without it, no leak is detected. */
   readonly findConfidential?: FindConfidential;
   /** The timeout of one test, excluding time that its thread waits for a CPU; default 500. */
   readonly timeLimitMs?: number;
@@ -38,7 +38,7 @@ const TIME_LIMIT_MS = 500;
 const START_LIMIT_MS = 60_000;
 /** Heap of an acceptance test worker. @limit Execution */
 const MEMORY_MEGABYTES = 128;
-/** Nothing of a test outlives it. */
+/** A test allocates only short-lived objects. */
 const YOUNG_MEGABYTES = 3;
 /** Tests handed over at once. */
 const BATCH_MAX = 64;
@@ -65,7 +65,7 @@ class AcceptanceThread implements AcceptanceWorker {
   /** Its folder in /proc. */
   #threadFolder: string | undefined;
   #waiting: Test[] = [];
-  /** The batch the thread is at. */
+  /** The batch that the thread is running. */
   #testing: readonly Test[] = [];
   #scheduled = false;
   #watch: NodeJS.Timeout | undefined;

@@ -46,7 +46,7 @@ export interface ProcessFiles {
 }
 const OWN_FILES: ProcessFiles = { mountinfo: "/proc/self/mountinfo", cgroup: "/proc/self/cgroup" };
 
-/** The folder of the hierarchy in which groups for workers can be made; undefined where none has been handed over. */
+/** The cgroup folder in which worker groups can be created; undefined if none is delegated. */
 export function delegatedGroup(files: ProcessFiles = OWN_FILES): string | undefined {
   try {
     const [, root = "/", mount = ""] = MOUNT.exec(readFileSync(files.mountinfo, "utf8")) ?? [];
@@ -107,7 +107,7 @@ function cpuMsOf(folder: string): number | undefined {
   }
 }
 
-/** Groups of shells that are no more; one in which something still runs stays. */
+/** Removes the groups of shells that have exited, except those that still contain a process. */
 export function removeLeftovers(parent: string): void {
   for (const name of readdirSync(parent)) {
     const [, pid] = NAME.exec(name) ?? [];

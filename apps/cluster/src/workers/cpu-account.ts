@@ -9,7 +9,7 @@
  * process's usage.
  */
 
-/** Times of the kernel are rounded, and between reading the clock and the process time passes. */
+/** Tolerance for the kernel's rounding, and for the time between reading the clock and the process's usage. */
 const ROUNDING_MS = 30;
 
 interface Entry {
@@ -22,9 +22,9 @@ interface Entry {
 
 interface Base {
   readonly usedMs: number;
-  /** Of all that had begun by then. */
+  /** The serial number of the last request that had started by then. */
   readonly serial: number;
-  /** What those that were inside then may use in all. */
+  /** The total budget of the requests that were running then. */
   readonly eldersMs: number;
   /** An upper bound on the usage of requests that started later and have finished. */
   endedMs: number;
@@ -41,7 +41,7 @@ export class CpuAccount {
   readonly #cores: number;
   #serial = 0;
 
-  /** `cores`: so many threads can run at a time. */
+  /** `cores`: how many threads can run at once. */
   constructor(cores: number) {
     this.#cores = cores;
   }
@@ -62,7 +62,9 @@ export class CpuAccount {
       if (base && base.serial < ended.serial) base.endedMs += this.#most(ended, atMs);
   }
 
-  /** `usedMs`: of the process with all its threads so far. Returns the oldest of those one of which must be over. */
+  /**
+   * `usedMs`: the process's total CPU time so far. If some request must be over budget, returns the oldest candidate.
+   */
   look(usedMs: number, atMs: number): OverBudget | undefined {
     const entries = [...this.#entries];
     const budgetsMs = entries.reduce((sum, [, { budgetMs }]) => sum + budgetMs, 0);

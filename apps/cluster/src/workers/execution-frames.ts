@@ -22,9 +22,9 @@ export type ShellFrame =
       readonly operation: string;
       readonly input: unknown;
       readonly context: ExecutionWorkerContext;
-      /** Values of objects known beforehand, null for one that does not exist. */
+      /** Prefetched object values; null for an object that does not exist. */
       readonly provided: readonly (readonly [object: string, value: unknown])[];
-      /** Schema versions of those that are stored in another one than this version's. */
+      /** The schema versions of objects stored in a schema other than this version's. */
       readonly schemas?: Readonly<Record<string, number>>;
     }
   | {
@@ -65,7 +65,7 @@ export type WorkerFrame =
     }
   /** It wrote to `console`. */
   | { readonly kind: "output"; readonly execution: string | null; readonly text: string }
-  /** The application's code tried what it may not, in the named execution or outside of any (null). */
+  /** A sandbox violation by the application, in the named execution or outside any (null). */
   | { readonly kind: "attempt"; readonly execution: string | null; readonly act: AttemptAct; readonly target: string };
 
 type Fields = Readonly<Record<string, unknown>>;
@@ -75,7 +75,7 @@ const isText = (value: unknown): value is string => typeof value === "string";
 
 const DETAIL_LENGTH_MAX = 2000;
 
-/** The frame in one line from a worker, or undefined when it is none: the worker has then been taken over. */
+/** Parses one line from a worker. Undefined if it is not a valid frame, which means that the worker is compromised. */
 export function parseWorkerFrame(line: string): WorkerFrame | undefined {
   let frame: Fields | undefined;
   try {

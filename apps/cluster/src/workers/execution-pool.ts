@@ -46,7 +46,7 @@ export interface WorkerAttempt {
   readonly act: AttemptAct;
   readonly target: string;
   readonly witness: AttemptWitness;
-  /** Null where it is not known in which execution it happened. */
+  /** Null if the execution is unknown. */
   readonly operation: string | null;
   readonly requestId: string | null;
 }
@@ -67,9 +67,9 @@ export interface ExecutionStart {
   readonly operation: string;
   readonly input: unknown;
   readonly context: ExecutionWorkerContext;
-  /** Objects already at hand: value, or null for one that does not exist. */
+  /** Prefetched object values; null for an object that does not exist. */
   readonly provided: Readonly<Record<string, unknown>>;
-  /** Schema versions of those that are stored in another one than the application's. */
+  /** The schema versions of objects stored in a schema other than the application's. */
   readonly schemas?: Readonly<Record<string, number>>;
   /** Default: the operation's deadline in the contract. */
   readonly deadlineMs?: number;
@@ -95,11 +95,11 @@ export interface ExecutionPool {
 
 /** Heap of an execution worker. @limit Execution */
 const MEMORY_MEGABYTES = 256;
-/** Of the deadline: one thread, and what Node's own threads do for it. */
+/** The default CPU budget as a multiple of the deadline: one thread, plus Node's helper threads. */
 const CPU_SHARE = 1.5;
-/** A worker that has not loaded the application by then, and could run, never will. */
+/** The timeout for a worker to load the application, excluding time that it waits for a CPU. */
 const START_LIMIT_MS = 15_000;
-/** Executions of a worker that a late word about an attempt may name. */
+/** How many executions are remembered per worker, to attribute late violation reports. */
 const KNOWN_MAX = 256;
 
 export type WorkerRole = "regular" | "disposable" | "spare";
@@ -117,7 +117,7 @@ interface Member {
   readonly worker: ExecutionWorker;
   role: WorkerRole;
   readonly running: Map<string, Running>;
-  /** What was started in it, for attempts and output. */
+  /** The executions started in this worker, to attribute violations and output. */
   readonly known: Map<string, { readonly operation: string; readonly requestId: string; outputs: number }>;
   ready: boolean;
   occupiedSince: number;
@@ -250,7 +250,7 @@ class Pool implements ExecutionPool {
     return member;
   }
 
-  /** The spare, if it is ready, and then another one; else a new process. */
+  /** Takes the spare if it is ready, and replaces it; otherwise starts a new process. */
   #take(role: "regular" | "disposable"): Member {
     const spare = [...this.#members].find((member) => member.role === "spare" && member.ready);
     if (!spare) return this.#spawn(role);
@@ -303,7 +303,7 @@ class Pool implements ExecutionPool {
     member.ready = true;
     member.startDeadline?.clear();
     for (const running of member.running.values()) this.#arm(member, running);
-    // The others first: what serves is worth more than what waits.
+    // The spare starts only once all other workers are ready, because they serve requests.
     const members = [...this.#members];
     if (members.every(({ role, ready }) => role !== "spare" && ready)) this.#spawn("spare");
     if (member.role === "regular") this.#options.handlers.onReady?.();
@@ -340,7 +340,7 @@ class Pool implements ExecutionPool {
     this.#cpuWatch.begin(member, running.execution, running.cpuMs);
   }
 
-  /** Of all threads and children of the worker. */
+  /** The run-queue wait of all the worker's threads and children. */
   #waitedMs({ pid }: ExecutionWorker): number | undefined {
     return pid === undefined ? undefined : this.#processors.read(pid)?.waitedMs;
   }

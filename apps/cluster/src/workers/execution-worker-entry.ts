@@ -28,12 +28,12 @@ const [directory = "", outputBytesMax = "0", objectsMax = "0"] = process.argv.sl
 /** Values given to one execution, and the reads that wait for one. */
 interface RunningExecution {
   readonly values: Map<string, unknown>;
-  /** Of values that are stored in another schema than this version's. */
+  /** The schema versions of values stored in a schema other than this version's. */
   readonly schemas: Map<string, number>;
   readonly waiting: Map<string, (value: unknown) => void>;
 }
 
-/** What watch-entry.ts has set up before; the application shall not find it. */
+/** Takes the hooks that watch-entry.ts installed, and hides them from the application. */
 function takeWatch(): WorkerWatch {
   const holder = globalThis as Record<symbol, unknown>;
   const key = Symbol.for("redoubt.watch");
@@ -63,8 +63,8 @@ function send(frame: WorkerFrame): void {
 }
 
 /**
- * Sent at once and not with the next batch, since the process may be gone before; but never into the middle of a frame
- * that is still leaving.
+ * Sends immediately, because the process may die before the next batch, but never in the middle of a partly written
+ * frame.
  */
 function sendAtOnce(frame: WorkerFrame): void {
   const line = Buffer.from(`${JSON.stringify(frame)}\n`);
@@ -72,7 +72,7 @@ function sendAtOnce(frame: WorkerFrame): void {
   try {
     if (shell.writableLength === 0) written = writeSync(SHELL_DESCRIPTOR, line);
   } catch {
-    // Its buffer is full: it leaves with the rest.
+    // The socket's buffer is full, so the frame is queued with the rest.
   }
   if (written < line.length) shell.write(line.subarray(written));
 }
@@ -162,7 +162,7 @@ function read(execution: string, state: RunningExecution, object: string): unkno
   });
 }
 
-/** Upgraded when it is read, by this version's own functions; an upgrade that throws fails the request like any other code. */
+/** Values are upgraded on read by this version's functions. An upgrade that throws fails the request. */
 function inThisSchema({ schemas }: RunningExecution, object: string, value: unknown): unknown {
   const schemaVersion = schemas.get(object);
   return schemaVersion === undefined
@@ -177,7 +177,7 @@ shell.on("data", (chunk: string) => {
   rest = lines.pop() ?? "";
   for (const line of lines) receive(JSON.parse(line) as ShellFrame);
 });
-// Without its shell a worker has no reason to live.
+// A worker exits when its shell does.
 shell.on("close", () => process.exit(0));
 shell.on("error", () => process.exit(0));
 send({ kind: "ready" });

@@ -32,7 +32,7 @@ export interface ProcessEnd {
 }
 
 export interface ExecutionWorker {
-  /** Of the worker itself once it is ready; before, of what confines it. */
+  /** The worker's own pid once it is ready; before that, its sandbox's. */
   readonly pid: number | undefined;
   /** CPU time of the process and all its threads so far; undefined if it has exited or this is unavailable. */
   cpuMs(): number | undefined;
@@ -42,7 +42,7 @@ export interface ExecutionWorker {
 }
 
 const SHELL_DESCRIPTOR = 3;
-/** A line holds names and quotes besides the output it is limited to. */
+/** Allowance for the field names and quotes that a line holds besides the limited output. */
 const LINE_OVERHEAD_BYTES = 4096;
 /** How long to wait for a worker's exit event after its socket closes. */
 const END_PATIENCE_MS = 200;
@@ -67,7 +67,7 @@ export function startExecutionWorker(options: ExecutionWorkerOptions): Execution
   const child = spawn(command, words, { cwd: directory, env: {}, stdio: [stdin, "ignore", "ignore", "pipe"] });
   const group = options.sandbox.group(options.memoryMegabytes);
   hold(group, child.pid);
-  // One that could not be started reads nothing; it is reported as gone.
+  // A process that failed to start reads nothing; its exit is reported separately.
   child.stdin?.on("error", () => {});
   child.stdin?.end(input);
   const socket = child.stdio[SHELL_DESCRIPTOR] as Socket;
@@ -110,7 +110,7 @@ export function startExecutionWorker(options: ExecutionWorkerOptions): Execution
       if (!live) return;
       const frame = parseWorkerFrame(line);
       if (!frame) return gone("crash", "the worker process sent an invalid message");
-      // It runs now, and with it everything around it.
+      // The worker is running now, so all processes of its sandbox exist.
       if (frame.kind === "ready" && child.pid !== undefined) {
         ownPid = innermost(child.pid);
         hold(group, ownPid);
@@ -149,7 +149,7 @@ function endOf(code: number | null, signal: NodeJS.Signals | null): ProcessEnd {
   return named ? { code: null, signal: named[0] as NodeJS.Signals } : { code, signal };
 }
 
-/** Its own process may have been started before what confines it was moved: it is moved again when it is ready. */
+/** The worker may have been forked before its sandbox was moved into the cgroup, so it is moved again when ready. */
 function hold(group: ControlGroup | undefined, pid: number | undefined): void {
   try {
     if (pid !== undefined) group?.add(pid);

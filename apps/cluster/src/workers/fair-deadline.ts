@@ -4,7 +4,7 @@
  * deadline is extended by the time the process waited for a CPU and the time by which this process itself was late.
  */
 
-/** Time in which an execution waited for at least one of the objects it had asked for: they take as long as others take. */
+/** The time in which an execution waited for at least one object. That latency depends on other servers. */
 export class AwaitedTime {
   #open = 0;
   #since = 0;
@@ -29,7 +29,7 @@ const LOOK_MIN_MS = 20;
 export class FairDeadline {
   readonly #readWaitedMs: () => number | undefined;
   readonly #onOver: () => void;
-  /** Time that the process has yet to have. */
+  /** The remaining run time before the deadline. */
   #leftMs: number;
   #lookedAt = 0;
   #waitedMs = 0;
@@ -69,7 +69,7 @@ export class FairDeadline {
     this.#lookedAt = now;
     this.#waitedMs = waitedMs;
     if (this.#leftMs >= 1) this.#wait();
-    // What it has answered by now waits in its socket, which is read before this.
+    // A reply may already be waiting in the socket, which is read before setImmediate runs.
     else setImmediate(() => !this.#isOver && this.#onOver());
   }
 }

@@ -7,7 +7,7 @@ import { availableParallelism } from "node:os";
 import { inStep } from "../runtime/in-step.ts";
 
 const LOOK_MS = 1_000;
-/** Share of one core, in so many intervals one after the other: on a busy machine one that never rests gets no more. */
+/** The limit: this share of one core in consecutive intervals. On a busy machine, a spinning worker gets no more. */
 const SHARE_MAX = 0.05;
 const INTERVALS_MAX = 4;
 
@@ -15,14 +15,14 @@ interface Watched {
   /** CPU time of its process with all threads so far. */
   readonly worker: { cpuMs(): number | undefined };
   readonly running: ReadonlyMap<string, unknown>;
-  /** For how long it has had a request inside, all in all, until the last one left. */
+  /** The total time in which it was running a request, up to the end of the last one. */
   readonly occupiedMs: number;
   readonly ready: boolean;
 }
 
 interface Look {
   readonly atMs: number;
-  /** Without the most that requests can have used. */
+  /** CPU time, minus the most that requests can have used. */
   readonly usedMs: number;
   readonly busyIntervals: number;
 }

@@ -1,7 +1,7 @@
 /** A process's CPU time as counted by the kernel, which the process cannot falsify. */
 import { readFileSync } from "node:fs";
 
-/** Of the times in /proc, in every build of Linux for user programs. */
+/** The unit of times in /proc (USER_HZ), which is the same in every Linux build. */
 const TICKS_PER_SECOND = 100;
 
 /** CPU time of a process and all its threads, in milliseconds; undefined if it has exited or cannot be read. */

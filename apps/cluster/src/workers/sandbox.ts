@@ -57,7 +57,7 @@ export interface Sandbox {
   group(memoryMegabytes: number): ControlGroup | undefined;
 }
 
-/** The programs it is made with; one that does not exist is done without. */
+/** The programs that the sandbox uses; a missing one is skipped. */
 export interface SandboxPrograms {
   readonly bubblewrap: string;
   readonly unshare: string;
@@ -76,7 +76,7 @@ const PROBE_TIMEOUT_MS = 5_000;
 const BYTES_PER_MEGABYTE = 1024 * 1024;
 /** A process needs about 50 MB besides its heap, plus 14 per thread. Buffers are outside every heap. */
 const DATA_MEGABYTES = 256;
-/** Of a worker: about a dozen of Node's own, and those the application starts. */
+/** A worker's thread limit: about a dozen of Node's own, plus the application's. */
 const TASKS_MAX = 64;
 /** Descriptor from which bubblewrap reads the filter. */
 const FILTER_DESCRIPTOR = "0";
@@ -89,7 +89,7 @@ export function detectSandbox(): Sandbox {
   return detected;
 }
 
-/** What confines an application's processes here. */
+/** The confinement that applies to application processes on this machine. */
 export const sandboxInForce = (): SandboxInForce => detectSandbox().inForce;
 
 /** Tries each confinement, the strongest first. `groups`: folder below which each worker gets a cgroup; null: none. */
@@ -98,7 +98,7 @@ export function probeSandbox(programs: Partial<SandboxPrograms> = {}, groups: st
   return probeBubblewrap(all, groups) ?? probeNamespaces(all, groups);
 }
 
-/** The part of the hierarchy that was handed over, if a group can be made in it. */
+/** The delegated cgroup subtree, if a group can be created in it. */
 function usableGroups(): string | null {
   const groups = delegatedGroup();
   if (groups === undefined) return null;
@@ -118,7 +118,7 @@ function groupIn(groups: string | null, memoryMegabytes: number): ControlGroup |
   }
 }
 
-/** A way to run a command line confined; `limits` go innermost, so that they count from inside a namespace. */
+/** Wraps a command line in a sandbox. `limits` go innermost, so that they are counted inside the namespace. */
 interface Wrapping {
   readonly outer: readonly string[];
   readonly input?: Uint8Array;
@@ -155,7 +155,7 @@ function probeBubblewrap({ bubblewrap, prlimit }: SandboxPrograms, groups: strin
   return undefined;
 }
 
-/** Without bubblewrap: a network and a table of processes of its own, no capabilities, as far as this user may. */
+/** The fallback without bubblewrap: network and PID namespaces and no capabilities, as far as this user is allowed. */
 function probeNamespaces({ unshare, setpriv, prlimit }: SandboxPrograms, groups: string | null): Sandbox {
   const death = [setpriv, "--pdeathsig", "KILL"];
   const strip = [...death, "--no-new-privs", "--inh-caps=-all", "--bounding-set=-all", "--"];
@@ -232,7 +232,7 @@ function describe(inForce: Omit<SandboxInForce, "description">): string {
   return `${layers.join(", ")}${missing.length > 0 ? `; ${missing.join("; ")}` : ""}`;
 }
 
-/** Everything of its own, and of the machine's files the given ones and what a dynamically linked program needs. */
+/** Unshares all namespaces, and exposes only the given files and what a dynamically linked program needs. */
 export function bubblewrapArguments(readable: readonly string[]): string[] {
   const libraries = ["/usr/lib", "/usr/lib64", "/lib", "/lib64", "/etc/ld.so.cache"];
   return [
@@ -246,13 +246,13 @@ export function bubblewrapArguments(readable: readonly string[]): string[] {
   ];
 }
 
-/** Of a worker with a heap of this size: its threads' heaps and its buffers are bounded together with it. */
+/** The total memory limit of a worker with this heap size, including its threads' heaps and its buffers. */
 const memoryBytes = (memoryMegabytes: number): number => (2 * memoryMegabytes + DATA_MEGABYTES) * BYTES_PER_MEGABYTE;
 
-/** The kernel's limit on data counts what is mapped for compiled code as well, used or not. */
+/** The kernel's data limit also counts the range mapped for compiled code, even if it is unused. */
 const dataBytes = (memoryMegabytes: number): number => memoryBytes(memoryMegabytes) + codeRangeBytes();
 
-/** `isOwnUser`: tasks are counted by themselves, not with all others of this user. */
+/** `isOwnUser`: the worker's tasks are counted separately from this user's other tasks. */
 function limitWords(prlimit: string, memoryMegabytes: number, isOwnUser = false): string[] {
   return [
     prlimit,

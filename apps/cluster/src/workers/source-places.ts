@@ -1,6 +1,6 @@
 /**
- * Turns places in a bundle (`execution.mjs:35:9`) into places in the author's sources (`execution.ts:12:5`), with the source
- * map at the end of the bundle. The map is parsed at the first error, so that starting a worker does not pay for it.
+ * Maps positions in a bundle (`execution.mjs:35:9`) to positions in the author's sources (`execution.ts:12:5`), using
+ * the bundle's inline source map. The map is parsed at the first error, to keep worker startup fast.
  */
 import { readFileSync } from "node:fs";
 import { SourceMap } from "node:module";
@@ -19,7 +19,7 @@ export class SourcePlaces {
     this.#directory = directory;
   }
 
-  /** The text with every place in the bundle replaced. */
+  /** Replaces every bundle position in the text. */
   translate(text: string): string {
     return text.replace(PLACE, (_, file: string, line: string, column: string) => {
       const entry = this.#mapOf(file)?.findEntry(Number(line) - 1, Number(column) - 1);
@@ -52,7 +52,7 @@ function readMap(path: string): SourceMap | undefined {
     if (at < 0) return undefined;
     return new SourceMap(JSON.parse(Buffer.from(code.slice(at + MAP_COMMENT.length), "base64").toString()));
   } catch {
-    // The place in the bundle is better than no error message.
+    // A bundle position is better than no error message.
     return undefined;
   }
 }

@@ -16,11 +16,11 @@ const KEY_FILE = "key.pem";
 const CERTIFICATE_FILE = "certificate.pem";
 const HOUR_MS = 3_600_000;
 /**
- * The authority ends with its data folder, not by a clock: one that is wrong when the cluster is made would end everything when
- * it is set right. The later date is how RFC 5280 (4.1.2.5) writes that there is no end.
+ * The authority never expires: otherwise a clock that was wrong at cluster creation would invalidate everything once
+ * corrected. The later date is RFC 5280's (4.1.2.5) notation for no expiry.
  */
 const AUTHORITY_VALIDITY = { notBefore: new Date("2000-01-01T00:00:00Z"), notAfter: new Date("9999-12-31T23:59:59Z") };
-/** Clocks of two hosts may differ a little; a certificate is valid from a little before it was asked for. */
+/** Certificates are backdated to allow for clock skew between hosts. */
 const BACKDATE_MS = 300_000;
 export const LEAF_LIFETIME_HOURS_MAX = 24;
 
@@ -55,7 +55,7 @@ export interface CertificateAuthority {
   issueCertificate(request: CertificateRequest): Promise<IssuedCertificate>;
 }
 
-/** 16 bytes whose first is 0x40 … 0x7f: positive, and the same text however it is printed. */
+/** 16 bytes, the first in 0x40 … 0x7f: positive and without leading zeros, so every tool prints the same digits. */
 function newSerial(): string {
   const bytes = randomBytes(16);
   bytes[0] = 0x40 | ((bytes[0] as number) & 0x3f);
@@ -75,7 +75,7 @@ export function certificateAuthorityExists(directory: string): boolean {
   return existsSync(join(directory, CERTIFICATE_FILE));
 }
 
-/** Makes a new authority in `directory` (made if missing, 0700). Throws if there is one already. */
+/** Creates an authority in `directory` (created if missing, mode 0700). Throws if one exists. */
 export async function createCertificateAuthority(
   directory: string,
   clusterName: string,
@@ -86,13 +86,16 @@ export async function createCertificateAuthority(
   const { privateKeyPem, publicKeyPem } = await generateLinkKeyPair();
   const certificatePem = await signAuthority(clusterName, privateKeyPem, publicKeyPem);
   mkdirSync(directory, { recursive: true, mode: 0o700 });
-  // The certificate comes last: as long as it is missing, a key left by a crash has signed nothing and may be replaced.
+  // The certificate is written last: without it, a key left by a crash has signed nothing and may be replaced.
   writeAtomically(join(directory, KEY_FILE), privateKeyPem, 0o600);
   writeAtomically(join(directory, CERTIFICATE_FILE), certificatePem, 0o644);
   return openCertificateAuthority(directory);
 }
 
-/** Opens it, and gives it a new certificate for the same key when the one it has is over or has not begun. Only while no server runs. */
+/**
+ * Opens the authority, and reissues its certificate for the same key if it is expired or not yet valid. Call only while
+ * no server is running.
+ */
 export async function renewedCertificateAuthority(directory: string, now = Date.now()): Promise<CertificateAuthority> {
   const authority = await openCertificateAuthority(directory);
   const { validFrom, validTo, publicKey } = new NodeCertificate(authority.certificatePem);
@@ -134,7 +137,10 @@ function writeAtomically(path: string, text: string, mode: number): void {
   renameSync(draft, path);
 }
 
-/** Opens the authority in `directory`. Throws if a file is missing, the two do not belong together, or others may read the key. */
+/**
+ * Opens the authority in `directory`. Throws if a file is missing, key and certificate do not match, or other users can
+ * read the key.
+ */
 export async function openCertificateAuthority(directory: string): Promise<CertificateAuthority> {
   const keyPath = join(directory, KEY_FILE);
   const certificatePem = readFileSync(join(directory, CERTIFICATE_FILE), "utf8");

@@ -46,7 +46,7 @@ export function readCertificate({ certificate, key, lastGood }: CertificateFiles
   return usable;
 }
 
-/** For a server that starts: files that were broken by a renewal must not keep it from serving what its predecessor served. */
+/** For startup: if a renewal has broken the files, falls back to the last usable pair. */
 export function readCertificateOrLastGood(files: CertificateFiles): ClientCertificate {
   try {
     return readCertificate(files);
@@ -136,7 +136,7 @@ function isUsable({ certificate, key }: CertificateFiles): boolean {
   }
 }
 
-/** The URL under which clients find the certificate valid; `address` stands in when it has only wildcard names. */
+/** A URL for which the certificate is valid. Falls back to `address` if it has only wildcard names. */
 export function certificateUrl({ names }: ClientCertificate, address: string, port: number): string {
   const name = names.find((each) => !each.startsWith("*")) ?? address;
   return `https://${name.includes(":") ? `[${name}]` : name}:${port}`;

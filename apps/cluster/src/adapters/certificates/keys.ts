@@ -38,16 +38,14 @@ export async function generateEvidenceKeyPair(): Promise<KeyPairPem> {
   return toPem(await generateAsync("ed25519"));
 }
 
-/** Parses our own key once; throws if it is no Ed25519 private key. */
+/** Parses this server's key once; throws if it is not an Ed25519 private key. */
 export function openEvidenceSigner(privateKeyPem: string): (evidence: Uint8Array) => Buffer {
   const key = createPrivateKey(privateKeyPem);
   if (key.asymmetricKeyType !== "ed25519") throw new Error("privateKeyPem holds no Ed25519 key");
   return (evidence) => sign(null, evidence, key);
 }
 
-/**
- * Parses a peer's key once. Undefined if it is no Ed25519 public key; the verifier returned never throws, whatever it is given.
- */
+/** Parses a peer's key once. Undefined if it is not an Ed25519 public key. The returned verifier never throws. */
 export function openEvidenceVerifier(
   publicKeyPem: string,
 ): ((evidence: Uint8Array, signature: Uint8Array) => boolean) | undefined {
@@ -61,7 +59,7 @@ export function openEvidenceVerifier(
   return (evidence, signature) => signature.length === 64 && verify(null, evidence, key, signature);
 }
 
-/** Parses the public key that asks for a certificate; throws if it is no P-256 key. */
+/** Parses the public key of a certificate request; throws if it is not a P-256 key. */
 export function parseLinkPublicKey(publicKeyPem: string): KeyObject {
   let key: KeyObject;
   try {

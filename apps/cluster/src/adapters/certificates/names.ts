@@ -10,15 +10,15 @@ const CLUSTER_NAME = /^[a-z0-9]([a-z0-9.-]{0,61}[a-z0-9])?$/;
 const SERVER_URI = /^URI:spiffe:\/\/([a-z0-9.-]+)\/([a-z0-9-]+)\/([a-z0-9-]+)$/;
 const CLUSTER_URI = /^URI:spiffe:\/\/([a-z0-9.-]+)$/;
 
-/** Who is at the other end of a link, as its certificate says. */
+/** A peer's identity, taken from its certificate. */
 export interface PeerIdentity {
   readonly component: string;
   readonly server: string;
-  /** Serial number of the certificate, upper-case hex: what revocation names. */
+  /** The certificate's serial number in upper-case hex, which identifies it for revocation. */
   readonly serial: string;
 }
 
-/** What a certificate says, or why it says nothing usable. */
+/** The identity in a certificate, or why it has no usable one. */
 export type ParsedIdentity =
   | { readonly ok: true; readonly identity: PeerIdentity; readonly expiresAtMs: number }
   | { readonly ok: false; readonly reason: string };
@@ -47,8 +47,8 @@ export function parseClusterName(certificate: X509Certificate): string | undefin
 }
 
 /**
- * The identity in a peer's certificate. The certificate's chain must have been verified already (the TLS handshake does it);
- * this rejects what a chain alone lets through: no name or several, another cluster's, a CA's.
+ * The identity in a peer's certificate, whose chain the TLS handshake must already have verified. Rejects what chain
+ * verification allows: no name, several names, another cluster's name, or a CA certificate.
  */
 export function parsePeerIdentity(certificate: X509Certificate, clusterName: string): ParsedIdentity {
   if (certificate.ca) return { ok: false, reason: "the certificate is a CA certificate" };
@@ -62,7 +62,7 @@ export function parsePeerIdentity(certificate: X509Certificate, clusterName: str
   return { ok: true, identity, expiresAtMs: Date.parse(certificate.validTo) };
 }
 
-/** What a stranger wrote ends up in logs: bounded, and without control characters. */
+/** Sanitises untrusted text for logs: limits its length and escapes control characters. */
 function describe(text: string): string {
   return text === "" ? "none" : JSON.stringify(text.slice(0, 200));
 }

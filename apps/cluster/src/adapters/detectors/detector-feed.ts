@@ -17,7 +17,7 @@ import { FileFollower, positionSchema } from "./file-follower.ts";
 import { createLineReader, type LineReader } from "./formats.ts";
 
 const LOOK_MS = 500;
-/** Read at a time, so that the agent can do its other work. With the pause: at most 10 MB a second. */
+/** The size of one read, so that the agent stays responsive. With the pause, this is at most 10 MB a second. */
 const PORTION_BYTES = 512 * 1024;
 const PAUSE_MS = 50;
 /** A line that is not understood may come from any file, so whatever looks like a key is masked. */
@@ -40,9 +40,9 @@ const isNone = ({ findings, more }: Found): boolean => findings.length === 0 && 
 
 export interface FeedParts {
   readonly feed: DetectorFeed;
-  /** Where it keeps how far it has read. */
+  /** The file that stores the read position. */
   readonly stateFile: string;
-  /** Something was found. */
+  /** Called when there is a new finding. */
   readonly onFound: () => void;
 }
 
@@ -135,7 +135,7 @@ export class FollowedFeed {
 
   #skipped(bytes: number): void {
     this.#skippedBytes += bytes;
-    // Whoever can write there may hide something in a flood.
+    // An attacker who can write to the file could hide a finding in a flood.
     this.#note({ severity: "warning", text: "lines were skipped because too much was written at once", count: 1 });
   }
 
@@ -176,7 +176,7 @@ export class FollowedFeed {
   }
 }
 
-/** Undefined when there is nothing of this file. */
+/** Undefined if no state was saved for this file. */
 function readSaved(stateFile: string, file: string): Saved | undefined {
   try {
     const saved = savedSchema.safeParse(JSON.parse(readFileSync(stateFile, "utf8"))).data;

@@ -1,4 +1,4 @@
-/** All files of intrusion detection systems that a node's agent follows, as the manager ordered. */
+/** The intrusion detection files that a node agent follows, as configured by the manager. */
 import { join } from "node:path";
 import type { DetectorFeed, DetectorReport } from "@redoubt/shared";
 import { FollowedFeed } from "./detector-feed.ts";
@@ -18,7 +18,7 @@ export class DetectorFeeds {
     return [...this.#followed.values()].map(({ report }) => report);
   }
 
-  /** An order never changes: another file is another order. */
+  /** A feed is immutable: a different file is a different feed. */
   follow(feeds: readonly DetectorFeed[]): void {
     const wanted = new Set(feeds.map(({ feedId }) => feedId));
     for (const [feedId, followed] of this.#followed) {

@@ -8,16 +8,16 @@ import { basename, dirname, join } from "node:path";
 import { z } from "zod";
 
 const CHUNK_BYTES = 64 * 1024;
-/** By its beginning a file is known: one that is written anew may be longer than before. */
+/** A file is identified by its first bytes, since a rewritten file may be longer than before. */
 const HEAD_BYTES = 64;
 const LINE_BYTES_MAX = 256 * 1024;
-/** Whatever is further behind is passed over, and counted. */
+/** A backlog beyond this size is skipped and counted. */
 const BEHIND_BYTES_MAX = 256 * 1024 * 1024;
 const NEWLINE = 10;
 
 export const positionSchema = z.object({
   inode: z.number(),
-  /** Read up to here, which is the beginning of a line. */
+  /** The read offset, always at the start of a line. */
   offset: z.number(),
   /** The file's first bytes, hexadecimal. */
   head: z.string(),
@@ -26,7 +26,7 @@ export type Position = z.infer<typeof positionSchema>;
 
 export interface FollowerParts {
   readonly file: string;
-  /** Where an earlier follower of this file was; undefined: only what is written from now on counts. */
+  /** The position to resume from. If undefined, only lines written from now on are read. */
   readonly position?: Position | undefined;
   readonly onLine: (line: string) => void;
   readonly onTooLong: () => void;
@@ -40,9 +40,9 @@ export class FileFollower {
   #handle: FileHandle | undefined;
   /** A line whose end has not been written yet. */
   #rest = Buffer.alloc(0);
-  /** In a line that is longer than any may be. */
+  /** True while skipping a line that exceeds the length limit. */
   #isTooLong = false;
-  /** What is there at the first look is old; a file that appears later is new. */
+  /** Content present at the first poll is skipped; a file that appears later is read from its start. */
   #isNew = false;
 
   constructor(parts: FollowerParts) {
@@ -54,7 +54,7 @@ export class FileFollower {
     return this.#position;
   }
 
-  /** Reads at most so many bytes. True when there is more. Throws when the file cannot be read. */
+  /** Reads at most `bytesMax` bytes. Returns true if more remain. Throws if the file cannot be read. */
   async look(bytesMax: number): Promise<boolean> {
     const handle = this.#handle ?? (await this.#open());
     if (handle === undefined) return false;
@@ -75,7 +75,7 @@ export class FileFollower {
     await handle?.close();
   }
 
-  /** Has it only grown since the last look? */
+  /** Checks whether the file was truncated or rewritten since the last poll. */
   async #compare(handle: FileHandle): Promise<void> {
     const position = this.#position;
     if (position === undefined) return;
@@ -94,7 +94,7 @@ export class FileFollower {
     return (this.#position?.offset ?? 0) + this.#rest.length;
   }
 
-  /** The file as it was left, which may have another name by now; else the one of this name. */
+  /** Opens the file of the saved position, even if it was renamed; otherwise the file with the configured name. */
   async #open(): Promise<FileHandle | undefined> {
     const { file } = this.#parts;
     const known = this.#position;
@@ -118,7 +118,7 @@ export class FileFollower {
     if (position === undefined || size - this.#readTo <= BEHIND_BYTES_MAX) return;
     const offset = size - BEHIND_BYTES_MAX;
     this.#parts.onSkipped(offset - this.#readTo);
-    // In the middle of a line, most likely: what is left of it is not one.
+    // The new offset is probably mid-line, so the rest of that line is discarded.
     this.#rest = Buffer.alloc(0);
     this.#isTooLong = true;
     this.#position = { ...position, offset };
@@ -152,7 +152,7 @@ export class FileFollower {
     this.#rest = Buffer.alloc(0);
   }
 
-  /** Is it still the file of this name? True when there is another one to read. */
+  /** Checks for rotation at the end of the file. Returns true if there is a new file to read. */
   async #atEnd(): Promise<boolean> {
     const named = await stat(this.#parts.file).catch(() => undefined);
     if (named === undefined || named.ino === this.#position?.inode) return false;
@@ -169,11 +169,11 @@ async function headOf(handle: FileHandle): Promise<string> {
   return head.subarray(0, bytesRead).toString("hex");
 }
 
-/** It has grown at most. */
+/** True if the file is unchanged or was only appended to. */
 const isSameFile = ({ head, offset }: Position, now: string, size: number): boolean =>
   now.startsWith(head) && size >= offset;
 
-/** Opening a pipe would wait for its other end. Undefined when there is no such file. */
+/** Opens only regular files, since opening a pipe would block. Undefined if the file does not exist. */
 async function openRegular(file: string): Promise<FileHandle | undefined> {
   try {
     const handle = await open(file, constants.O_RDONLY | constants.O_NONBLOCK);
@@ -186,7 +186,7 @@ async function openRegular(file: string): Promise<FileHandle | undefined> {
   throw new Error(`${file} is not a regular file`);
 }
 
-/** A file that was renamed keeps the beginning of its name: `eve.json`, `eve.json.1`. */
+/** A rotated file keeps its name as a prefix: `eve.json`, `eve.json.1`. */
 async function findInode(file: string, inode: number): Promise<string | undefined> {
   const folder = dirname(file);
   const names = await readdir(folder).catch(() => []);

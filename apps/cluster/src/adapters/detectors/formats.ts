@@ -6,7 +6,7 @@ import { readFalco, readSuricata, readWazuh } from "./json-lines.ts";
 
 export type Finding = Omit<DetectorFinding, "count">;
 
-/** Null: the line is understood and is no finding. `unreadable`: it is not in the tool's format. */
+/** Null: a valid line that is not a finding. `unreadable`: the line is not in the tool's format. */
 export type LineReader = (line: string) => Finding | null | "unreadable";
 
 const STATELESS = { auditd: readAuditd, falco: readFalco, suricata: readSuricata, wazuh: readWazuh };

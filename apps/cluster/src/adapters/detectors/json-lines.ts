@@ -29,7 +29,7 @@ const FALCO_SEVERITIES: Readonly<Record<string, Finding["severity"]>> = {
   warning: "warning",
   notice: "notice",
 };
-/** Wazuh's levels: from 12 on it sends mails, from 7 on something was changed or tried. */
+/** Wazuh sends mail from level 12; levels from 7 indicate a change or an attempted attack. */
 const WAZUH_WARNING = 12;
 const WAZUH_NOTICE = 7;
 

@@ -2,7 +2,7 @@
 const NOTHING = Buffer.alloc(0);
 
 export class ByteWindow {
-  /** The window is from `start` to `end` of these. */
+  /** The backing buffer; the window spans `start` to `end`. */
   bytes: Buffer = NOTHING;
   start = 0;
   end = 0;

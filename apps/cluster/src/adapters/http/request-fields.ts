@@ -1,4 +1,4 @@
-/** The header fields that the client API reads, and which of them may come more than once. Pure. */
+/** The header fields that the client API reads, and which of them may be repeated. Pure. */
 
 /** Raw field values, trimmed. All properties are initialised, so that every request has the same shape. */
 export class RequestFields {
@@ -20,9 +20,9 @@ export class RequestFields {
 
 export interface KnownField {
   readonly key: keyof RequestFields;
-  /** As it is written in documentation, for problems. */
+  /** The canonical spelling, for error messages. */
   readonly name: string;
-  /** Several lines of it are one list (RFC 9110 §5.3); of all others a second line would let two readers see two requests. */
+  /** Repeated lines form one list (RFC 9110 §5.3). Repeating any other field would make the request ambiguous. */
   readonly isList: boolean;
 }
 
@@ -54,7 +54,7 @@ export function recogniseField(bytes: Uint8Array, start: number, end: number): K
   if (length >= BY_LENGTH.length) return undefined;
   for (const field of BY_LENGTH[length] as readonly KnownField[]) {
     let at = 0;
-    // In a token only letters differ in this bit from another character that the names have.
+    // Among token characters, setting this bit only folds the case of letters, for the names used here.
     while (at < length && ((bytes[start + at] as number) | 0x20) === (field.name.charCodeAt(at) | 0x20)) at++;
     if (at === length) return field;
   }
@@ -66,7 +66,7 @@ const IS_TOKEN: Uint8Array = Uint8Array.from({ length: 256 }, (_, code) =>
   TOKEN.test(String.fromCharCode(code)) ? 1 : 0,
 );
 
-/** Index of the first byte from `start` on that no token has (RFC 9110 §5.6.2). */
+/** The index of the first non-token byte at or after `start` (RFC 9110 §5.6.2). */
 export function endOfToken(bytes: Uint8Array, start: number, end: number): number {
   let at = start;
   while (at < end && IS_TOKEN[bytes[at] as number] === 1) at++;

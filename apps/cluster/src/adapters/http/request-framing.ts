@@ -6,7 +6,7 @@ import type { HttpProblem } from "./http-problems.ts";
 import type { RequestFields } from "./request-fields.ts";
 import type { RequestLine } from "./request-line.ts";
 
-/** Bytes of the body, or that it comes in chunks. */
+/** The body length in bytes, or "chunked". */
 export type Framing = number | "chunked";
 
 const HOST = /^(?:\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9._~!$&'()*+,;=%-]*)(?::\d*)?$/;

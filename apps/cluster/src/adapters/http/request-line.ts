@@ -10,7 +10,7 @@ export interface RequestLine {
 
 const LINE = /^([!#$%&'*+.^_`|~0-9A-Za-z-]+) ([^ \t]+) HTTP\/(\d)\.(\d)$/;
 const VISIBLE = /^[\x21-\x7e]+$/;
-/** A proxy's way to name the page; which host it names makes no difference here (RFC 9112 §3.2.2). */
+/** The absolute form, used with proxies. Its host is ignored (RFC 9112 §3.2.2). */
 const ABSOLUTE = /^https?:\/\/[^/?#]+/i;
 const SHOWN_MAX = 60;
 
@@ -38,7 +38,7 @@ function readTarget(method: string, target: string): string | undefined {
   if (!VISIBLE.test(target) || target.includes("#")) return undefined;
   if (target.startsWith("/")) return target;
   if (target === "*") return method === "OPTIONS" ? target : undefined;
-  // The address of a tunnel, which is refused for its method.
+  // The authority form; the request is rejected later because of its method.
   if (method === "CONNECT") return target;
   const authority = ABSOLUTE.exec(target)?.[0];
   if (authority === undefined) return undefined;
@@ -46,7 +46,7 @@ function readTarget(method: string, target: string): string | undefined {
   return path.startsWith("/") ? path : `/${path}`;
 }
 
-/** Methods that are known here, allowed or not (RFC 9110 §9, RFC 5789). */
+/** The recognised methods, whether allowed or not (RFC 9110 §9, RFC 5789). */
 export const METHODS: ReadonlySet<string> = new Set([
   "GET",
   "HEAD",
@@ -58,7 +58,7 @@ export const METHODS: ReadonlySet<string> = new Set([
   "PATCH",
 ]);
 
-/** Whether the beginning of a line may become a request with a known method. */
+/** Whether a partial line could still become a request line with a known method. */
 export function couldBeRequestLine(beginning: string): boolean {
   const [method = "", ...rest] = beginning.split(" ", 2);
   return rest.length > 0 ? METHODS.has(method) : [...METHODS].some((known) => known.startsWith(method));

@@ -21,12 +21,12 @@ export interface HttpRequest {
 
 export type ParserEvent =
   | { readonly kind: "request"; readonly request: HttpRequest }
-  /** The client waits for a word before it sends the body. */
+  /** The client waits for 100 Continue before it sends the body. */
   | { readonly kind: "expects-continue" }
   | { readonly kind: "refusal"; readonly problem: HttpProblem };
 
 export interface ParserLimits {
-  /** Request line and header fields; and once more what a chunked body has besides its data. */
+  /** Limits the request line and header fields, and separately a chunked body's extensions and trailers. */
   readonly headerBytesMax: number;
   readonly bodyBytesMax: number;
 }
@@ -41,7 +41,7 @@ const DELETE = 0x7f;
 const TLS_HANDSHAKE = 0x16;
 
 const CHUNK_LINE = /^([0-9a-fA-F]+)(?:[ \t]*;.*)?$/;
-/** What is longer has extensions, which count towards `headerBytesMax`. */
+/** A longer chunk-size line has extensions, which count towards `headerBytesMax`. */
 const PLAIN_CHUNK_LINE_BYTES = 12;
 const SHOWN_MAX = 60;
 const NO_BODY = Buffer.alloc(0);
@@ -59,14 +59,14 @@ const BAD_BYTE = -3;
 export class RequestParser {
   readonly #limits: ParserLimits;
   readonly #window = new ByteWindow();
-  /** Bytes of the window's first line that are in order. */
+  /** How many bytes of the window's first line have been validated. */
   #scanned = 0;
   #stage: Stage = "line";
-  /** Used up of the head; then of extensions and trailers. */
+  /** Bytes counted against `headerBytesMax`: first of the header, then of extensions and trailers. */
   #headBytes = 0;
   #line = NO_LINE;
   #fields = new RequestFields();
-  /** Of the body or the chunk, yet to come. */
+  /** The bytes remaining in the body or the current chunk. */
   #expectedBytes = 0;
   #chunks = new ByteWindow();
 
@@ -74,17 +74,17 @@ export class RequestParser {
     this.#limits = limits;
   }
 
-  /** Bytes that were pushed and have not come out. */
+  /** Bytes that were pushed and not yet emitted. */
   get heldBytes(): number {
     return this.#window.length + this.#chunks.length;
   }
 
-  /** Nothing of a next request has come. */
+  /** True if no byte of the next request has arrived. */
   get isBetweenRequests(): boolean {
     return this.#stage === "line" && this.#window.length === 0;
   }
 
-  /** Method of the request that has begun; empty before its line is there. */
+  /** The current request's method; empty until its request line is complete. */
   get method(): string {
     return this.#line.method;
   }
@@ -98,7 +98,7 @@ export class RequestParser {
     return this.#stage === "line" || this.#stage === "fields";
   }
 
-  /** What has come begins like no request: waiting long for the rest of its line is not worth it. */
+  /** True if the input does not start like a request, so that the rest of the line is not worth a long wait. */
   get isDoubtful(): boolean {
     const { bytes, start, end } = this.#window;
     return this.#stage === "line" && end > start && !couldBeRequestLine(bytes.toString("latin1", start, end));
@@ -117,14 +117,14 @@ export class RequestParser {
     }
   }
 
-  /** No more bytes will come: what is missing of a request that has begun. */
+  /** Signals the end of input. Returns the error if a request is incomplete. */
   end(): HttpProblem | undefined {
     if (this.isBetweenRequests || this.#stage === "over") return undefined;
     const got = this.isInHead ? "incomplete headers" : `${this.heldBytes} bytes of its body`;
     return { name: "malformed-request", field: "request", expected: "a complete request", got };
   }
 
-  /** Takes nothing more and lets go of what it has. */
+  /** Stops accepting input and releases the buffers. */
   stop(): void {
     this.#stage = "over";
     this.#window.clear();
@@ -328,7 +328,7 @@ export class RequestParser {
 
 const shown = (text: string): string => JSON.stringify(text.slice(0, SHOWN_MAX));
 
-/** Without the blanks around it. */
+/** The value without surrounding whitespace. */
 function fieldValue(bytes: Buffer, from: number, to: number): string {
   let start = from;
   let end = to;

@@ -62,7 +62,7 @@ const BACKSLASH = 0x5c;
 const isBlank = (code: number): boolean => code === 0x20 || code === 0x0a || code === 0x0d || code === 0x09;
 const KEY_SHOWN_MAX = 40;
 
-/** Whether a number as it is written and as it was read are the same in decimal. */
+/** Whether the parsed number has the same decimal value as its literal. */
 function isKept(literal: string, value: number): boolean {
   const written = decimalOf(literal);
   const read = decimalOf(String(value));
@@ -110,7 +110,7 @@ class Parser {
     while (isBlank(this.#text.charCodeAt(this.#at))) this.#at++;
   }
 
-  /** The next character that is no blank, without taking it. */
+  /** Returns the next non-whitespace character without consuming it. */
   #peek(): string {
     this.#skipBlanks();
     return this.#text.charAt(this.#at);

@@ -18,7 +18,10 @@ export const ARCHIVE_BLOCK_BYTES = 65_536;
 const MAGIC = "RDBTARC1";
 const ARCHIVE_HEADER_BYTES = 24;
 const TABLE_ROW_BYTES = 20;
-/** Every request of an old cluster pays for it: 4 leaves 40 % of a journal of transfers instead of 41 %, in twice as long. */
+/**
+ * Compression costs CPU for every request. Quality 4 shrinks a journal of transfers to 40 % instead of 41 %, and takes
+ * twice as long.
+ */
 const BROTLI_QUALITY = 2;
 const compress = promisify(brotliCompress);
 
@@ -28,7 +31,7 @@ export function archiveFileName(segmentNumber: number): string {
 
 /** The location of one block of the segment's records. */
 export interface ArchiveBlock {
-  /** Of the block's first byte in the segment. */
+  /** The segment offset of the block's first byte. */
   readonly offset: number;
   readonly bytes: number;
   readonly firstIndex: number;
@@ -53,7 +56,7 @@ function headBytes(blocks: number): number {
   return SEGMENT_HEADER_BYTES + ARCHIVE_HEADER_BYTES + blocks * TABLE_ROW_BYTES;
 }
 
-/** The bytes to read for the table of a file that begins with `head`, at least 88 bytes; undefined if it is no archive. */
+/** How many bytes to read for the table, given the file's first 88 or more; undefined if it is not an archive. */
 export function archiveTableBytes(head: Buffer): number | undefined {
   if (head.length < headBytes(0)) return undefined;
   if (head.toString("latin1", SEGMENT_HEADER_BYTES, SEGMENT_HEADER_BYTES + 8) !== MAGIC) return undefined;
@@ -121,8 +124,8 @@ function compressBlock(bytes: Buffer): Promise<Buffer> {
 }
 
 /**
- * The block's records; undefined if the compressed bytes are damaged. At once and in one allocation: handing a block to another thread
- * costs more than expanding it, and every further piece of memory outside the heap brings the next collection of all of it nearer.
+ * Decompresses a block; undefined if it is corrupt. Synchronous, because the thread pool costs more than the
+ * decompression. Uses one allocation, because each off-heap buffer brings the next full garbage collection closer.
  */
 export function expandBlock(compressed: Buffer, { bytes }: ArchiveBlock): Buffer | undefined {
   try {

@@ -18,13 +18,13 @@ import { JournalDamagedError, loadSegmentFile } from "./segments/segment-load.ts
 import { scanRecords } from "./segments/segment-scan.ts";
 
 export interface RetentionOptions {
-  /** Closed segments that stay as they are; Infinity: all. */
+  /** How many closed segments stay uncompressed; Infinity for all. */
   readonly keepSegments: number;
-  /** How long a closed segment stays as it is, milliseconds since it was last written; Infinity: for ever. */
+  /** How many milliseconds after its last write a closed segment stays uncompressed; Infinity for ever. */
   readonly retentionMs: number;
 }
 
-/** The oldest segment that is due, among those before `openSegment`; damaged ones in `except` wait. */
+/** The oldest segment before `openSegment` that is due for compression, skipping the corrupt ones in `except`. */
 export async function findDue(
   directory: string,
   catalogue: SegmentCatalogue,

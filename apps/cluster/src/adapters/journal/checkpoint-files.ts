@@ -26,7 +26,7 @@ const PART_BYTES_MAX = 0x4000_0000;
 const END = 0xffff_ffff;
 
 export interface CheckpointFile {
-  /** Number of the first record that is not in it. */
+  /** The number of the first record that the checkpoint does not cover. */
   readonly through: number;
   readonly parts: readonly Uint8Array[];
 }
@@ -92,7 +92,10 @@ function* pieces(header: Buffer, parts: Iterable<Uint8Array>): Generator<Uint8Ar
   yield end;
 }
 
-/** The newest checkpoint that counts. `chainAt` gives the journal's chain value before a record; undefined if it has no such place. */
+/**
+ * The newest valid checkpoint. `chainAt` returns the journal's chain value before a record, or undefined if the journal
+ * has no such position.
+ */
 export async function readCheckpoint(
   disk: JournalDisk,
   directory: string,
@@ -130,7 +133,7 @@ async function read(disk: JournalDisk, descriptor: number, owner: string): Promi
   return { through: header.readDoubleLE(16), parts, chain: Buffer.from(header.subarray(24, 40)) };
 }
 
-/** Undefined if the file has fewer bytes. Allocates no more than a piece ahead of what is really there. */
+/** Undefined if the file is too short. Allocates at most one chunk more than the file contains. */
 async function readExactly(
   disk: JournalDisk,
   descriptor: number,

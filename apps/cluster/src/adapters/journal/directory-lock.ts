@@ -14,7 +14,7 @@ export class JournalLockedError extends Error {
   readonly code = "JOURNAL_LOCKED";
 }
 
-/** Takes the lock (making the folder if need be) and returns the function that gives it back. Throws JournalLockedError. */
+/** Takes the lock, creating the folder if needed, and returns its release function. Throws JournalLockedError. */
 export function lockDirectory(directory: string): () => void {
   mkdirSync(directory, { recursive: true, mode: 0o700 });
   const attempt = takeLock(join(directory, LOCK_FILE_NAME));

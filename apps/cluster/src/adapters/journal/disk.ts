@@ -41,7 +41,7 @@ function settleVoid(resolve: () => void, reject: (error: Error) => void): (error
   return (error) => (error == null ? resolve() : reject(error));
 }
 
-/** So little is in the system's cache sooner than another thread is awake to put it there. */
+/** Up to this size, a synchronous write to the page cache is faster than waking a pool thread. */
 const DIRECT_BYTES_MAX = 65_536;
 
 /** The file system of this machine. */
@@ -68,7 +68,7 @@ export const realDisk: JournalDisk = {
   close: (descriptor) => new Promise((resolve, reject) => close(descriptor, settleVoid(resolve, reject))),
 };
 
-/** Writes all bytes, continuing after short writes; throws if the disk takes nothing at all. */
+/** Writes all bytes, continuing after short writes; throws if a write makes no progress. */
 export async function writeFully(
   disk: JournalDisk,
   descriptor: number,

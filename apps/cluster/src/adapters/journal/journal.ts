@@ -116,24 +116,26 @@ export class Journal {
     this.#upkeep.archive();
   }
 
-  /** How far the segment that is written to has got; its records that are only in memory do not count. */
+  /** The written end of the open segment, excluding records that are only in memory. */
   #openClosing(): SegmentClosing {
     const { records, chain } = this.#writer.written;
     const firstRecord = this.#catalogue.of(this.#files.segmentNumber)?.header.firstRecord ?? 0;
     return { records: records - firstRecord, chain };
   }
 
-  /** Names this journal: 32 hexadecimal digits, random, made with it. A server that lost its journal has another one. */
+  /**
+   * The journal's id: 32 random hexadecimal digits, chosen at creation. A server that lost its journal gets a new one.
+   */
   get identity(): string {
     return this.#identity;
   }
 
-  /** Number of records there ever were, those included that are still being written: the number the next one gets. */
+  /** The next record's number: the count of all records ever appended, including unwritten ones. */
   get records(): number {
     return this.#writer.records;
   }
 
-  /** Bytes appended and not yet written. The owner must slow its sources down long before `pendingBytesMax`. */
+  /** Bytes appended but not yet written. The owner must apply backpressure well before `pendingBytesMax`. */
   get pendingBytes(): number {
     return this.#writer.pendingBytes;
   }
@@ -148,7 +150,7 @@ export class Journal {
     return this.#writer.shortage;
   }
 
-  /** The error after which nothing is acknowledged any more, if there was one. */
+  /** The fatal error, if any. Nothing is acknowledged after it. */
   get failure(): Error | undefined {
     return this.#writer.failure;
   }
@@ -166,10 +168,10 @@ export class Journal {
   }
 
   /**
-   * Appends one record (1 byte … segmentBytes − 104; the bytes are copied) and returns its number.
-   * `callback` runs when the record has reached its durability, never inside this call, in the order of the appends of that durability.
-   * After a failure the record is dropped and its callback never runs.
-   * Throws if the journal is closed, the payload is empty or too long, or pendingBytesMax is exceeded: bugs of the owner.
+   * Appends a copy of one record (1 byte … segmentBytes − 104) and returns its number. `callback` runs asynchronously
+   * once the record has reached its durability level, in append order within that level. After a failure the record is
+   * dropped and its callback never runs. Throws on a caller's bug: the journal is closed, the payload is empty or too
+   * long, or pendingBytesMax is exceeded.
    */
   append(payload: Uint8Array, durability: Durability = "synced", callback?: AppendCallback): number {
     return this.#writer.append(payload, durability, callback);
@@ -208,8 +210,8 @@ export class Journal {
   }
 
   /**
-   * Reads a record back from the disk and checks it; one that is still being written is waited for.
-   * Rejects with JournalDamagedError, RangeError for a number that no record has (any more), and the system's errors.
+   * Reads and verifies a record, waiting for it if it is still being written. Rejects with JournalDamagedError,
+   * RangeError if the record does not exist or was truncated, and system errors.
    */
   async read(number: number): Promise<Uint8Array> {
     if (!Number.isSafeInteger(number) || number < 0 || number >= this.#writer.records) {
@@ -231,7 +233,7 @@ export class Journal {
     return this.#upkeep.repair(number, payload);
   }
 
-  /** Removes the closed segments in which every record has a number below `number`. Only a journal opened with `mayBeCut` may lose its beginning. */
+  /** Removes the closed segments that hold only records below `number`. Requires the `mayBeCut` option. */
   async cutBefore(number: number): Promise<void> {
     if (this.#options.mayBeCut !== true) throw new Error("this journal keeps every record");
     await this.#upkeep.cutBefore(Math.min(number, this.#writer.written.records));
@@ -266,7 +268,7 @@ export class Journal {
     return (await this.#reader.read(number - 1).catch(() => undefined))?.chain;
   }
 
-  /** Writes and syncs what is there, runs the callbacks, closes the files and gives the folder back. */
+  /** Writes and syncs pending records, runs their callbacks, closes the files and releases the lock. */
   close(): Promise<void> {
     this.#closed ??= (async () => {
       await this.#writer.close();

@@ -22,13 +22,13 @@ export interface JournalOptions {
   readonly onShortage?: (error: Error | undefined) => void;
   /** Called once, at the first permanent disk error (EIO, …). If unset, the error is thrown and the process exits. */
   readonly onFailure?: (error: Error) => void;
-  /** Closed segments beyond this number are compressed, oldest first; default: none is for their number. */
+  /** Closed segments beyond this number are compressed, oldest first; default: no limit. */
   readonly keepSegments?: number;
-  /** Closed segments written longer ago than this are compressed; default: none is for its age. */
+  /** Closed segments older than this are compressed; default: no limit. */
   readonly retentionMs?: number;
   /** Called when a closed segment could not be compressed. It is retried after the next segment closes. */
   readonly onArchiveFailure?: (error: Error) => void;
-  /** The owner may cut the beginning (`cutBefore`); without it a journal whose beginning is missing is refused. */
+  /** Allows `cutBefore`. Without it, a journal whose start is missing fails to open. */
   readonly mayBeCut?: boolean;
   readonly disk?: JournalDisk;
 }
@@ -44,12 +44,12 @@ export interface JournalStatistics {
   readonly durableRecords: number;
   readonly writes: number;
   readonly syncs: number;
-  /** How long they took together. */
+  /** The total duration of all syncs. */
   readonly syncMs: number;
   readonly segmentNumber: number;
-  /** Bytes of the newest segment that are taken. */
+  /** The bytes used in the newest segment. */
   readonly segmentOffset: number;
-  /** Of all segments, as they are before they are compressed. */
+  /** The uncompressed size of all segments. */
   readonly storedBytes: number;
   readonly archivedSegments: number;
   readonly pendingBytes: number;

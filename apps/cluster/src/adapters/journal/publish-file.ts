@@ -7,7 +7,7 @@ import { type JournalDisk, writeFully } from "./disk.ts";
 
 const PIECE_BYTES = 1_048_576;
 
-/** Rejects with the system's errors and leaves no draft then. */
+/** Rejects with system errors, and then leaves no temporary file. */
 export async function publishFile(
   disk: JournalDisk,
   directory: string,
@@ -36,7 +36,7 @@ export async function publishFile(
   }
 }
 
-/** The same bytes in pieces of one size: a write costs more than copying little things together. */
+/** Regroups the bytes into chunks of equal size, because a write costs more than copying small buffers together. */
 function* inPieces(sources: Iterable<Uint8Array>): Generator<Uint8Array> {
   const piece = Buffer.allocUnsafeSlow(PIECE_BYTES);
   let used = 0;

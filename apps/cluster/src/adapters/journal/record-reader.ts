@@ -31,7 +31,7 @@ const OPEN_FILES_MAX = 128;
 /** Some 4 KiB each. */
 const OFFSET_TABLES_MAX = 512;
 const ARCHIVE_TABLES_MAX = 128;
-/** A noted record that nothing follows is sought in this many bytes first. */
+/** The read-ahead size for a record after the last index entry. */
 const READ_AHEAD_BYTES = 16_384;
 const ARCHIVE_HEAD_BYTES = 8_192;
 
@@ -65,26 +65,27 @@ export class RecordReader {
     this.#files = new LeastRecentlyUsed(OPEN_FILES_MAX, (file) => void this.#letGo(file));
   }
 
-  /** The offsets of a segment that is being written; the writer notes its records there. */
+  /** Registers the open segment's offset index, which the writer keeps up to date. */
   keepOffsets(segmentNumber: number, offsets: SparseOffsets): void {
     this.#offsets.set(segmentNumber, offsets);
   }
 
-  /** Forgets what is known of a segment whose file has changed its form, its bytes or is gone. */
+  /** Drops the cached state of a segment that was compressed, repaired or deleted. */
   forget(segmentNumber: number): void {
     this.#files.delete(fileNameOf({ segmentNumber, kind: "segment" }));
     this.#files.delete(fileNameOf({ segmentNumber, kind: "archive" }));
     this.#archives.delete(segmentNumber);
   }
 
-  /** A written record. Throws JournalDamagedError; RangeError for a record that is not there (any more). */
+  /** Reads a written record. Throws JournalDamagedError, or RangeError if it does not exist or was truncated. */
   async read(record: number): Promise<ReadRecord> {
     const entry = this.#catalogue.find(record);
     if (entry === undefined) throw new RangeError(`the journal has no record ${record} (any more)`);
     const index = record - entry.header.firstRecord;
     const quick = await this.#quickly(entry, index);
     if (quick) return quick;
-    // One at a time: the first leaves offsets by which its neighbours, which are mostly asked for with it, need not go through it again.
+    // Scans are serialised: the first builds an offset index, so that neighbouring records, which are usually requested
+    // at the same time, need no scan.
     const slow = this.#lastSlow.then(async () => {
       const now = this.#catalogue.find(record) ?? entry;
       return (await this.#quickly(now, index)) ?? this.#fromWholeSegment(now, index);
@@ -121,7 +122,7 @@ export class RecordReader {
     if (at === undefined) return undefined;
     const offset = span.offset + at;
     if (goOver(bytes.subarray(at), 1) === undefined) {
-      // It reaches beyond what was read ahead.
+      // The record extends beyond the read-ahead.
       const head = await this.#readAt(entry, offset, RECORD_HEADER_BYTES);
       const needed = head.length < RECORD_HEADER_BYTES ? 0 : RECORD_HEADER_BYTES + head.readUInt32LE(0);
       if (needed === 0 || needed > header.segmentBytes - offset) return undefined;
@@ -144,7 +145,7 @@ export class RecordReader {
     return intact(bytes, at, block.offset + at, entry.header, index);
   }
 
-  /** Goes through the segment: the record may be intact although something before it is not, or nothing was noted of the segment yet. */
+  /** Scans the whole segment, for a record that follows a corrupt one or whose segment has no offset index yet. */
   async #fromWholeSegment(entry: SegmentEntry, index: number): Promise<ReadRecord> {
     const { segmentNumber } = entry.header;
     const { header, bytes } = await this.#use(entry, (descriptor) =>
@@ -185,7 +186,7 @@ export class RecordReader {
     return table;
   }
 
-  /** As many of the bytes as the file has. */
+  /** Returns fewer bytes if the file ends earlier. */
   #readAt(entry: SegmentEntry, position: number, length: number): Promise<Buffer> {
     return this.#use(entry, async (descriptor) => {
       const bytes = Buffer.allocUnsafeSlow(length);

@@ -63,7 +63,7 @@ export async function prepareSegment(disk: JournalDisk, directory: string, segme
   }
 }
 
-/** Gives a prepared file its header and its name, durably in this order: a file with a segment's name always has a valid header. */
+/** Durably writes a prepared file's header and only then renames it, so that every segment file has a valid header. */
 export async function publishSegment(
   disk: JournalDisk,
   directory: string,
@@ -138,8 +138,8 @@ export async function recoverJournal(
       if (step.value.offset !== undefined) offsets.note(step.value.index, step.value.offset);
     }
     const end = step.value;
-    // After a failed fdatasync the system believes written what the disk does not have, and would sync nothing of it: what is
-    // read here may be in memory only, until it is written once more.
+    // After a failed fdatasync the kernel marks unwritten pages as clean and would not sync them. What was read here
+    // may exist only in the page cache until it is written again.
     await writeFully(disk, descriptor, bytes, Math.min(end.offset, present), 0);
     if (end.isTorn || present < bytes.length) {
       await writeZeros(disk, descriptor, Math.min(end.offset, present), bytes.length);
@@ -156,11 +156,14 @@ export async function recoverJournal(
 /** One record read back. */
 export interface JournalRecord {
   readonly number: number;
-  /** A view into its segment's memory: copy it if it is kept for long. Undefined: the record is damaged. */
+  /** A view into the segment's buffer; copy it to keep it for long. Undefined if the record is corrupt. */
   readonly payload: Uint8Array | undefined;
 }
 
-/** The records of segments in order, from a number on, checked; damaged ones are reported by number. One segment is in memory at a time. */
+/**
+ * Yields verified records in order from a given number; corrupt ones are reported by number. One segment is in memory
+ * at a time.
+ */
 export async function* readRecordsFrom(
   disk: JournalDisk,
   directory: string,

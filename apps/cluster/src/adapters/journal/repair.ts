@@ -29,11 +29,11 @@ export interface RepairPlace {
   readonly segmentNumber: number;
   readonly kind: SegmentKind;
   readonly firstRecord: number;
-  /** Where the records of the segment end, as far as they are written. */
+  /** The end of the segment's written records. */
   readonly closing: SegmentClosing;
 }
 
-/** Candidates for records that cannot be judged alone, by record number. */
+/** Candidates for records that cannot be verified individually, by record number. */
 export class RepairCandidates {
   readonly #payloads = new Map<number, Uint8Array>();
   #bytes = 0;
@@ -65,7 +65,7 @@ interface Segment {
   readonly closing: SegmentClosing;
 }
 
-/** A stretch of records [from, through] to be written at `offset`. */
+/** A range of records [from, through] to be written at `offset`. */
 interface Stretch {
   readonly from: number;
   readonly through: number;
@@ -74,8 +74,8 @@ interface Stretch {
 }
 
 /**
- * Repairs one record. True: the record on disk is intact and is `payload`. False: these are not its bytes, or they can be judged
- * only together with their damaged neighbours. Throws the system's errors.
+ * Repairs one record. Returns true if the record on disk is now intact and equals `payload`, and false if the payload
+ * is wrong or can only be verified together with its corrupt neighbours. Throws system errors.
  */
 export async function repairRecord(
   disk: JournalDisk,
@@ -205,7 +205,7 @@ async function writeStretch(
   await publishFile(disk, directory, fileNameOf(place), [await archiveAnew(segment, stretch, patch, offsets)]);
 }
 
-/** The archive with the stretch in its place. Other damaged records stay what they are. */
+/** Rebuilds the archive with the repaired range. Other corrupt records are left unchanged. */
 async function archiveAnew(segment: Segment, stretch: Stretch, patch: Buffer, offsets: number[]): Promise<Buffer> {
   const { records, bytes } = segment;
   const end = stretch.offset + patch.length;
@@ -215,7 +215,7 @@ async function archiveAnew(segment: Segment, stretch: Stretch, patch: Buffer, of
   const all: number[] = [];
   for (const [index, { offset }] of records.entries()) {
     const repaired = offsets[index - stretch.from];
-    // A record whose place is unknown gets the place before it: the block then begins earlier and is gone through by headers.
+    // A record with an unknown offset gets the previous one: its block then starts earlier and is scanned by headers.
     all.push(repaired ?? offset ?? all.at(-1) ?? SEGMENT_HEADER_BYTES);
   }
   const lastIsRepaired = stretch.through + 1 === records.length;

@@ -8,10 +8,12 @@ import { newSalt } from "./recovery.ts";
 import { encodeRecord, recordBytes, SEGMENT_HEADER_BYTES, type SegmentHeader } from "./segments/segment-format.ts";
 import { SparseOffsets } from "./segments/sparse-offsets.ts";
 
-/** What must have happened to a record before its callback runs: `written` survives the process, `synced` the machine. */
+/**
+ * The durability a record needs before its callback runs: `written` survives a process crash, `synced` a machine crash.
+ */
 export type Durability = "written" | "synced";
 
-/** Called with the record's number, in the order of the appends of one durability. */
+/** Called with the record's number, in append order within each durability level. */
 export type AppendCallback = (number: number) => void;
 
 const BLOCK_BYTES = 262_144;
@@ -28,7 +30,7 @@ export interface Block {
   readonly newSegment?: SegmentHeader;
 }
 
-/** What the writer takes at once. */
+/** The records that the writer writes together. */
 export interface Batch {
   readonly blocks: Block[];
   bytes: number;
@@ -37,7 +39,7 @@ export interface Batch {
   lastNumber: number;
   /** The chain value after its last record; set when the batch is taken. */
   chain: Buffer | undefined;
-  /** How many records of the batch wait for the disk. */
+  /** How many of the batch's records need a sync. */
   syncedRecords: number;
   /** number, callback, number, callback, …: flat, because a pair per record would be an allocation per record. */
   readonly writtenCallbacks: (number | AppendCallback)[];
@@ -70,7 +72,7 @@ export interface StagingStart {
   readonly chain: Buffer;
   /** Number of records in the whole journal. */
   readonly records: number;
-  /** Size of the segments to come. */
+  /** The size of future segments. */
   readonly segmentBytes: number;
   /** The record offsets of the open segment. */
   readonly offsets: SparseOffsets;
@@ -103,7 +105,6 @@ export class Staging {
     this.durableThrough = start.offset;
   }
 
-  /** The batch that is filling. */
   /** Where the next record of the newest segment begins. */
   get offset(): number {
     return this.#offset;
@@ -184,7 +185,7 @@ export class Staging {
     this.#onSegment(this.#segment, this.#offsets);
     this.#offset = SEGMENT_HEADER_BYTES;
     this.#segmentIsNew = true;
-    // Nothing of the new segment is durable yet, and what the writer learns about the old one does not count here.
+    // Nothing in the new segment is durable yet, and syncs of the old segment do not apply to it.
     this.durableThrough = 0;
   }
 

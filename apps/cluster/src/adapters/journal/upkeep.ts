@@ -17,9 +17,9 @@ export interface UpkeepParts {
   readonly catalogue: SegmentCatalogue;
   readonly reader: RecordReader;
   readonly retention: RetentionOptions;
-  /** Number of the segment that is written to. */
+  /** The number of the open segment. */
   readonly openSegment: () => number;
-  /** How far the segment that is written to has got. */
+  /** The written end of the open segment. */
   readonly openClosing: () => SegmentClosing;
   readonly onArchiveFailure: ((error: Error) => void) | undefined;
 }
@@ -62,7 +62,7 @@ export class Upkeep {
     });
   }
 
-  /** Compresses what is due, until nothing is; does nothing while it is at it already. */
+  /** Compresses all segments that are due. Does nothing if compression is already running. */
   archive(): void {
     const { retention } = this.#parts;
     const isWanted = Number.isFinite(retention.keepSegments) || Number.isFinite(retention.retentionMs);
@@ -111,7 +111,7 @@ export class Upkeep {
         catalogue.removeFirst();
         reader.forget(segmentNumber);
         await disk.remove(join(directory, fileNameOf({ segmentNumber, kind: first.kind })));
-        // In this order on the disk too: a gap in the middle would look like a lost segment.
+        // Deletions must reach the disk in order: a gap in the middle would look like a lost segment.
         await disk.syncDirectory(directory);
       }
     });

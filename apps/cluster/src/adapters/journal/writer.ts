@@ -14,7 +14,7 @@ import { type AppendCallback, type Batch, type Durability, runCallbacks, type St
 
 export type WriterOptions = Omit<JournalOptions, "disk"> & { readonly segmentBytes: number };
 
-/** Where writing has got to: the number of records that are written, and the chain value after the last of them. */
+/** The write position: the number of written records, and the chain value after the last one. */
 export interface WrittenEnd {
   readonly records: number;
   readonly chain: Buffer;
@@ -78,7 +78,7 @@ export class JournalWriter {
     return this.#shortage;
   }
 
-  /** Number of records, those that wait included. */
+  /** The number of records, including pending ones. */
   get records(): number {
     return this.#staging.records;
   }
@@ -136,7 +136,7 @@ export class JournalWriter {
   /** Lets the rest of this turn of the event loop join the batch. */
   #schedule(): void {
     if (this.#scheduled || this.#writing || this.#staging.batch.records === 0) return;
-    // While a sync runs, records that need one anyway wait for its end, so that they share the next one.
+    // During a sync, records that need a sync wait for it to finish, so that they share the next one.
     if (this.#syncing && !this.#staging.batch.hasWritten) return;
     this.#scheduled = true;
     setImmediate(() => {
@@ -288,7 +288,7 @@ export class JournalWriter {
     }
   }
 
-  /** Resolves when a record is durable; sees to it that it becomes so. Rejects with the journal's failure. */
+  /** Forces a sync if needed, and resolves when the record is durable. Rejects with the journal's failure. */
   async whenSynced(record: number): Promise<void> {
     await this.whenWritten(record);
     while (record > this.#syncedThrough) {
@@ -298,7 +298,10 @@ export class JournalWriter {
     }
   }
 
-  /** Writes and syncs what is there and runs the callbacks. On a full disk one more attempt is made, and what does not fit is dropped. */
+  /**
+   * Writes and syncs pending records and runs their callbacks. On a full disk it retries once, and drops what does not
+   * fit.
+   */
   async close(): Promise<void> {
     this.#closed = true;
     clearTimeout(this.#flushTimer);

@@ -10,7 +10,7 @@ export const FRAME_HEADER_BYTES = 4;
 export const DEFAULT_FRAME_BYTES_MAX = 4 * 1024 * 1024;
 const FIRST_ALLOCATION_BYTES = 65_536;
 
-/** What the stream did that no honest peer does. */
+/** A protocol violation, which no honest peer commits. */
 export type FrameViolation = "frame is empty" | "frame exceeds the limit";
 
 export class FrameDecoder {
@@ -29,7 +29,7 @@ export class FrameDecoder {
     this.#onFrame = onFrame;
   }
 
-  /** Takes the next piece; calls onFrame for each frame it completes. Returns a violation, after which nothing is decoded any more. */
+  /** Decodes the next chunk and calls onFrame for each complete frame. After it returns a violation, decoding stops. */
   push(piece: Buffer): FrameViolation | undefined {
     let at = 0;
     while (at < piece.length && this.#violation === undefined) {
@@ -73,7 +73,7 @@ export class FrameDecoder {
     const end = Math.min(piece.length, at + this.#frameBytes - this.#partialBytes);
     const needed = this.#partialBytes + end - at;
     if (needed > partial.length) {
-      // Doubling keeps the copying proportional to what has come.
+      // Doubling keeps the cost of copying proportional to the bytes received.
       const grown = Buffer.allocUnsafeSlow(Math.min(this.#frameBytes, Math.max(needed, partial.length * 2)));
       partial.copy(grown, 0, 0, this.#partialBytes);
       partial = grown;

@@ -26,7 +26,7 @@ export interface LinkServerOptions {
   /** 0 lets the system choose; see `port`. */
   readonly port: number;
   readonly identity: LinkIdentity;
-  /** The frame may be a view into a larger piece of memory: copy what is kept for long. */
+  /** The frame may be a view into a larger buffer; copy it to keep it for long. */
   readonly onFrame: (peer: PeerIdentity, frame: Buffer) => void;
   /**
    * A connection was closed because the peer misbehaved. `peer` is undefined if it never authenticated. At most 10
@@ -46,7 +46,7 @@ export interface LinkServerStatistics {
   readonly connections: number;
   readonly framesIn: number;
   readonly bytesIn: number;
-  /** All of them, those that were not reported too. */
+  /** Includes violations that were not reported. */
   readonly violations: number;
 }
 
@@ -80,7 +80,7 @@ export class LinkServer {
   readonly #revocations: Revocations;
   readonly #unsubscribe: () => void;
   readonly #connections = new Set<Connection>();
-  /** All TCP connections, those that have not proved a name yet too. */
+  /** All TCP connections, including unauthenticated ones. */
   readonly #sockets = new Set<Socket>();
   #isPaused = false;
   #framesIn = 0;
@@ -131,7 +131,7 @@ export class LinkServer {
     // An invalid certificate shows up here as a hang-up during the handshake. Only this field reveals the cause.
     const refused: Error | string | null = socket.authorizationError;
     if (refused) this.#reportNameless(`handshake failed: the certificate is refused (${String(refused)})`);
-    // Hanging up in the middle is rude but no violation: an honest peer that is being stopped does it too.
+    // A reset during the handshake is not a violation: an honest peer that is being stopped causes one too.
     else if (error.code !== "ECONNRESET") this.#reportNameless(`handshake failed: ${error.message.trim()}`);
   }
 
@@ -171,7 +171,7 @@ export class LinkServer {
 
   #readFrames({ socket, peer }: Connection): void {
     const decoder = new FrameDecoder(this.#options.frameBytesMax ?? DEFAULT_FRAME_BYTES_MAX, (frame) => {
-      // The handler of an earlier frame of the same piece may have closed the connection: then the rest does not count.
+      // The handler of an earlier frame in this chunk may have closed the connection; the rest is then dropped.
       if (socket.destroyed) return;
       this.#framesIn++;
       this.#options.onFrame(peer, frame);
@@ -204,7 +204,7 @@ export class LinkServer {
     for (const { socket, peer } of this.#connections) if (peer.server === server) socket.destroy();
   }
 
-  /** Stops reading from all peers, so that TCP slows them down; for an owner that cannot keep up. */
+  /** Stops reading from all peers, so that TCP applies backpressure when the owner cannot keep up. */
   pause(): void {
     this.#isPaused = true;
     for (const { socket } of this.#connections) socket.pause();
@@ -215,7 +215,7 @@ export class LinkServer {
     for (const { socket } of this.#connections) socket.resume();
   }
 
-  /** New connections are accepted with this certificate; those that exist stay. */
+  /** Uses this certificate for new connections; existing ones stay open. */
   updateIdentity(identity: LinkIdentity): void {
     this.#server.setSecureContext(secureContextOptions(identity));
   }

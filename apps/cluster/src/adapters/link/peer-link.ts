@@ -17,7 +17,7 @@ const RETRY_DELAY_MAX_MS = 250;
 const SETTLED_AFTER_MS = 1_000;
 const CONNECT_TIMEOUT_MS = 5_000;
 const KEEP_ALIVE_DELAY_MS = 10_000;
-/** What the socket may hold; the rest waits in the queue, where old frames can still be dropped. */
+/** The limit of the socket's buffer. The rest waits in the queue, where old frames can still be dropped. */
 const SOCKET_BYTES_MAX = 1_048_576;
 
 /** A server's address, and what its certificate must contain besides its name. */
@@ -82,7 +82,7 @@ export class PeerLink {
     this.#queue.push(frame, this.#bytesInSocket);
   }
 
-  /** Writes what has come together, or sees to it that there will be a connection to write it to. */
+  /** Writes the queued frames, or starts connecting if there is no connection. */
   flush(): void {
     this.isFlushQueued = false;
     if (this.#queue.bytes === 0 || this.#isClosed) return;
@@ -170,7 +170,7 @@ export class PeerLink {
     });
   }
 
-  /** Establishes who answered; returns when the certificate expires, or undefined if it is not who was dialled. */
+  /** Authenticates the peer. Returns the certificate's expiry time, or undefined if it is not the expected server. */
   #verify(socket: TLSSocket): number | undefined {
     const { clusterName, revocations, onViolation, onPeerConnected } = this.#shared;
     const parsed = identifyPeer(socket, clusterName, revocations);
@@ -211,12 +211,12 @@ export class PeerLink {
     this.flush();
   }
 
-  /** Closes the connection if it rests on a revoked certificate. */
+  /** Closes the connection if the peer's certificate is revoked. */
   checkRevoked(): void {
     if (this.#peer !== undefined && this.#shared.revocations.has(this.#peer.serial)) this.#socket?.destroy();
   }
 
-  /** Forgets earlier failures: the peer is known to be up. */
+  /** Resets the back-off, because the peer is known to be up. */
   wake(): void {
     clearTimeout(this.#retryTimer);
     this.#retryTimer = undefined;
@@ -225,7 +225,7 @@ export class PeerLink {
     this.flush();
   }
 
-  /** The peer listens elsewhere now: what waits goes there. */
+  /** Changes the peer's address; queued frames go to the new one. */
   moveTo(address: PeerAddress): void {
     const before = this.#address;
     if (address.address === before.address && address.port === before.port && address.component === before.component)
@@ -236,7 +236,7 @@ export class PeerLink {
     this.wake();
   }
 
-  /** Breaks the connection; it is dialled again when there is something to send. */
+  /** Drops the connection; it reconnects when there is something to send. */
   disconnect(): void {
     this.#socket?.destroy();
   }

@@ -18,7 +18,7 @@ const CLOSE_GRACE_MS = 500;
 export interface PeerLinksOptions {
   readonly clusterName: string;
   readonly identity: LinkIdentity;
-  /** The address connections come from: the own node's. */
+  /** The source address of connections: that of this node. */
   readonly localAddress?: string;
   readonly revocations?: Revocations;
   /** Bytes that may wait for one peer, default 8 MiB; beyond it the oldest frames are dropped. */
@@ -51,7 +51,7 @@ export class PeerLinks {
   readonly #frameBytesMax: number;
   readonly #unsubscribe: () => void;
   readonly #links = new Map<string, PeerLink>();
-  /** Links of servers that left, until their connections are closed. */
+  /** Links to removed servers that are still closing. */
   readonly #closing = new Set<Promise<void>>();
   #toFlush: PeerLink[] = [];
   #droppedWithPeers = 0;
@@ -78,8 +78,8 @@ export class PeerLinks {
   }
 
   /**
-   * Replaces the address book. Servers that left are disconnected and what waits for them is dropped;
-   * for those with a new address it is sent there.
+   * Replaces the address book. Removed servers are disconnected and their queued frames dropped. Frames for a server
+   * whose address changed go to the new address.
    */
   setPeers(peers: ReadonlyMap<string, PeerAddress>): void {
     for (const [server, link] of this.#links) {
@@ -144,12 +144,12 @@ export class PeerLinks {
     this.#links.get(server)?.wake();
   }
 
-  /** Breaks the connection to a server, which frees one that has fallen silent; the next frame dials again. */
+  /** Drops the connection to a server, to recover from a stalled one; the next frame reconnects. */
   disconnect(server: string): void {
     this.#links.get(server)?.disconnect();
   }
 
-  /** Dials with this certificate from now on; connections that exist stay. */
+  /** Uses this certificate for new connections; existing ones stay open. */
   updateIdentity(identity: LinkIdentity): void {
     this.#shared.secureContext = createSecureContext(secureContextOptions(identity));
   }

@@ -17,7 +17,7 @@ export interface FrameBlock {
   frames: number;
 }
 
-/** Blocks of the usual size go round among all peers of a process. */
+/** A pool of standard-size blocks, shared by all peers of a process. */
 export class BlockPool {
   readonly #spare: Buffer[] = [];
 
@@ -43,7 +43,7 @@ export class SendQueue {
     this.#bytesMax = bytesMax;
   }
 
-  /** Bytes that wait, headers included. */
+  /** Queued bytes, including headers. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -76,7 +76,7 @@ export class SendQueue {
     this.#pool.give(block.bytes);
   }
 
-  /** Hands out the oldest blocks, together about `bytesMax` bytes. The taker gives them back to the pool when they are written. */
+  /** Dequeues the oldest blocks, about `bytesMax` bytes in total. The caller returns them to the pool once written. */
   take(bytesMax: number): FrameBlock[] {
     let count = 0;
     let bytes = 0;
@@ -85,7 +85,7 @@ export class SendQueue {
     return this.#blocks.splice(0, count);
   }
 
-  /** Drops everything (the peer is no peer any more); counted. */
+  /** Drops all frames and counts them as dropped, for a peer that was removed. */
   clear(): void {
     while (this.#blocks.length > 0) this.#dropOldest();
   }

@@ -7,7 +7,7 @@ import type { SecureContextOptions, TLSSocket } from "node:tls";
 import { type ParsedIdentity, parsePeerIdentity } from "../certificates/index.ts";
 import type { Revocations } from "./revocations.ts";
 
-/** This server's own certificate with its key, and the authority it believes. */
+/** This server's certificate and key, and the authority that it trusts. */
 export interface LinkIdentity {
   readonly certificatePem: string;
   readonly privateKeyPem: string;
@@ -15,7 +15,7 @@ export interface LinkIdentity {
   readonly authorityPem: string;
 }
 
-/** Node clamps longer timers to 1 ms; links live shorter anyway. */
+/** Node clamps longer timers to 1 ms; certificates expire sooner anyway. */
 const TIMER_MS_MAX = 0x7fff_ffff;
 
 export function secureContextOptions(identity: LinkIdentity): SecureContextOptions {
@@ -40,7 +40,10 @@ export function identifyPeer(socket: TLSSocket, clusterName: string, revocations
   return parsed;
 }
 
-/** Calls `close` when a certificate expires: a connection must not outlive what it rests on. Returns the function that calls it off. */
+/**
+ * Calls `close` when a certificate expires, so that no connection outlives it. Returns a function that cancels the
+ * timer.
+ */
 export function closeAtExpiry(expiresAtMs: number, close: () => void): () => void {
   const timer = setTimeout(close, Math.min(TIMER_MS_MAX, Math.max(0, expiresAtMs - Date.now())));
   timer.unref();

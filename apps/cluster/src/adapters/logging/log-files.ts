@@ -7,7 +7,7 @@ import { copyFile, rename, stat, truncate } from "node:fs/promises";
 /** Size at which a process's log file is rotated. One older file is kept. @limit Retention */
 export const LOG_BYTES_MAX = 16 * 1024 * 1024;
 
-/** Lines written between the copy and the emptying are lost. True when the file was too large. */
+/** Returns true if the file was too large. Lines written between the copy and the truncation are lost. */
 export async function limitLog(path: string, bytesMax = LOG_BYTES_MAX): Promise<boolean> {
   const size = await stat(path).then(
     (found) => found.size,
@@ -19,7 +19,7 @@ export async function limitLog(path: string, bytesMax = LOG_BYTES_MAX): Promise<
     await copyFile(path, `${aside}.tmp`);
     await rename(`${aside}.tmp`, aside);
   } finally {
-    // On a full disk the copy fails: then room is worth more than old lines.
+    // Truncate even if the copy failed on a full disk: free space matters more than old lines.
     await truncate(path);
   }
   return true;

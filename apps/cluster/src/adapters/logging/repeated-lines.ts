@@ -6,24 +6,24 @@ import { trimOldest } from "@redoubt/shared";
 import type { DestinationStream } from "pino";
 
 const WINDOW_MS = 60_000;
-/** Different lines remembered; the oldest is forgotten. */
+/** How many distinct lines are tracked; the oldest is evicted. */
 const LINES_MAX = 256;
 const TIME = /"time":"[^"]*",/;
 
 interface Seen {
   readonly sinceMs: number;
-  /** The newest of those that were not written, and how many they are. */
+  /** The newest suppressed line, and the number of suppressed lines. */
   last: string;
   repeated: number;
 }
 
-/** Lines are the same when they differ in nothing but their time. Whoever debugs sees all. */
+/** Lines count as equal if they differ only in their time. Debug output is never collapsed. */
 export function foldRepeated(stream: DestinationStream): DestinationStream {
   const seen = new Map<string, Seen>();
   const begin = (key: string): void => {
     seen.delete(key);
     seen.set(key, { sinceMs: performance.now(), last: "", repeated: 0 });
-    // What was counted of one that is forgotten is written all the same: its timer has it.
+    // An evicted line's count is still written, because its timer holds a reference.
     trimOldest(seen, LINES_MAX);
   };
   return {

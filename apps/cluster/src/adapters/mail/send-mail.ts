@@ -19,13 +19,13 @@ export const mailSettingsSchema = z.object({
   certificateName: z.string().optional(),
   user: z.string().optional(),
   password: z.string().optional(),
-  /** Certificate authority of a server with a certificate of its own, PEM. */
+  /** The certificate authority for a server with a private certificate, in PEM form. */
   authorityPem: z.string().optional(),
 });
 export type MailSettings = z.infer<typeof mailSettingsSchema>;
 
 export interface MailMessage {
-  /** The same at every attempt: programs show a mail that came twice once. */
+  /** The same for every attempt, so that mail clients can drop duplicates. */
   readonly id: string;
   readonly to: string;
   readonly subject: string;
@@ -35,7 +35,9 @@ export interface MailMessage {
   readonly headers?: Readonly<Record<string, string>> | undefined;
 }
 
-/** A server that has the whole mail may take ten minutes to say so (RFC 5321, 4.5.3.2.6); who leaves before sends it twice. */
+/**
+ * A server may take ten minutes to acknowledge a mail (RFC 5321, 4.5.3.2.6). A shorter timeout would cause duplicates.
+ */
 const LIMITS = { connectMs: 15_000, answerMs: 10 * 60_000 } as const;
 export type MailLimits = { readonly [Name in keyof typeof LIMITS]: number };
 const LOOPBACK = /^(localhost|127\.\d+\.\d+\.\d+|::1)$/i;
@@ -43,7 +45,8 @@ const LOOPBACK = /^(localhost|127\.\d+\.\d+\.\d+|::1)$/i;
 function tlsOf({ host, secure, requireTls, user, authorityPem, certificateName }: MailSettings): ConnectionOptions {
   const isLocal = LOOPBACK.test(host);
   const isOptional = !secure && !requireTls && authorityPem === undefined && certificateName === undefined;
-  // Whoever could forge a certificate could as well hide STARTTLS (RFC 7435). A password still goes to no unverified remote server.
+  // An attacker who could forge a certificate could also strip STARTTLS (RFC 7435). A password is still never sent to
+  // an unverified remote server.
   if (isOptional && (isLocal || user === undefined)) return { rejectUnauthorized: false };
   return {
     ...(authorityPem !== undefined && { ca: authorityPem }),
@@ -71,7 +74,7 @@ function transportOf(settings: MailSettings, { connectMs, answerMs }: MailLimits
   });
 }
 
-/** Logs in and leaves. Returns what the server or the network objects; null: nothing. */
+/** Logs in and disconnects. Returns the server's or the network's error, or null on success. */
 export async function checkMailServer(settings: MailSettings): Promise<string | null> {
   const transport = transportOf(settings, { ...LIMITS, answerMs: LIMITS.connectMs });
   try {
@@ -108,5 +111,5 @@ export async function sendMail(
   }
 }
 
-/** A subject comes from a request's text in part: it must not start a header of its own. */
+/** Prevents header injection: a subject can contain text from a request. */
 const oneLine = (text: string): string => text.replace(/[\r\n]+/g, " ").slice(0, 300);

@@ -47,7 +47,7 @@ export class Metrics {
     });
   }
 
-  /** Shows a number that goes up and down. */
+  /** Registers a value that can go up and down. */
   gauge({ name, help, labelNames = [] }: MetricDescription, read: ReadMetric): void {
     checkName(name);
     new Gauge({

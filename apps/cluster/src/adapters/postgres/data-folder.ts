@@ -22,11 +22,11 @@ export const LOG_FILE = "postgres.log";
 
 /** Superuser of every instance this program creates. */
 export const databaseUser = "redoubt";
-/** Nothing of the caller's environment reaches Postgres. */
+/** Postgres inherits none of the caller's environment. */
 export const postgresEnvironment = { PATH: "/usr/bin:/bin", LANG: "C", LC_ALL: "C", TZ: "UTC" };
 
 export interface DataFolder {
-  /** The folder itself; the wanted one or its substitute. */
+  /** The requested folder, or its substitute. */
   readonly path: string;
   /** Postgres's data folder inside it. */
   readonly cluster: string;
@@ -49,7 +49,7 @@ export async function prepareDataFolder(
   return openFolder(path);
 }
 
-/** The folder as somebody prepared it before; undefined when nobody did. */
+/** The folder, if it has been prepared before; otherwise undefined. */
 export async function preparedDataFolder(wanted: string, ids: UserIds): Promise<DataFolder | undefined> {
   const pointer = join(resolve(wanted), "location");
   const path = existsSync(pointer) ? await locate(pointer) : resolve(wanted);
@@ -66,7 +66,7 @@ async function openFolder(path: string): Promise<DataFolder> {
 }
 
 async function chooseFolder(wanted: string, ids: UserIds, onLog: (line: string) => void): Promise<string> {
-  // Not closed like the folder itself: Postgres's user must get through what is made on the way.
+  // Parent folders get the default mode, because the database user must be able to traverse them.
   await mkdir(dirname(wanted), { recursive: true });
   await mkdir(wanted, { recursive: true, mode: 0o700 });
   const pointer = join(wanted, "location");
@@ -94,14 +94,14 @@ async function chooseFolder(wanted: string, ids: UserIds, onLog: (line: string) 
   return chosen;
 }
 
-/** What the file `location` names; one that was being moved for good when its mover was killed may have gone there already. */
+/** Resolves the file `location`. If a move to permanent storage was interrupted, the data may already be there. */
 async function locate(pointer: string): Promise<string> {
   const named = (await readFile(pointer, "utf8")).trim();
   const moved = join(await keptDirectory(), basename(named));
   return !existsSync(named) && existsSync(moved) ? moved : named;
 }
 
-/** A database in a folder that is tidied moves out of it, unless it runs or the other folder is on another disk. */
+/** Moves a database out of a temporary directory, unless it is running or the target is on another file system. */
 async function keepForGood(
   chosen: string,
   pointer: string,
@@ -125,7 +125,7 @@ async function keepForGood(
   return kept;
 }
 
-/** Substitutes of a wanted folder that was deleted since: nothing points to them any more. */
+/** Removes orphaned substitutes, whose requested folder has been deleted. */
 async function removeLeftovers(stem: string, ids: UserIds): Promise<void> {
   const parents = [...new Set([TIDIED, await keptDirectory()])];
   const names = await Promise.all(
@@ -142,7 +142,7 @@ async function removeLeftovers(stem: string, ids: UserIds): Promise<void> {
   }
 }
 
-/** initdb works next door and the result is renamed: a killed initdb leaves nothing that looks complete. */
+/** initdb runs in a sibling folder that is then renamed, so a killed initdb leaves nothing that looks complete. */
 async function initialise(path: string, programs: string, ids: UserIds): Promise<void> {
   for (const name of await readdir(path)) {
     const pid = Number(/^cluster\.new-(\d+)-/.exec(name)?.[1] ?? Number.NaN);
@@ -175,7 +175,7 @@ async function own(path: string, ids: UserIds): Promise<void> {
   await chmod(path, 0o700);
 }
 
-/** A substitute folder must still be the one that was made here, not something put in its place. */
+/** Verifies that a substitute folder has not been replaced by someone else's. */
 async function refuseForeignFolder(path: string, ids: UserIds): Promise<void> {
   const found = await lstat(path);
   const owner = ids.uid ?? process.getuid?.() ?? found.uid;
@@ -183,7 +183,7 @@ async function refuseForeignFolder(path: string, ids: UserIds): Promise<void> {
   throw new Error(`${path} is not a private folder of uid ${owner}: refusing to keep a database there`);
 }
 
-/** Writes a private file whole or not at all; one that is there already stays as it is. */
+/** Creates a private file atomically; an existing file is left unchanged. */
 async function createFile(path: string, text: string, ids: UserIds): Promise<void> {
   if (existsSync(path)) return;
   const temporary = `${path}.${crypto.randomUUID()}`;

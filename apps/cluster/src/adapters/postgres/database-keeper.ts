@@ -10,13 +10,13 @@ import { limitLog } from "../logging/log-files.ts";
 import { LOG_FILE } from "./data-folder.ts";
 import { type RunningPostgres, type StartPostgresOptions, startPostgres } from "./start-postgres.ts";
 
-/** A Postgres that was adopted from a dead owner is nobody's child and sends no signal when it ends. */
+/** An adopted Postgres is not a child process, so its exit is detected by polling. */
 const adoptedWatchMs = 250;
 const ownWatchMs = 10_000;
 const logIntervalMs = 60_000;
 const restartPauseMsMin = 100;
 const restartPauseMsMax = 10_000;
-/** A database that stayed up this long is healthy again: the next failure starts with the shortest pause. */
+/** After this much uptime a database counts as healthy, and the back-off is reset. */
 const healthyAfterMs = 30_000;
 
 export type DatabaseState =
@@ -27,10 +27,10 @@ export type DatabaseState =
 export interface DatabaseKeeperOptions {
   /** Database on the instance that `url()` names. */
   readonly database: string;
-  /** URL of a database somebody else keeps; then `embedded` is not used. */
+  /** The URL of an external database; if set, `embedded` is ignored. */
   readonly externalUrl?: string | undefined;
   readonly embedded: Omit<StartPostgresOptions, "databases" | "onEnd">;
-  /** Told every change of state, the first included. */
+  /** Called on every state change, including the initial state. */
   readonly onState?: (state: DatabaseState) => void;
 }
 
@@ -54,7 +54,7 @@ export class DatabaseKeeper {
     return this.#state;
   }
 
-  /** Resolves when the database is there for the first time. @throws Error if it cannot be started */
+  /** Resolves when the database is first ready. @throws Error if it cannot be started */
   async start(): Promise<void> {
     if (this.#options.externalUrl !== undefined) {
       this.#enter({ kind: "up", pid: undefined, adopted: true });
@@ -73,14 +73,14 @@ export class DatabaseKeeper {
     return this.#running.url(this.#options.database);
   }
 
-  /** To be called when a query failed for want of a connection: looks at once instead of at the next interval. */
+  /** Call when a query fails with a connection error: checks the instance now instead of at the next poll. */
   reportFailure(): void {
     this.#check();
   }
 
   /**
-   * Ends the keeping. With `leaveRunning` the instance goes on and the next owner adopts it; otherwise it is stopped.
-   * An external database is left alone.
+   * Stops supervising. With `leaveRunning` the instance keeps running for the next owner to adopt; otherwise it is
+   * stopped. An external database is left alone.
    */
   async stop({ leaveRunning }: { leaveRunning: boolean }): Promise<void> {
     this.#ended = true;
@@ -92,7 +92,7 @@ export class DatabaseKeeper {
     this.#enter({ kind: "stopped" });
   }
 
-  /** A log that cannot be looked at is no reason to do anything to the database. */
+  /** Errors are ignored: a failed log rotation must not affect the database. */
   #limitLog(): void {
     if (this.#running) limitLog(join(this.#running.dataDirectory, LOG_FILE)).catch(() => undefined);
   }

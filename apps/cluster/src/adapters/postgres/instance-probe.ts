@@ -26,10 +26,10 @@ export async function readLockFile(folder: DataFolder): Promise<LockFile | undef
   return { pid: Number(pid), port: Number(port), ready: status.trim() === "ready" };
 }
 
-/** Does the instance of this very folder answer there? Another Postgres on the port does not count. */
+/** Whether this folder's instance responds on the port. Another Postgres on that port does not count. */
 export async function answers(folder: DataFolder, port: number, database = "postgres"): Promise<boolean> {
   const client = new pg.Client({ ...clientOptions, connectionString: connectionUrl(folder, port, database) });
-  client.on("error", () => undefined); // a connection cut later is no answer, and must not end this process
+  client.on("error", () => undefined); // a dropped connection must not crash this process
   try {
     await client.connect();
     const { rows } = await client.query<{ data_directory: string }>("SHOW data_directory");
@@ -43,7 +43,7 @@ export async function answers(folder: DataFolder, port: number, database = "post
 
 export async function createDatabases(maintenanceUrl: string, databases: readonly string[]): Promise<void> {
   const client = new pg.Client({ ...clientOptions, connectionString: maintenanceUrl });
-  client.on("error", () => undefined); // reaches us through the query
+  client.on("error", () => undefined); // the query reports the error
   await client.connect();
   try {
     for (const database of databases) {

@@ -6,10 +6,10 @@ import { constants } from "node:fs";
 import { access, mkdir } from "node:fs/promises";
 
 const KEPT = "/var/lib/redoubt";
-/** Used before, and where the other cannot be made. */
+/** The former location, and the fallback when the permanent one cannot be created. */
 export const TIDIED = "/var/tmp";
 
-/** Made if need be, open to everybody who knows a name in it. */
+/** Creates the directory if needed. Any user can reach an entry whose name they know. */
 export async function keptDirectory(): Promise<string> {
   try {
     await mkdir(KEPT, { recursive: true, mode: 0o755 });

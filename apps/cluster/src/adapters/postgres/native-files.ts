@@ -53,7 +53,7 @@ export async function installedNativeDirectory(): Promise<string> {
   return resolve(dirname(module.postgres), "..");
 }
 
-/** Creates missing library links and executable bits. What may not be changed is left as it is: running it will tell. */
+/** Creates missing library links and executable bits. Permission errors are ignored; a trial run detects the result. */
 async function repair(native: string): Promise<void> {
   const listFile = join(native, "pg-symlinks.json");
   const links: { source: string; target: string }[] = existsSync(listFile)
@@ -106,14 +106,14 @@ async function copyNativeFiles(native: string, copies: string, onLog: (line: str
   return join(copy, "native");
 }
 
-/** The folder may be open to everybody: programs that somebody else put there are never run. */
+/** The folder may be world-writable, so programs that another user put there are never run. */
 async function refuseForeignCopy(copy: string, user: number): Promise<void> {
   const { uid, mode } = await lstat(copy);
   if (uid === user && (mode & 0o022) === 0) return;
   throw new Error(`${copy} belongs to another user or is open to others: Redoubt did not create it, so remove it`);
 }
 
-/** Whatever the umask was: folders that can be entered, files that can be read. */
+/** Makes folders traversable and files readable, regardless of the umask. */
 export async function makeReadable(directory: string): Promise<void> {
   await chmod(directory, 0o755);
   for (const entry of await readdir(directory, { withFileTypes: true })) {

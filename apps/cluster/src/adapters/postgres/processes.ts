@@ -21,7 +21,7 @@ export function identify(pid: number): ProcessIdentity {
   return { pid, startTime: readStatus(pid)?.startTime };
 }
 
-/** Is that very process there, and not a zombie? Costs one system call and one small read; may be asked often. */
+/** Whether this exact process exists and is not a zombie. Cheap enough to poll: one system call and one small read. */
 export function isAlive({ pid, startTime }: ProcessIdentity): boolean {
   try {
     process.kill(pid, 0);
@@ -34,7 +34,7 @@ export function isAlive({ pid, startTime }: ProcessIdentity): boolean {
   return status !== undefined && !status.isZombie && (startTime === undefined || status.startTime === startTime);
 }
 
-/** Waits until the process is gone, at most `timeoutMs`; says whether it is. */
+/** Waits up to `timeoutMs` for the process to exit, and returns whether it did. */
 export async function waitForEnd(identity: ProcessIdentity, timeoutMs: number): Promise<boolean> {
   const end = performance.now() + timeoutMs;
   while (isAlive(identity)) {
@@ -44,7 +44,7 @@ export async function waitForEnd(identity: ProcessIdentity, timeoutMs: number): 
   return true;
 }
 
-/** Sends a signal to that very process; one that is gone already is no error. */
+/** Signals this exact process; does nothing if it has exited. */
 export function signalProcess(identity: ProcessIdentity, signal: NodeJS.Signals): void {
   if (!isAlive(identity)) return;
   try {
@@ -55,11 +55,11 @@ export function signalProcess(identity: ProcessIdentity, signal: NodeJS.Signals)
 }
 
 /**
- * The living processes whose working directory is `directory`; every Postgres process works in its data folder. Those of a
- * folder of that name that was deleted under them count too.
+ * The live processes whose working directory is `directory`, even if it has been deleted. Every Postgres process runs
+ * in its data folder.
  *
- * Asked as the user who runs Postgres, because in a container even root may not see where another user's process works.
- * Empty where there is no /proc.
+ * The lookup runs as the database user, because in a container even root may be unable to read another user's working
+ * directory. Empty if there is no /proc.
  */
 export async function processesWorkingIn(directory: string, ids: UserIds): Promise<ProcessIdentity[]> {
   if (!isLinux) return [];
@@ -76,7 +76,7 @@ function workingInAsSelf(directory: string): number[] {
 function workingInAs(ids: UserIds, directory: string): Promise<number[]> {
   const command = "ls -l /proc/[0-9]*/cwd 2>/dev/null";
   return new Promise((resolve) => {
-    // ls exits with an error as soon as one process is hidden or gone: what it did list is the answer.
+    // ls fails if any process is hidden or has exited, but its partial output is still valid.
     execFile("/bin/sh", ["-c", command], { ...ids, cwd: "/", maxBuffer: listBytesMax }, (_error, stdout) => {
       const ends = namesOf(directory).map((name) => ` -> ${name}`);
       const lines = stdout.split("\n").filter((line) => ends.some((end) => line.endsWith(end)));
@@ -85,7 +85,7 @@ function workingInAs(ids: UserIds, directory: string): Promise<number[]> {
   });
 }
 
-/** What the system calls the folder, there or deleted. */
+/** The folder's names in /proc, whether it exists or was deleted. */
 function namesOf(directory: string): string[] {
   return [directory, `${directory} (deleted)`];
 }
@@ -94,7 +94,7 @@ function workingDirectory(pid: string): string | undefined {
   try {
     return readlinkSync(`/proc/${pid}/cwd`);
   } catch {
-    return undefined; // gone, a zombie, or not ours to look at
+    return undefined; // exited, a zombie, or not accessible
   }
 }
 

@@ -28,10 +28,11 @@ const defaults: PostgresSettings = {
   autovacuum: "on",
   autovacuum_max_workers: 1,
   jit: "off",
-  // A look-up by request id reads what waits to be merged into its index: keep that short.
+  // A lookup by request id scans its index's pending list, so keep that list short.
   gin_pending_list_limit: "1MB",
-  // systemd removes a user's shared memory when their last session ends (RemoveIPC), under a database that they started and that
-  // goes on: what Postgres asks for while it runs comes from its own memory, and from files in its folder beyond that.
+  // systemd removes a user's shared memory when their last session ends (RemoveIPC), even if their database is still
+  // running. Dynamic shared memory therefore comes from Postgres's main segment, and beyond that from files in its
+  // folder.
   min_dynamic_shared_memory: "4MB",
   dynamic_shared_memory_type: "mmap",
   timezone: "UTC",

@@ -32,7 +32,7 @@ export interface StartPostgresOptions {
   readonly name?: string;
   /** Overrides of the settings in settings.ts. */
   readonly settings?: PostgresSettings;
-  /** Ends Postgres when this process dies (Linux with setpriv). Default false: a restarted owner adopts it. */
+  /** Stops Postgres when this process dies (Linux with setpriv). Default false: a restarted owner adopts it. */
   readonly dieWithParent?: boolean;
   /** Called with the process id before Postgres is ready, so that it can be recorded. */
   readonly onPid?: (pid: number) => void;
@@ -49,10 +49,10 @@ export interface RunningPostgres {
   readonly pid: number;
   /** True if it was running already. */
   readonly adopted: boolean;
-  /** Where its data is: the wanted folder or its substitute. */
+  /** The data's actual location: the requested folder or its substitute. */
   readonly dataDirectory: string;
   isAlive(): boolean;
-  /** Ends it: politely, then less so. Everything acknowledged is on disk in any case. */
+  /** Stops the instance, gracefully at first and then by force. Acknowledged data is on disk either way. */
   stop(): Promise<void>;
 }
 
@@ -74,7 +74,7 @@ export async function startPostgres(options: StartPostgresOptions): Promise<Runn
   const { folder, instance } =
     prepared && running ? { folder: prepared, instance: running } : await adoptOrLaunch(ids, options, onLog);
   const url = (database: string) => connectionUrl(folder, instance.port, database);
-  // One that answered as that very database need not be asked again.
+  // An adopted instance has already responded for its only database, so that one exists.
   if (!running || options.databases.length > 1) await createDatabases(url("postgres"), options.databases);
   return {
     url,
@@ -87,7 +87,7 @@ export async function startPostgres(options: StartPostgresOptions): Promise<Runn
   };
 }
 
-/** A Postgres of this very folder that answers needs no further looking: most starts of an owner find one. */
+/** The fast path, which most restarts take: adopts this folder's Postgres if it responds. */
 async function adoptServing(folder: DataFolder, options: StartPostgresOptions): Promise<Instance | undefined> {
   const lock = await readLockFile(folder);
   if (lock === undefined || !lock.ready || (options.port !== 0 && lock.port !== options.port)) return undefined;
@@ -105,8 +105,8 @@ async function adoptOrLaunch(ids: UserIds, options: StartPostgresOptions, onLog:
 }
 
 /**
- * Takes over what a dead owner left: a running Postgres on the wanted port. One on another port is stopped; remains of a
- * killed one (its helpers, its lock file) are cleared away so that a new one can start.
+ * Adopts a Postgres that a dead owner left running on the requested port. One on another port is stopped. The helper
+ * processes and lock file of a killed one are removed, so that a new one can start.
  */
 async function adopt(folder: DataFolder, ids: UserIds, options: StartPostgresOptions): Promise<Instance | undefined> {
   const lock = await readLockFile(folder);
@@ -124,17 +124,18 @@ async function adopt(folder: DataFolder, ids: UserIds, options: StartPostgresOpt
     await stopPostgres(postmaster);
   }
   for (const remaining of found) {
-    // Helpers of a killed Postgres notice and leave; a Postgres whose folder was deleted takes a minute, and has the port.
+    // The helpers of a killed Postgres exit by themselves. A Postgres whose folder was deleted holds the port for a
+    // minute.
     if (lock !== undefined && (await waitForEnd(remaining, 2_000))) continue;
     signalProcess(remaining, "SIGKILL");
     await waitForEnd(remaining, 5_000);
   }
-  // Nothing works in the folder now. A lock file left there could name a process id that somebody else has by now.
+  // No process uses the folder now. A stale lock file could name a PID that has been reused.
   if (process.platform === "linux") await rm(join(folder.cluster, "postmaster.pid"), { force: true });
   return undefined;
 }
 
-/** Where processes cannot be looked at, a lock file that names a living process is believed. */
+/** Without /proc, a lock file that names a live process is trusted. */
 function withoutProcFileSystem(pid: number | undefined): ProcessIdentity | undefined {
   if (process.platform === "linux" || pid === undefined) return undefined;
   const candidate = identify(pid);

@@ -2,7 +2,7 @@
 import { chmod, mkdtemp, rm } from "node:fs/promises";
 
 const parent = "/var/tmp";
-/** Only what tests and the launcher make is ever removed, whatever a test hands over. */
+/** Only folders created by tests or the launcher can be removed, whatever path a test passes. */
 const removable = /^\/var\/(tmp|lib\/redoubt)\/redoubt-(test-[^/.]+|postgres-[0-9a-f]{16}-[0-9a-f]{16})$/;
 
 /** A new folder that everybody may enter. */

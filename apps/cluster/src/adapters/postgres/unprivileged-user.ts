@@ -26,7 +26,9 @@ export async function postgresUserIds(): Promise<UserIds> {
   throw new Error("running as root, and there is neither a user postgres nor a user nobody to run Postgres as");
 }
 
-/** Can that user enter the folder and write in it? Asked of the system, because ancestors and mounts count too. */
+/**
+ * Whether the user can enter and write to the folder. Checked as that user, since parents and mounts matter too.
+ */
 export async function canUse(directory: string, ids: UserIds): Promise<boolean> {
   const question = 'test -d "$1" && test -x "$1" && test -w "$1"';
   return run("/bin/sh", ["-c", question, "sh", directory], { ...ids, cwd: "/" }).then(
@@ -35,7 +37,7 @@ export async function canUse(directory: string, ids: UserIds): Promise<boolean> 
   );
 }
 
-/** From the file where that is enough; users kept elsewhere the system knows. Asking it costs two processes. */
+/** Tries /etc/passwd first, because asking the system, which also knows users stored elsewhere, costs two processes. */
 async function idsOf(user: string): Promise<UserIds | undefined> {
   const lines = (await readFile("/etc/passwd", "utf8").catch(() => "")).split("\n");
   const [, , uid, gid] = lines.find((line) => line.startsWith(`${user}:`))?.split(":") ?? [];

@@ -10,13 +10,13 @@ export const smsSettingsSchema = z
   .object({
     url: z.url({ protocol: /^https?$/, error: "expected an http or https URL" }).max(2_000),
     method: z.enum(["POST", "PUT", "GET"]).default("POST"),
-    /** JSON when it begins with a brace, else form fields, which GET puts behind the address. */
+    /** JSON if it starts with a brace, otherwise form fields, which GET sends as the query string. */
     body: z
       .string()
       .trim()
       .max(4_000)
       .refine((body) => body.includes("{to}") && body.includes("{text}"), "expected {to} and {text} in it"),
-    /** `Name: value`, with whatever proves who sends. */
+    /** `Name: value`, carrying the sender's credentials. */
     header: z
       .string()
       .trim()
@@ -43,13 +43,13 @@ export const smsSettingsSchema = z
 export type SmsSettings = z.infer<typeof smsSettingsSchema>;
 
 export interface TextMessage {
-  /** The same at every attempt: a gateway that is told it can drop a repeated message. */
+  /** The same for every attempt, so that a gateway can drop duplicates. */
   readonly id: string;
   readonly to: string;
   readonly text: string;
 }
 
-/** Our account there, which can be corrected or filled up. */
+/** Errors about our gateway account, which can be fixed or topped up. */
 const ABOUT_US = /^40[123]\b/;
 
 const isJson = (body: string): boolean =>

@@ -29,11 +29,11 @@ function plainTwin(character: string): string {
 
 const isPlain = (text: string): boolean => [...text].every((each) => PLAIN.has(each) || DOUBLE.has(each));
 
-/** Characters that it takes on the air. */
+/** The encoded length in SMS characters. */
 const sizeOf = (text: string, plain: boolean): number =>
   plain ? [...text].reduce((size, each) => size + (DOUBLE.has(each) ? 2 : 1), 0) : text.length;
 
-/** As much of the text as fits, and the link whole: it leads to the rest. */
+/** Truncates the text to fit but keeps the full link, which leads to the details. */
 export function smsText(text: string, link: string | undefined): string {
   const end = link === undefined ? "" : `\n${link}`;
   const characters = [...text.replace(/\s+/g, " ").trim()].map(plainTwin);

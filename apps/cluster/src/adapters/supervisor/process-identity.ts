@@ -8,12 +8,12 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 
-/** What the kernel says about a live process. */
+/** The kernel's identification of a live process. */
 export interface ProcessIdentity {
   readonly pid: number;
   /** Field 22 of /proc/<pid>/stat (clock ticks since boot); without /proc the start time in seconds since 1970. */
   readonly startTicks: number;
-  /** The boot in which startTicks counts; empty where the system does not tell. */
+  /** The boot that startTicks refers to; empty if the system does not report it. */
   readonly bootId: string;
 }
 
@@ -66,10 +66,7 @@ function readStatFromPs(pid: number): ProcessStat | undefined {
   }
 }
 
-/**
- * The identity of the live process with this pid; undefined if there is none.
- * A zombie counts as dead: it runs nothing any more and only waits for its parent to ask how it ended.
- */
+/** The identity of the live process with this pid; undefined if there is none. A zombie counts as dead. */
 export function readProcessIdentity(pid: number): ProcessIdentity | undefined {
   if (!Number.isSafeInteger(pid) || pid <= 0) return undefined;
   const stat = hasProcfs() ? parseStat(readText(`/proc/${pid}/stat`) ?? "") : readStatFromPs(pid);
@@ -83,7 +80,7 @@ export function isSameProcess(identity: ProcessIdentity): boolean {
   return now !== undefined && now.startTicks === identity.startTicks && now.bootId === identity.bootId;
 }
 
-/** True if the process with this pid was stopped by a signal and computes nothing until it is told to go on. */
+/** True if the process with this pid is stopped by a signal. */
 export function isStopped(pid: number): boolean {
   const stat = hasProcfs() ? parseStat(readText(`/proc/${pid}/stat`) ?? "") : readStatFromPs(pid);
   return stat?.state === "T";

@@ -7,11 +7,11 @@
 import { linkSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { isSameProcess, ownProcessIdentity, type ProcessIdentity } from "./process-identity.ts";
 
-/** Two that find the same dead lock try again; more often than this somebody else is always faster. */
+/** The retry limit when several processes race to take over a stale lock. */
 const TRIES_MAX = 20;
 
 export interface LockHolder extends ProcessIdentity {
-  /** What it said it is doing. */
+  /** The holder's stated purpose. */
   readonly purpose?: string;
 }
 
@@ -19,7 +19,7 @@ export type LockAttempt =
   | { readonly taken: true; readonly release: () => void }
   | { readonly taken: false; readonly holder: LockHolder };
 
-/** The living process that holds the lock; undefined when nobody does. */
+/** The live process that holds the lock, if any. */
 export function lockHolder(path: string): LockHolder | undefined {
   try {
     const holder = JSON.parse(readFileSync(path, "utf8")) as LockHolder;
@@ -29,14 +29,14 @@ export function lockHolder(path: string): LockHolder | undefined {
   }
 }
 
-/** Moves a dead holder's lock out of the way, unless it has become somebody else's in the meantime. */
+/** Removes a stale lock, unless another process has taken it over meanwhile. */
 function removeStale(path: string, aside: string): void {
   try {
     renameSync(path, aside);
   } catch {
     return;
   }
-  // Two may find the same dead lock; the slower one must not take away what the faster one put in its place.
+  // If two processes find the same stale lock, the slower must put back the lock that the faster one created.
   if (lockHolder(aside) !== undefined) link(aside, path);
   rmSync(aside, { force: true });
 }
@@ -51,7 +51,7 @@ function link(from: string, to: string): boolean {
   }
 }
 
-/** Takes the lock, or says who has it: another process, or this one already. The folder must exist. */
+/** Takes the lock, or returns its holder, which may be this process. The folder must exist. */
 export function takeLock(path: string, purpose?: string): LockAttempt {
   const own: LockHolder = { ...ownProcessIdentity(), ...(purpose === undefined ? {} : { purpose }) };
   const draft = `${path}.${own.pid}`;

@@ -29,7 +29,7 @@ export interface ProcessRecord extends ProcessIdentity {
 const NAME = /^[a-z0-9]([a-z0-9.-]{0,94}[a-z0-9])?$/;
 const SUFFIX = ".json";
 
-/** Throws RangeError unless the name can stand in a file name: 1 … 96 of a-z, 0-9, "-" and ".". */
+/** Throws RangeError unless the name is safe in a file name: 1 … 96 of a-z, 0-9, "-" and ".". */
 export function checkProcessName(name: string): string {
   if (!NAME.test(name)) {
     throw new RangeError(`process name is ${JSON.stringify(name)}, expected 1 … 96 of a-z, 0-9, "-", "."`);
@@ -56,7 +56,7 @@ export function writeProcessRecord(runDirectory: string, record: ProcessRecord):
   renameSync(draft, path);
 }
 
-/** Records the calling process under a name: for processes that a person starts, not a supervisor. */
+/** Records the calling process under a name, for processes started by a user instead of a supervisor. */
 export function recordOwnProcess(runDirectory: string, name: string): ProcessRecord {
   const startedAt = new Date(Date.now() - process.uptime() * 1_000).toISOString();
   const record = { ...ownProcessIdentity(), name, startedAt };
@@ -83,7 +83,7 @@ function parseRecord(text: string, name: string): ProcessRecord | undefined {
   return isWhole ? (value as ProcessRecord) : undefined;
 }
 
-/** The record of that name; undefined if there is none, or what is there is no record. */
+/** The record with this name; undefined if it is missing or invalid. */
 export function readProcessRecord(runDirectory: string, name: string): ProcessRecord | undefined {
   try {
     return parseRecord(readFileSync(recordPath(runDirectory, name), "utf8"), name);
@@ -107,14 +107,14 @@ export function listProcessRecords(runDirectory: string): ProcessRecord[] {
   return records.filter((record) => record !== undefined).sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-/** Removes the record if it still speaks of that process: a successor's stays. */
+/** Removes the record only if it still refers to this process, so that a successor's record is kept. */
 export function removeProcessRecord(runDirectory: string, record: ProcessRecord): void {
   const current = readProcessRecord(runDirectory, record.name);
   if (current?.pid !== record.pid || current.startTicks !== record.startTicks) return;
   tryWrite(() => rmSync(recordPath(runDirectory, record.name), { force: true }));
 }
 
-/** True if the recorded process runs: the pid exists, is no zombie, and started when the record says. */
+/** True if the recorded process is running: the pid exists, is not a zombie, and has the recorded start time. */
 export function isAlive(record: ProcessRecord): boolean {
   return isSameProcess(record);
 }

@@ -10,7 +10,7 @@ import { availableParallelism, loadavg } from "node:os";
 import type { ProcessorReading } from "@redoubt/shared";
 import { processFamily } from "./process-family.ts";
 
-/** Of the times in /proc, in every build of Linux for user programs. */
+/** The unit of times in /proc (USER_HZ), which is the same in every Linux build. */
 const TICKS_PER_SECOND = 100;
 
 const PAGE_BYTES = 4_096;
@@ -41,7 +41,7 @@ export class ProcessorReader {
     this.#proc = proc;
   }
 
-  /** Undefined when the process is gone, or this system does not tell. */
+  /** Undefined if the process has exited or the system does not report these figures. */
   read(pid: number): ProcessorReading | undefined {
     const atMs = Number(process.hrtime.bigint() / 1_000n) / 1_000;
     const crowdedMs = this.#crowded(atMs);
@@ -53,7 +53,7 @@ export class ProcessorReader {
       if (each === pid) {
         if (!stat) return undefined;
         const own = this.#schedule(`${each}/schedstat`);
-        // While a thread waits for a processor, or for a disk, the kernel does not count it as having waited yet.
+        // The kernel does not account a thread's wait for a CPU or a disk until that wait is over.
         if (stat.state === "R" || stat.state === "D") pulse = atMs;
         else pulse = own ? own.ranMs + own.waitedMs : /[Tt]/.test(stat.state) ? 0 : atMs;
       }
@@ -65,8 +65,8 @@ export class ProcessorReader {
   }
 
   /**
-   * What a server uses: its process and those it started, but for Postgres, which outlives it. Memory that they share is counted once.
-   * Undefined when it is gone, or this system does not tell.
+   * The resource usage of a server and its descendants, except Postgres, which outlives it. Shared memory is counted
+   * once. Undefined if the process has exited or the system does not report usage.
    */
   useOf(pid: number): { readonly atMs: number; readonly usedMs: number; readonly memoryBytes: number } | undefined {
     const atMs = performance.now();
@@ -82,7 +82,7 @@ export class ProcessorReader {
     return { atMs, usedMs, memoryBytes };
   }
 
-  /** With what its ended children have used: a worker's time does not vanish with it. */
+  /** Includes the CPU time of exited children, so that a worker's time is not lost when it exits. */
   #stat(pid: number): { readonly usedMs: number; readonly state: string; readonly name: string } | undefined {
     const text = this.#text(`${pid}/stat`);
     if (text === undefined) return undefined;

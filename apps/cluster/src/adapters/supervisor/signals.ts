@@ -10,7 +10,7 @@ import { readProcessIdentity } from "./process-identity.ts";
 import { isAlive, listProcessRecords, type ProcessRecord, removeProcessRecord } from "./process-record.ts";
 
 const POLL_MS = 10;
-/** A process in the kernel's hands (a hanging disk) may take its time to die; beyond this we report it as not ended. */
+/** A process in uninterruptible sleep (on a hung disk) may be slow to die; after this it is reported as surviving. */
 const KILL_TIMEOUT_MS = 10_000;
 export const DEFAULT_GRACE_MS = 5_000;
 
@@ -24,7 +24,7 @@ function deliver(pid: number, signal: NodeJS.Signals): boolean {
   }
 }
 
-/** Sends a signal if the recorded process lives. False if it does not. Throws EPERM if it is not ours to signal. */
+/** Signals the recorded process. Returns false if it is not alive. Throws EPERM without permission. */
 export function signalProcess(record: ProcessRecord, signal: NodeJS.Signals): boolean {
   return isAlive(record) && deliver(record.pid, signal);
 }
@@ -45,8 +45,8 @@ export function freeze(record: ProcessRecord): boolean {
 }
 
 /**
- * SIGSTOP to everything the process has started, too, also what has left its group; what was started meanwhile is found by looking again.
- * Only the kernel can undo it, and whoever may signal the process.
+ * SIGSTOP to the process and all its descendants, including those that left its group. Rescans to catch processes
+ * started meanwhile. Only the kernel, or someone allowed to signal them, can resume them.
  */
 export function freezeFamily(record: ProcessRecord): void {
   freeze(record);
@@ -61,7 +61,7 @@ export function freezeFamily(record: ProcessRecord): void {
   }
 }
 
-/** SIGKILL to the same. */
+/** SIGKILL to the process and all its descendants. */
 export function killFamily(record: ProcessRecord): void {
   if (!isAlive(record)) return;
   const others = processFamily(record.pid).slice(1);
@@ -75,8 +75,8 @@ export function thaw(record: ProcessRecord): boolean {
 }
 
 /**
- * Kills what a process that has just ended left in its group: workers of a killed server, say.
- * The group's number stays taken as long as anybody is in it, so it can be nobody else's; if the pid has a new owner, nothing is done.
+ * Kills what remains in the group of a process that has just exited, such as its workers. A group id is not reused
+ * while the group has members. Does nothing if the pid has been reused.
  */
 export function sweepGroup(record: ProcessRecord): void {
   if (readProcessIdentity(record.pid) !== undefined) return;
@@ -99,8 +99,8 @@ export async function waitForEnd(record: ProcessRecord, timeoutMs: number): Prom
 }
 
 /**
- * Ends a process: SIGTERM (and SIGCONT, so that a frozen one can obey), after `graceMs` SIGKILL; then what is left of its group.
- * Resolves when it is gone, with false if it survives even that; true at once if it was gone already.
+ * Stops a process with SIGTERM (plus SIGCONT, in case it is frozen) and, after `graceMs`, SIGKILL; then kills the rest
+ * of its group. Resolves true once it has exited, or false if it survives.
  */
 export async function stop(record: ProcessRecord, { graceMs = DEFAULT_GRACE_MS } = {}): Promise<boolean> {
   if (!signalProcess(record, "SIGTERM")) return true;
@@ -115,13 +115,13 @@ export async function stop(record: ProcessRecord, { graceMs = DEFAULT_GRACE_MS }
 /** What endLeftovers did. */
 export interface EndedLeftovers {
   readonly ended: readonly ProcessRecord[];
-  /** Processes that live on although they were killed. */
+  /** Processes that survived SIGKILL. */
   readonly surviving: readonly ProcessRecord[];
 }
 
 /**
- * Ends all recorded processes of a folder that still live, all at once, except the caller's own, and removes the records of the dead.
- * Programs that are not recorded are never touched, whatever they look like.
+ * Concurrently stops all live recorded processes of a folder except the caller, and removes the records of dead ones.
+ * Unrecorded processes are never touched.
  */
 export async function endLeftovers(
   runDirectory: string,

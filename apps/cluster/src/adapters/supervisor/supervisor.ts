@@ -26,15 +26,15 @@ import {
 import { sweepGroup } from "./signals.ts";
 
 const ADOPTED_POLL_MS = 100;
-/** Waits for one line on descriptor 3, closes it and becomes the program; ends if the line never comes. */
+/** Waits for one line on descriptor 3, closes it and execs the program; exits if the line never arrives. */
 const GATE = 'read -r go <&3 && [ "$go" = go ] && exec "$@" 3<&-';
 
 export interface ProcessStart {
-  /** Under which it is recorded, and its log file is named: unique in the cluster. */
+  /** Names the record and the log file; unique in the cluster. */
   readonly name: string;
   readonly command: string;
   readonly arguments: readonly string[];
-  /** The whole environment; nothing of the starter's is added. */
+  /** The complete environment; nothing is inherited. */
   readonly environment: Readonly<Record<string, string>>;
   readonly workingDirectory?: string;
   /** To run as another user (root only). */
@@ -42,7 +42,7 @@ export interface ProcessStart {
   readonly groupId?: number;
 }
 
-/** How a process ended. An adopted one is not our child: the system does not tell how it ended. */
+/** How a process exited. The exit status of an adopted process is unknown, because it is not our child. */
 export interface ProcessEnd {
   readonly exitCode: number | null;
   readonly signal: NodeJS.Signals | null;
@@ -54,7 +54,7 @@ export interface SupervisorOptions {
   readonly runDirectory: string;
   /** DATA/logs. */
   readonly logDirectory: string;
-  /** A watched process ended, for whatever reason; its record is removed already. */
+  /** Called when a watched process exits for any reason, after its record has been removed. */
   readonly onEnd: (record: ProcessRecord, end: ProcessEnd) => void;
 }
 
@@ -71,15 +71,15 @@ export class ProcessSupervisor {
     mkdirSync(options.logDirectory, { recursive: true });
   }
 
-  /** The processes watched now: started or adopted here, and not known to have ended. */
+  /** The processes started or adopted here that are not known to have exited. */
   get watched(): readonly ProcessRecord[] {
     return [...[...this.#children.values()].map(({ record }) => record), ...this.#adopted.values()];
   }
 
   /**
-   * Starts a process, records it, then lets it run. stdout and stderr go to DATA/logs/<name>.log.
-   * A command that cannot be run ends with exit code 126 or 127 (through onEnd) and says why in its log.
-   * Rejects if the name is taken by a living process, and with the system's error if nothing could be started.
+   * Starts a process, records it, then lets it run. stdout and stderr go to DATA/logs/<name>.log. A command that cannot
+   * be run exits with code 126 or 127 (see onEnd) and logs the reason. Rejects if a live process has the name, or with
+   * the system error if spawning fails.
    */
   async start(start: ProcessStart): Promise<ProcessRecord> {
     const { runDirectory } = this.#options;
@@ -134,7 +134,7 @@ export class ProcessSupervisor {
     }
   }
 
-  /** Opened for appending: whoever empties the file need not tell the process. */
+  /** Opened in append mode, so that the file can be truncated without notifying the process. */
   async #openLog(name: string): Promise<number> {
     const path = this.#logPath(name);
     await limitLog(path);
@@ -145,7 +145,7 @@ export class ProcessSupervisor {
     return join(this.#options.logDirectory, `${name}.log`);
   }
 
-  /** Sets aside what has grown large of the logs of the processes watched now, and of `others`. */
+  /** Rotates the oversized logs of the watched processes and of `others`. */
   async limitLogs(others: readonly string[] = []): Promise<void> {
     for (const name of [...this.watched.map((record) => record.name), ...others]) await limitLog(this.#logPath(name));
   }
@@ -164,7 +164,7 @@ export class ProcessSupervisor {
     this.#options.onEnd(record, end);
   }
 
-  /** Starts to watch a recorded process that somebody else started. Undefined if there is none of that name, or it does not live. */
+  /** Starts watching a recorded process that another supervisor started. Undefined if it is unknown or dead. */
   adopt(name: string): ProcessRecord | undefined {
     const own = this.#children.get(name)?.record ?? this.#adopted.get(name);
     if (own !== undefined && isAlive(own)) return own;
@@ -194,7 +194,7 @@ export class ProcessSupervisor {
     for (const record of ended) this.#report(record, { exitCode: null, signal: null, adopted: true });
   }
 
-  /** Stops watching. What was started goes on and stays recorded. */
+  /** Stops watching. The processes keep running and stay recorded. */
   close(): void {
     this.#isClosed = true;
     clearTimeout(this.#pollTimer);

@@ -28,7 +28,7 @@ export async function startExim(user: string): Promise<DebianExim> {
   const mailboxes = join(folder, "mailboxes");
   const configuration = join(folder, "exim.conf");
   mkdirSync(mailboxes);
-  // It delivers nothing as root.
+  // Exim does not deliver mail as root.
   for (const path of [folder, mailboxes]) await run("chown", [USER, path]);
   writeFileSync(
     configuration,
@@ -70,7 +70,7 @@ mailbox:
         .filter((name) => name.startsWith("q"))
         .map((name) => readFileSync(join(mailboxes, name), "utf8")),
     async stop() {
-      // With what it has begun to deliver.
+      // Kill the whole group, including deliveries in progress.
       if (server.pid !== undefined) process.kill(-server.pid);
       await ended;
       await removeTestFolder(folder);

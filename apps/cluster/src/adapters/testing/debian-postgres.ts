@@ -20,14 +20,14 @@ export interface DebianPostgres {
   readonly port: number;
   /** URL of a database there, for its superuser or another user with the same password. */
   url(database: string, user?: string): string;
-  /** URL of a new one. */
+  /** Creates a database and returns its URL. */
   create(database: string, options?: string): Promise<string>;
   /** As the superuser. Resolves with the rows of a single statement. */
   query(text: string, database?: string): Promise<Record<string, unknown>[]>;
   stop(): Promise<void>;
 }
 
-/** Folder of the newest one's programs; undefined when none is installed. */
+/** The programs folder of the newest installed version; undefined if none is installed. */
 function programs(): string | undefined {
   const versions = existsSync(INSTALLED) ? readdirSync(INSTALLED).sort((a, b) => Number(b) - Number(a)) : [];
   return versions
@@ -70,7 +70,7 @@ export async function startDebianPostgres({
     { ...ids, cwd: "/", env: ENVIRONMENT, stdio: ["ignore", "ignore", "pipe"] },
   );
   const ended = once(server, "exit");
-  // It says so on standard error, which has to be read to its end.
+  // Postgres reports readiness on standard error, which must be drained.
   const ready = new Promise<void>((resolve) => {
     server.stderr.on("data", (text: Buffer) => text.includes("ready to accept connections") && resolve());
   });

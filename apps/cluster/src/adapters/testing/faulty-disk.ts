@@ -2,11 +2,11 @@
 import type { JournalDisk } from "../journal/disk.ts";
 import { realDisk } from "../journal/disk.ts";
 
-/** What the disk does wrong from now on; change the fields while it runs. */
+/** The faults to inject; the fields can be changed at any time. */
 export interface DiskFaults {
   /** Every write fails with this system error code. */
   writeError?: "ENOSPC" | "EIO" | "EDQUOT";
-  /** Writes fail with ENOSPC once this many bytes have been taken from now on; the last one may be taken in part. */
+  /** Writes fail with ENOSPC after this many more bytes; the last write may be partial. */
   roomBytes?: number;
   /** Counts the writes that failed. */
   refusedWrites: number;

@@ -11,7 +11,7 @@ import { crashTestPayload, seededRandom } from "./crash-test-payload.ts";
 const [directory, seedText] = process.argv.slice(2);
 if (directory === undefined || seedText === undefined) throw new Error("expected arguments: folder, seed");
 const random = seededRandom(Number(seedText));
-// Small segments that are compressed as soon as they close: the kills fall into that work too.
+// Small segments that are compressed as soon as they close, so that kills also hit compression.
 const journal = await openJournal({ directory, segmentBytes: 65_536, flushDelayMs: 2, keepSegments: 1 });
 let sequence = journal.records;
 writeSync(1, "ready\n");

@@ -5,7 +5,7 @@ import type { Journal } from "../journal/index.ts";
 import { type TemporaryDirectory, temporaryDirectory } from "./temporary-directory.ts";
 
 export interface JournalFolder {
-  /** Of the journal in the test that runs; not there yet. */
+  /** The current test's journal folder, which does not exist yet. */
   readonly directory: string;
   /** Closes the journal after the test. */
   opened(journal: Journal): Journal;

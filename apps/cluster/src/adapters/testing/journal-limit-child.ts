@@ -13,7 +13,7 @@ const [directory] = process.argv.slice(2);
 if (directory === undefined) throw new Error("expected argument: folder");
 let acknowledged = 0;
 const say = (line: string): void => void writeSync(1, `${line}\n`);
-// The first segment is there whole before the limit; the next ones would be larger than it allows.
+// The first segment is fully allocated before the limit is set; later ones would exceed it.
 const journal = await openJournal({
   directory,
   segmentBytes: 262_144,

@@ -1,5 +1,5 @@
 /**
- * A process that starts another one and then ends (or waits to be killed), for tests of what happens to the other.
+ * A process that starts another one and then exits (or waits to be killed), for tests of what happens to the other.
  *
  * Arguments: folder, name. Output: one line, the pid that was started.
  */

@@ -16,13 +16,15 @@ export function spawnTypescript(file: URL, rest: string[], options: SpawnOptions
   return spawn(process.execPath, typescriptArguments(file, ...rest), { stdio: [...stdio], ...options });
 }
 
-/** Calls `onLine` for each line of the child's stdout; resolves when the child has ended and all lines were seen. */
+/**
+ * Calls `onLine` for each line of the child's stdout; resolves when the child has exited and all lines have been read.
+ */
 export function readLines(child: ChildProcess, onLine: (line: string) => void): Promise<void> {
   if (child.stdout === null) throw new Error("the child has no stdout to read");
   const lines = createInterface({ input: child.stdout });
   lines.on("line", onLine);
   const closed = new Promise((resolve) => lines.once("close", resolve));
-  // A dying process closes its pipes before it is gone: only its exit says that it holds nothing any more.
+  // A dying process closes its pipes first; only its exit shows that it has released everything.
   const ended = new Promise((resolve) => child.once("exit", resolve));
   return Promise.all([closed, ended]).then(() => undefined);
 }

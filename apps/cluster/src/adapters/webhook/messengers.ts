@@ -13,7 +13,7 @@ export interface MessengerText {
 }
 
 export interface MessengerAlert extends MessengerText {
-  /** The same at every attempt: where a messenger knows it, a repeated message appears once. */
+  /** The same for every attempt, so that messengers that support it can drop duplicates. */
   readonly id: string;
 }
 
@@ -24,7 +24,7 @@ export interface MessengerRequest {
   readonly body: unknown;
 }
 
-/** Of a message, after escaping; the services take a little more. */
+/** The maximum message length after escaping, slightly below each service's limit. */
 const LENGTH_MAX: Readonly<Record<Messenger, number>> = {
   slack: 3_900,
   mattermost: 16_000,
@@ -43,7 +43,7 @@ const escapeSlack = (text: string): string =>
 const URL_OR_MARKUP = /(https?:\/\/(?:[\w.-]+|\[[\da-f:]+\])(?::\d+)?(?:\/[\w./?=&%-]*)?)|[\\`*_{}[\]()#+\-!|~<>]/g;
 const escapeMarkdown = (text: string): string =>
   text.replace(URL_OR_MARKUP, (found, url?: string) => url ?? `\\${found}`);
-/** An invisible blank keeps `@all` from being one. */
+/** A zero-width space keeps `@all` from becoming a mention. */
 const withoutMentions = (text: string): string => text.replaceAll("@", "@\u200b");
 const asItIs = (text: string): string => text;
 
@@ -61,7 +61,7 @@ interface Message {
   readonly link: string | undefined;
 }
 
-/** The subject, the last line that is nothing but a link, and of the others as many as fit. */
+/** Keeps the subject, the last line that is only a link, and as many other lines as fit. */
 function compose(asText: (text: string) => string, lengthMax: number, { subject, text }: MessengerText): Message {
   const rest = text.split("\n").filter((line) => line.trim() !== "" && !subject.endsWith(line));
   const at = rest.findLastIndex((line) => LINK.test(line));
@@ -71,7 +71,7 @@ function compose(asText: (text: string) => string, lengthMax: number, { subject,
   for (const line of [subject, ...rest]) {
     const escaped = asText(line);
     if (escaped.length + 1 > left) {
-      // A line that is cut may end within an escape: cut before escaping, short enough for the longest one.
+      // Truncating could split an escape sequence, so truncate first and leave space for the longest escape.
       lines.push(lines.length === 0 ? asText(line.slice(0, Math.floor(left / 5) - 1)) + CUT : CUT);
       break;
     }
@@ -81,15 +81,15 @@ function compose(asText: (text: string) => string, lengthMax: number, { subject,
   return { lines, link };
 }
 
-/** The link comes before all others that are in the text: it is the one that people follow. */
+/** The link goes before any links in the text, because it is the one that users should follow. */
 const joined = ({ lines: [first = "", ...others], link }: Message): string =>
   [first, ...(link === undefined ? [] : [link]), ...others].join("\n");
 
-/** For whoever takes text as it is. */
+/** For receivers that interpret no markup. */
 export const plainMessage = (alert: MessengerText, lengthMax: number): string =>
   joined(compose(asItIs, lengthMax, alert));
 
-/** Runs of text have no markup in a card, other than its blocks of text. */
+/** Uses text runs because, unlike text blocks, they are not parsed as markup. */
 function teamsCard({ lines, link }: Message): unknown {
   const [first = "", ...others] = lines;
   const run = (text: string, weight: string) => ({
@@ -107,7 +107,7 @@ function teamsCard({ lines, link }: Message): unknown {
   return { type: "message", attachments: [attachment] };
 }
 
-/** `https://server/#/!room:server?token`, as it was typed in: the token leaves in a header, where no proxy writes it down. */
+/** Takes `https://server/#/!room:server?token` as entered. The token is sent in a header, which proxies do not log. */
 function matrixRequest(address: string, id: string, body: string): MessengerRequest {
   const [, base = "", room = "", token = ""] = MATRIX_ADDRESS.exec(address) ?? [];
   return {
@@ -170,7 +170,7 @@ export function messengerRequest(messenger: Messenger, address: string, alert: M
   }
 }
 
-/** An address without its secrets. The whole URL of a messenger is one, so only its host and last characters are shown. */
+/** Redacts an address. A messenger's whole URL is secret, so only its host and last characters are shown. */
 export function shownAddress(channel: string, address: string): string {
   if (!/^https?:/i.test(address) || !URL.canParse(address)) return address;
   const url = new URL(address);

@@ -9,7 +9,7 @@ export const SIGNATURE_HEADER = "redoubt-signature";
 
 const GONE = 410;
 
-/** The key of one subscription, from the cluster's own. */
+/** Derives a subscription's key from the cluster key. */
 export const deriveWebhookKey = (clusterKey: string, subscriptionId: string): string =>
   createHmac("sha256", clusterKey).update(subscriptionId).digest("base64url");
 

@@ -16,7 +16,7 @@ export type WebhookOutcome =
 export type JsonRequest = OutboundRequest;
 
 const REPLY_MAX = 500;
-/** Statuses below 500 after which the same request may succeed later, and those above after which it will not (RFC 9110, 15.5 and 15.6). */
+/** The retryable statuses below 500, and the non-retryable ones from 500 on (RFC 9110, 15.5 and 15.6). */
 const LATER = new Set([408, 421, 425, 429]);
 const NEVER = new Set([501, 505]);
 /** Shorter parts of a URL are words such as "hooks", not tokens. */

@@ -23,10 +23,10 @@ export type XmppOutcome =
   /** `refused`: the server rejects the address, not just this message. */
   | { readonly kind: "failed"; readonly reply: string; readonly refused: boolean };
 
-/** What somebody wrote, and what they are to read then. Their server vouches for the address. */
+/** Handles an incoming message and returns the reply. The sender's server authenticates the address. */
 export type XmppAnswer = (from: string, text: string) => Promise<string | undefined>;
 
-/** A message that had counted as sent came back. */
+/** Called when a message that counted as sent bounces. */
 export type XmppBounce = (id: string, outcome: XmppOutcome) => void;
 
 type Stanza = Parameters<Client["send"]>[0];
@@ -35,12 +35,12 @@ const STEP_MS = 10_000;
 const LOG_IN_MS = 30_000;
 const PAUSE_FIRST_MS = 2_000;
 const PAUSE_MAX_MS = 5 * 60_000;
-/** Servers take at least this much (RFC 6120, 13.12). */
+/** Servers accept at least this length (RFC 6120, 13.12). */
 const TEXT_MAX = 8_000;
 const LOCAL_SERVER = /^xmpps?:\/\/(localhost|127\.\d+\.\d+\.\d+|\[::1\])(:|$)/;
 /** Errors (RFC 6120, 8.3.3) that mean there is no such address. Policies and outages can change, so the others are retried. */
 const GONE = new Set(["gone", "item-not-found", "jid-malformed"]);
-/** What XML has no way to say (XML 1.0, 2.2): one such character and the server ends the stream. */
+/** Characters that XML forbids (XML 1.0, 2.2). A single one makes the server close the stream. */
 const NOT_XML = /[^\t\n\r\u0020-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/gu;
 
 const NOT_NOW = "This cannot be done now. Try again in a moment, or in the console.";
@@ -51,7 +51,7 @@ export class XmppAccount {
   readonly #settings: XmppSettings;
   readonly #answer: XmppAnswer;
   readonly #onBounce: XmppBounce;
-  /** Messages whose fate is open, by id, with what the server objected. */
+  /** Messages in flight, by id, with the server's error if there was one. */
   readonly #open = new Map<string, XmppOutcome | undefined>();
   #client: Client | undefined;
   #online: Promise<Client> | undefined;
@@ -66,12 +66,12 @@ export class XmppAccount {
     this.#onBounce = onBounce;
   }
 
-  /** Why it is not logged in; null: it is. */
+  /** Why the account is not logged in; null if it is. */
   get problem(): string | null {
     return this.#problem;
   }
 
-  /** Resolves when it is logged in; rejects when it could not, and tries again later. */
+  /** Resolves once logged in. If the login fails, rejects and retries later. */
   async open(): Promise<void> {
     if (this.#isClosed) return;
     clearTimeout(this.#timer);
@@ -139,7 +139,7 @@ export class XmppAccount {
       connection.once("disconnect", () => reject(new Error("the server closed the connection")));
       setTimeout(() => reject(new Error("the server does not answer")), LOG_IN_MS).unref();
     });
-    // Told by whatever fails first below.
+    // The first step that fails below reports the error.
     online.catch(() => undefined);
     try {
       await Promise.race([connection.connect(server ?? domain), online]);
@@ -199,7 +199,7 @@ function outcomeOfError(stanza: Stanza): XmppOutcome {
   return GONE.has(condition) ? { kind: "failed", reply, refused: true } : { kind: "retry", reply };
 }
 
-/** Any answer will do, also that it knows no ping. */
+/** Any reply counts, even an error saying that ping is unsupported. */
 async function handledBy(client: Client, ping: Stanza): Promise<void> {
   try {
     await client.iqCaller.request(ping, STEP_MS);

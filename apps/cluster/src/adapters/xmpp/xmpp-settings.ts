@@ -13,7 +13,7 @@ export const xmppAddress = z
 export const xmppSettingsSchema = z.object({
   account: xmppAddress,
   password: z.string().min(1, "expected the account's password").max(1_000),
-  /** Where the server listens; without it the DNS is asked, as for every account of that name. */
+  /** The server's address; if unset, it is looked up in DNS from the account's domain. */
   server: z
     .string()
     .trim()

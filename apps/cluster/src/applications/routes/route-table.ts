@@ -25,10 +25,10 @@ export interface OwnRoute {
   readonly readsBody: boolean;
   readonly bodyField: string | undefined;
   readonly status: number;
-  /** By the `type` of the problem document that they replace. */
+  /** Keyed by the `type` of the problem document that they replace. */
   readonly refusalBodies: ReadonlyMap<string, string>;
   readonly errors: ErrorsContract | undefined;
-  /** Of the Authorization header, for challenges. */
+  /** The Authorization scheme, for challenges. */
   readonly scheme: string;
 }
 

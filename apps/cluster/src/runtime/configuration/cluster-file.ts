@@ -11,7 +11,7 @@ const degree = z.number().int().min(1).max(16);
 
 export const clusterFileSchema = z.object({
   format: z.literal(1),
-  /** Of what the folder stores: data-format.ts. */
+  /** The format version of the data folder; see data-format.ts. */
   dataFormat: z.number().int().default(1),
   name: z.string(),
   profile: z.enum(["optimized", "basic"]),
@@ -22,7 +22,7 @@ export const clusterFileSchema = z.object({
   portBase: z.number().int(),
   nodes: z.array(z.object({ name: z.string(), address: z.string(), port: z.number().int() })),
   slotsPerNode: z.number().int(),
-  /** Number of servers wanted at the first start; afterwards the manager's own table counts. */
+  /** The server counts at the first start; after that, the manager's table is authoritative. */
   degrees: z.object({
     "traffic-regulator": degree,
     "execution-server": degree,
@@ -33,7 +33,7 @@ export const clusterFileSchema = z.object({
   }),
   /** Settings of the state replicas, by name (docs/STORAGE.md). */
   settings: z.record(z.string(), z.string()).default({}),
-  /** For clients from elsewhere; absent: there are none. */
+  /** The listener for remote clients; if absent, only local clients can connect. */
   door: doorSchema.optional(),
   application: z.string(),
   /** Milliseconds since 1970. */

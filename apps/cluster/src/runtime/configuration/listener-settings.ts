@@ -4,7 +4,7 @@ import type { ClusterFile } from "./cluster-file.ts";
 import type { Door } from "./listener-file.ts";
 
 export const LOCAL = "127.0.0.1";
-/** The default: only clients on this machine. */
+/** The default: local clients only. */
 export const CLOSED: Door = { address: LOCAL, trustedProxies: [] };
 
 /** Where clients on other machines find the service; undefined when they cannot. */
@@ -26,7 +26,7 @@ export const doorSettings = ({ address, tls, trustedProxies, publicUrl }: Door =
   ...(tls && { clientCertificate: tls.certificate, clientKey: tls.key }),
 });
 
-/** A block of these would shut out the cluster itself, or all clients of a proxy. */
+/** Blocking these addresses would lock out the cluster itself, or all clients of a proxy. */
 export const neverBlocked = ({ nodes, door }: Pick<ClusterFile, "nodes" | "door">): string[] => [
   ...new Set([...nodes.map(({ address }) => address), ...(door?.trustedProxies ?? [])]),
 ];

@@ -1,4 +1,4 @@
-/** What a master's core puts out over a made-up history: changes, reads, closings, epochs; always the same. */
+/** A master core's output for a deterministic synthetic history of changes, reads, closings and epochs. */
 import { createHash } from "node:crypto";
 import type { ApplyEffect, VersionRow } from "@redoubt/protocol";
 import type { Decision, Digest, RequestId } from "@redoubt/shared";

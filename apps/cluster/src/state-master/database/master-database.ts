@@ -5,7 +5,7 @@ import { externalDatabases } from "../../runtime/databases.ts";
 import { recordProcess } from "../../runtime/record-process.ts";
 import type { ComponentBasis } from "../../server-base/component.ts";
 
-/** Starts (or adopts) this master's Postgres beside the core, and opens the store once it is there and migrated. */
+/** Starts or adopts this master's Postgres in the background, and opens the store once it is up and migrated. */
 export function keepMasterDatabase({ server }: ComponentBasis, onChange: () => void) {
   const { settings, server: name } = server.environment;
   const instance = settings.postgres ?? name;

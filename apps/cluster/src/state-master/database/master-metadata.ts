@@ -16,16 +16,16 @@ import { batchOf, clustersAfter, type SlotRow, unpackSlot } from "./master-rows.
 import { RowFetcher } from "./row-fetcher.ts";
 
 const SLOTS_PER_BATCH_MAX = 1024;
-/** Versions and decisions of a transaction, but for a single slot: what is made of them at once keeps this process busy. */
+/** The most versions and decisions per transaction, unless one slot has more: converting them blocks this process. */
 const BATCH_WEIGHT_MAX = 1_000;
-/** A few slots wait for company: a transaction costs the same for one as for many. */
+/** Writes wait briefly to batch this many slots, because a transaction costs the same for one as for many. */
 const GATHER_SLOTS = 64;
 const GATHER_MS = 500;
 const RETRY_MS = 500;
-/** Versions and decisions that wait; older ones are dropped beyond and come from a peer later. */
+/** The most queued versions and decisions. Beyond it, the oldest are dropped and later fetched from a peer. */
 const QUEUE_WEIGHT_MAX = 50_000;
 const LOOK_MS = 1_000;
-/** Between two parts copied from a peer: at most about 50 MB/s. */
+/** The pause between batches copied from a peer, which limits the rate to about 50 MB/s. */
 const COPY_PAUSE_MS = 10;
 
 export interface MasterMetadataParts {
@@ -33,9 +33,9 @@ export interface MasterMetadataParts {
   readonly clusterOf: (object: string) => number;
   readonly log: Logger;
   readonly onFailure: () => void;
-  /** Rows through this slot are in the database; undefined while it is away. */
+  /** Reports the slot through which rows are in the database; undefined while it is down. */
   readonly onApplied: (slot: number | undefined) => void;
-  /** Rows up to this slot are not put out by the core: the database has them, or a peer's. */
+  /** The core emits no rows up to this slot; they are in this database or a peer's. */
   readonly rowsAfter: () => number;
   readonly peers: readonly ServerName[];
   readonly askForRows: (peer: ServerName, after: number) => void;
@@ -58,7 +58,7 @@ export class MasterMetadata {
   #weight = 0;
   #busy = false;
   #closed = false;
-  /** Slot through which Postgres is known to be; undefined until asked. */
+  /** The last slot known to be in Postgres; undefined until queried. */
   #appliedSlot: number | undefined;
   readonly #clusters = new Map<number, ObjectClusterRow>();
   #copied = { rows: 0, bytes: 0, ms: 0 };
@@ -75,7 +75,7 @@ export class MasterMetadata {
     return this.#queue.length;
   }
 
-  /** Something waits that is more urgent than tidying up. */
+  /** True while work is pending that is more urgent than compaction. */
   get isBehind(): boolean {
     return this.#queue.length > SLOTS_PER_BATCH_MAX || this.appliedSlot < this.#parts.rowsAfter();
   }
@@ -84,7 +84,7 @@ export class MasterMetadata {
     return this.#appliedSlot ?? 0;
   }
 
-  /** Rows got from other masters' databases since the start. */
+  /** Rows copied from other masters' databases since startup. */
   get copied(): { readonly rows: number; readonly bytes: number; readonly ms: number } {
     return this.#copied;
   }
@@ -105,7 +105,7 @@ export class MasterMetadata {
     this.#fetcher.received(from, message);
   }
 
-  /** The database went down, or another took its place: what it holds is asked again. */
+  /** Call when the database went down or was replaced, so that its applied slot is queried again. */
   databaseChanged(): void {
     this.#appliedSlot = undefined;
     this.#parts.onApplied(undefined);
@@ -133,7 +133,7 @@ export class MasterMetadata {
         isMore = await this.#step(store);
       } catch (error) {
         if (this.#closed) break;
-        // What it holds when it is back is asked again: it may be a backup of itself.
+        // Query the applied slot again when the database returns: it may have been restored from a backup.
         this.#appliedSlot = undefined;
         this.#parts.onApplied(undefined);
         const reason = error instanceof Error ? error.message : error;
@@ -148,7 +148,7 @@ export class MasterMetadata {
     this.#busy = false;
   }
 
-  /** Of a database that has just been found. */
+  /** Reads the state of a newly connected database. */
   async #begin(store: MasterStore): Promise<void> {
     if (this.#appliedSlot !== undefined) return;
     this.#clusters.clear();
@@ -166,7 +166,7 @@ export class MasterMetadata {
     const applied = this.#appliedSlot;
     if (applied === undefined) return true;
     this.#dropThrough(applied);
-    // Rows are missing in front of the queue, or there will be none in it for what is missing.
+    // Rows before the queue, or rows that the core will never emit, must be copied from a peer.
     const missing = this.#queue[0]?.previous ?? this.#parts.rowsAfter();
     if (applied < missing) return this.#copy(store, applied, missing);
     if (this.#queue.length === 0) return false;

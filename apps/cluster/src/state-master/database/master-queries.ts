@@ -19,7 +19,7 @@ export interface MasterQueryParts {
   readonly openingTimes: OpeningTimes;
 }
 
-/** Never rejects: what went wrong is the answer. */
+/** Never rejects; errors are returned in the response. */
 export async function answerMasterQuery(parts: MasterQueryParts, query: MetadataQueryMessage): Promise<unknown> {
   try {
     return await answer(parts, query);

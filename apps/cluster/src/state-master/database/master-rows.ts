@@ -15,7 +15,7 @@ export interface PackedSlot {
   readonly rows: ApplyEffect["rows"];
 }
 
-/** A slot to be written; `payload` where it came packed from a peer's database. */
+/** A slot to be written; `payload` is set if it came already packed from a peer's database. */
 export interface SlotRow extends PackedSlot {
   readonly slot: number;
   readonly at: number;
@@ -31,7 +31,7 @@ export const unpackSlot = (slot: number, at: number, payload: Uint8Array): SlotR
 
 const bytesOf = (hex: string): Uint8Array => Buffer.from(hex, "hex");
 
-/** Rows of the object clusters that the slots change, on top of those known. */
+/** The rows of the object clusters that the slots change, applied on top of the known ones. */
 export function clustersAfter(
   slots: readonly SlotRow[],
   known: ReadonlyMap<number, ObjectClusterRow>,
@@ -86,10 +86,10 @@ export function batchOf(
 }
 
 function rowOf({ slot, at, decisions, rows, payload }: SlotRow): AppliedBatch["slots"][number] {
-  // The first version of each object in this slot says which slot came before.
+  // Each object's first version in this slot links to the object's previous slot.
   const previous = new Map<string, number>();
   for (const { object, previousSlot } of rows.versions) if (!previous.has(object)) previous.set(object, previousSlot);
-  // By its requests a slot is found only while it is whole.
+  // A slot is indexed by its request ids only until it is compacted.
   const ids = payload && isReduced(payload) ? [] : [...requestIdsOf(decisions)];
   return {
     slot: BigInt(slot),

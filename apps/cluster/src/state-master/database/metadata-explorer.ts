@@ -13,7 +13,7 @@ const HISTORY_MAX = 200;
 const HEADS_MAX = 500;
 const VERSIONS_MAX = 500;
 const EPOCHS_REMEMBERED_MAX = 2_048;
-/** Slots asked for at first and then at a time: mostly one holds a page, seldom many are needed. */
+/** How many slots the first query and later ones fetch. One slot usually fills a page. */
 const SLOTS_FIRST = 4;
 const SLOTS_NEXT = 32;
 
@@ -26,10 +26,12 @@ export interface VersionEntry extends VersionRow {
   readonly slot: number;
 }
 
-/** From where on a master keeps everything; before it, the newest version of each object and no more (ADR 0022). */
+/**
+ * The point from which a master keeps full history. Before it, only each object's newest version is kept (ADR 0022).
+ */
 export interface Kept {
   readonly after: number;
-  /** Milliseconds since 1970: when the newest of what is not kept whole was decided. Null while everything is kept. */
+  /** When the newest compacted slot was decided, in milliseconds since 1970; null if nothing is compacted. */
   readonly at: number | null;
 }
 
@@ -40,11 +42,11 @@ export const keptBy = ({ reducedThrough, reducedAt }: RetentionRow): Kept => ({
 
 export interface ObjectVersions {
   readonly versions: VersionEntry[];
-  /** There are older ones, and this master does not keep them any more. */
+  /** Older versions existed, but this master no longer keeps them. */
   readonly isCut: boolean;
 }
 
-/** Verified versions of an object, newest first; those below a number when one is given with its slot. */
+/** An object's verified versions, newest first; only those before a given number and slot, if specified. */
 export async function objectHistory(
   store: Pick<MasterStore, "objectHistory">,
   { object, limit = HISTORY_MAX, before }: Extract<MetadataQueryMessage["about"], { kind: "object" }>,
@@ -53,7 +55,8 @@ export async function objectHistory(
   const entries: VersionEntry[] = [];
   let from = before && BigInt(before.slot);
   let isOlderNamed = before !== undefined && before.number > 1;
-  // Most slots hold one version of an object, those of a hot one many: after a look at a few, as many as are missing.
+  // Most slots hold one version of an object, but many of a hot one. Fetch a few slots first, then as many as there are
+  // versions missing.
   for (let slots = SLOTS_FIRST; ; slots = wanted - entries.length) {
     const steps = await store.objectHistory(object, slots, from);
     for (const step of steps) {
@@ -66,7 +69,7 @@ export async function objectHistory(
     const previous = steps.at(-1)?.previousSlot ?? undefined;
     if (entries.length >= wanted) return { versions: entries, isCut: false };
     if (steps.length > 0 && previous === undefined) return { versions: entries, isCut: false };
-    // The walk ended although an older slot is named: by the oldest row found, or by the page before.
+    // The history is truncated if the oldest row found, or the previous page, refers to an older slot.
     if (steps.length < slots) return { versions: entries, isCut: steps.length > 0 || isOlderNamed };
     from = previous;
     isOlderNamed = true;
@@ -87,7 +90,7 @@ export async function requestHistory(
   });
 }
 
-/** When epochs were opened. An epoch is the slot of its opening, whose time never changes: each is looked up once. */
+/** Caches when epochs were opened. An epoch is numbered by its opening slot, whose time never changes. */
 export class OpeningTimes {
   readonly #known = new Map<Epoch, number>();
 
@@ -133,22 +136,22 @@ export async function objectHeads(
 }
 
 export interface FoundVersions {
-  /** `index`: how many versions of its slot come behind it. */
+  /** `index`: how many versions follow it in its slot. */
   readonly versions: (VersionEntry & { readonly index: number })[];
   /** Where the next page begins; null at the end. */
   readonly next: VersionCursor | null;
 }
 
-/** A slot's time is its proposer's clock: slots of neighbouring times may stand the other way round by this much. */
+/** A slot's time comes from its proposer's clock, so neighbouring slots may be out of order by this much. */
 const CLOCKS_APART_MS = 60_000;
 
-/** No search walks over old rows that are kept for being the newest of their objects. */
+/** Keeps searches from scanning old rows that are retained only as their objects' newest versions. */
 function beginOf(from: number | undefined, { at }: Kept): Date | undefined {
   const begin = Math.max(from ?? 0, at === null ? 0 : at - CLOCKS_APART_MS);
   return begin === 0 ? undefined : new Date(begin);
 }
 
-/** Versions by execution server and time, newest first; only those that are kept with all others of their time. */
+/** Versions by execution server and time, newest first; only within the retention window. */
 export async function findVersions(
   store: Pick<MasterStore, "searchSlots">,
   search: VersionSearch,
@@ -161,7 +164,7 @@ export async function findVersions(
   const versions: FoundVersions["versions"] = [];
   let cursor: VersionCursor | undefined = search.before;
   for (let slots = SLOTS_FIRST; ; slots = SLOTS_NEXT) {
-    // The slot of the cursor is read again for the versions that did not fit: nothing comes between it and the slot above.
+    // Reread the cursor's slot for the versions that did not fit; no slot lies between it and the next number.
     const before = cursor && { at: new Date(cursor.at), slot: BigInt(cursor.slot) + (cursor.index > 0 ? 1n : 0n) };
     const found = await store.searchSlots({ server: search.server, from, to, before, after, limit: slots });
     for (const slot of found) {

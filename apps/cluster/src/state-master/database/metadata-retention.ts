@@ -10,18 +10,18 @@ import type { MasterStore, Reduce, SweepPlace } from "@redoubt/database";
 import type { Logger } from "pino";
 import { reducePayload } from "./reduced-slots.ts";
 
-/** Rows younger than this are whole unless the operator says otherwise: metadataRetentionMs, 0 for all of them. */
+/** The default of metadataRetentionMs: younger rows are not compacted. 0 disables compaction. */
 export const RETENTION_DEFAULT_MS = 30 * 24 * 60 * 60 * 1000;
-/** No database yet, or it fails. */
+/** The retry delay while the database is unavailable. */
 const WAIT_MS = 5_000;
-/** With nothing to do it looks again after a thousandth of the window, but not more often nor more seldom than this. */
+/** When idle, it polls at a thousandth of the window, clamped to this range. */
 const IDLE_MS = { min: 5_000, max: 600_000, windowShare: 1_000 } as const;
-/** While more urgent work waits. */
+/** The pause while more urgent work is pending. */
 const GIVE_WAY_MS = 250;
 const PAUSE_MIN_MS = 20;
-/** Pause after a step, in times of what the step took. */
+/** The pause after a step, as a multiple of the step's duration. */
 const PAUSE_SHARE = 4;
-/** Between two walks over old rows that were left whole. */
+/** The interval between scans of old rows that were left uncompacted. */
 const WALK_EVERY_MS = 600_000;
 
 export interface MetadataRetentionParts {
@@ -82,7 +82,7 @@ export class MetadataRetention {
       try {
         pauseMs = await this.step();
       } catch (error) {
-        // The database is away, or another took its place: whoever writes rows looks after that.
+        // The database is down or was replaced; the row writer handles that.
         if (!this.#closed)
           this.#parts.log.warn(
             { error: error instanceof Error ? error.message : error },
@@ -93,7 +93,7 @@ export class MetadataRetention {
     }
   }
 
-  /** One short transaction at most. Returns for how long to do nothing now. */
+  /** Runs at most one short transaction. Returns how long to pause. */
   async step(): Promise<number> {
     const { isBusy, windowMs } = this.#parts;
     const store = this.#parts.store();
@@ -123,7 +123,7 @@ export class MetadataRetention {
     return true;
   }
 
-  /** Old rows that held a newest version, and do not any more. */
+  /** Compacts old rows that no longer hold any object's newest version. */
   async #walk(store: NonNullable<ReturnType<MetadataRetentionParts["store"]>>): Promise<boolean> {
     if (this.#place === undefined && performance.now() < this.#walkedAt + WALK_EVERY_MS) return false;
     const done = await store.reduceSuperseded(reduce, this.#place);

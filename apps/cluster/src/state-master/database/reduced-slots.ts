@@ -8,9 +8,9 @@ import type { Decision } from "@redoubt/shared";
 import { packGeneral, unpackGeneral } from "../../runtime/record-codec.ts";
 import type { PackedSlot } from "./master-rows.ts";
 
-/** First byte of a reduced payload; a whole one is a msgpack map, which begins otherwise. */
+/** The first byte of a compacted payload. A full payload is a msgpack map, which never starts with it. */
 const REDUCED = 0;
-/** Part of the format: bytes that most slots hold, so that one small row alone can be compressed. Never to be changed. */
+/** A preset dictionary of common bytes, so that a single small row compresses. Part of the format: never change it. */
 const DICTIONARY = Buffer.from(
   "settledsurvivorsvoidedepochOpenedepochholderfaultsToleratedwantedinvalidmembersclosedhomefromto" +
     "primarycomponentservernoncetraffic-regulatorconfiguration-managerexecution-server-1acceptance-test-server-1" +
@@ -24,7 +24,7 @@ export const isReduced = (payload: Uint8Array): boolean => payload[0] === REDUCE
 
 const isNeeded = (decision: Decision): boolean => decision.kind !== "verified" || !decision.readOnly;
 
-/** Undefined: nothing in it is needed any more. */
+/** Undefined if nothing in the slot is still needed. */
 export function reducePayload(payload: Uint8Array): Uint8Array | undefined {
   if (isReduced(payload)) return payload;
   const decisions = (unpackGeneral(payload) as PackedSlot).decisions.filter(isNeeded);
@@ -36,7 +36,7 @@ export function reducePayload(payload: Uint8Array): Uint8Array | undefined {
   return reduced;
 }
 
-/** Of a whole payload or a reduced one. */
+/** Accepts both full and compacted payloads. */
 export function unpackPayload(payload: Uint8Array): PackedSlot {
   if (!isReduced(payload)) return unpackGeneral(payload) as PackedSlot;
   const decisions = unpackGeneral(inflateRawSync(payload.subarray(1), { dictionary: DICTIONARY })) as Decision[];

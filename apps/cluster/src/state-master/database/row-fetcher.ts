@@ -23,7 +23,7 @@ export class RowFetcher {
     this.#ask = ask;
   }
 
-  /** Undefined when nobody has any. */
+  /** Undefined if no peer has any rows. */
   async fetch(after: number): Promise<RowsMessage | undefined> {
     for (let tries = 0; tries < this.#peers.length; tries++) {
       const peer = this.#peers[this.#next % this.#peers.length] as ServerName;
@@ -52,7 +52,7 @@ export class RowFetcher {
 
   received(from: ServerName, message: RowsMessage): void {
     if (this.#waiting?.peer !== from || this.#waiting.after !== message.after) return;
-    // Copies: payloads are views into the link's memory, and are written later.
+    // Copy the payloads: they are views into the link's buffer, and are written later.
     const rows = message.rows.map((row) => ({ ...row, payload: new Uint8Array(row.payload) }));
     const { base } = message;
     const copied = base && { base: { ...base, chainDigest: new Uint8Array(base.chainDigest) } };
@@ -60,7 +60,7 @@ export class RowFetcher {
   }
 }
 
-/** What a peer is answered; undefined while the database is away. */
+/** The response to a peer's fetch; undefined while the database is down. */
 export async function rowsAfter(store: MasterStore | undefined, after: number): Promise<RowsMessage | undefined> {
   try {
     return store && (await readRows(store, after));
@@ -69,7 +69,7 @@ export async function rowsAfter(store: MasterStore | undefined, after: number): 
   }
 }
 
-/** What a follower of the decisions is answered. */
+/** The response to a follower's request for decisions. */
 export async function decisionsAfter(store: MasterStore | undefined, after: number) {
   const found = await rowsAfter(store, after);
   return (
@@ -79,7 +79,7 @@ export async function decisionsAfter(store: MasterStore | undefined, after: numb
         at,
         decisions: unpackSlot(slot, at, payload).decisions,
       })),
-      // Reduced rows hold every decision that a follower needs: none is ever told to look elsewhere.
+      // Compacted rows keep every decision that a follower needs, so it is never redirected.
       through: found.through,
       prunedThrough: 0,
     }
@@ -87,7 +87,7 @@ export async function decisionsAfter(store: MasterStore | undefined, after: numb
 }
 
 async function readRows(store: MasterStore, after: number): Promise<RowsMessage> {
-  // The applied slot first: rows that come in meanwhile are more than was promised, never less.
+  // Read the applied slot first: rows written meanwhile can only exceed what the response claims.
   const applied = Number(await store.appliedSlot());
   const sizes = await store.payloadBytesAfter(BigInt(after), ROWS_MAX);
   let [count, bytes] = [0, 0];
@@ -100,7 +100,7 @@ async function readRows(store: MasterStore, after: number): Promise<RowsMessage>
   const rows = found.map(({ slot, at, payload }) => ({ slot: Number(slot), at: at.getTime(), payload }));
   const isAll = count === sizes.length && count < ROWS_MAX;
   const last = rows.at(-1)?.slot ?? after;
-  // After the rows: one that was reduced meanwhile came whole, which does no harm; the other way round it would.
+  // Read this after the rows: a full row reported as compacted is harmless, but the reverse is not.
   const { reducedThrough, reducedAt, chainDigest } = await store.retention();
   const base = { reducedThrough: Number(reducedThrough), reducedAt: reducedAt.getTime(), chainDigest };
   return {

@@ -12,7 +12,7 @@ const MEMORY_MEGABYTES = 512;
 
 export interface ThreadOrder {
   readonly order: Exclude<SweepOrder, { kind: "end" }>;
-  /** Where the journal has got to, when more of it is to be read. */
+  /** The journal's current extent, when more of it is to be read. */
   readonly extent?: JournalExtent;
 }
 

@@ -13,7 +13,7 @@ import { idleShare, sweepRate } from "./pace.ts";
 import type { ThreadOrder } from "./scrub-reader.ts";
 
 const LEAST_PRIORITY = 19;
-/** A word to the core at least so often. */
+/** The thread reports to the core at least this often. */
 const REST_MS_MAX = 60_000;
 
 const port = parentPort;
@@ -24,7 +24,7 @@ let reader: SweepReader | undefined;
 let journal: StretchReader | undefined;
 let plan: SweepPlan;
 let processors = cpus();
-/** Before that time nothing more is read. */
+/** The earliest time of the next read. */
 let readAt = 0;
 
 /** Gives this thread, not its process, the lowest priority in a background sweep. Only Linux supports this. */

@@ -53,7 +53,7 @@ export class EndUserGate {
   readonly #tokens: Tokens;
   readonly #sessions = new Sessions();
   readonly #accounts: Accounts;
-  /** By the exchange under which the core knows them, which is never a client's. */
+  /** Keyed by the exchange id used with the core, which is never a client's. */
   readonly #waiting = new Map<string, (answer: Answer) => void>();
   readonly #openByAddress = new Map<string, number>();
   #open = 0;
@@ -95,7 +95,7 @@ export class EndUserGate {
     }
     void this.#handle(request, async () => {
       const action = operation?.account?.action;
-      // An expired token must not prevent a login, and a login's reply must belong to nobody who could look it up.
+      // An expired token must not prevent a login, and a login's reply must have no owner who could look it up.
       const { signedIn, ...who } =
         action === "register" || action === "login" ? ANONYMOUS : await this.#identify(request, authorization);
       const known: AdmitRequest = { ...request, ...who, sealedFor: version };

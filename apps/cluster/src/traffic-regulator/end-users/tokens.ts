@@ -24,12 +24,12 @@ const ALGORITHMS = [
 ];
 const CLOCK_TOLERANCE_SECONDS = 30;
 const CACHED_MAX = 20_000;
-/** A key that its issuer has withdrawn is not believed much longer than this. */
+/** Bounds how long a key that its issuer has withdrawn is still trusted. */
 const CACHED_MS = 60_000;
 
 export interface Identity {
   readonly user: string;
-  /** Of the credential for which the token was issued; absent in tokens of other issuers. */
+  /** Identifies the credential for which the token was issued; absent in tokens of other issuers. */
   readonly fingerprint?: string;
   /** Milliseconds since 1970. */
   readonly expiresAt: number;

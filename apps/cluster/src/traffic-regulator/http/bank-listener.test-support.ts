@@ -1,6 +1,6 @@
 /**
- * The client API before a small ledger that does what the regulator promises: a key takes effect once, and is answered the same
- * every time. Answers come in a later turn of the event loop, as in the cluster.
+ * The client API in front of a small ledger with the regulator's guarantees: an idempotency key takes effect once and
+ * always gets the same response. Responses come in a later turn of the event loop, as in the cluster.
  */
 import { createHash } from "node:crypto";
 import { type AdmitRequest, problemResponse } from "@redoubt/protocol";
@@ -10,7 +10,7 @@ export interface BankDoor {
   readonly api: ClientApi;
   /** Amounts that were paid, in the order in which they were. */
   readonly paid: number[];
-  /** Requests that are not answered before the test says so; it gets the call that answers. */
+  /** If set, responses are held back; it receives the function that sends each one. */
   hold: ((answer: () => void) => void) | undefined;
 }
 

@@ -106,9 +106,9 @@ export interface ClientApi {
   /** Where it listens. */
   readonly url: string;
   readonly port: number;
-  /** Answers an exchange; one that is answered or gone already is ignored. */
+  /** Responds to an exchange; ignored if it was already answered or abandoned. */
   respond(exchange: string, answer: Answer): void;
-  /** For connections from now on. */
+  /** Applies to new connections. */
   renewCertificate(certificate: ClientCertificate): void;
   /** Frees the address, and goes on serving the open connections for up to two seconds. */
   drain(): Promise<void>;
@@ -121,7 +121,7 @@ export async function openClientApi(configuration: ClientApiConfiguration, ports
   const exchanges = new Exchanges(configuration, ports, limits);
   const server = new HttpServer(limits, exchanges, configuration.certificate);
   const port = await listenAtAll(server, configuration, exchanges).catch(async (error: unknown) => {
-    // All of them or none: another process may be waiting for the first one.
+    // Bind all addresses or none: another process may be waiting for the first one.
     await server.close();
     throw error;
   });
@@ -170,9 +170,9 @@ type OperationCall = Extract<Route, { kind: "operation" | "own" }>;
 
 interface Waiting {
   readonly connection: Connection;
-  /** It may take effect whatever becomes of the connection. */
+  /** An operation may take effect even if the connection is lost. */
   readonly isOperation: boolean;
-  /** Gives the answer its form; undefined for the paths under /v1. */
+  /** The route that formats the response; undefined for the paths under /v1. */
   readonly route: OwnRoute | undefined;
   /** Undefined for a small request. */
   readonly charge: Charge | undefined;
@@ -185,7 +185,7 @@ interface Sender {
 }
 
 class Exchanges {
-  /** Known once the port is. */
+  /** Set once the port is known. */
   publicUrl = "";
   readonly #ports: ClientApiPorts;
   readonly #limits: ClientApiLimits;

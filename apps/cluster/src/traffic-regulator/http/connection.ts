@@ -20,9 +20,9 @@ export interface ConnectionLimits extends ParserLimits {
   readonly requestTimeoutMs: number;
   /** The idle timeout of new and used connections, as announced to clients. The server waits a little longer. */
   readonly keepAliveMs: number;
-  /** What all unfinished requests may have together. */
+  /** The limit for the buffered bytes of all incomplete requests together. */
   readonly heldBytesMax: number;
-  /** An answer that the client does not take is given up after this long. */
+  /** The timeout for the client to read a response. */
   readonly answerTimeoutMs: number;
   /** How long input is read and discarded after the last response: in total, and while idle. */
   readonly lingerMs: number;
@@ -41,21 +41,21 @@ export interface ConnectionPorts {
   onRequest(request: HttpRequest, connection: Connection): void;
   /** CORS header lines for an answer to this origin; empty without CORS. */
   corsLines(origin: string | undefined): string;
-  /** It is closed, perhaps before it was answered. */
+  /** The connection has closed, possibly before its response was sent. */
   onClosed(connection: Connection): void;
 }
 
-/** Bytes of further requests that are read while one is answered. */
+/** How many bytes of pipelined requests are read while one is in progress. */
 const READ_AHEAD_BYTES_MAX = 64 * 1024;
-/** Answers of one turn leave together, up to this. */
+/** The responses of one event loop turn are written together, up to this length. */
 const TOGETHER_LENGTH_MAX = 64 * 1024;
 /** Grace period beyond the announced idle timeout: a request may be in transit. */
 const KEPT_LONGER_MS = 5_000;
 /** How long to wait for unrecognised bytes to turn into a request. */
 const DOUBT_MS = 1_000;
-/** A client that has closed its sending side may be waiting or gone; after this long it is found out. */
+/** A client that has half-closed may be waiting or gone; it is probed after this long. */
 const GONE_CHECK_MS = 2_000;
-/** The first bytes bring the reset, the second find it. */
+/** The first probe triggers the reset, and the second detects it. */
 const GONE_CHECKS = 2;
 
 const TOO_MUCH = problemResponse("overloaded", {
@@ -66,30 +66,30 @@ const TOO_MUCH = problemResponse("overloaded", {
 export class Connection {
   /** The client's, or the nearest proxy's. */
   readonly address: string;
-  /** Names what is being answered; the server's business. */
+  /** Identifies the request in progress; managed by the server. */
   exchange: string | undefined = undefined;
   readonly #socket: Socket;
   readonly #ports: ConnectionPorts;
   readonly #parser: RequestParser;
   readonly #keptSeconds: number;
-  /** Of the request that is being answered; its body is not kept. */
+  /** The request line of the request in progress; its body is not kept. */
   #line: RequestLine | undefined;
   #keepsAlive = false;
   #isAdvancing = false;
-  /** Not yet written. */
+  /** Output that has not been written yet. */
   #text = "";
-  /** The client has not taken what was written. */
+  /** The socket's write buffer is full. */
   #isClogged = false;
   #isPaused = false;
-  /** The client sends no more. */
+  /** The client has closed its sending side. */
   #hasEnded = false;
   #goneChecks = 0;
-  /** Nothing more will be answered. */
+  /** No further responses will be sent. */
   #isOver = false;
-  /** When what it waits for began. */
+  /** When the current wait began. */
   #since: number;
   #heardAt: number;
-  /** Its part of what all connections hold. */
+  /** This connection's share of the server's `heldBytes`. */
   #heldBytes = 0;
 
   constructor(socket: Socket, ports: ConnectionPorts) {
@@ -107,7 +107,7 @@ export class Connection {
       this.#since = ports.nowMs;
       this.#advance();
     });
-    // Whatever it is, "close" follows.
+    // "close" follows every error.
     socket.on("error", () => undefined);
     socket.on("close", () => {
       this.#count(0);
@@ -115,7 +115,7 @@ export class Connection {
     });
   }
 
-  /** Answers the request that was handed out last. */
+  /** Responds to the request in progress. */
   answer(answer: Answer): void {
     const line = this.#line;
     if (!line) throw new Error("a connection has nothing to answer");
@@ -132,7 +132,7 @@ export class Connection {
     this.#advance();
   }
 
-  /** The server closes: an answer that is owed is still given. */
+  /** Shuts the connection down; a pending response is still sent. */
   shutDown(notTaken: Answer): void {
     if (this.#line || this.#isOver) return;
     if (this.#parser.isBetweenRequests) this.#isOver = true;
@@ -148,7 +148,7 @@ export class Connection {
     this.#socket.destroy();
   }
 
-  /** The client sends no more, and nothing that it sent is left. */
+  /** True if the client has closed its sending side and no input remains. */
   #isLast(): boolean {
     return this.#hasEnded && this.#parser.isBetweenRequests;
   }
@@ -171,7 +171,7 @@ export class Connection {
     }
   }
 
-  /** Keeps the sum of what all connections hold. */
+  /** Updates the total of bytes held by all connections. */
   #count(heldBytes = this.#parser.heldBytes): void {
     this.#ports.heldBytes += heldBytes - this.#heldBytes;
     this.#heldBytes = heldBytes;
@@ -183,7 +183,7 @@ export class Connection {
     this.#advance();
   }
 
-  /** Takes requests until one waits for its answer or bytes are missing, and writes what was answered meanwhile. */
+  /** Processes requests until one awaits its response or input runs out, then writes the finished responses. */
   #advance(): void {
     if (this.#isAdvancing) return;
     this.#isAdvancing = true;
@@ -198,7 +198,7 @@ export class Connection {
     this.#count();
   }
 
-  /** False when there is nothing to take yet. */
+  /** False if no event is available yet. */
   #takeNext(): boolean {
     const event = this.#parser.next();
     switch (event?.kind) {
@@ -211,7 +211,7 @@ export class Connection {
         this.#refuseProblem(event.problem);
         return true;
       case "expects-continue":
-        // Who has begun to send waits for nothing.
+        // A client that has started sending its body needs no 100 Continue.
         if (this.#parser.heldBytes === 0) this.#text += CONTINUE_TEXT;
         return true;
       case undefined: {
@@ -262,8 +262,8 @@ export class Connection {
   }
 
   /**
-   * The system of a client that is gone answers any bytes with a reset. An unasked "100 Continue" means nothing to a client that
-   * is there (RFC 9110 §15.2.1).
+   * If the client is gone, its system responds to any bytes with a reset. A live client ignores an unsolicited "100
+   * Continue" (RFC 9110 §15.2.1).
    */
   #checkGone({ isHttp10 }: RequestLine): void {
     if (this.#goneChecks === GONE_CHECKS || isHttp10) return;

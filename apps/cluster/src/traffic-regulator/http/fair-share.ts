@@ -31,7 +31,7 @@ export function requestCost(body: Uint8Array, queryLength = 0): number {
 export interface Charge {
   readonly sender: string;
   readonly cost: number;
-  /** It is not given back before this time. */
+  /** The charge is not released before this time. */
   heldUntil: number;
 }
 

@@ -90,7 +90,7 @@ export class HttpServer implements ConnectionPorts {
     });
   }
 
-  /** For connections from now on. */
+  /** Applies to new connections. */
   renewCertificate(certificate: ClientCertificate): void {
     this.#tls?.renew(certificate);
   }
@@ -123,7 +123,10 @@ export class HttpServer implements ConnectionPorts {
     while (!isDone() && performance.now() < endsAt) await sleep(DRAIN_POLL_MS);
   }
 
-  /** Takes no more requests; resolves when all connections are closed. What is being answered must be answered at once. */
+  /**
+   * Stops accepting requests, and resolves when all connections are closed. Requests in progress must be answered at
+   * once.
+   */
   async close(): Promise<void> {
     this.isClosing = true;
     const timer = setTimeout(() => {

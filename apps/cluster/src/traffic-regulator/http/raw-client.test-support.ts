@@ -32,7 +32,7 @@ export class RawClient {
     this.#socket.write(typeof bytes === "string" ? Buffer.from(bytes, "latin1") : bytes);
   }
 
-  /** Resolves when the system has taken all of it. */
+  /** Resolves when the kernel has accepted all bytes. */
   sendAll(bytes: Buffer): Promise<Error | null | undefined> {
     return new Promise((resolve) => this.#socket.write(bytes, resolve));
   }
@@ -66,7 +66,7 @@ export class RawClient {
     };
   }
 
-  /** What comes until the server closes the connection. */
+  /** Everything received until the server closes the connection. */
   async readRest(): Promise<string> {
     while (!this.#isClosed) await this.#more();
     return this.#take(this.#bytes.length).toString("utf8");

@@ -21,7 +21,7 @@ export type ParsedInput = { readonly ok: true; readonly value: unknown } | Refus
 export interface ValidatedInput {
   /** By field; empty when the contract allows it, or has no such operation. */
   readonly problems: readonly FieldProblem[];
-  /** Version of the application whose contract was asked. */
+  /** The application version whose contract validated the input. */
   readonly validatedBy: string;
 }
 
@@ -36,10 +36,10 @@ const problem = (status: InputProblem["status"], detail: string, errors: readonl
 export const tooLarge = (bytesMax: number): Refused => problem(413, `The body must not exceed ${bytesMax} bytes.`);
 
 const JSON_TYPE = /^application\/(?:[a-z0-9.+-]+\+)?json$/;
-/** RFC 9110 §8.3.2 has the quotation marks, everyday clients the name without its hyphen; ASCII is a part of it. */
+/** Accepts quotes (RFC 9110 §8.3.2), the common spelling without a hyphen, and ASCII, which is a subset of UTF-8. */
 const UTF8_CHARSET = /^charset=("?)(?:utf-?8|us-ascii)\1$/;
 
-/** `undefined` when the media type is one that is read. */
+/** `undefined` if the media type is supported. */
 export function mediaTypeProblem({ contentType, contentEncoding }: RequestFields): Refused | undefined {
   if (contentType !== "application/json") {
     const [type = "", ...parameters] = (contentType ?? "").toLowerCase().split(";");

@@ -6,7 +6,7 @@ const SECOND_MS = 1_000;
 let dateSecond = -1;
 let dateText = "";
 
-/** Made once a second. */
+/** Cached for a second. */
 function currentDate(): string {
   const second = Math.floor(Date.now() / SECOND_MS);
   if (second !== dateSecond) {
@@ -25,7 +25,7 @@ export interface ResponseManner {
   readonly corsLines: string;
 }
 
-/** Names and values of the headers are ours; the only client's text is the checked header names of a preflight. */
+/** All header names and values are ours, except for the validated header names of a preflight. */
 export function responseText(
   { status, headers, bodyText }: Answer,
   { isHead, keptSeconds, corsLines }: ResponseManner,

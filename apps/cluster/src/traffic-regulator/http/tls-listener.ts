@@ -58,7 +58,7 @@ export class TlsDoor {
     });
   }
 
-  /** Those that are handed on are no longer its business. */
+  /** Closes only the sockets that have not been handed on. */
   close(): void {
     for (const socket of this.#undecided) socket.destroy();
   }

@@ -37,7 +37,7 @@ const TIOCLINUX = 0x541c;
 
 type Numbers = readonly [name: string, x64: number | null, arm64: number | null];
 
-/** Foreign memory and processes, the kernel itself, mounts and namespaces, keys, the clock. */
+/** Calls that kill the process: access to other processes, the kernel, mounts, namespaces, keys and the clock. */
 const ENDING: readonly Numbers[] = [
   ["ptrace", 101, 117],
   ["process_vm_readv", 310, 270],
@@ -96,7 +96,7 @@ const ENDING: readonly Numbers[] = [
   ["vfork", 58, null],
 ];
 
-/** Harmless for the caller when they fail, and not worth their risk. */
+/** Calls that return an error: callers tolerate their failure, and allowing them is not worth the risk. */
 const FAILING: readonly (readonly [...Numbers, SystemCallAction])[] = [
   ["io_uring_setup", 425, 425, ENOSYS],
   ["io_uring_enter", 426, 426, ENOSYS],

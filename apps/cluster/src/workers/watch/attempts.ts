@@ -60,14 +60,14 @@ function isNew(execution: string, attempt: string): boolean {
   return true;
 }
 
-/** The process's entry takes over; what was noted before it did comes first. */
+/** Attaches the entry module's listener, and first passes it the violations recorded so far. */
 export function listenForAttempts(take: AttemptListener): void {
   listener = take;
   for (const attempt of waiting) take(attempt);
   waiting = [];
 }
 
-/** In the process: hears what its threads note. Called before the first thread is started. */
+/** Makes the main thread listen for its threads' violations. Call before the first thread is started. */
 export function hearThreads(): void {
   if (!isMainThread || channelToThreads) return;
   channelToThreads = new BroadcastChannel(CHANNEL);

@@ -18,7 +18,7 @@ const ACTS: Readonly<Record<string, AttemptAct>> = {
   WorkerThreads: "thread",
 };
 
-/** An error passes several hooks on its way out; the innermost knows most. */
+/** An error passes through several hooks; only the innermost, which knows most, records it. */
 const noted = new WeakSet<object>();
 const NOT_FOUND = /^Cannot find module '([^']+)'/;
 
@@ -43,7 +43,7 @@ export function refusal(what: string): Error {
   return Object.assign(error, { code: "ERR_ACCESS_DENIED", permission: "Redoubt", resource: what });
 }
 
-/** Every function of a module; `describe` names what a call is aimed at when the error does not. */
+/** Hooks every function of a module; `describe` names a call's target if the error does not. */
 export function watchModule(module: object, describe: (name: string, values: readonly unknown[]) => string): void {
   const methods = module as Methods;
   for (const name of Object.keys(methods)) {
@@ -77,7 +77,7 @@ function watched(original: AnyFunction, describe: (values: readonly unknown[]) =
   };
 }
 
-/** Puts a function in another's place with everything that hangs on it, its promisified form among it. */
+/** Replaces a function, preserving its properties, including its promisified form. */
 export function replace(methods: Methods, name: string, replacement: AnyFunction): void {
   const original = methods[name] as AnyFunction & { [promisify.custom]?: AnyFunction };
   const properties = Object.getOwnPropertyDescriptors(original) as PropertyDescriptorMap;
@@ -97,7 +97,7 @@ export function replace(methods: Methods, name: string, replacement: AnyFunction
   });
 }
 
-/** Refuses functions of a module: by their callback, their promise, or by throwing, as they would fail themselves. */
+/** Makes a module's functions fail in their usual way: through the callback, the promise or an exception. */
 export function refuseMethods(
   module: object,
   names: readonly string[],

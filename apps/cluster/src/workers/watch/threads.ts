@@ -10,7 +10,7 @@ import { refusal } from "./denials.ts";
 /** Alive at the same time in one process or thread. */
 export const THREADS_MAX = 16;
 const HEAP_MEGABYTES_MAX = 256;
-/** Compiled code. Else each thread takes half a gigabyte of the data that the worker may have (code-range.ts). */
+/** The limit for compiled code. Without it, each thread takes 512 MB of the worker's data limit (code-range.ts). */
 const CODE_MEGABYTES_MAX = 16;
 
 const live = new Map<Worker, string | null>();
@@ -53,7 +53,7 @@ function refuseUnconfined(given: WorkerOptions): void {
   throw refusal(`thread: ${what}`);
 }
 
-/** Takes the constructor's place in `node:worker_threads`. */
+/** Replaces the constructor in `node:worker_threads`. */
 export function confinedWorkerClass(): typeof Worker {
   const Original = Worker;
   function Confined(this: unknown, filename: string | URL, options?: WorkerOptions): Worker {
@@ -71,7 +71,7 @@ export function confinedWorkerClass(): typeof Worker {
   Object.defineProperty(Confined, "name", { value: "Worker" });
   Confined.prototype = Original.prototype;
   Object.setPrototypeOf(Confined, Object.getPrototypeOf(Original) as object);
-  // Instances must not lead to the constructor that confines nothing.
+  // Instances must not expose the unrestricted constructor.
   Object.defineProperty(Original.prototype, "constructor", { value: Confined, configurable: true, writable: true });
   return Confined as unknown as typeof Worker;
 }

@@ -16,7 +16,7 @@ import { confinedWorkerClass, endThreadsOf } from "./threads.ts";
 
 /** The interface for the process's entry module. It is removed before the application is loaded. */
 export interface WorkerWatch {
-  /** Runs an execution; what is tried inside, later and in its threads is noted in its name. */
+  /** Runs an execution. Violations in it, in its later callbacks and in its threads are attributed to it. */
   run<Result>(execution: string, work: () => Result): Result;
   /** The execution that the calling code runs for; null outside of any. */
   current(): string | null;
@@ -83,7 +83,7 @@ function refuseSignals(): void {
   refuseMethods(os, ["setPriority"], "signal", "throw", named);
 }
 
-/** The library below Node reads the list of users itself, past the permission model. */
+/** libuv reads the user database directly, bypassing the permission model. */
 function hideUser(): void {
   refuseMethods(os, ["userInfo"], "read-file", "throw", () => "/etc/passwd");
   replace(os as never, "homedir", () => "/");
@@ -93,7 +93,7 @@ function watchFiles(): void {
   const firstValue = (_name: string, values: readonly unknown[]): string => String(values[0]);
   watchModule(fs, firstValue);
   watchModule(fs.promises, firstValue);
-  // It answers "no" where others are denied.
+  // existsSync returns false where other calls throw a denial.
   const { existsSync } = fs;
   replace(fs as never, "existsSync", (path) => {
     const permission = (process as { permission?: { has(scope: string, path: string): boolean } }).permission;

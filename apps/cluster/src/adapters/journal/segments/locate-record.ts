@@ -14,9 +14,9 @@ import { scanRecords } from "./segment-scan.ts";
 
 export interface RecordLocation {
   readonly path: string;
-  /** Of the first byte of the payload; in an archive, of the compressed block that holds it. */
+  /** The file offset of the payload; in an archive, of the compressed block that holds it. */
   readonly offset: number;
-  /** Of the payload; in an archive, of the compressed block. */
+  /** The size of the payload; in an archive, of the compressed block. */
   readonly bytes: number;
 }
 

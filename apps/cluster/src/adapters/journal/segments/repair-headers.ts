@@ -21,7 +21,7 @@ import {
 import { fileNameOf, listSegments, loadSegmentFile, readHeader, type SegmentFile } from "./segment-load.ts";
 import { scanRecords } from "./segment-scan.ts";
 
-/** Where a segment must begin: what the records before it leave. */
+/** The state at which a segment must start, derived from the preceding records. */
 interface Joint {
   readonly firstRecord: number;
   readonly startChain: Uint8Array;
@@ -85,7 +85,7 @@ async function jointBefore(
   return { firstRecord: 0, startChain: Buffer.alloc(CHAIN_BYTES), identity, segmentBytes };
 }
 
-/** The header, if the first record of the file follows the joint. */
+/** The rebuilt header, if the file's first record continues from the joint. */
 async function headerAt(
   disk: JournalDisk,
   directory: string,

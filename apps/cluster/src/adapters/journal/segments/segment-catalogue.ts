@@ -22,7 +22,7 @@ export class SegmentCatalogue {
     return this.#entries;
   }
 
-  /** The number of the oldest record that is still there (or will be the first). */
+  /** The number of the oldest retained record, or of the first one to come. */
   get firstRecord(): number {
     return this.#entries[0]?.header.firstRecord ?? 0;
   }

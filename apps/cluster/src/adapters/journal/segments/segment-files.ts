@@ -10,9 +10,7 @@ import { type OpenSegment, prepareSegment, publishSegment } from "../recovery.ts
 import type { Block } from "../staging.ts";
 import { SEGMENT_HEADER_BYTES, type SegmentHeader } from "./segment-format.ts";
 
-/**
- * Making what was written durable failed. Whatever the system's reason, trying again could report success for bytes it has dropped.
- */
+/** A sync failed. It must not be retried, because a retry could report success for data that the kernel has dropped. */
 export class SyncFailedError extends Error {
   override readonly name = "SyncFailedError";
   readonly code: string | undefined;
@@ -39,11 +37,11 @@ export class SegmentFiles {
   #header: SegmentHeader;
   #writtenOffset: number;
   #prepared: Promise<number> | undefined;
-  /** Preparing ahead failed: the next segment is made when it is needed. */
+  /** Preallocation failed, so the next segment is created on demand. */
   #prepareLate = false;
   /** The kernel reports a failure to only one fdatasync, so syncs are serialised, and all fail after one has failed. */
   #lastSync: Promise<void> = Promise.resolve();
-  /** Syncs under way; a file is closed only when none uses it. */
+  /** Syncs in progress, by descriptor; a file is closed only when it has none. */
   readonly #syncing = new Map<number, number>();
   readonly #retired = new Set<number>();
 
@@ -60,12 +58,12 @@ export class SegmentFiles {
     return this.#header.segmentNumber;
   }
 
-  /** Everything before this offset of the segment has been written (not: synced). */
+  /** Everything before this segment offset has been written, though not necessarily synced. */
   get writtenOffset(): number {
     return this.#writtenOffset;
   }
 
-  /** Writes one block at its place, starting its segment first if it is the first of one. */
+  /** Writes one block at its offset. The first block of a segment creates that segment. */
   async write(block: Block): Promise<void> {
     const { newSegment } = block;
     if (newSegment !== undefined && newSegment.segmentNumber !== this.segmentNumber) await this.#changeOver(newSegment);
@@ -77,7 +75,7 @@ export class SegmentFiles {
       (block.offset + block.used) * 2 > this.#header.segmentBytes
     ) {
       this.#prepared = prepareSegment(this.#disk, this.#directory, this.#segmentBytes);
-      // A failure is of interest only when the file is needed; then it is tried again.
+      // A failed preallocation is retried when the file is needed.
       this.#prepared.catch(() => {
         this.#prepareLate = true;
         this.#prepared = undefined;
@@ -85,7 +83,7 @@ export class SegmentFiles {
     }
   }
 
-  /** Makes everything written so far durable (segments are left only when all in them is). */
+  /** Makes everything written so far durable. Earlier segments were synced at their rollover. */
   async sync(): Promise<void> {
     const descriptor = this.#descriptor;
     this.#syncing.set(descriptor, (this.#syncing.get(descriptor) ?? 0) + 1);

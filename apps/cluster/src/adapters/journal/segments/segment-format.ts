@@ -29,7 +29,7 @@ export const RECORD_HEADER_BYTES = 40;
 export const CHAIN_BYTES = 16;
 export const IDENTITY_BYTES = 16;
 export const SMALLEST_SEGMENT_BYTES = 4096;
-/** Offsets are 32-bit numbers; half of that leaves no doubt about signs. */
+/** Offsets are 32-bit numbers; this limit keeps them clear of the sign bit. */
 export const LARGEST_SEGMENT_BYTES = 0x4000_0000;
 
 const MAGIC = "RDBTJNL2";
@@ -53,7 +53,7 @@ export interface SegmentHeader {
   readonly firstRecord: number;
   /** The chain value after the last record of the segment before (16 bytes). */
   readonly startChain: Uint8Array;
-  /** Names the journal (16 bytes). */
+  /** The journal's id (16 bytes). */
   readonly identity: Uint8Array;
 }
 

@@ -36,7 +36,7 @@ export function fileNameOf({ segmentNumber, kind }: SegmentFile): string {
   return kind === "archive" ? archiveFileName(segmentNumber) : segmentFileName(segmentNumber);
 }
 
-/** The segments in a folder, ascending; of one that is there in both forms the uncompressed one. Throws if one is missing in between. */
+/** Lists a folder's segments in ascending order, preferring the uncompressed file if both exist. Throws on a gap. */
 export function listSegments(directory: string): SegmentFile[] {
   const kinds = new Map<number, SegmentKind>();
   for (const name of readdirSync(directory)) {
@@ -100,7 +100,7 @@ export async function loadSegment(disk: JournalDisk, descriptor: number, file: S
   return loadSegmentBytes(disk, descriptor, await readHeader(disk, descriptor, file), file.kind);
 }
 
-/** The same where the header is known. */
+/** Like `loadSegment`, for a segment whose header is known. */
 export async function loadSegmentBytes(
   disk: JournalDisk,
   descriptor: number,

@@ -112,7 +112,7 @@ function findIntactBehind(
     if (offset <= damagedOffset || offset % 8 !== 0) continue;
     if (decodeRecord(bytes, offset, offset, header.salt) === undefined) continue;
     const index = storedIndex(bytes, offset);
-    // No more records fit between the two than the smallest possible ones.
+    // The gap can hold at most as many records as fit at the minimum record size.
     const indexMax = damagedIndex + (offset - damagedOffset) / recordBytes(1);
     if (index <= damagedIndex || index > indexMax) continue;
     if (recordsExpected !== undefined && index >= recordsExpected) continue;

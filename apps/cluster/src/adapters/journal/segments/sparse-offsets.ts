@@ -28,7 +28,7 @@ export class SparseOffsets {
     this.#offsets.push(offset);
   }
 
-  /** The last noted record at or before `index`. */
+  /** The last indexed record at or before `index`. */
   span(index: number): NotedSpan | undefined {
     let low = 0;
     let high = this.#indexes.length - 1;

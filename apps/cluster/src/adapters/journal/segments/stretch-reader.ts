@@ -8,7 +8,7 @@ import { SegmentCatalogue, type SegmentEntry } from "./segment-catalogue.ts";
 import { fileNameOf, JournalDamagedError, type LoadedSegment, loadSegmentBytes } from "./segment-load.ts";
 import { type SegmentClosing, scanRecords } from "./segment-scan.ts";
 
-/** What the writer knows of its journal at one moment; plain data, so that it can be given to another thread. */
+/** A snapshot of the writer's view of its journal, as plain data that can be sent to another thread. */
 export interface JournalExtent {
   readonly directory: string;
   readonly segments: readonly SegmentEntry[];
@@ -70,7 +70,7 @@ export class StretchReader {
     const { records, chain } = this.#extent;
     const { firstRecord } = entry.header;
     const closing = this.#catalogue.closingOf(entry);
-    // The next segment may be there before the last records of this one are.
+    // The next segment may exist before this one's last records are written.
     return closing && firstRecord + closing.records <= records ? closing : { records: records - firstRecord, chain };
   }
 
