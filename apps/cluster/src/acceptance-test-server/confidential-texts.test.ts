@@ -37,7 +37,7 @@ function copyOf(texts: ConfidentialTexts): ConfidentialTexts {
 }
 
 describe("ConfidentialTexts", () => {
-  it("watches a text once its change is verified, and no longer once another one is", () => {
+  it("indexes a value once its change is verified, and drops it once a later change is", () => {
     const texts = new ConfidentialTexts(contract);
     texts.stored(change({ id: "one", writes: { "account/1": holder("Amara Okafor"), "note/1": "no JSON" } }));
     expect(finds(texts, "Amara Okafor")).toBe(false);
@@ -52,7 +52,7 @@ describe("ConfidentialTexts", () => {
     expect(finds(texts, "Benedikt Moretti")).toBe(false);
   });
 
-  it("ends with the last verified text also when pending changes change it there and back", () => {
+  it("keeps the last verified value when pending changes change it and revert it", () => {
     const texts = new ConfidentialTexts(contract);
     texts.stored(change({ id: "one", writes: { "account/1": holder("Amara Okafor") } }));
     texts.decided([verified("one")]);
@@ -77,7 +77,7 @@ describe("ConfidentialTexts", () => {
     expect(finds(copy, "Customer number 8999")).toBe(true);
   });
 
-  it("ends with the last verified texts when its checkpoint was made bit by bit while texts changed there and back", () => {
+  it("keeps the last verified values when they change and revert during an incremental checkpoint", () => {
     const texts = new ConfidentialTexts(contract);
     const name = (round: number) => `${round % 2 === 0 ? "Amara Okafor" : "Benedikt Moretti"}`;
     const tell = (to: ConfidentialTexts, round: number) => {
@@ -106,7 +106,7 @@ describe("ConfidentialTexts", () => {
     }
   });
 
-  it("forgets the oldest pending changes first, so that an intruder's inventions cost no more than their limit", () => {
+  it("evicts the oldest pending changes first, so that an attacker's changes use bounded memory", () => {
     const texts = new ConfidentialTexts(contract);
     for (let index = 0; index < 40_000; index++)
       texts.stored(change({ id: `id ${index}`, writes: { "account/1": holder(`Invented name ${index}`) } }));

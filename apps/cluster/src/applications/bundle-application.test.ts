@@ -105,7 +105,7 @@ test("an application whose patterns have flags and needless escapes is bundled, 
   expect(validateValue("count", { name: "A1", by: 1 })).toMatchObject([{ field: "/name" }]);
 });
 
-test("an application may call our packages as an installed one does, its acceptance test too", async () => {
+test("an application and its acceptance test may import our packages by their installed names", async () => {
   const [contract, acceptance] = [CONTRACT, ACCEPTANCE].map((text) =>
     text.replace("@redoubt/application", "redoubt/application"),
   );

@@ -1,6 +1,7 @@
 /**
- * Whatever the test kit accepts or refuses, a cluster's processes accept or refuse with the same check: the same generated applications
- * and requests, once in the kit and once through what regulator, execution server and member make of a bundle.
+ * The test kit and a cluster must accept and refuse the same things with the same check. The same generated
+ * applications and requests run once in the kit, and once through the bundle as the regulator, execution server and
+ * replica use it.
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -45,7 +46,7 @@ async function filesOf(folder: string): Promise<ApplicationFiles> {
   return (await import(pathToFileURL(join(folder, "all.mjs")).href)) as ApplicationFiles;
 }
 
-/** On the first state, as the cluster's side is. */
+/** Runs on the initial state, like the cluster's side. */
 async function inKit(kit: TestKit, operation: string, input: unknown): Promise<End> {
   for (const object of kit.objects()) if (object !== FIRST) kit.put(object, null);
   try {
@@ -56,7 +57,7 @@ async function inKit(kit: TestKit, operation: string, input: unknown): Promise<E
   }
 }
 
-/** The processes of a cluster that see a request, one after the other, on the first state. */
+/** The cluster's processes that handle a request, in order, on the initial state. */
 function clusterOf(application: LoadedApplication) {
   const { contract } = application;
   const served = serveContract(application, createHasher());
@@ -126,7 +127,7 @@ const effectOf = ({ hash }: LoadedApplication, execution: string, operation: str
 const endOf = (verdict: Verdict): End =>
   verdict.kind === "pass" ? "pass" : `${verdict.kind === "fail" ? verdict.check : "unable"}: ${verdict.detail}`;
 
-/** Inputs that the schemas allow, and those that are near. */
+/** Inputs that the schemas allow, and near misses. */
 function inputsOf(contract: ContractJson, { name, values }: GeneratedApplication["operations"][number], seed: number) {
   const schema = contract.operations[name]?.input as { properties: { value: Readonly<Record<string, unknown>> } };
   const generated = fc.sample(arbitraryOf(schema.properties.value), { seed, numRuns: VALUES_GENERATED });
@@ -137,7 +138,7 @@ function inputsOf(contract: ContractJson, { name, values }: GeneratedApplication
   ];
 }
 
-/** Of a refused input the first field is compared, of a thrown error its sentence; the cluster also says where it was thrown. */
+/** Compares a refused input's first field and a thrown error's message, without the location that the cluster adds. */
 function comparable(end: End): End {
   if (end.startsWith("input: ")) return /^input: [^:,]*/.exec(end)?.[0] ?? end;
   // Only the cluster adds the source line.

@@ -59,7 +59,7 @@ describe("input", () => {
     ],
     [[], { field: "", expected: "object", got: "array" }],
     [null, { field: "", expected: "object", got: "null" }],
-  ])("%j is refused naming field, expectation and what came", (input, problem) => {
+  ])("%j is refused with the field, the expected value and the received type", (input, problem) => {
     expect(problemsOf("transfer", input)).toContainEqual(problem);
   });
 
@@ -99,7 +99,7 @@ describe("input", () => {
     expect(problemsOf("balance", extra)).toEqual([{ field: "/__proto__", expected: "no such field", got: "present" }]);
   });
 
-  test("text that fits the schema but is no key of an object is refused", () => {
+  test("a string that fits the schema but is not a valid object key is refused", () => {
     const notes = defineContract({
       name: "notes",
       title: "Notes",
@@ -126,7 +126,7 @@ describe("input", () => {
   });
 });
 
-describe("what zod says is what is enforced:", () => {
+describe("zod's rules are enforced:", () => {
   const id = z
     .string()
     .trim()
@@ -165,7 +165,7 @@ describe("what zod says is what is enforced:", () => {
     expect(order({ sku: "tea", phone: "5551234" })).toMatchObject({ problems: [{ field: "/phone" }] });
   });
 
-  test("objects are named by what an input means: trimmed, and with its defaults", () => {
+  test("objects are named by the normalised input: trimmed, with defaults applied", () => {
     const access = evaluateAccess(shop, "order", { sku: " Tea ", dropped: 1 });
     expect(access.ok && access.value.map(({ object }) => object)).toEqual(["product/tea", "product/main"]);
   });
@@ -194,7 +194,7 @@ describe("OpenAPI document", () => {
     });
   });
 
-  test("tells of 202 where quarantined requests are held, and of the path where their clients ask", () => {
+  test("documents 202 where quarantined requests are held, and the status path for their clients", () => {
     const { operations } = contract;
     const transfer = operations.transfer as (typeof operations)[string];
     const held = openApiOf({ ...contract, operations: { transfer: { ...transfer, onQuarantine: "hold" } } }) as {
@@ -217,7 +217,7 @@ describe("OpenAPI document", () => {
     expect(responses?.["422"]?.description).toContain("urn:redoubt:bank:insufficient-funds");
   });
 
-  test("leads every reference to a schema: those with an id, those inside themselves, and two of one name", () => {
+  test("resolves every reference: schemas with an id, recursive ones, and two with the same name", () => {
     type Tree = { name: string; children: Tree[] };
     const tree: z.ZodType<Tree> = z.lazy(() => z.strictObject({ name: z.string(), children: z.array(tree) }));
     const named = z.strictObject({ tree }).meta({ id: "Wood" });

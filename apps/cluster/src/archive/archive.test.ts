@@ -62,7 +62,7 @@ test("what was written is read back, only its owner can read it, and tar can ope
   expect(existsSync(join(folder, BUNDLE))).toBe(true);
 });
 
-test("a backup that fails leaves no file, and none is written over", async () => {
+test("a failed backup leaves no file, and no file is overwritten", async () => {
   async function* failing(): AsyncGenerator<Content> {
     yield { name: ABOUT_FILE, text: JSON.stringify(about) };
     throw new Error("the database went away");
@@ -80,7 +80,7 @@ test("a draft that fails its check never gets the name of a backup", async () =>
   expect([existsSync(file), existsSync(`${file}.part`)]).toEqual([false, false]);
 });
 
-test("a file that is cut anywhere is refused", async () => {
+test("a file that is truncated anywhere is refused", async () => {
   await write();
   const whole = readFileSync(file);
   for (const length of [0, 5, 200, Math.floor(whole.length / 2), whole.length - 30, whole.length - 1]) {

@@ -34,7 +34,7 @@ afterEach(async () => {
   scratch.remove();
 });
 
-test("servers that keep something durable stand still during the work, others do not, and all go on", async () => {
+test("servers with durable state are paused during the work, others are not, and all resume", async () => {
   const replica = await start("state-replica-1");
   const database = await start("postgres-master-1");
   const stillMs = await atOneMoment(scratch.path, async () => {
@@ -44,7 +44,7 @@ test("servers that keep something durable stand still during the work, others do
   expect(isStopped(replica)).toBe(false);
 });
 
-test("they go on when the work fails", async () => {
+test("the servers resume when the work fails", async () => {
   const master = await start("state-master-2");
   const failing = atOneMoment(scratch.path, async () => {
     expect(isStopped(master)).toBe(true);

@@ -12,7 +12,7 @@ const attempt = (target: string): WorkerAttempt => ({
 
 afterEach(() => vi.useRealTimers());
 
-test("equal attempts are one entry with their number, told once", () => {
+test("identical attempts are counted in one entry and reported once", () => {
   const reports = new AttemptReports(() => {});
   for (const target of ["a:1", "b:2", "a:1"]) reports.note(attempt(target));
   expect(reports.take()).toMatchObject([
@@ -23,7 +23,7 @@ test("equal attempts are one entry with their number, told once", () => {
   reports.close();
 });
 
-test("the next report is hastened once, not by every attempt", () => {
+test("the next report is expedited once, not by every attempt", () => {
   vi.useFakeTimers();
   const hasten = vi.fn();
   const reports = new AttemptReports(hasten);

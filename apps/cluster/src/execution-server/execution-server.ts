@@ -89,9 +89,7 @@ export async function runExecutionServer(
   const attempts = new AttemptReports(() => server.healthChanged());
   const limits = new LimitWarnings(({ limit, detail }) => server.log.warn({ limit, detail }, "close to a limit"));
   const written = new ApplicationOutput(server.log);
-  /**
-   * Work waits until a worker has loaded the application, because the regulator's deadlines do not allow for loading.
-   */
+  /** Work waits until a worker has loaded the application: the regulator's deadlines do not allow for loading. */
   const pools = new ExecutionPools({
     applications,
     runs: (version) => (version.hash === application.hash ? seams.application : version),

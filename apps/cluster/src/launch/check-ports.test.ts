@@ -6,7 +6,7 @@ import { checkPorts } from "./check-ports.ts";
 let taken: Server | undefined;
 afterEach(() => new Promise<void>((resolve) => (taken ? taken.close(() => resolve()) : resolve())));
 
-/** Where most programs listen that were told no address: "::", and with it every IPv4 address. */
+/** Listens on "::", the usual default, which also binds every IPv4 address. */
 async function takePort(): Promise<number> {
   const server = createServer();
   taken = server;
@@ -18,14 +18,14 @@ test.each([
   [0, "client API"],
   [12, "servers"],
   [75, "Postgres"],
-])("a port that another program has at every address is refused with its name (offset %i)", async (offset, what) => {
+])("a port that another program holds on all addresses is refused with its name (offset %i)", async (offset, what) => {
   const port = await takePort();
   const cluster = { portBase: port - offset, nodes: [] as unknown } as ClusterFile;
   const message = await checkPorts(cluster, true).then(
     () => "free",
     (error: Error) => error.message,
   );
-  // Should a neighbour of the port be taken as well, that one may be told first.
+  // If a neighbouring port is also taken, it may be reported first.
   expect(message).toMatch(/^port \d+ \(.*\) is taken by /);
   if (message.startsWith(`port ${port} `))
     expect(message).toMatch(new RegExp(`\\(${what}\\) is taken by .* \\(pid ${process.pid}\\)`));

@@ -12,7 +12,7 @@ const FIRST_MIGRATIONS = [
   "20260301000000_retention",
 ];
 
-test("an older folder says what is migrated, this version's nothing, a newer one is refused", () => {
+test("an older folder lists its migrations, a current one has none, and a newer one is refused", () => {
   expect(migrationsOf(1)).toHaveLength(DATA_FORMAT - 1);
   expect(migrationsOf(1)[0]).toBe(
     "migrating this data folder: checkpoints of state replicas are rebuilt to include invalid changes",

@@ -30,19 +30,19 @@ const take = {
 };
 const look = { ...take, title: "Look", input: z.strictObject({ sku }), readOnly: true };
 
-test("a person is shown a reading request about an object that exists", () => {
+test("the example is a read request for an existing object", () => {
   const contract = contractOf({ take, look: { ...look, access: [{ ...access[0], mode: "read" }] } });
   expect(exampleRequest(contract)).toEqual({ operation: "look", input: { sku: "bolt" }, isChange: false });
 });
 
-test("without reading operations it is a change, with an input that the contract accepts", () => {
+test("without read operations the example is a change, with an input that the contract accepts", () => {
   const contract = contractOf({ take });
   const example = exampleRequest(contract);
   expect(example).toMatchObject({ operation: "take", input: { sku: "bolt", count: 5 }, isChange: true });
   expect(createValidators(contract).validateInput("take", example?.input)).toEqual({ ok: true });
 });
 
-test("nothing is shown that the application would not take", () => {
+test("no example is shown that the application would reject", () => {
   const strange = { ...take, title: "Take", input: z.strictObject({ sku, code: z.string().regex(/^Q{7}$/) }) };
   expect(exampleRequest(contractOf({ take: strange }))).toBeUndefined();
 });

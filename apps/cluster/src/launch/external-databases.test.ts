@@ -27,7 +27,7 @@ test("a wrong name, a wrong URL and a shared database are refused by name", () =
   );
 });
 
-test("an empty database will do; what will not says why, without its password", async ({ skip }) => {
+test("an empty database is accepted; a refusal gives the reason but not the password", async ({ skip }) => {
   if (!postgres) return skip(MISSING);
   const fresh = await postgres.create("fresh");
   await checkAnswers({ manager: fresh }, "new");

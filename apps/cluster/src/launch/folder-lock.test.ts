@@ -11,7 +11,7 @@ let scratch: TemporaryDirectory;
 const lock = (): string => join(scratch.path, "run", "launch.lock");
 const ignore = (): void => undefined;
 
-/** Another process that holds the lock until it is told to end, and then gives it back. */
+/** Another process that holds the lock until it is signalled, and then releases it. */
 async function holder(purpose: string): Promise<{ pid: number; ended: Promise<unknown> }> {
   const child = spawn("/bin/sh", ["-c", `trap 'rm "$0"; exit' TERM; echo; while :; do sleep 0.05; done`, lock()]);
   await once(child.stdout, "data");
@@ -34,7 +34,7 @@ test("a second start is refused while the first is under way, and names it", asy
   await first.ended;
 });
 
-test("a stop ends the start that is under way, and waits until it has cleaned up", async () => {
+test("a stop interrupts a start in progress, and waits until it has cleaned up", async () => {
   const first = await holder("up");
   const unlock = await lockFolder(scratch.path, "down", ignore);
   await first.ended;
@@ -53,7 +53,7 @@ test("a start waits for the stop before it, and does not interrupt it", async ()
   expect(said).toEqual([`waiting for process ${stopping.pid}, which is stopping the cluster`]);
 });
 
-test("the lock of a killed command holds nobody up", async () => {
+test("the lock of a killed command blocks nobody", async () => {
   const first = await holder("up");
   process.kill(first.pid, "SIGKILL");
   await first.ended;

@@ -7,13 +7,13 @@ import { doorOf } from "./listener-options.ts";
 
 const given = (options: Partial<DoorOptions>): DoorOptions => ({ trustProxy: [], ...options });
 
-describe("the door for clients from elsewhere", () => {
-  test("is none unless somebody asks for it", () => {
+describe("the listener for remote clients", () => {
+  test("is disabled by default", () => {
     expect(doorOf(undefined, given({}))).toBeUndefined();
     expect(doorOf(undefined, given({ clientAddress: "127.0.0.1" }))).toBeUndefined();
   });
 
-  test("keeps what was said, and takes back what is said anew", async () => {
+  test("keeps its saved options, and replaces those that are given again", async () => {
     const files = await writeCertificate("service.example");
     const tls = { tlsCert: files.certificate, tlsKey: files.key };
     const first = doorOf(undefined, given({ ...tls, clientAddress: "0.0.0.0", trustProxy: ["10.0.0.0/8"] }));
@@ -28,7 +28,7 @@ describe("the door for clients from elsewhere", () => {
     expect(doorOf(first, back)).toBeUndefined();
   });
 
-  test("keeps the public URL without a trailing slash until it is taken back", () => {
+  test("keeps the public URL without a trailing slash until it is cleared", () => {
     const door = doorOf(undefined, given({ publicUrl: "https://API.example.com/todos/" }));
     expect(doorSettings(doorOf(door, given({}))).publicUrl).toBe("https://api.example.com/todos");
     expect(publicUrl(door, 7400)).toBe("https://api.example.com/todos");
@@ -50,7 +50,7 @@ describe("the door for clients from elsewhere", () => {
     expect(open).toThrow(message);
   });
 
-  test("is always open to the machine itself too", () => {
+  test("always listens on loopback too", () => {
     expect(doorAddresses("0.0.0.0")).toEqual(["0.0.0.0"]);
     expect(doorAddresses("192.0.2.1")).toEqual(["127.0.0.1", "192.0.2.1"]);
     expect(doorAddresses("127.0.0.1")).toEqual(["127.0.0.1"]);

@@ -20,7 +20,7 @@ test.each([
   [{ application: "/app" }, false],
   [{ application: "/mine", strictPaper: true }, false],
   [{}, false],
-])("a cluster made with %j is one for development: %s", (flags, development) => {
+])("a cluster created with %j is in development mode: %s", (flags, development) => {
   expect(firstStart(checkOptions({ ...given({}), ...flags })).development).toBe(development);
 });
 

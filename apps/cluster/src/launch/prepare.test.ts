@@ -14,7 +14,7 @@ const bank = join(import.meta.dirname, "../../../../examples/bank");
 const accept = async (): Promise<void> => undefined;
 
 let scratch: TemporaryDirectory;
-/** Files of a whole first start in the order in which they were written; those of one tick of the clock together. */
+/** The files of a complete first start in write order, grouped by clock tick. */
 let written: string[][];
 const whole = (): string => join(scratch.path, "whole");
 const options = (data: string) => checkOptions({ data, defaultApplication: bank, nodes: 1 });
@@ -35,7 +35,7 @@ afterAll(() => scratch.remove());
 describe("a first start that was killed", () => {
   test("between any two files is completed by the next start", async () => {
     expect(written.length).toBeGreaterThan(4);
-    // Every other tick: each start is many forced writes.
+    // Only every other tick, because each start does many fsyncs.
     for (let count = 1; count < written.length; count += 2) {
       const data = join(scratch.path, `killed-${count}`);
       cpSync(whole(), data, { recursive: true });
@@ -63,7 +63,7 @@ test("a cluster that cannot run here is not recorded, so that other flags can be
   expect(other.portBase).toBe(12_300);
 }, 120_000);
 
-test("a cluster that lost the file which says what it is, is never made anew over its journals", async () => {
+test("a cluster that lost its cluster file is never recreated over its journals", async () => {
   const data = join(scratch.path, "lost");
   cpSync(whole(), data, { recursive: true });
   cpSync(join(whole(), "secrets"), dataLayout(data).journal("node-1", "state-replica-1"), { recursive: true });

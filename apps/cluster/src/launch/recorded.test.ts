@@ -32,7 +32,7 @@ beforeAll(async () => {
 afterAll(() => scratch.remove());
 
 describe("a later start of a data folder", () => {
-  test("needs no flag: what is recorded holds", async () => {
+  test("needs no flags, and uses the saved configuration", async () => {
     expect(await prepareCluster(options({}), accept)).toEqual({ ...made, startedAt: expect.any(Number) });
   });
 
@@ -60,12 +60,12 @@ describe("a later start of a data folder", () => {
     expect(readdirSync(dataLayout(scratch.path).applications)).toEqual([made.application]);
   });
 
-  test("takes another time for which masters keep metadata", async () => {
+  test("accepts a different metadata retention", async () => {
     const cluster = await prepareCluster(options({ settings: { metadataRetentionMs: "60000" } }), accept);
     expect(cluster.settings).toEqual({ scrubPeriodMs: "5000", metadataRetentionMs: "60000" });
   });
 
-  test("follows the degree that was ordered since, and names it", async () => {
+  test("uses the degree that an administrator has set since, and names it", async () => {
     const manager = dataLayout(scratch.path).serverFolder("node-1", "configuration-manager-1");
     mkdirSync(manager, { recursive: true });
     const { MemoryFile } = await import("../configuration-manager/storage/memory.ts");

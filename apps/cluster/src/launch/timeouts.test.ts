@@ -8,13 +8,13 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-test("time in which the machine had no room counts for a tenth", () => {
+test("time in which the machine was overloaded counts for a tenth", () => {
   expect(patienceUsed(1_000, 0)).toBe(1_000);
   expect(patienceUsed(1_000, 75)).toBe(250);
   expect(patienceUsed(1_000, 100)).toBe(100);
 });
 
-test("a start that takes long says every half a minute what it is at, and on a busy machine why", async () => {
+test("a slow start reports its progress every 30 seconds, and the cause on a busy machine", async () => {
   const said: string[] = [];
   let prepare: (value: string) => void = () => undefined;
   const prepared = new Promise<string>((resolve) => {

@@ -29,7 +29,7 @@ type Effect =
   | { readonly kind: "told"; readonly value: number }
   | CheckpointedEffect<Entry>;
 
-/** Adds numbers up: whatever way it was started, its sum says whether it got every record once. */
+/** Sums numbers, so that its total shows whether it got every record exactly once, however it was started. */
 class Adder {
   sum = 0;
   records = 0;
@@ -111,7 +111,7 @@ async function start(options: Partial<JournalOptions> = {}, everyRecords = 1_000
   const journal = await openJournal({ directory, segmentBytes: 65_536, ...options });
   const core = new Adder();
   const told: number[] = [];
-  /** Also sums up what it is told, from its own part of the checkpoint on. */
+  /** Also sums its records, starting from its own part of the checkpoint. */
   const companion = { sum: 0, restored: false };
   const driver = new Driver<Input, Effect>({
     core,
@@ -163,7 +163,7 @@ async function damage(number: number): Promise<void> {
 }
 
 describe("Driver of a core that makes checkpoints", () => {
-  it("starts it from the last checkpoint and the records behind it, or from all records, with the same result", async () => {
+  it("gives the same result from the last checkpoint and later records as from all records", async () => {
     const first = await start({}, 400);
     await first.add(1_500);
     await waitUntil(() => checkpointFiles().length > 0, "a checkpoint of its own accord");
@@ -190,9 +190,9 @@ describe("Driver of a core that makes checkpoints", () => {
     expect(fourth.companion).toEqual({ sum: 1_910, restored: false });
   });
 
-  it("tells it which records are damaged and keeps the numbers of the others", async () => {
+  it("reports corrupt records to the core and keeps the numbers of the others", async () => {
     const first = await start();
-    // Not all at once: the last batch could not be told from a torn write.
+    // Several batches, because corruption in the last one is indistinguishable from a torn write.
     for (let batch = 0; batch < 30; batch++) await first.add(10);
     await first.stop();
     for (const name of checkpointFiles()) rmSync(join(directory, name));
@@ -203,7 +203,7 @@ describe("Driver of a core that makes checkpoints", () => {
     expect(second.counts).toMatchObject({ replayed: 300, damaged: 2 });
   });
 
-  it("reads records back, says when one cannot be read, and repairs it only with its own bytes", async () => {
+  it("reads records back, reports an unreadable one, and repairs it only with its original bytes", async () => {
     const { core, driver, add } = await start();
     await add(100);
     driver.input({ kind: "ask", number: 5 });
@@ -224,7 +224,7 @@ describe("Driver of a core that makes checkpoints", () => {
     expect(core.read[3]).toEqual({ kind: "entry", value: 1 });
   });
 
-  it("lets nothing out while the disk is full, and everything in order afterwards", async () => {
+  it("performs no effects while the disk is full, and all of them in order afterwards", async () => {
     const { disk, faults } = faultyDisk();
     const shortages: boolean[] = [];
     const onShortage = (error: Error | undefined) => void shortages.push(error !== undefined);

@@ -7,7 +7,7 @@ import { identityAge } from "./identity-renewal.ts";
 
 const HOUR_MS = 3_600_000;
 
-test("a certificate is old after eight hours, and has ended a day later or when the clock was set back", async () => {
+test("a certificate is old after eight hours, and invalid a day later or when the clock is set back", async () => {
   const scratch = temporaryDirectory();
   try {
     const folder = join(scratch.path, "tls");

@@ -9,7 +9,7 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-test("whenever they began, all work at the ends of the clock's periods, once each", () => {
+test("work runs once at each period boundary of the clock, whenever it was started", () => {
   const times: number[][] = [[], []];
   const stops = [inStep(() => times[0]?.push(Date.now()), 1_000)];
   vi.advanceTimersByTime(1_500);
@@ -23,7 +23,7 @@ test("whenever they began, all work at the ends of the clock's periods, once eac
   ]);
 });
 
-test("a timer that comes early does not make work twice", () => {
+test("an early timer does not run the work twice", () => {
   let count = 0;
   const stop = inStep(() => {
     count += 1;
@@ -36,7 +36,7 @@ test("a timer that comes early does not make work twice", () => {
   stop();
 });
 
-test("a process that rests reports half as often, and is never silent for as long as makes it suspect", () => {
+test("an idle process reports half as often, but never so rarely that it is suspected", () => {
   let share = 0;
   const times: number[] = [];
   const stop = inStep(
@@ -54,7 +54,7 @@ test("a process that rests reports half as often, and is never silent for as lon
   expect(Math.max(...pauses())).toBe(2_000);
 });
 
-test("there is no rest on a machine that wakes a process late", () => {
+test("the interval is not extended on a machine whose timers are late", () => {
   const period = reportPeriod(() => 0);
   for (let count = 0; count < 20; count++) period(0);
   expect([period(0), period(200), period(0)]).toEqual([2_000, 1_000, 1_000]);

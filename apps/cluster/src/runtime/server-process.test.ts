@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { isVoid } from "./server-process.ts";
 
-test("orders of a manager are void once another manages; who that is may be said by any of them", () => {
+test("a former manager's commands are ignored, and any manager may announce the new primary", () => {
   const kinds = ["processOrder", "changeMasters", "regulatorConfiguration", "directory", "membership"] as const;
   const voidOf = (sender: string, manager: string | undefined) => kinds.filter((kind) => isVoid(kind, sender, manager));
   expect(voidOf("configuration-manager-1", undefined)).toEqual([]);

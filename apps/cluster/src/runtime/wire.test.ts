@@ -30,14 +30,14 @@ describe("a frame is read only when its sender may send it to this receiver", ()
     });
   });
 
-  it("never by names that every object has", () => {
+  it("never for inherited property names", () => {
     for (const kind of ["__proto__", "constructor", "toString"])
       expect(decodeMessage(general({ kind }), "state-replica", "state-master")).toMatchObject({ ok: false });
   });
 });
 
 describe("an execution server's frames", () => {
-  it("without a layout are refused unread, but for its health report to the manager", () => {
+  it("without a layout are refused unread, except for its health report to the manager", () => {
     const frame = general({ kind: "serverHealth" });
     expect(decodeMessage(frame, "execution-server", "state-replica")).toMatchObject({
       reason: "a frame without a layout",
@@ -58,7 +58,7 @@ describe("an execution server's frames", () => {
   });
 });
 
-describe("frames of state replicas and acceptance test servers, of which some may be captured", () => {
+describe("frames of state replicas and acceptance test servers, which may be compromised", () => {
   const digest = "a".repeat(64);
   const report = {
     kind: "refusalReport",
@@ -72,11 +72,11 @@ describe("frames of state replicas and acceptance test servers, of which some ma
   const read = (message: unknown, sender: Component = "state-replica", receiver: Component = "traffic-regulator") =>
     decodeMessage(general(message), sender, receiver);
 
-  it("are read when every field is of its type", () => {
+  it("are accepted when every field has the right type", () => {
     expect(read(report)).toEqual({ ok: true, message: report });
   });
 
-  it("are refused when one is missing or of another type: the receiver would end at its first use", () => {
+  it("are refused when a field is missing or has the wrong type, which would crash the receiver", () => {
     for (const field of Object.keys(report).filter((name) => name !== "act"))
       for (const value of [undefined, null, {}, [], Number.NaN, true])
         expect([field, read({ ...report, [field]: value }).ok]).toEqual([field, false]);
@@ -86,7 +86,7 @@ describe("frames of state replicas and acceptance test servers, of which some ma
     expect(read({ ...report, detail: "x".repeat(5_000) }).ok).toBe(false);
   });
 
-  it("are refused when they hold what has a layout, or a kind that the receiver does not know", () => {
+  it("are refused when their kind has a binary layout or is unknown to the receiver", () => {
     const answer = { kind: "answer", requestId: digest, attempt: 1, changeDigest: digest, replyDigest: digest };
     expect(read({ ...answer, follows: 5, durable: true, known: false })).toMatchObject({
       reason: "a frame without a layout",
@@ -95,7 +95,7 @@ describe("frames of state replicas and acceptance test servers, of which some ma
     expect(read({ kind: "constructor" }).ok).toBe(false);
   });
 
-  it("are refused at every receiver and for every kind when nothing but the kind is there", () => {
+  it("are refused for every receiver and kind when they contain only the kind", () => {
     for (const receiver of COMPONENTS)
       for (const sender of ["state-replica", "acceptance-test-server"] as const)
         for (const kind of MAY_SEND[receiver]?.[sender] ?? [])
@@ -161,13 +161,13 @@ describe("frames of state replicas and acceptance test servers, of which some ma
       expect(decodeMessage(encodeMessage(message as never), "state-replica", receiver)).toEqual({ ok: true, message });
   });
 
-  it("of the trusted are not looked at field by field", () => {
+  it("from trusted senders are not validated field by field", () => {
     expect(read({ kind: "stream" }, "state-master").ok).toBe(true);
   });
 });
 
 describe("frames of the general codec", () => {
-  it("that are no message, or torn, are refused", () => {
+  it("that are not messages or are truncated are refused", () => {
     for (const frame of [general(5), general(null), general([1]), general({}), Uint8Array.of(GENERAL_TAG, 0xdf, 0xff)])
       expect(decodeMessage(frame, "state-master", "state-replica").ok).toBe(false);
   });
@@ -182,5 +182,5 @@ describe("frames of the general codec", () => {
   });
 });
 
-/** A short text of msgpack. */
+/** A short msgpack string. */
 const text = (value: string): number[] => [0xa0 + value.length, ...Buffer.from(value)];

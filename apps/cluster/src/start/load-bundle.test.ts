@@ -45,13 +45,13 @@ interface Program {
   readonly later: () => Promise<object>;
 }
 
-test("a program is the same with the code that was kept and without, and with code that does not fit", async () => {
+test("a program behaves the same with a code cache, without one, and with a stale one", async () => {
   const plain = loadBundle(file);
   expect(plain.isFromCache).toBe(false);
   keepCode(file);
   const cached = loadBundle(file);
   expect(cached.isFromCache).toBe(true);
-  // What V8 compiled in this process it would find again without the cache.
+  // Change the source, because V8 would otherwise reuse what it compiled in this process.
   appendFileSync(file, "\n// another version");
   const refused = loadBundle(file);
   expect(refused.isFromCache).toBe(false);
@@ -62,7 +62,7 @@ test("a program is the same with the code that was kept and without, and with co
   }
 });
 
-test("an error's stack names the place in the source, and one without a map still comes through", () => {
+test("a stack trace shows source positions, and an error without a source map is still reported", () => {
   mapStacks(file);
   const { fail } = loadBundle(file).exports as Program;
   const caught = (): Error => {

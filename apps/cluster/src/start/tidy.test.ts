@@ -5,13 +5,13 @@ afterEach(() => void vi.useRealTimers());
 
 test("garbage is collected in a process that was started without a flag for it", async () => {
   const garbage = new WeakRef(Array.from({ length: 100_000 }, (_, index) => ({ index })));
-  // A reference lives on until the turn that made it is over.
+  // A weak reference keeps its target alive until the end of the current turn.
   await new Promise((resolve) => setImmediate(resolve));
   await collectGarbage();
   expect(garbage.deref()).toBeUndefined();
 });
 
-test("a process is tidied soon after its start, and later only after half a minute of rest and when it has grown", async () => {
+test("memory is freed soon after startup, and later only after growth and 30 idle seconds", async () => {
   vi.useFakeTimers({ now: 0 });
   const now = { share: 0.9, bytes: 100e6 };
   const collect = vi.fn(async () => {

@@ -63,7 +63,7 @@ const ask = (port: number, operation: string) =>
   });
 
 describe("the clients' address", () => {
-  test("is one regulator's at a time, and the next one's when it closes", async () => {
+  test("is held by one regulator at a time, and passes to the next when it closes", async () => {
     const port = await freePort();
     const [first, second] = [doorAt(port), doorAt(port)];
     expect(await first.tryOpen()).toBe(true);
@@ -73,7 +73,7 @@ describe("the clients' address", () => {
     expect(await second.tryOpen()).toBe(true);
   });
 
-  test("is taken whole or not at all where there are several", async () => {
+  test("is bound on all of its addresses or on none", async () => {
     const port = await freePort();
     const stranger = createServer();
     await new Promise<void>((resolve) => stranger.listen(port, "127.0.0.3", resolve));
@@ -82,7 +82,7 @@ describe("the clients' address", () => {
     await new Promise((resolve) => stranger.close(resolve));
   });
 
-  test("keeps who comes early until the new primary is ready", async () => {
+  test("queues early requests until the new primary is ready", async () => {
     const port = await freePort();
     const door = doorAt(port);
     await door.tryOpen();

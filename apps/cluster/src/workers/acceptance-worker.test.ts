@@ -104,7 +104,7 @@ describe("verdicts", () => {
 });
 
 describe("a routine that misbehaves", () => {
-  test("one that hangs is ended, that test is unable, and the others are tested", async () => {
+  test("one that hangs is terminated, its verdict is unable, and the other tests still run", async () => {
     const application = await bundles.probe({ accept: "({ reply }) => { while (reply.body === 1) {} }" });
     const run = tester(application, { timeLimitMs: 200 });
     const verdicts = await Promise.all([0, 1, 2, 1, 3].map((reply) => run(probe(reply))));
@@ -137,7 +137,7 @@ describe("a routine that misbehaves", () => {
   });
 });
 
-test("the thread of a bundle that the first release made says only that it is ready, and tests all the same", async () => {
+test("the thread of a first-release bundle, which sends only a ready string, still runs tests", async () => {
   const directory = `${bank.directory}-of-the-first-release`;
   cpSync(bank.directory, directory, { recursive: true });
   renameSync(join(directory, "acceptance-worker.mjs"), join(directory, "later.mjs"));

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { largestCodeRange } from "./code-range.ts";
 
-test("what is mapped for code is the largest piece that is writable and executable", () => {
+test("the code range is the largest writable and executable mapping", () => {
   const maps = [
     "7f96d4021000-7f96d8000000 ---p 00000000 00:00 0 ",
     "7f96d9000000-7f96d9010000 rwxp 00000000 00:00 0 ",

@@ -1,6 +1,6 @@
 /**
- * What a worker's handler tries and may not, under every confinement that this machine can make: names of the tests say
- * which. Under each it gets nothing, and each attempt is told with the request in which it was made.
+ * Forbidden actions of a worker's handler, under every sandbox available on this machine; test names state which. Each
+ * attempt must fail and be reported with its request.
  */
 import { spawnSync } from "node:child_process";
 import { once } from "node:events";
@@ -163,10 +163,10 @@ const tries: readonly (readonly [what: string, code: string, act: string, target
 ];
 
 describe.each([...sandboxes])("under %s", (_, sandbox) => {
-  test("every attempt gets nothing and is told with operation and request", async () => {
+  test("every attempt fails and is reported with its operation and request", async () => {
     const { run, attempts } = poolIn(sandbox);
     for (const [what, code, act, target] of tries) {
-      // `await` inside the executor of a promise is not to be had: the module is loaded before.
+      // A promise's executor cannot use `await`, so the module is loaded first.
       const ready = code.replace(
         /\(resolve\) => \(await load\("(\S+?)"\)\)/,
         '(resolve) => process.getBuiltinModule("$1")',
@@ -177,13 +177,13 @@ describe.each([...sandboxes])("under %s", (_, sandbox) => {
     }
   });
 
-  test("a file that is imported is not there, and that is told when nobody has caught it", async () => {
+  test("importing a file fails, and is reported if the error is not caught", async () => {
     const { run, attempts } = poolIn(sandbox);
     expect(await run('return await load("file:///etc/hosts");')).toMatchObject({ failed: "thrown" });
     expect(attempts).toEqual([{ act: "read-file", target: "/etc/hosts", ...witnessed("request") }]);
   });
 
-  test("a thread is confined as the worker is, and what it tries is told too", async () => {
+  test("a thread is confined like the worker, and its attempts are reported too", async () => {
     const { run, attempts } = poolIn(sandbox);
     const thread = `
       const { parentPort } = require("node:worker_threads");
@@ -245,12 +245,12 @@ describe.each([...sandboxes])("under %s", (_, sandbox) => {
     expect(await run("return 1;")).toEqual({ body: 1 });
   });
 
-  test("the kernel reaches as far as the description says", async () => {
+  test("the kernel enforces what the description states", async () => {
     const server = createServer((socket) => socket.destroy()).listen(0, "127.0.0.1");
     await once(server, "listening");
     const { port } = server.address() as AddressInfo;
     const script = join(folder, "raw.mjs");
-    // No watch in it: what refuses here is the kernel or nobody.
+    // No hooks are installed, so only the kernel can refuse anything here.
     writeFileSync(
       script,
       `import { connect } from "node:net";
@@ -278,7 +278,7 @@ describe.each([...sandboxes])("under %s", (_, sandbox) => {
     else expect(JSON.parse(stdout)).toEqual({ signal: !processNamespace, network: !networkNamespace });
   });
 
-  test("code that goes around the watch meets the kernel's filter where there is one, and that is told", async () => {
+  test("code that bypasses the hooks hits the seccomp filter, if there is one, and is reported", async () => {
     const { run, attempts } = poolIn(sandbox);
     const code = '(await load("node:net"))._createServerHandle("127.0.0.1", 0, 4); return "listens";';
     const ending = await run(code);

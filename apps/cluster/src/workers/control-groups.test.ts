@@ -1,4 +1,4 @@
-/** On a tree of plain files laid out as the kernel's: what is written where. A kernel is not asked. */
+/** Checks what is written where, in plain files laid out like the kernel's. No real cgroups are used. */
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -13,7 +13,7 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 
-/** A hierarchy whose service group was handed over, with the shell in its subgroup `servers`. */
+/** A hierarchy whose service group is delegated, with the shell in its subgroup `servers`. */
 function hierarchy({ controllers = "cpuset cpu io memory pids", own = "/service/servers", root = "/" } = {}) {
   const parent = join(folder, "sys/service");
   mkdirSync(join(parent, "servers"), { recursive: true });
@@ -28,7 +28,7 @@ function hierarchy({ controllers = "cpuset cpu io memory pids", own = "/service/
 }
 
 describe("groups for workers", () => {
-  test("lie beside the shell's own group, with the controllers that are needed", () => {
+  test("are siblings of the shell's group, with the required controllers", () => {
     const { parent, files } = hierarchy();
     expect(delegatedGroup(files)).toBe(parent);
     expect(readFileSync(join(parent, "cgroup.subtree_control"), "utf8")).toBe("+memory+pids+cpu");
@@ -48,7 +48,7 @@ describe("groups for workers", () => {
     expect(delegatedGroup({ mountinfo: join(folder, "none"), cgroup: join(folder, "none") })).toBeUndefined();
   });
 
-  test("limit memory and tasks, and take processes in", () => {
+  test("limit memory and tasks, and accept processes", () => {
     const { parent } = hierarchy();
     const group = makeControlGroup(parent, { memoryBytes: 1_000_000, tasks: 80 });
     group.add(4711);
@@ -57,7 +57,7 @@ describe("groups for workers", () => {
     expect([value("memory.max"), value("pids.max"), value("cgroup.procs")]).toEqual(["1000000", "80", "4711"]);
   });
 
-  test("tell the CPU time of everything that was in them, where the kernel does", () => {
+  test("report the CPU time of all their processes, if the kernel does", () => {
     const { parent } = hierarchy();
     const group = makeControlGroup(parent, { memoryBytes: 1_000_000, tasks: 80 });
     expect(group.cpuMs()).toBeUndefined();
@@ -66,7 +66,7 @@ describe("groups for workers", () => {
     expect(group.cpuMs()).toBe(1_234.5);
   });
 
-  test("are what the sandbox gives each worker, and says", () => {
+  test("are given to each worker by the sandbox, and appear in its description", () => {
     const { parent } = hierarchy();
     const none = "/nonexistent";
     const programs = { bubblewrap: none, unshare: none, setpriv: none, prlimit: none };
@@ -81,7 +81,7 @@ describe("groups for workers", () => {
     expect(probeSandbox(programs, null).group(100)).toBeUndefined();
   });
 
-  test("of shells that have ended are removed, others stay", () => {
+  test("of exited shells are removed, and others stay", () => {
     const { parent } = hierarchy();
     // No process has a number that large.
     mkdirSync(join(parent, "redoubt-worker-99999999-1"));

@@ -24,14 +24,14 @@ describe("CPU time of the requests in one process", () => {
     expect(account.look(1_540, 260)).toEqual({ execution: "a", usedMs: 540, budgetMs: 500 });
   });
 
-  test("what was used before it came is not its own", () => {
+  test("usage from before its start is not charged to a request", () => {
     const account = new CpuAccount(CORES);
     account.begin("a", 500, 0);
     expect(account.look(90_000, 50)).toBeUndefined();
     expect(account.look(90_400, 500)).toBeUndefined();
   });
 
-  test("beside others it is over when they cannot have used the rest", () => {
+  test("a concurrent request is over budget when the others cannot have used the rest", () => {
     const account = new CpuAccount(CORES);
     for (const execution of ["a", "b"]) account.begin(execution, 500, 0);
     expect(account.look(0, 50)).toBeUndefined();
@@ -39,7 +39,7 @@ describe("CPU time of the requests in one process", () => {
     expect(account.look(1_100, 600)).toMatchObject({ execution: "a" });
   });
 
-  test("the short ones that come and go beside it excuse no more than the time they were there", () => {
+  test("short concurrent requests account for no more than the time they ran", () => {
     const account = new CpuAccount(CORES);
     account.begin("a", 500, 0);
     account.look(0, 0);

@@ -1,4 +1,4 @@
-/** Real workers that compute: the kernel counts, and the shell ends what is over its budget. */
+/** Real workers that use CPU: the kernel measures, and the shell kills those over budget. */
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from "vitest";
 import type { LoadedApplication } from "../applications/load-application.ts";
 import { createExecutionPool, type ExecutionFailure, type ExecutionPool } from "./execution-pool.ts";
@@ -53,7 +53,7 @@ const spinning = (ms: number): string =>
   `for (const end = process.cpuUsage().user + ${ms * 1_000}; process.cpuUsage().user < end; );`;
 
 describe("CPU time of a request", { timeout: TIMEOUT_MS }, () => {
-  test("one that computes beyond its budget is ended with its worker, by its own words, and the worker is replaced", async () => {
+  test("one over its budget is killed with its worker, for the reason cpu, and the worker is replaced", async () => {
     const { pool, run } = poolOf();
     await run("first", "return 0;");
     const [pid] = pool.status().workers.map((worker) => worker.pid);
@@ -73,7 +73,7 @@ describe("CPU time of a request", { timeout: TIMEOUT_MS }, () => {
     expect(await run("threads", threads, 1_000)).toMatchObject({ reason: "cpu" });
   });
 
-  test("one that waits is not charged with what another one beside it computes within its own budget", async () => {
+  test("a waiting request is not charged for a concurrent one that stays within its budget", async () => {
     const { run } = poolOf();
     await run("first", "return 0;");
     const waits = run("waits", "await new Promise((resolve) => { globalThis.release = resolve; }); return 1;", 100);
@@ -82,7 +82,7 @@ describe("CPU time of a request", { timeout: TIMEOUT_MS }, () => {
     expect(await waits).toEqual({ body: 1 });
   });
 
-  test("with one that computes without end everything inside is named, once", async () => {
+  test("an endless computation fails all requests in its worker, in one report", async () => {
     const { run } = poolOf();
     await run("first", "return 0;");
     const told: Ending[] = [];
@@ -94,11 +94,11 @@ describe("CPU time of a request", { timeout: TIMEOUT_MS }, () => {
         void run(execution, code).then((ending) => resolve(void told.push(ending)));
     });
     await ended;
-    // That one of them is over is certain; which, is found out by running each alone.
+    // One of them is certainly over budget; running each alone shows which.
     expect(told).toMatchObject([{ reason: "cpu", alsoInside: ["spins"] }]);
   });
 
-  test("nothing is looked at while nothing is inside", async () => {
+  test("nothing is polled while no request is running", async () => {
     const { run } = poolOf();
     const setInterval = vi.spyOn(globalThis, "setInterval");
     const clearInterval = vi.spyOn(globalThis, "clearInterval");

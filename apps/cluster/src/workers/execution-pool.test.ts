@@ -25,7 +25,7 @@ type Ending =
 
 const bundles = new Bundles();
 let bank: LoadedApplication;
-/** Runs the text `code` of its input as a function of transaction, context and import: what an attacker who took over would do. */
+/** Runs its input's `code` as a function of transaction, context and import, as an attacker in control would. */
 let open: LoadedApplication;
 const pools: ExecutionPool[] = [];
 
@@ -161,7 +161,7 @@ describe("requests", () => {
     const { probe } = poolOf(open);
     const failed = await probe('throw new TypeError("broken");');
     expect(failed).toMatchObject({ kind: "failed", reason: "thrown", alsoInside: [] });
-    // The sentence first, then where in the application it was thrown.
+    // The message first, then where in the application it was thrown.
     expect((failed as { detail: string }).detail.split("\n")[0]).toBe("TypeError: broken");
     expect(bodyOf(await probe("return 1;"))).toBe(1);
   });
@@ -185,7 +185,7 @@ describe("what a crafted request does to a worker", () => {
     expect(bodyOf(await run("import-statement", innocent, { disposable: true }))).toMatchObject({ checking: 100_000 });
   });
 
-  test("a disposable worker is used once and ends", async () => {
+  test("a disposable worker is used once and exits", async () => {
     const { pool, probe } = poolOf(open);
     const code = "globalThis.seen = (globalThis.seen ?? 0) + 1; return globalThis.seen;";
     expect(bodyOf(await probe(code, { disposable: true }))).toBe(1);
@@ -195,7 +195,7 @@ describe("what a crafted request does to a worker", () => {
 });
 
 describe("limits", () => {
-  test("a worker that spins is ended at its deadline, with all inside it, and replaced", async () => {
+  test("a worker that spins is killed at its deadline, with all its requests, and replaced", async () => {
     const { pool, probe } = poolOf(open);
     await probe("return 0;");
     const [pid] = pool.status().workers.map((worker) => worker.pid);
@@ -209,7 +209,7 @@ describe("limits", () => {
     await vi.waitFor(() => expect(isAlive(pid)).toBe(false));
   });
 
-  test("executions beside the one that missed its deadline are named with it, once", async () => {
+  test("executions that share a worker with one that timed out are reported with it, once", async () => {
     const { probe } = poolOf(open);
     await probe("return 0;");
     const first = probe("await new Promise(() => {}); return 1;", { execution: "first", deadlineMs: 10_000 });
@@ -234,7 +234,7 @@ describe("limits", () => {
     expect(bodyOf(await probe("return 1;"))).toBe(1);
   });
 
-  test("an output beyond the limit fails, said by the worker or forged", async () => {
+  test("an output beyond the limit fails, whether the worker reports it or forges the frame", async () => {
     const { probe } = poolOf(open, {}, { outputBytesMax: 10_000 });
     expect(await probe('return "x".repeat(20_000);')).toMatchObject({ reason: "oversize", alsoInside: [] });
     const forged =
@@ -243,7 +243,7 @@ describe("limits", () => {
     expect(bodyOf(await probe("return 1;"))).toBe(1);
   });
 
-  test("a worker that says what no worker says is ended", async () => {
+  test("a worker that sends an invalid frame is killed", async () => {
     const { probe } = poolOf(open);
     const forged = '(await load("node:fs")).writeSync(3, "{}\\n"); await new Promise(() => {});';
     expect(await probe(forged)).toMatchObject({
@@ -252,7 +252,7 @@ describe("limits", () => {
     });
   });
 
-  test("a worker that starts threads without end is held to its limit, and only it is concerned", async () => {
+  test("a worker that keeps starting threads is held to its limit, and no other is affected", async () => {
     const { probe } = poolOf(open);
     const bomb = `
       const { Worker } = await load("node:worker_threads");
@@ -261,7 +261,7 @@ describe("limits", () => {
     expect(bodyOf(await probe("return 1;"))).toBe(1);
   });
 
-  test("buffers outside of every heap are bounded where the kernel can, and only the worker is concerned", async () => {
+  test("off-heap buffers are bounded if the kernel supports it, and only the worker is affected", async () => {
     const { probe } = poolOf(open, {}, { memoryMegabytes: 48 });
     const code = `
       const all = [];
@@ -273,14 +273,14 @@ describe("limits", () => {
     expect(bodyOf(await probe("return 1;"))).toBe(1);
   });
 
-  test("an execution that reads without end is ended", async () => {
+  test("an execution that reads endlessly is stopped", async () => {
     const { probe, reads } = poolOf(open);
     const code = 'for (let index = 0; ; index++) await transaction.get("thing/" + index);';
     expect(await probe(code)).toMatchObject({ kind: "failed", reason: "oversize", detail: "more than 512 reads" });
     expect(reads.length).toBe(512);
   });
 
-  test("computation that an execution leaves behind ends its worker, and is told", async () => {
+  test("computation left behind by an execution gets its worker killed, and is reported", async () => {
     const attempts: WorkerAttempt[] = [];
     const { pool, probe } = poolOf(open, {}, { onAttempt: (attempt) => attempts.push(attempt) });
     await probe("return 0;");
@@ -311,7 +311,7 @@ describe("limits", () => {
     expect([bodyOf(await first), bodyOf(await second)]).toEqual([1, 2]);
   });
 
-  test("workers end when the pool is closed", async () => {
+  test("workers exit when the pool is closed", async () => {
     const { pool, probe } = poolOf(open, {}, { workers: 2 });
     await probe("return 1;");
     const pids = pool.status().workers.map(({ pid }) => pid);

@@ -8,7 +8,7 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-/** Milliseconds until a deadline of 1 000 ms is over for a process that waits for so much of the time. */
+/** Milliseconds until a 1 000 ms deadline expires for a process that waits for this fraction of the time. */
 async function overAfter(waitedShare: number): Promise<number> {
   const startedAt = performance.now();
   let overAt: number | undefined;
@@ -26,16 +26,16 @@ test("a process that could run has its deadline and no more", async () => {
   expect(await overAfter(0)).toBeGreaterThanOrEqual(1_000);
 });
 
-test("what a process waits for a processor is given back", async () => {
+test("time spent waiting for a CPU extends the deadline", async () => {
   expect(await overAfter(0.9)).toBeGreaterThanOrEqual(5_000);
   expect(await overAfter(0.9)).toBeLessThan(10_000);
 });
 
-test("a process that gets no processor at all is not late", async () => {
+test("a process that gets no CPU at all does not time out", async () => {
   expect(await overAfter(1)).toBe(Number.POSITIVE_INFINITY);
 });
 
-test("one that ended in time is heard of no more", async () => {
+test("a deadline that was met never fires", async () => {
   const onOver = vi.fn();
   const deadline = new FairDeadline(1_000, () => 0, onOver);
   await vi.advanceTimersByTimeAsync(999);
@@ -44,7 +44,7 @@ test("one that ended in time is heard of no more", async () => {
   expect(onOver).not.toHaveBeenCalled();
 });
 
-test("objects that are awaited at the same time are awaited once", async () => {
+test("concurrent waits for objects are counted once", async () => {
   const awaited = new AwaitedTime();
   awaited.begin();
   await vi.advanceTimersByTimeAsync(100);

@@ -4,7 +4,7 @@ import { IdleWatch } from "./idle-watch.ts";
 beforeEach(() => void vi.useFakeTimers({ now: 0 }));
 afterEach(() => void vi.useRealTimers());
 
-/** A worker that has nothing inside whenever it is looked at. */
+/** A worker that has no running request at any check. */
 function isEnded(perSecond: { cpuMs: number; occupiedMs: number }): boolean {
   let cpuMs = 0;
   const member = { worker: { cpuMs: () => cpuMs }, running: new Map(), ready: true, occupiedMs: 0 };
@@ -19,11 +19,11 @@ function isEnded(perSecond: { cpuMs: number; occupiedMs: number }): boolean {
   return onBusy.mock.calls.length > 0;
 }
 
-test("short requests that come and go between two looks are no computation without a request", () => {
+test("short requests that start and finish between two checks do not count as idle computation", () => {
   expect(isEnded({ cpuMs: 200, occupiedMs: 200 })).toBe(false);
 });
 
-test("what goes on computing is ended, also with a request now and then", () => {
+test("a worker that keeps computing is killed, even with occasional requests", () => {
   expect(isEnded({ cpuMs: 200, occupiedMs: 0 })).toBe(true);
   expect(isEnded({ cpuMs: 900, occupiedMs: 1 })).toBe(true);
 });

@@ -28,7 +28,7 @@ beforeEach(() => {
 afterEach(() => scratch.remove());
 
 describe("certificate authority", () => {
-  it("is the same after opening again, keeps its key to its owner, and does not end by a clock", async () => {
+  it("is unchanged after reopening, keeps its key private, and never expires", async () => {
     const created = await createCertificateAuthority(directory, "redoubt.local");
     const opened = await openCertificateAuthority(directory);
     expect(opened.certificatePem).toBe(created.certificatePem);
@@ -40,7 +40,7 @@ describe("certificate authority", () => {
     expect(years).toEqual([2000, 9999]);
   });
 
-  it("gets another certificate for the same key at a time at which it has none that counts, and only then", async () => {
+  it("reissues its certificate for the same key only when the current one is not valid", async () => {
     const before = await createCertificateAuthority(directory, "one");
     const { publicKeyPem } = await generateLinkKeyPair();
     const issued = await before.issueCertificate({ component: "node-agent", server: "node-1", publicKeyPem });
@@ -118,7 +118,7 @@ describe("certificate authority", () => {
 });
 
 describe("parsePeerIdentity", () => {
-  it("rejects no name, several names, other kinds of names, other clusters and authorities, saying why", async () => {
+  it("rejects no name, several names, other name types, other clusters and authorities, with the reason", async () => {
     const { irregularIdentity } = await createTestAuthority(directory);
     const good = "spiffe://test/state-replica/state-replica-1";
     const cases = [

@@ -26,7 +26,7 @@ const follow = (detector: Detector, file: string) => feeds.follow([{ feedId: "1"
 const alert = (name: string) =>
   `{"event_type":"alert","src_ip":"192.0.2.1","dest_ip":"192.0.2.2","alert":{"signature":"${name}","signature_id":1,"severity":1}}\n`;
 
-test("what was found is told until it is taken, over restarts too, and what is found meanwhile after it", async () => {
+test("findings are reported until acknowledged, even across restarts, and newer ones follow", async () => {
   const file = join(folder, "eve.json");
   writeFileSync(file, "");
   follow("suricata", file);
@@ -48,7 +48,7 @@ test("what was found is told until it is taken, over restarts too, and what is f
   expect(report()?.found?.findings).toMatchObject([{ text: expect.stringContaining("two"), count: 1 }]);
 });
 
-test("of a flood only so many different findings are kept, the others counted", async () => {
+test("in a flood, a limited number of distinct findings is kept and the rest are counted", async () => {
   const file = join(folder, "eve.json");
   follow("suricata", file);
   await isLookedAt();

@@ -49,7 +49,7 @@ async function readAll(follower: FileFollower): Promise<string[]> {
   return lines.splice(0);
 }
 
-test("what was there is old, what is appended is read once and in whole lines", async () => {
+test("skips existing content, and reads appended data once, in complete lines", async () => {
   writeFileSync(file, "old\n");
   const follower = follow();
   expect(await readAll(follower)).toEqual([]);
@@ -59,7 +59,7 @@ test("what was there is old, what is appended is read once and in whole lines", 
   expect(await readAll(follower)).toEqual(["two", "three"]);
 });
 
-test("a file that appears later is new from its beginning", async () => {
+test("a file that appears later is read from its start", async () => {
   const follower = follow();
   expect(await readAll(follower)).toEqual([]);
   expect(follower.position).toBeUndefined();
@@ -78,7 +78,7 @@ test("a renamed file is read to its end, then the new one of that name", async (
   expect(await readAll(follower)).toEqual(["one", "two", "three", "four"]);
 });
 
-test("a file that is copied and emptied, or written anew and longer, is read from its beginning", async () => {
+test("a file that is truncated, or rewritten with more content, is read from its start", async () => {
   writeFileSync(file, "started 1\n");
   const follower = follow();
   await readAll(follower);
@@ -92,7 +92,7 @@ test("a file that is copied and emptied, or written anew and longer, is read fro
   expect(await readAll(follower)).toEqual(["started 2", "three", "four"]);
 });
 
-test("another follower goes on where the one before was, also when the file was renamed meanwhile", async () => {
+test("a new follower resumes at the saved position, even if the file was renamed meanwhile", async () => {
   writeFileSync(file, "old\n");
   const first = follow();
   appendFileSync(file, "");
@@ -110,7 +110,7 @@ test("another follower goes on where the one before was, also when the file was 
   expect(await readAll(follow(position)), "gone").toEqual(["two"]);
 });
 
-test("a line without end costs no memory, and what follows it is read", async () => {
+test("an overlong line uses bounded memory, and the next line is read", async () => {
   writeFileSync(file, "");
   const follower = follow();
   await readAll(follower);
@@ -120,7 +120,7 @@ test("a line without end costs no memory, and what follows it is read", async ()
   expect(tooLong).toBe(1);
 });
 
-test("100 MB at once are read in portions, and nothing of them is missed", async () => {
+test("a burst of 100 MB is read in chunks without loss", async () => {
   writeFileSync(file, "");
   const follower = follow();
   await readAll(follower);
@@ -138,19 +138,19 @@ test("100 MB at once are read in portions, and nothing of them is missed", async
   expect(looks).toBeGreaterThan(100);
 });
 
-test("whoever writes more than can be read is not read to the end, and that is known", async () => {
+test("an excessive backlog is skipped and reported", async () => {
   writeFileSync(file, "");
   const follower = follow();
   await readAll(follower);
   const farBytes = 300 * 1024 * 1024;
-  // Takes no room on the disk.
+  // A sparse file, which uses no disk space.
   truncateSync(file, farBytes);
   appendFileSync(file, "\nlast\n");
   await follower.look(1);
   expect(skipped).toBe(farBytes + 6 - 256 * 1024 * 1024);
 });
 
-test("what is no file is refused without waiting for it", async () => {
+test("a path that is not a regular file is refused without blocking", async () => {
   mkdirSync(file);
   await expect(follow().look(1)).rejects.toThrow("is not a regular file");
 });

@@ -36,7 +36,7 @@ describe("AIDE", () => {
     " SHA256    : h0KPxSKAPTEGXnvOPPA/5HUJZjHl4Hu9 | tyz215GBMPdTR/8Pi26f3gBO5tf8Jq+Q",
     '    "/etc/passwd": {',
     '        "old": "f > ... ....H.. . "',
-  ])("nothing: %s", (line) => expect(read("aide", line)).toBeNull());
+  ])("no finding: %s", (line) => expect(read("aide", line)).toBeNull());
 
   const readAll = (lines: readonly string[]) => lines.map(createLineReader("aide")).filter((each) => each !== null);
   const start = "Start timestamp: 2026-01-01 06:25:01 +0000 (AIDE 0.19.1)";
@@ -62,7 +62,7 @@ describe("auditd", () => {
   const call = (key: string, exe = '"/usr/bin/vi"', success = "yes") =>
     record("SYSCALL", `arch=c000003e syscall=257 success=${success} auid=1000 comm="vi" exe=${exe} key=${key}`);
 
-  test("only rules with a key of ours count, and what the kernel calls an anomaly", () => {
+  test("only rules with a Redoubt key and kernel anomalies are findings", () => {
     expect(read("auditd", call('"redoubt-accounts"'))).toEqual(
       warning("redoubt-accounts: done by /usr/bin/vi (user 1000)"),
     );
@@ -108,7 +108,7 @@ describe("auditd", () => {
     expect(read("auditd", record(type, fields))).toEqual(isFinding ? warning(`${type} by sh`) : null);
   });
 
-  test("names with a blank are in hexadecimal", () => {
+  test("names with a space are decoded from hexadecimal", () => {
     const exe = Buffer.from("/tmp/a b").toString("hex").toUpperCase();
     expect(read("auditd", `node=db-1 ${call('"redoubt"', exe)}`)).toEqual(
       warning("redoubt: done by /tmp/a b (user 1000)"),
@@ -162,7 +162,7 @@ test("Wazuh, by its level", () => {
   expect([12, 7, 3].map((level) => read("wazuh", alert(level)))).toEqual([warning(text(12)), notice(text(7)), null]);
 });
 
-test("what is in none of these formats is known for it", () => {
+test("a line in none of these formats is reported as unreadable", () => {
   const garbage = ["\u0000\ufffd", "{", "[1]", '{"alert":1', '{"event_type":"alert","alert":7}', "type=SYSCALL"];
   const notUnderstood = {
     auditd: garbage,

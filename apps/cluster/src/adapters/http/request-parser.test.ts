@@ -4,13 +4,13 @@ import { RequestParser } from "./request-parser.ts";
 
 const LIMITS = { headerBytesMax: 400, bodyBytesMax: 120 };
 
-/** All that comes out, a line each, when the bytes come in pieces that end at `cuts`. */
+/** The parser's events, one per line, when the input is split at `cuts`. */
 function eventsOf(bytes: Buffer, cuts: readonly number[]): string {
   const parser = new RequestParser(LIMITS);
   const events: string[] = [];
   let start = 0;
   for (const end of [...cuts, bytes.length]) {
-    // A copy: what a socket hands out is not there any more when the next piece comes.
+    // A copy, because a socket's chunk is not valid once the next one arrives.
     parser.push(Buffer.from(bytes.subarray(start, end)));
     start = end;
     for (let event = parser.next(); event; event = parser.next()) {
@@ -22,7 +22,7 @@ function eventsOf(bytes: Buffer, cuts: readonly number[]): string {
   return events.join("\n");
 }
 
-/** In two pieces, cut at every place, and byte by byte; the names of the ways that make a difference. */
+/** Splits the input at every position, and into single bytes; returns the splits that change the result. */
 function differingCuts(bytes: Buffer): string[] {
   const whole = eventsOf(bytes, []);
   const places = Array.from(bytes.keys());
@@ -38,7 +38,7 @@ interface Made {
   readonly body: string;
 }
 
-/** A request in order, written in one of the ways that HTTP allows. */
+/** A valid request, in one of the forms that HTTP allows. */
 function makeRequest(random: () => number): Made {
   const pick = <Item>(items: readonly Item[]): Item => items[Math.floor(random() * items.length)] as Item;
   const letters = (length: number): string =>
@@ -63,8 +63,8 @@ function makeRequest(random: () => number): Made {
   return { text: `${pick(["", "", "\r\n"])}${head}\r\n\r\n${sent}`, method, target, key, body };
 }
 
-describe("requests from bytes", () => {
-  test("come out as they were sent, one after the other, in whatever of its ways HTTP writes them", () => {
+describe("request parsing", () => {
+  test("returns requests unchanged and in order, in every form that HTTP allows", () => {
     for (let seed = 1; seed <= 100; seed++) {
       const random = seededRandom(seed);
       const made = Array.from({ length: 1 + Math.floor(random() * 4) }, () => makeRequest(random));
@@ -81,12 +81,12 @@ describe("requests from bytes", () => {
     }
   });
 
-  test("are the same wherever the bytes are cut, in order or not", () => {
+  test("gives the same result wherever valid or invalid input is split", () => {
     for (let seed = 1; seed <= 40; seed++) {
       const random = seededRandom(seed);
       const text = Array.from({ length: 1 + Math.floor(random() * 3) }, () => makeRequest(random).text).join("");
       const bytes = Buffer.from(text, "latin1");
-      // Most of them are spoilt in one to three places.
+      // Most are corrupted in one to three places.
       for (let count = Math.floor(random() * 4); count > 0; count--)
         bytes[Math.floor(random() * bytes.length)] =
           random() < 0.5 ? Math.floor(random() * 256) : 10 + 3 * Math.round(random());
@@ -94,7 +94,7 @@ describe("requests from bytes", () => {
     }
   });
 
-  test("that are longer than the limits are refused at the same place however they are cut", () => {
+  test("rejects oversized requests at the same position however they are split", () => {
     const long = "x".repeat(500);
     const texts = [
       long,
@@ -117,7 +117,7 @@ describe("requests from bytes", () => {
     }
   });
 
-  test("hold no more bytes than a request may have, however many come", () => {
+  test("never buffers more than the request limit", () => {
     const parser = new RequestParser(LIMITS);
     parser.push(Buffer.from("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 1000000\r\n\r\n"));
     expect(parser.next()).toMatchObject({ kind: "request", request: { body: "too-large", keepsAlive: false } });
@@ -125,7 +125,7 @@ describe("requests from bytes", () => {
     expect([parser.next(), parser.heldBytes]).toEqual([undefined, 0]);
   });
 
-  test("leave doubt only while what has come begins like no request", () => {
+  test("is doubtful only while the input does not start like a request", () => {
     const doubts = ["", "P", "POST", "POST /x", "garbage", "POSTS", "\r", "GET / HTTP/1.1\r\n"].map((text) => {
       const parser = new RequestParser(LIMITS);
       parser.push(Buffer.from(text));

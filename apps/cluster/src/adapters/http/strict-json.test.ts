@@ -57,7 +57,7 @@ describe("strict JSON", () => {
     expect(fault('{\n  "a": 1,\n  "b": x\n}')).toMatchObject({ position: 19, line: 3, column: 8 });
   });
 
-  test("refuses a key twice, whatever way it is spelled", () => {
+  test("refuses a duplicate key, however it is spelled", () => {
     expect(fault('{"a":1,"\\u0061":2}')?.message).toContain('duplicate key "a"');
     expect(fault('{"__proto__":1,"__proto__":2}')?.message).toContain("duplicate key");
     expect(value('{"toString":1}')).toEqual({ toString: 1 });
@@ -68,7 +68,7 @@ describe("strict JSON", () => {
     expect(fault('{"a":'.repeat(100_000))?.message).toContain("levels");
   });
 
-  test("refuses numbers that would silently become others", () => {
+  test("refuses numbers that would silently lose precision", () => {
     for (const text of ["9007199254740993", "-9007199254740992", "1e400"]) expect(fault(text)).toBeDefined();
   });
 

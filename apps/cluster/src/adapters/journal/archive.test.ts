@@ -49,7 +49,7 @@ describe("archive of a journal", () => {
     await expectAll(reopened, 900);
   });
 
-  it("makes the rotten header of an archive again", async () => {
+  it("rebuilds the corrupt header of an archive", async () => {
     const filled = await open();
     await fill(filled, 300);
     await filled.close();
@@ -76,7 +76,7 @@ describe("archive of a journal", () => {
     await expectAll(journal, 400);
   });
 
-  it("keeps records larger than a block, and records no compression makes smaller", async () => {
+  it("keeps records larger than a block, and incompressible records", async () => {
     const journal = await open({ segmentBytes: 1_048_576, keepSegments: 0 });
     const large = Array.from({ length: 12 }, (_, index) => randomBytesOf(index, 150_000 + index));
     for (const bytes of large) journal.append(bytes);
@@ -85,7 +85,7 @@ describe("archive of a journal", () => {
     for (const [index, bytes] of large.entries()) expect(bytes.equals(await journal.read(index))).toBe(true);
   });
 
-  it("loses nothing and stays readable when it is cut off at any operation of the disk", async () => {
+  it("loses nothing and stays readable after a crash at any disk operation", async () => {
     const filled = await open();
     await fill(filled, 300);
     await filled.close();
@@ -156,7 +156,7 @@ describe("archive of a journal", () => {
   });
 });
 
-describe("cutting the beginning of a journal", () => {
+describe("truncating the start of a journal", () => {
   it("removes whole segments below the number, keeps the numbers of the rest, and remembers it after reopening", async () => {
     const journal = await open({ mayBeCut: true, keepSegments: 1 });
     await fill(journal, 500);
@@ -181,7 +181,7 @@ describe("cutting the beginning of a journal", () => {
     expect(await reopened.read(499)).toEqual(payload(499));
   });
 
-  it("is refused where every record is kept", async () => {
+  it("is refused for a journal that must keep every record", async () => {
     const journal = await open();
     await fill(journal, 300);
     await expect(journal.cutBefore(100)).rejects.toThrow("keeps every record");
@@ -199,7 +199,7 @@ function randomBytesOf(seed: number, length: number): Buffer {
   );
 }
 
-/** A disk of which everything that has to do with archives stops working after so many operations, as in a crash. */
+/** A disk whose archive operations all fail after a given number, as in a crash. */
 function dyingDisk(allowed: number): { readonly disk: JournalDisk } {
   let left = allowed;
   const archives = new Set<number>();

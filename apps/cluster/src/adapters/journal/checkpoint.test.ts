@@ -50,7 +50,7 @@ describe("checkpoints of a journal", () => {
     expect(await loaded("another owner")).toBeUndefined();
   });
 
-  it("falls back to the one before, then to none, when their bytes have rotted or are cut short", async () => {
+  it("falls back to the previous one, then to none, when they are corrupt or truncated", async () => {
     await (await prepared()).close();
     const [older = "", newer = ""] = checkpointFiles().sort();
     for (const at of [9, 30, 70, 1_000_000]) {
@@ -67,10 +67,10 @@ describe("checkpoints of a journal", () => {
     expect(await loaded()).toBeUndefined();
   });
 
-  it("does not use one that is ahead of the journal, or was made of other records than it holds", async () => {
+  it("ignores one that is ahead of the journal or was taken from different records", async () => {
     await (await prepared()).close();
     const place = await locateRecord(folder.directory, 250);
-    // The end of the journal is gone as after a crash that lost it, and has been written anew since.
+    // The journal's tail was lost, as in a crash, and has since been rewritten.
     const { path = "", offset = 0 } = place ?? {};
     const bytes = readFileSync(path);
     bytes.fill(0, offset - 40);
@@ -99,7 +99,7 @@ describe("checkpoints of a journal", () => {
     expect(await loaded()).toBeUndefined();
   });
 
-  it("is not there before every record below it is durable", async () => {
+  it("is not saved until every record that it covers is durable", async () => {
     const { disk, faults } = faultyDisk();
     const journal = await open({ disk });
     let openGate = () => {};

@@ -28,7 +28,7 @@ async function runAndKill(directory: string, seed: number, count: number): Promi
 }
 
 describe("Journal and kill -9", () => {
-  it("holds every acknowledged record, whole and in order, after each of several kills", {
+  it("keeps every acknowledged record, intact and in order, after each of several kills", {
     timeout: 120_000,
   }, async () => {
     const directory = join(scratch.path, "journal");

@@ -101,7 +101,7 @@ describe("Journal on a full disk", () => {
     expect(await contents()).toEqual([Uint8Array.from(payload(0))]);
   });
 
-  it("takes a failed fdatasync for final, also when its reason is a full disk", async () => {
+  it("treats a failed fdatasync as fatal, even if the cause is a full disk", async () => {
     const { disk, faults } = faultyDisk();
     const told: string[] = [];
     const journal = await openOn(disk, told);
@@ -116,7 +116,7 @@ describe("Journal on a full disk", () => {
     expect(told[0]).toContain("failed: ENOSPC");
   });
 
-  it("brings to the disk at its next start what a failed fdatasync has left in memory only", async () => {
+  it("rewrites at the next start what a failed fdatasync left only in memory", async () => {
     const { disk, faults, onDisk } = forgetfulDisk();
     const told: string[] = [];
     const journal = await openOn(disk, told);
@@ -134,7 +134,7 @@ describe("Journal on a full disk", () => {
     expect(onDisk(segment)).toEqual(readFileSync(segment));
   });
 
-  it("goes on when the system's own limit on its files is lifted, having lost nothing it acknowledged", {
+  it("resumes when the file size limit is lifted, without losing acknowledged records", {
     timeout: 60_000,
   }, async () => {
     const child = spawnTypescript(CHILD, [folder.directory]);

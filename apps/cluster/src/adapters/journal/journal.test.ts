@@ -45,7 +45,7 @@ describe("Journal", () => {
     expect(reopened.statistics.records).toBe(2_000);
   });
 
-  it("appends behind what it recovered, and replay shows only what was there at opening", async () => {
+  it("appends after the recovered records, and replays only those that existed at opening", async () => {
     const first = await open();
     await append(first, payload(1));
     await first.close();
@@ -147,7 +147,7 @@ describe("Journal", () => {
     for (const number of [1, -1, 0.5, Number.NaN]) await expect(journal.read(number)).rejects.toThrow(RangeError);
   });
 
-  it("replays from any record on, in batches that say where they begin", async () => {
+  it("replays from any record, in batches that state their first number", async () => {
     const journal = await open();
     for (let index = 0; index < 3_000; index++) journal.append(payload(index));
     await journal.close();
@@ -162,7 +162,7 @@ describe("Journal", () => {
     }
   });
 
-  it("has an identity of its own that it keeps for ever, and that a journal made anew in its place does not have", async () => {
+  it("has a permanent identity, which a recreated journal does not share", async () => {
     const journal = await open({ segmentBytes: 4_096 });
     const { identity } = journal;
     expect(identity).toMatch(/^[0-9a-f]{32}$/);
@@ -185,7 +185,7 @@ describe("Journal", () => {
     await expect(open({ segmentBytes: 100 })).rejects.toThrow("segmentBytes is 100, expected 4096");
   });
 
-  it("lets the owner see the bytes that wait, and throws beyond the limit", async () => {
+  it("reports its pending bytes, and throws beyond the limit", async () => {
     const journal = await open({ pendingBytesMax: 10_000 });
     while (journal.pendingBytes <= 10_000) journal.append(payload(0, 1_000));
     expect(() => journal.append(payload(0))).toThrow("pendingBytes");
@@ -193,7 +193,7 @@ describe("Journal", () => {
     await append(journal, payload(1));
   });
 
-  it("has one writer: a second one is refused while the first lives, and may open after close", async () => {
+  it("has one writer: a second is refused until the first has closed", async () => {
     const journal = await open();
     await expect(openJournal({ directory: folder.directory })).rejects.toMatchObject({ code: "JOURNAL_LOCKED" });
     await journal.close();
@@ -244,7 +244,7 @@ describe("Journal on a failing disk", () => {
     expect(journal.failure).toMatchObject({ code: "EIO" });
   });
 
-  it("finishes a write that the disk takes in pieces, and fails when it takes nothing", async () => {
+  it("completes short writes, and fails when a write makes no progress", async () => {
     const { disk, faults } = faultyDisk();
     const failures: Error[] = [];
     const journal = await open({ disk, onFailure: (error) => failures.push(error) });

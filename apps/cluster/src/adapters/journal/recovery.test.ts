@@ -39,7 +39,7 @@ async function write(count: number, from = 0, batch = 1): Promise<number[]> {
   return numbers;
 }
 
-/** What each record says; undefined: damaged. */
+/** Each record's contents; undefined if it is corrupt. */
 async function contents(): Promise<(string | undefined)[]> {
   const journal = await openJournal({ directory, segmentBytes: SEGMENT_BYTES });
   const records: (string | undefined)[] = [];
@@ -116,7 +116,7 @@ describe("recovery of a journal", () => {
     expect(await contents()).toHaveLength(13);
   });
 
-  it("keeps the numbers of what lies behind a stretch of records of which nothing is left", async () => {
+  it("keeps the numbers of the records after a destroyed range", async () => {
     await write(200);
     await damage(5, 30, Buffer.alloc(7 * RECORD_BYTES, 0xaa));
     expect(await contents()).toEqual(expected(200, [5, 6, 7, 8, 9, 10, 11, 12]));
@@ -165,7 +165,7 @@ describe("recovery of a journal", () => {
     });
   }
 
-  it("refuses a journal with a missing segment, a missing beginning, or a header that nothing tells", async () => {
+  it("refuses a journal with a missing segment, a missing start, or an unrecoverable header", async () => {
     await write(300);
     writeFileSync(join(directory, "unrelated.txt"), "not a segment");
     const second = join(directory, segmentFileName(2));
@@ -202,7 +202,7 @@ describe("recovery of a journal", () => {
     expect(await contents()).toHaveLength(11);
   });
 
-  it("starts over with a half-prepared next segment and with drafts that a crash left behind", async () => {
+  it("discards a half-prepared segment and temporary files left by a crash", async () => {
     await write(5);
     writeFileSync(join(directory, "prepared.tmp"), Buffer.alloc(100, 1));
     writeFileSync(join(directory, "0000000001.archive.draft"), Buffer.alloc(100, 1));

@@ -73,7 +73,7 @@ describe("repair of a journal", () => {
       await expect(journal.read(number)).rejects.toMatchObject({ code: "JOURNAL_DAMAGED" });
       expect(await journal.repair(number, payload(number))).toBe(true);
       await expectIntact();
-      // The repaired record says of itself when it was written anew; nothing else has changed.
+      // Only the repaired record's header, which shows when it was rewritten, has changed.
       expect(readFileSync(path).length).toBe(before.length);
       await journal.close();
       journal = await openJournal({ directory, segmentBytes: SEGMENT_BYTES });
@@ -82,7 +82,7 @@ describe("repair of a journal", () => {
     });
   }
 
-  it("refuses every other bytes, and then still takes the right ones", async () => {
+  it("refuses any wrong payload, and then still accepts the right one", async () => {
     await filled();
     await flip(50, 3, 20);
     const other = payload(50);
@@ -110,7 +110,7 @@ describe("repair of a journal", () => {
     await expectIntact();
   });
 
-  it("repairs a stretch of records of which nothing is left once all their bytes are known", async () => {
+  it("repairs a destroyed range of records once all their payloads are known", async () => {
     await filled();
     await flip(50, -RECORD_HEADER_BYTES, 1_000);
     expect(await journal.repair(52, payload(52))).toBe(false);
@@ -119,7 +119,7 @@ describe("repair of a journal", () => {
     await expectIntact();
   });
 
-  it("gives a stretch up when one of its candidates is wrong, and repairs it from the right ones afterwards", async () => {
+  it("abandons a range when one candidate is wrong, and later repairs it from the right ones", async () => {
     await filled();
     await flip(50, -RECORD_HEADER_BYTES, 500);
     const wrong = payload(51);
@@ -136,7 +136,7 @@ describe("repair of a journal", () => {
     await expectIntact();
   });
 
-  it("puts the original back in the place of a record that somebody forged with checksum and chain", async () => {
+  it("restores a record that was forged with a matching checksum and chain value", async () => {
     await filled();
     const place = await locateRecord(directory, 50);
     const path = place?.path ?? "";

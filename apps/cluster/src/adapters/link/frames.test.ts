@@ -52,7 +52,7 @@ describe("FrameDecoder", () => {
     expect(decode([encode(Buffer.alloc(100))], 100).violation).toBeUndefined();
   });
 
-  it("allocates in proportion to what came, not to what a length claims", () => {
+  it("allocates in proportion to the bytes received, not to the claimed length", () => {
     const header = Buffer.alloc(4);
     header.writeUInt32LE(1_000_000_000);
     const before = process.memoryUsage().arrayBuffers;

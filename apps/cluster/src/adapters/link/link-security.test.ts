@@ -61,9 +61,9 @@ function dialRaw(identity: TestIdentity | undefined, version: "TLSv1.2" | "TLSv1
   return socket;
 }
 
-/** Unlike `once` this does not mind the error that comes before the close. */
+/** Unlike `once`, this ignores the error that precedes the close. */
 function closed(socket: Socket): Promise<void> {
-  // What is not read is not noticed to have ended.
+  // A socket detects the close only while it is being read.
   socket.resume();
   return new Promise((resolve) => socket.once("close", () => resolve()));
 }
@@ -123,7 +123,7 @@ describe("a link server", () => {
     expect(server.statistics.connections).toBe(0);
   });
 
-  it("closes the connections of a certificate when it is revoked, and takes no new one with it", async () => {
+  it("closes a revoked certificate's connections, and accepts no new ones with it", async () => {
     const identity = await authority.identity("execution-server", "execution-server-1");
     const { peers } = dial(identity);
     await waitUntil(() => frames.length === 1, "a frame");
@@ -157,7 +157,7 @@ describe("a link server", () => {
     await waitUntil(() => frames.length === 2, "another frame of the other");
   });
 
-  it("survives plain TCP garbage, resets and connections that never speak", async () => {
+  it("survives plain TCP garbage, resets and silent connections", async () => {
     const silent = connectTcp(server.port, ADDRESS);
     const garbage = connectTcp(server.port, ADDRESS);
     silent.on("error", () => undefined);
@@ -178,7 +178,7 @@ describe("a link server", () => {
     expect(violations).toEqual([]);
   });
 
-  it("counts every attempt without a certificate but reports only some, so that nobody can fill our logs", async () => {
+  it("counts every attempt without a certificate but rate-limits the reports", async () => {
     const attempts = Array.from({ length: 60 }, () => dialRaw(undefined));
     await Promise.all(attempts.map(closed));
     await waitUntil(() => server.statistics.violations === 60, "all are counted");
@@ -208,7 +208,7 @@ describe("dialling", () => {
     expect(frames).toEqual([]);
   });
 
-  it("sends nothing to a server with a revoked certificate, and leaves one that becomes revoked", async () => {
+  it("sends nothing to a server with a revoked certificate, and disconnects on revocation", async () => {
     const own = new Revocations();
     const identity = await authority.identity("execution-server", "execution-server-1");
     const connected: string[] = [];
@@ -226,7 +226,7 @@ describe("dialling", () => {
     expect(frames).toHaveLength(1);
   });
 
-  it("does not believe a server of another cluster's authority", async () => {
+  it("does not trust a server certified by another cluster's authority", async () => {
     const otherAuthority = await createTestAuthority(join(scratch.path, "other"));
     const identity = await authority.identity("execution-server", "execution-server-1");
     const problems: string[] = [];
@@ -244,7 +244,7 @@ describe("dialling", () => {
     expect(frames).toEqual([]);
   });
 
-  it("waits longer and longer for a peer that refuses our certificate after the handshake", async () => {
+  it("backs off from a peer that refuses our certificate after the handshake", async () => {
     const identity = await authority.identity("execution-server", "execution-server-1");
     revocations.add([identity.serial]);
     const { peers } = dial(identity);

@@ -118,7 +118,7 @@ describe("links", () => {
     expect(peers.statistics.unaddressedFrames).toBe(1);
   });
 
-  it("connect again after the other end came back, on the same or on another port", async () => {
+  it("reconnect after the peer restarts, on the same or another port", async () => {
     const first = await listen();
     const { peers, events } = await links();
     const { port } = first.server;
@@ -172,7 +172,7 @@ describe("links", () => {
     expect(frames[0]?.text.startsWith(`${droppedFrames} `)).toBe(true);
   });
 
-  it("bound what waits for a peer that does not read, and go on when it reads again", async () => {
+  it("bound the queue of a peer that does not read, and resume when it reads again", async () => {
     const { server, frames, connected } = await listen();
     const { peers } = await links({ queueBytesMax: 4_000_000 });
     peers.setPeers(dialTo(server.port));
@@ -207,7 +207,7 @@ describe("links", () => {
     expect(frames[0]?.peer.serial).not.toBe(renewed.serial);
   });
 
-  it("close when the certificate they rest on expires", async () => {
+  it("close when their certificate expires", async () => {
     const { server, frames, disconnected } = await listen();
     const identity = await authority.identity("execution-server", "execution-server-1", 2.5 / 3_600);
     const { peers } = await links({ identity: withAuthority(identity) });

@@ -10,7 +10,7 @@ beforeEach(() => {
 });
 afterEach(() => scratch.remove());
 
-test("a log that has grown large is set aside under its writer, and the one set aside before is dropped", async () => {
+test("a large log is rotated while it is being written, and the previous rotation is dropped", async () => {
   const path = join(scratch.path, "server.log");
   const descriptor = openSync(path, "a");
   const read = (): string[] => [path, `${path}.1`].map((file) => readFileSync(file, "utf8"));

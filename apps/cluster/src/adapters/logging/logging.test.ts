@@ -39,7 +39,7 @@ describe("createLogger", () => {
     expect(String(lines[0]?.time)).toMatch(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z$/);
   });
 
-  it("goes on while the disk is full, and writes what waited when there is room", () => {
+  it("continues while the disk is full, and writes the pending lines when there is space", () => {
     const folder = mkdtempSync(join(tmpdir(), "redoubt-log-"));
     const file = openSync(join(folder, "log"), "a");
     const full = vi.spyOn(fs, "writeSync").mockImplementation(() => {
@@ -70,7 +70,7 @@ describe("createLogger", () => {
     expect(lines.map(({ msg }) => msg)).toEqual(["written"]);
   });
 
-  it("blanks secrets by the name of their field", () => {
+  it("redacts secrets by field name", () => {
     const { lines, stream } = collect();
     const log = createLogger({ name: "x", level: "info", stream });
     log.info({ key: "k1", request: { authorization: "Bearer k2", path: "/v1" } }, "request");
@@ -78,7 +78,7 @@ describe("createLogger", () => {
     expect(JSON.stringify(lines)).not.toMatch(/k1|k2/);
   });
 
-  it("writes a line that repeats once, and after a minute how often it came", () => {
+  it("writes a repeated line once, and its repeat count after a minute", () => {
     vi.useFakeTimers({ toFake: ["setTimeout", "performance", "Date"] });
     try {
       const { lines, stream } = collect();

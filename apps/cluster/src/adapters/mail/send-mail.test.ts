@@ -21,7 +21,7 @@ interface Received {
 }
 
 type Stage = "greeting" | "sender" | "recipient" | "content";
-/** What is said at each stage, such as `550 5.1.1 nobody here`; without it the stage is passed. */
+/** The server's error reply at each stage, such as `550 5.1.1 nobody here`; other stages succeed. */
 type Refusals = Partial<Record<Stage, string>>;
 
 interface Listening {
@@ -67,7 +67,7 @@ const send = (port: number, subject = mail.subject): Promise<MailOutcome> =>
   sendMail(settingsOf(port), { ...mail, subject });
 
 describe("a mail", () => {
-  test("that the server takes is sent, with the server's reply, under a name that stays the same", async () => {
+  test("that the server accepts is sent, with the server's reply and a stable message id", async () => {
     const { port, received } = await listen();
     expect(await send(port)).toMatchObject({ kind: "sent", reply: expect.stringContaining("250") });
     await send(port);
@@ -101,12 +101,12 @@ describe("a mail", () => {
     ["recipient", "550 5.1.1 nobody of that name", silenced],
     ["content", "550 5.6.0 cannot read this", failed],
     ["content", "550 5.7.26 sender is not authenticated", retry],
-  ])("whose %s is answered “%s” is a case for %o", async (stage, answer, expected) => {
+  ])("whose %s is answered “%s” has the outcome %o", async (stage, answer, expected) => {
     const { port } = await listen({ [stage]: answer });
     expect(await send(port)).toMatchObject({ ...expected, reply: expect.stringContaining(answer.slice(0, 3)) });
   });
 
-  test("is to be tried again when the server refuses our log-in: settings can be corrected", async () => {
+  test("is retried when the server refuses the login, since settings can be corrected", async () => {
     const { port } = await listen();
     const wrong = { ...settingsOf(port), user: "redoubt", password: "wrong" };
     expect(await sendMail(wrong, mail)).toMatchObject({ kind: "retry", reply: expect.stringContaining("535") });
@@ -114,7 +114,7 @@ describe("a mail", () => {
     expect(await checkMailServer(settingsOf(port))).toBeNull();
   });
 
-  test("is sent once when the server takes longer to say so than it may take for its greeting", async () => {
+  test("is sent once when the server's acknowledgement takes longer than the greeting timeout", async () => {
     const limits = { connectMs: 200, answerMs: 60_000 };
     const silent = createServer().listen(0, "127.0.0.1");
     await once(silent, "listening");
@@ -125,7 +125,7 @@ describe("a mail", () => {
       {
         onData(stream, _session, done) {
           stream.resume();
-          // As long as somebody else needs to lose patience with a server that never greets.
+          // Wait until another send has timed out on a server that never greets.
           gaveUp = sendMail(settingsOf((silent.address() as AddressInfo).port), mail, limits);
           void gaveUp.then(() => done());
         },
@@ -135,7 +135,7 @@ describe("a mail", () => {
     expect(await gaveUp).toMatchObject({ kind: "retry" });
   });
 
-  test("does not go to a server whose certificate has ended, and that is said", async () => {
+  test("is not sent to a server with an expired certificate, and the reason is reported", async () => {
     const files = await writeCertificate("localhost", { endsAt: Date.now() - 1_000 });
     const [cert, key] = [readFileSync(files.certificate, "utf8"), readFileSync(files.key, "utf8")];
     const { port, received } = await listen({}, { secure: true, key, cert });
@@ -144,13 +144,13 @@ describe("a mail", () => {
     expect(received).toEqual([]);
   });
 
-  test("is to be tried again when there is no server", async () => {
+  test("is retried when the server is unreachable", async () => {
     const { port } = await listen();
     await ends.pop()?.();
     expect(await send(port)).toMatchObject({ kind: "retry" });
   });
 
-  test("cannot be given headers by text that came from a request", async () => {
+  test("is safe from header injection by text from a request", async () => {
     const { port, received } = await listen();
     await send(port, "Alert\r\nBcc: eve@example.org");
     expect(received[0]?.to).toEqual(["ada@example.org"]);

@@ -28,7 +28,7 @@ describe("Metrics", () => {
     expect(await metrics.exposition()).not.toContain('peer="b"');
   });
 
-  it("refuses names that do not say whose they are, and counters that do not say what they are", () => {
+  it("refuses names without the redoubt_ prefix, and counters without the _total suffix", () => {
     const metrics = new Metrics();
     expect(() => metrics.gauge({ name: "bytes", help: "" }, () => 0)).toThrow('metric name is "bytes"');
     expect(() => metrics.counter({ name: "redoubt_frames", help: "" }, () => 0)).toThrow('must end in "_total"');

@@ -40,7 +40,7 @@ function lastPid(states: DatabaseState[]): number {
   return state.pid;
 }
 
-test("a killed database is back by itself, at the same URL", { timeout: timeoutMs }, async () => {
+test("a killed database restarts automatically, at the same URL", { timeout: timeoutMs }, async () => {
   const { keeper, states } = await newKeeper();
   expect(() => keeper.url()).toThrow(/not been started/);
   await keeper.start();
@@ -68,14 +68,14 @@ test("a keeper that left its database running hands it to the next one", { timeo
   expect(next.state).toEqual({ kind: "up", pid, adopted: true });
   expect(await answer(next.url())).toEqual([{ one: 1 }]);
 
-  // What it adopted is not its child, and its end is noticed all the same.
+  // An adopted instance is not a child process, but its exit is still detected.
   process.kill(pid, "SIGKILL");
   await expect.poll(() => next.state, { timeout: 60_000 }).toMatchObject({ kind: "up", adopted: false });
   await next.stop({ leaveRunning: false });
   expect(next.state).toEqual({ kind: "stopped" });
 });
 
-test("a database kept by somebody else is only named", async () => {
+test("for an external database, only the URL is provided", async () => {
   const keeper = new DatabaseKeeper({
     database: "bank",
     externalUrl: "postgresql://somebody@db.example/bank",

@@ -26,7 +26,7 @@ afterEach(() => removeTestFolder(folder), timeoutMs);
 
 const places = () => ({ installed, copies: join(folder, "copies") });
 
-test("missing links and executable bits are repaired in place, by several at once", {
+test("missing links and executable bits are repaired in place by concurrent callers", {
   timeout: timeoutMs,
 }, async () => {
   const ids = await postgresUserIds();
@@ -41,7 +41,7 @@ test("missing links and executable bits are repaired in place, by several at onc
 });
 
 describe("below a folder that only its owner may enter", () => {
-  /** Root runs Postgres as somebody else, who cannot enter; everybody else runs it in place. */
+  /** Root runs Postgres as another user, who cannot enter the folder; other users run it in place. */
   const isCopied = process.getuid?.() === 0;
 
   beforeEach(async () => {
@@ -49,7 +49,7 @@ describe("below a folder that only its owner may enter", () => {
     await mkdir(join(folder, "copies"), { mode: 0o755 });
   });
 
-  test("one copy is made where it is needed, by several at once, and used again", { timeout: timeoutMs }, async () => {
+  test("concurrent callers make one copy if needed, which is then reused", { timeout: timeoutMs }, async () => {
     const ids = await postgresUserIds();
     const prepared = await Promise.all([1, 2, 3].map(() => prepareNativeFiles(ids, () => undefined, places())));
     expect(new Set(prepared).size).toBe(1);

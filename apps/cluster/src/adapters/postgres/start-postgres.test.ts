@@ -44,7 +44,7 @@ async function query<Row extends pg.QueryResultRow>(url: string, sql: string): P
   }
 }
 
-/** kill -9 of the postmaster and all its helpers at once, as when a whole machine goes. */
+/** kill -9 of the postmaster and all its helpers at once, as in a machine crash. */
 async function killEverything(postgres: RunningPostgres): Promise<void> {
   const all = await processesWorkingIn(join(postgres.dataDirectory, "cluster"), await postgresUserIds());
   expect(all.map(({ pid }) => pid)).toContain(postgres.pid);
@@ -58,7 +58,7 @@ describe("a started instance", () => {
   }, async () => {
     const pids: number[] = [];
     const directory = await temporaryDirectory();
-    // What is made on the way to it is no obstacle to that user either.
+    // The parent folders that are created must be accessible to that user too.
     const dataDirectory = join(directory, "postgres", "master-1");
     const postgres = await start({ dataDirectory, onPid: (pid) => pids.push(pid), name: "master-1" });
     expect(postgres).toMatchObject({ adopted: false, dataDirectory });
@@ -199,10 +199,10 @@ describe("an orphan", () => {
 });
 
 describe("below a folder that only its owner may enter", () => {
-  /** Root runs Postgres as somebody else, who cannot enter; everybody else runs it themselves. */
+  /** Root runs Postgres as another user, who cannot enter the folder; other users run it as themselves. */
   const isKeptElsewhere = process.getuid?.() === 0;
 
-  test("data is kept where Postgres can get, which is said and found again", { timeout: timeoutMs }, async () => {
+  test("data is stored where Postgres can reach it, reported and found again", { timeout: timeoutMs }, async () => {
     const closed = await temporaryDirectory();
     await chmod(closed, 0o700);
     const dataDirectory = join(closed, "data", "pg");
@@ -223,7 +223,7 @@ describe("below a folder that only its owner may enter", () => {
     expect(await query(again.url("bank"), "SELECT * FROM kept")).toEqual([]);
   });
 
-  test("data that was kept in /var/tmp, which systems tidy, moves out of it", { timeout: timeoutMs }, async () => {
+  test("data stored in /var/tmp, which systems clean up, is moved out of it", { timeout: timeoutMs }, async () => {
     const closed = await temporaryDirectory();
     await chmod(closed, 0o700);
     const dataDirectory = join(closed, "pg");
@@ -241,7 +241,7 @@ describe("below a folder that only its owner may enter", () => {
     expect(await query(again.url("bank"), "SELECT * FROM kept")).toEqual([]);
   });
 
-  test("a folder deleted and made anew gets fresh data on the same port, and nothing of the old remains", {
+  test("a deleted and recreated folder gets fresh data on the same port, and the old data is removed", {
     timeout: timeoutMs,
   }, async () => {
     const closed = await temporaryDirectory();

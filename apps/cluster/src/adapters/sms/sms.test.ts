@@ -5,8 +5,8 @@ import { smsText } from "./sms-text.ts";
 
 const LINK = "https://redoubt.example.org/incidents/42";
 
-describe("the text of a telephone", () => {
-  test("keeps its link whole, whatever is cut, within two parts", () => {
+describe("the text of an SMS", () => {
+  test("is truncated to two parts and keeps its full link", () => {
     const plain = smsText("Quarantined: transfer of “shop”… ".repeat(20), LINK);
     expect(plain.length).toBeLessThanOrEqual(306);
     expect(plain).toMatch(/^Quarantined: transfer of "shop"\.\.\. /);
@@ -16,7 +16,7 @@ describe("the text of a telephone", () => {
     expect(other.endsWith(`...\n${LINK}`)).toBe(true);
   });
 
-  test("counts brackets twice, and has letters without the marks that telephones lack", () => {
+  test("counts brackets twice, and strips accents that the GSM alphabet lacks", () => {
     expect(smsText("[".repeat(400), undefined)).toBe(`${"[".repeat(151)}...`);
     expect(smsText("Zoë is ready", undefined)).toBe("Zoe is ready");
   });

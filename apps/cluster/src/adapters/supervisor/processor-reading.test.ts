@@ -16,11 +16,11 @@ function write(path: string, text: string): void {
   writeFileSync(file, text);
 }
 
-/** Ticks of 10 ms: own, and of ended children. */
+/** Ticks of 10 ms: the process's own, and those of its exited children. */
 const stat = (pid: number, own: number, ended: number, state = "S"): string =>
   `${pid} (a name) with (parentheses) ${state} 1 1 1 0 -1 0 0 0 0 0 ${own} 0 ${ended} 0 20 0 1 0 100`;
 
-test("a server's time is that of its threads, its workers, and the workers that have ended", () => {
+test("a server's CPU time includes its threads and its running and exited workers", () => {
   write("7/stat", stat(7, 10, 5));
   write("7/schedstat", "100000000 2000000 9\n");
   write("7/task/7/schedstat", "100000000 2000000 9\n");
@@ -34,7 +34,7 @@ test("a server's time is that of its threads, its workers, and the workers that 
   expect(reading).toEqual({ usedMs: 350, waitedMs: 45, pulse: 102, crowdedMs: 5_000 });
 });
 
-test("a process that is gone has no time, and other files of the kernel may be missing", () => {
+test("an exited process has no CPU time, and other kernel files may be missing", () => {
   const reader = new ProcessorReader(proc.path);
   expect(reader.read(7)).toBeUndefined();
   write("7/stat", stat(7, 10, 0));
@@ -45,12 +45,12 @@ test("a process that is gone has no time, and other files of the kernel may be m
   expect(reader.read(7)?.pulse).toBe(reader.read(7)?.pulse);
   write("7/schedstat", "100000000 2000000 9\n");
   expect(reader.read(7)?.pulse).toBe(102);
-  // Ready to run, and not counted as waiting before it has run.
+  // Runnable, but its wait is not accounted until it has run.
   write("7/stat", stat(7, 10, 0, "R"));
   expect(reader.read(7)?.pulse).not.toBe(reader.read(7)?.pulse);
 });
 
-test("of this process the kernel counts what it computes", () => {
+test("the kernel reports this process's CPU time", () => {
   const reader = new ProcessorReader();
   const before = reader.read(process.pid);
   for (const end = process.cpuUsage().user + 60_000; process.cpuUsage().user < end; );
@@ -60,7 +60,7 @@ test("of this process the kernel counts what it computes", () => {
   expect(after?.pulse).toBeGreaterThan(0);
 });
 
-test("of a thread the kernel counts what it waits for a processor", () => {
+test("the kernel reports a thread's run-queue wait", () => {
   expect(threadWaitedMs(readlinkSync("/proc/thread-self"))).toBeGreaterThanOrEqual(0);
   expect(threadWaitedMs(`${process.pid}/task/0`)).toBeUndefined();
   expect(threadWaitedMs(undefined)).toBeUndefined();

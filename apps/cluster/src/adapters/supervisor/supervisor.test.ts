@@ -99,7 +99,7 @@ describe("ProcessSupervisor", () => {
     expect(statField(record.pid, 6)).toBe(String(record.pid));
     await waitUntil(() => readFileSync(`/proc/${record.pid}/comm`, "utf8") === "sleep\n", "the program");
     const logPath = join(scratch.path, "logs", "server-1.log");
-    // What whoever runs the tests left open to all its descendants is not the supervisor's doing.
+    // Descriptors inherited from the test runner are not the supervisor's fault.
     const ours = descriptors(process.pid);
     const inherited = [...descriptors(record.pid)].filter(([fd, target]) => Number(fd) < 3 || ours.get(fd) !== target);
     expect(inherited).toEqual([
@@ -129,7 +129,7 @@ describe("ProcessSupervisor", () => {
     expect(existsSync(marker)).toBe(false);
   });
 
-  it("reports how a child ended, and removes its record", async () => {
+  it("reports how a child exited, and removes its record", async () => {
     await startShell("server-1", "exit 3");
     const second = await startShell("server-2", "exec sleep 300");
     await waitUntil(() => ends.length === 1, "the first end");
@@ -141,14 +141,14 @@ describe("ProcessSupervisor", () => {
     expect(supervisor.watched).toEqual([]);
   });
 
-  it("reports a command that cannot be run as ended, with the reason in its log", async () => {
+  it("reports a command that cannot be run as exited, with the reason in its log", async () => {
     await supervisor.start({ name: "server-1", command: "/no/such/program", arguments: [], environment: {} });
     await waitUntil(() => ends.length === 1, "the end");
     expect(ends[0]?.end.exitCode).toBe(127);
     expect(log("server-1")).toContain("/no/such/program");
   });
 
-  it("refuses a name that a living process has, or that is no file name; a dead one's name is free again", async () => {
+  it("refuses a name that is in use or is not a valid file name, and reuses a dead process's name", async () => {
     const first = await startShell("server-1", "exec sleep 300");
     await expect(startShell("server-1", "exec sleep 300")).rejects.toThrow(`already (pid ${first.pid})`);
     await expect(startShell("../server", "true")).rejects.toThrow(/^process name is/);
@@ -158,7 +158,7 @@ describe("ProcessSupervisor", () => {
     expect(second.pid).not.toBe(first.pid);
   });
 
-  it("leaves what it started running when it ends, and a later one adopts it and sees its end", {
+  it("leaves its processes running when it exits; a successor adopts them and detects their exit", {
     timeout: 60_000,
   }, async () => {
     const starter = spawnTypescript(new URL("../testing/supervisor-starter.ts", import.meta.url), [
@@ -185,7 +185,7 @@ describe("ProcessSupervisor", () => {
     expect(timers()).toBe(before);
   });
 
-  it("kills what an ended server leaves in its group", async () => {
+  it("kills what an exited server leaves in its group", async () => {
     const record = await startShell("server-1", "sleep 300 & echo $!; wait");
     await waitUntil(() => /^\d+\n/.test(log("server-1")), "the worker");
     const worker = Number(log("server-1"));
@@ -228,7 +228,7 @@ describe("identity", () => {
 });
 
 describe("stopping and freezing", () => {
-  it("asks first, and kills after the grace period what does not obey", async () => {
+  it("sends SIGTERM first, and SIGKILL after the grace period", async () => {
     const polite = await startShell("server-1", 'trap "echo bye; exit 0" TERM; echo up; while :; do sleep 0.01; done');
     const deaf = await startShell("server-2", 'trap "" TERM; echo up; while :; do sleep 0.01; done');
     await waitUntil(() => log("server-1").includes("up") && log("server-2").includes("up"), "both");
@@ -260,7 +260,7 @@ describe("stopping and freezing", () => {
 });
 
 describe("endLeftovers", () => {
-  it("ends every recorded process that lives, and no other", async () => {
+  it("stops every live recorded process, and no other", async () => {
     const first = await startShell("server-1", "exec sleep 300");
     const second = await startShell("server-2", 'trap "" TERM; while :; do sleep 0.01; done');
     const outsider = await startShell("server-3", "exec sleep 300");
@@ -274,7 +274,7 @@ describe("endLeftovers", () => {
     kill(outsider);
   });
 
-  it("has nothing to do in a folder that does not exist, and leaves files alone that are no records", async () => {
+  it("does nothing for a missing folder, and ignores files that are not records", async () => {
     expect(await endLeftovers(join(scratch.path, "absent"))).toEqual({ ended: [], surviving: [] });
     mkdirSync(runDirectory, { recursive: true });
     const names = ["endpoints.json", "admin.txt"];

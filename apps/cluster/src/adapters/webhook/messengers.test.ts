@@ -21,7 +21,7 @@ const requestOf = (messenger: Messenger, subject: string, details?: string) =>
   messengerRequest(messenger, ADDRESS[messenger], alert(subject, details));
 
 describe("an alert", () => {
-  test("is what each messenger takes", () => {
+  test("has the format that each messenger expects", () => {
     const text = `[critical] Request quarantined\n${LINK}\nclient: shop`;
     expect(requestOf("slack", "Request quarantined").body).toEqual({ text });
     expect(requestOf("mattermost", "Request quarantined").body).toEqual({ text: text.replace(/[[\]]/g, "\\$&") });
@@ -36,7 +36,7 @@ describe("an alert", () => {
     });
   });
 
-  test("goes to a room of Matrix once, however often it is sent", () => {
+  test("appears once in a Matrix room, however often it is sent", () => {
     expect(requestOf("matrix", "Request quarantined")).toMatchObject({
       url: "https://matrix.example.org/_matrix/client/v3/rooms/!room%3Aexample.org/send/m.room.message/delivery-1",
       method: "PUT",
@@ -73,7 +73,7 @@ describe("an alert", () => {
     expect(outcome).toMatchObject({ kind, reply: expect.stringContaining(kind === "sent" ? "200 OK" : body) });
   });
 
-  test("calls nobody and marks nothing up on behalf of whoever is named in it", () => {
+  test("lets no name in it trigger mentions or markup", () => {
     const hostile = "<!channel> @all **bold** [x](http://evil.example) `code`";
     const textOf = (messenger: Messenger) => JSON.stringify(requestOf(messenger, hostile).body);
     expect(textOf("slack")).toContain("&lt;!channel&gt;");
@@ -81,7 +81,7 @@ describe("an alert", () => {
     expect(JSON.parse(textOf("discord")).content).toContain("\\*\\*bold\\*\\* \\[x\\]\\(");
   });
 
-  test.each(MESSENGERS)("of any length is one that %s takes, with its link", (messenger) => {
+  test.each(MESSENGERS)("of any length fits the limit of %s and keeps its link", (messenger) => {
     const limits = { slack: 4_000, mattermost: 16_383, discord: 2_000, teams: 28_000, telegram: 4_096, matrix: 60_000 };
     for (const [subject, details] of [
       ["<&*".repeat(20_000), "client: shop"],
@@ -97,7 +97,7 @@ describe("an alert", () => {
 });
 
 describe("an address", () => {
-  test("that a messenger cannot have is refused with what is expected", () => {
+  test("that is invalid for its messenger is refused with the expected form", () => {
     for (const messenger of MESSENGERS) expect(addressProblem(messenger, ADDRESS[messenger])).toBeUndefined();
     expect(addressProblem("telegram", "https://api.telegram.org/bot123")).toContain("sendMessage?chat_id=CHAT");
     expect(addressProblem("matrix", "https://matrix.example.org/")).toContain("ROOM?TOKEN");
@@ -119,7 +119,7 @@ describe("an address", () => {
     expect(messengerRequest(messenger, address, alert("Down")).url).toBe(url);
   });
 
-  test("is a secret, and shown as one", () => {
+  test("is redacted when shown", () => {
     expect(shownAddress("slack", ADDRESS.slack)).toBe("hooks.slack.com/…cret");
     expect(shownAddress("alertmanager", "https://ada:pw@example.org/am")).toBe("https://…@example.org/am");
     expect(shownAddress("email", "a@example.org")).toBe("a@example.org");

@@ -48,7 +48,7 @@ describe("a webhook", () => {
     expect(JSON.parse(one?.body ?? "")).toEqual({ hello: "world" });
   });
 
-  test("has another key for every subscription and every cluster", () => {
+  test("has a different key for every subscription and every cluster", () => {
     const keys = [deriveWebhookKey("a", "1"), deriveWebhookKey("a", "2"), deriveWebhookKey("b", "1")];
     expect(new Set(keys).size).toBe(3);
   });
@@ -63,7 +63,7 @@ describe("a webhook", () => {
     [401, "failed"],
     [404, "failed"],
     [410, "failed"],
-  ])("that is answered %i is a case for %s", async (status, kind) => {
+  ])("that is answered %i has the outcome %s", async (status, kind) => {
     const { url } = await listen(status);
     expect(await postWebhook(url, "key", {})).toMatchObject({ kind, reply: expect.stringContaining(String(status)) });
   });
@@ -71,7 +71,7 @@ describe("a webhook", () => {
   test.each([
     ["90", 90_000],
     [new Date(Date.now() + 3_600_000).toUTCString(), 3_600_000],
-  ])("is tried again when its receiver says: %s", async (retryAfter, afterMs) => {
+  ])("is retried when its receiver responds: %s", async (retryAfter, afterMs) => {
     const { url } = await listen(503, { "retry-after": retryAfter });
     const outcome = await postWebhook(url, "key", {});
     expect(outcome).toMatchObject({ kind: "retry" });
@@ -85,13 +85,13 @@ describe("a webhook", () => {
     expect(received[0]?.headers.authorization).toBe(`Basic ${Buffer.from("ada:grü@e").toString("base64")}`);
   });
 
-  test("is not sent elsewhere because its receiver says so", async () => {
+  test("does not follow redirects", async () => {
     const { url, received } = await listen(307, { location: "http://127.0.0.1:1/elsewhere" });
     expect(await postWebhook(url, "key", {})).toMatchObject({ kind: "failed" });
     expect(received).toHaveLength(1);
   });
 
-  test("is to be tried again when nobody listens", async () => {
+  test("is retried when the connection is refused", async () => {
     const { url } = await listen(200);
     server?.closeAllConnections();
     await new Promise<void>((resolve) => server?.close(() => resolve()));

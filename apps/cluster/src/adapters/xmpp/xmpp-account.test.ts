@@ -43,7 +43,7 @@ describe.each(servers)("with %s", (_name, start, isHere) => {
       ends.push(stop);
       const redoubt = await logIn(server, "redoubt", async () => "It is yours.");
       const ada = await logIn(server, "ada");
-      // What a client called itself may hold anything, and XML not all of it.
+      // A client's name can contain anything, including characters that XML forbids.
       const text = "Quarantined: <b>&amp; \u0000\u0007\ud800Zoë 🎉";
       expect(await redoubt.account.send({ id: "1", to: "ada@localhost", text })).toMatchObject({ kind: "sent" });
       await waitUntil(() => ada.heard.length === 1, "the message");
@@ -94,7 +94,7 @@ describe.each(servers)("with %s", (_name, start, isHere) => {
   );
 });
 
-test("an account whose server was started again logs in by itself", async () => {
+test("an account logs in again automatically after its server restarts", async () => {
   const { server, disconnectAll, stop } = await startXmppServer(PASSWORDS);
   ends.push(stop);
   const { account } = await logIn(server, "redoubt");
@@ -107,7 +107,7 @@ test("an account whose server was started again logs in by itself", async () => 
 test("a server without TLS gets neither password nor message, unless it is this machine", async () => {
   const { server, stop } = await startXmppServer(PASSWORDS);
   ends.push(stop);
-  // The same server, by an address that does not say so.
+  // The same server, at an address that is not recognised as local.
   const elsewhere = server.replace("127.0.0.1", "0.0.0.0");
   const settings = { account: "redoubt@localhost", password: "secret", server: elsewhere };
   const account = new XmppAccount(settings, async () => undefined);

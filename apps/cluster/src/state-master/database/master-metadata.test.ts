@@ -10,7 +10,7 @@ import { rowsAfter } from "./row-fetcher.ts";
 
 const log = pino({ level: "silent" });
 
-/** A database in memory that keeps the store's promises: in order, and only where the caller believes it to be. */
+/** An in-memory database with the store's guarantees: it applies slots in order, and only at the expected position. */
 class FakeStore {
   slots: StoredSlot[] = [];
   isDown = false;
@@ -103,7 +103,7 @@ async function begin(peerRows: number) {
 const numbers = (to: number) => Array.from({ length: to }, (_, index) => index + 1);
 
 describe("a master's database", () => {
-  test("takes rows in as they come and tells how far it is", async () => {
+  test("writes rows as they arrive and reports its applied slot", async () => {
     const { metadata, slots, told } = await begin(0);
     for (const each of rows(1, 40)) metadata.apply(each);
     await vi.waitFor(() => expect(slots().length).toBe(40), 5_000);
@@ -125,14 +125,14 @@ describe("a master's database", () => {
     expect(metadata.copied.bytes).toBeGreaterThan(0);
   });
 
-  test("of a state that came as a snapshot is filled although no row of its own follows", async () => {
+  test("is filled after a snapshot restore, even if no new row follows", async () => {
     const { slots, state } = await begin(20);
     state.rowsAfter = 60;
     await vi.waitFor(() => expect(slots().length).toBe(20), 5_000);
     expect(slots()).toEqual(numbers(20));
   });
 
-  test("that comes back as an old backup of itself is noticed and caught up", async () => {
+  test("that is restored from an old backup is detected and caught up", async () => {
     const { metadata, slots, store, told } = await begin(50);
     for (const each of rows(1, 30)) metadata.apply(each);
     await vi.waitFor(() => expect(slots().length).toBe(30), 5_000);
@@ -145,7 +145,7 @@ describe("a master's database", () => {
     expect(told).toContain(21);
   });
 
-  test("that is away makes rows wait and is asked again where it is when it is back", async () => {
+  test("that is down has rows queued, and is queried for its applied slot when it returns", async () => {
     const { metadata, slots, store, told } = await begin(0);
     store.isDown = true;
     for (const each of rows(1, 5)) metadata.apply(each);
@@ -157,7 +157,7 @@ describe("a master's database", () => {
   });
 });
 
-test("the journal is cut only below what votes need and what the older of two checkpoints covers", () => {
+test("the journal is truncated only below what votes need and what the older of two checkpoints covers", () => {
   const cuts: number[] = [];
   const cutter = new JournalCutter({ cutBefore: async (number) => void cuts.push(number) }, log);
   cutter.allow(500);

@@ -102,7 +102,7 @@ describe("pages of an object's history, also when they end within a slot,", () =
   });
 });
 
-describe("where a master keeps everything from one slot on only,", () => {
+describe("when a master keeps full history only from a certain slot,", () => {
   const CUT = 40;
   const cutAt = (after: number) => ({
     objectHistory: async (object: string, limit: number, fromSlot?: bigint) =>
@@ -111,7 +111,7 @@ describe("where a master keeps everything from one slot on only,", () => {
   const shortened = cutAt(CUT);
   const about = { kind: "object", object: "account/1" } as const;
 
-  test("a history ends there and says that it is cut, on the last page and on the one behind it", async () => {
+  test("a history ends there and is marked as truncated, on the last page and the next", async () => {
     const first = await objectHistory(shortened, { ...about, limit: 50 });
     expect(first).toMatchObject({ isCut: false });
     expect(first.versions).toHaveLength(50);

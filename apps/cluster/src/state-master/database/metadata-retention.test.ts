@@ -82,7 +82,7 @@ async function work(retention: MetadataRetention, stepsMax = Number.POSITIVE_INF
   return steps;
 }
 
-test("a reduced slot keeps every decision but reads, in less than a third of the bytes; a slot of reads goes", () => {
+test("a compacted slot keeps all decisions but reads in under a third of the bytes; a slot of reads is deleted", () => {
   const whole = batchOf(new History().next(SLOTS), [], () => 0).slots;
   let before = 0;
   let after = 0;
@@ -104,7 +104,7 @@ test("a reduced slot keeps every decision but reads, in less than a third of the
 });
 
 describe("a master's own database", { timeout: timeoutMs }, () => {
-  test("gets smaller block by block, keeps newest versions, and says what is older than the window", async () => {
+  test("is compacted block by block, keeps newest versions, and reports what is older than the window", async () => {
     const store = await newStore();
     await fill(store, new History().next(SLOTS), 100);
     const all = await store.slotsAfter(0n, 10_000);
@@ -141,7 +141,7 @@ describe("a master's own database", { timeout: timeoutMs }, () => {
     expect(await requestHistory(store, requestOf(SLOTS - 1))).toHaveLength(1);
   });
 
-  test("is reduced further by a new process where the one before it ended", async () => {
+  test("is compacted by a new process from where the previous one stopped", async () => {
     const store = await newStore();
     await fill(store, new History().next(SLOTS), 100);
     expect(await work(retentionOf(store), 3)).toBe(3);
@@ -154,7 +154,7 @@ describe("a master's own database", { timeout: timeoutMs }, () => {
     expect(again.counters()).toMatchObject({ reducedThrough: REDUCED_THROUGH, reducedRows: 0, removedRows: 0 });
   });
 
-  test("stays whole without a window, while rows wait to be written, and while the master's own clock is behind", async () => {
+  test("is not compacted without a window, while rows are pending, or while the master's clock is behind", async () => {
     const store = stores[1] as MasterStore;
     const through = (await store.retention()).reducedThrough;
     await fill(store, history(SLOTS + 500).slice(history(SLOTS).length), 100);
@@ -173,8 +173,8 @@ describe("a master's own database", { timeout: timeoutMs }, () => {
 /** The first slots of the history that every test has. */
 const history = (slots: number) => new History().next(slots);
 
-describe("masters that reduced different amounts at different moments", { timeout: timeoutMs }, () => {
-  test("hold equal rows from where all keep everything, and so does one that got all of its rows from them", async () => {
+describe("masters that compacted different amounts at different times", { timeout: timeoutMs }, () => {
+  test("have equal rows within the common window, as does one that copied all its rows from them", async () => {
     const [one, two, learner] = [await newStore(), await newStore(), await newStore()];
     const effects = history(SLOTS);
     await fill(one, effects.slice(0, 700), 64);
@@ -184,7 +184,7 @@ describe("masters that reduced different amounts at different moments", { timeou
     await work(retentionOf(two, { windowMs: 300 * MS_PER_SLOT }));
     expect((await two.retention()).reducedThrough).toBe(639n);
 
-    // Its source reduces further meanwhile, and every third question is answered by the other one, who keeps more.
+    // Its source keeps compacting, and every third fetch is served by the other master, which keeps more.
     const source = retentionOf(one);
     let asked = 0;
     const metadata: MasterMetadata = new MasterMetadata({

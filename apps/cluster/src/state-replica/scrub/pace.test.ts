@@ -16,13 +16,13 @@ test("a scrub takes half its period on an idle machine and all of it on a busy o
   expect(rate(100_000, 1_000, 1)).toBe(4 * MEGABYTE);
 });
 
-test("a short journal is read calmly long before its period ends, and at full rate where somebody waits", () => {
+test("a short journal is read slowly but well within its period, and at full rate when urgent", () => {
   expect(rate(WEEK_MS, 50, 1)).toBe(MEGABYTE / 4);
   expect(rate(WEEK_MS, 50, 0)).toBeLessThan(1_000);
   expect(rate(undefined, 50, 0)).toBe(4 * MEGABYTE);
 });
 
-test("the processors' idle share is that between two looks", () => {
+test("the idle CPU fraction is measured between two samples", () => {
   const look = (idle: number, user: number) => [{ times: { idle, user, sys: 0, nice: 0, irq: 0 } }];
   expect(idleShare(look(10, 50), look(40, 60))).toBe(0.75);
   expect(idleShare(look(10, 50), look(10, 50))).toBe(1);

@@ -46,7 +46,7 @@ async function answerTo(order: SweepOrder, sweep = 1): Promise<SweepNews> {
   return heard.at(-1) as SweepNews;
 }
 
-test("the thread reads a journal stretch by stretch, names what is damaged, and reads that again when it was mended", async () => {
+test("the thread reads a journal in ranges, reports corrupt records, and rereads them after repair", async () => {
   await filled();
   const place = await locateRecord(folder.directory, 7);
   if (!place) throw new Error("record 7 is not there");
@@ -65,7 +65,7 @@ test("the thread reads a journal stretch by stretch, names what is damaged, and 
   expect(await answerTo({ kind: "report" })).toMatchObject({ kind: "objects", entries: [], isLast: true });
 });
 
-test("one sweep's thread ends with the next one's beginning, and says nothing more", async () => {
+test("a sweep's thread stops when the next sweep starts, and reports nothing more", async () => {
   await filled();
   reader.order({ kind: "sweep", sweep: 1, order: { kind: "begin", plan } });
   expect(await answerTo({ kind: "begin", plan }, 2)).toMatchObject({ kind: "stretch", sweep: 2 });
@@ -73,7 +73,7 @@ test("one sweep's thread ends with the next one's beginning, and says nothing mo
   expect(heard.filter(({ sweep }) => sweep === 1)).toEqual([]);
 });
 
-test("a thread that cannot go on is reported", async () => {
+test("a thread that fails is reported", async () => {
   await filled();
   expect(await answerTo({ kind: "begin", plan: { ...plan, through: COUNT + 5 } })).toMatchObject({ kind: "stretch" });
   let news: SweepNews = { kind: "resting" };

@@ -9,12 +9,12 @@ function through(socket: string, forwardedFor?: string, forwarded?: string, prox
 }
 
 describe("the client's address", () => {
-  test("is the socket's, whatever a client says about itself", () => {
+  test("is the socket's, whatever the client claims", () => {
     expect(through("::ffff:127.9.0.7", "1.2.3.4", "for=1.2.3.4")).toBe("127.9.0.7");
     expect(through("10.0.0.1", "1.2.3.4", undefined, new TrustedProxies([]))).toBe("10.0.0.1");
   });
 
-  test("is what a trusted proxy saw, not what was told to it", () => {
+  test("is the one that a trusted proxy saw, not one that the client claimed", () => {
     expect(through("10.0.0.1", "6.6.6.6, 127.9.0.7")).toBe("127.9.0.7");
     expect(through("10.0.0.1", "6.6.6.6, 127.9.0.7, 10.0.0.2")).toBe("127.9.0.7");
     expect(through("10.0.0.1", undefined, 'for=6.6.6.6, for="127.9.0.7:4711";proto=https;by=10.0.0.1')).toBe(
@@ -26,7 +26,7 @@ describe("the client's address", () => {
     expect(through("::ffff:10.0.0.1", "::ffff:127.9.0.7")).toBe("127.9.0.7");
   });
 
-  test("is the proxy's own when it tells none or hides it", () => {
+  test("is the proxy's own when it forwards none or obfuscates it", () => {
     expect(through("10.0.0.1")).toBe("10.0.0.1");
     expect(through("10.0.0.1", " , 10.0.0.2")).toBe("10.0.0.1");
     expect(through("10.0.0.1", "6.6.6.6, unknown")).toBe("10.0.0.1");
@@ -52,12 +52,12 @@ describe("the client's address", () => {
     expect(through("10.0.0.1", undefined, "for=6.6.6.6, proto=https")).toBe("10.0.0.1");
   });
 
-  test("is nobody's when the two fields differ: a proxy that writes one passes the client's other", () => {
+  test("is taken from neither field when the two differ, since the client may have written one", () => {
     expect(through("10.0.0.1", "127.9.0.7", "for=6.6.6.6")).toBe("refused: Forwarded");
     expect(through("10.0.0.1", "127.9.0.7", "for=127.9.0.7")).toBe("127.9.0.7");
   });
 
-  test("is not read out of a field that a client has left open", () => {
+  test("is not read from a field that a client has left unterminated", () => {
     expect(through("10.0.0.1", undefined, 'for="6.6.6.6, for=127.9.0.7')).toBe("refused: Forwarded");
     expect(through("10.0.0.1", undefined, 'by="a\\", for=127.9.0.7')).toBe("refused: Forwarded");
   });

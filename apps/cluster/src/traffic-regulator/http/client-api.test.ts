@@ -121,7 +121,7 @@ function ask(api: ClientApi, { method = "POST", path, headers, body, localAddres
   });
 }
 
-/** Raw bytes to the server; resolves to all it says until it closes. */
+/** Sends raw bytes, and resolves to everything that the server sends until it closes. */
 function raw(api: ClientApi, bytes: string): Promise<string> {
   return new Promise((resolve) => {
     const socket = connect(api.port, "127.0.0.1", () => socket.write(bytes));
@@ -155,7 +155,7 @@ describe("an operation", () => {
     expect(reply.headers).toMatchObject({ "cache-control": "no-store", "x-content-type-options": "nosniff" });
   });
 
-  test("carries the socket's source address, and nobody's word about it", async () => {
+  test("carries the socket's source address, and ignores forwarding headers", async () => {
     const { api, admitted } = await start();
     await ask(api, {
       localAddress: "127.9.0.7",
@@ -178,7 +178,7 @@ describe("an operation", () => {
   });
 });
 
-describe("what is not in order", () => {
+describe("invalid requests", () => {
   test("malformed JSON is 400 and names the position", async () => {
     const { api } = await start();
     const { status, headers, text } = await ask(api, { body: '{"amount": 5,}' });
@@ -239,7 +239,7 @@ describe("what is not in order", () => {
     expect(admitted).toHaveLength(0);
   });
 
-  test("bytes that are no HTTP request, and ambiguous lengths, end the connection", async () => {
+  test("non-HTTP bytes and ambiguous lengths close the connection", async () => {
     const { api, admitted } = await start();
     expect(await raw(api, "hello\r\n\r\n")).toMatch(/^HTTP\/1\.1 400/);
     const ambiguous =
@@ -261,7 +261,7 @@ describe("what is not in order", () => {
   });
 });
 
-describe("around the operations", () => {
+describe("other endpoints and limits", () => {
   test("health, readiness and the OpenAPI document", async () => {
     const { api } = await start({}, { ready: false });
     expect((await ask(api, { method: "GET", path: "/healthz" })).status).toBe(200);
@@ -270,14 +270,14 @@ describe("around the operations", () => {
     expect(JSON.parse(document.text)).toEqual({ openapi: "3.1.0" });
   });
 
-  test("a look-up carries the id and who asks", async () => {
+  test("a lookup carries the request id and the caller", async () => {
     const { api, lookedUp } = await start();
     const headers = { authorization: "Bearer secret" };
     expect((await ask(api, { method: "GET", path: "/v1/requests/abc", headers })).status).toBe(404);
     expect(lookedUp[0]).toMatchObject({ requestId: "abc", credentialDigest: expect.stringMatching(/^[0-9a-f]{64}$/) });
   });
 
-  test("a client that goes away is reported, and answering it later does nothing", async () => {
+  test("a client that disconnects is reported, and a later response is ignored", async () => {
     const { api, admitted, abandoned, until } = await start({}, { silent: true });
     const sent = httpRequest({
       host: "127.0.0.1",
@@ -304,7 +304,7 @@ describe("around the operations", () => {
     expect((await first).status).toBe(200);
   });
 
-  test("many requests at once are each answered with their own", async () => {
+  test("concurrent requests each get their own response", async () => {
     const { api } = await start();
     const replies = await Promise.all(
       Array.from({ length: 50 }, (_, amount) => ask(api, { body: JSON.stringify({ amount }) })),

@@ -1,4 +1,4 @@
-/** How connections end, what they may hold, and what clients learn when something goes wrong on the way. */
+/** How connections close, what they may buffer, and what clients are told when the transport fails. */
 import { type AddressInfo, connect, createServer, type Server } from "node:net";
 import { createClient } from "@redoubt/client";
 import { afterEach, expect, test } from "vitest";
@@ -41,7 +41,7 @@ test("a client that sends 20 MB before it reads gets its 413", async () => {
   expect(await client.readRest()).toBe("");
 });
 
-test("a server that closes does not know what becomes of a transfer it took in, and says so", async () => {
+test("a closing server reports the outcome of an admitted transfer as unknown", async () => {
   const door = await openDoor();
   const [waiting, unfinished, idle] = [dial(door), dial(door), dial(door)];
   const isHeld = new Promise<void>((resolve) => {
@@ -62,7 +62,7 @@ test("a server that closes does not know what becomes of a transfer it took in, 
   expect(door.paid).toEqual([1]);
 });
 
-test("a client that closed its sending side and waits long is answered all the same", async () => {
+test("a half-closed client gets its response even after a long wait", async () => {
   const door = await openDoor();
   const client = dial(door);
   const held = new Promise<() => void>((resolve) => {
@@ -79,7 +79,7 @@ test("a client that closed its sending side and waits long is answered all the s
   expect(await client.readRest()).toBe("");
 });
 
-test("one connection more than there may be is told so", async () => {
+test("a connection beyond the limit gets an error response", async () => {
   const door = await openDoor({ limits: { connectionsMax: 1 } });
   const [first, second] = [dial(door), dial(door)];
   first.send(HEALTH);
@@ -89,7 +89,7 @@ test("one connection more than there may be is told so", async () => {
   expect(door.paid).toEqual([]);
 });
 
-test("unfinished requests hold no more together than they may, and leave room when they go", async () => {
+test("incomplete requests share a memory limit, and release their part when they close", async () => {
   const door = await openDoor({ limits: { heldBytesMax: 10_000 } });
   const [first, second] = [dial(door), dial(door)];
   first.send(head(9_000) + "x".repeat(8_000));
@@ -103,7 +103,7 @@ test("unfinished requests hold no more together than they may, and leave room wh
   expect(await third.read()).toMatchObject({ status: 200, body: '{"paid":3}' });
 });
 
-test("answers that nobody reads are not piled up, and all come once they are read", async () => {
+test("unread responses do not pile up, and all arrive once the client reads", async () => {
   const openApi = { description: "x".repeat(100_000) };
   const door = await openDoor({ openApi });
   const socket = connect(door.api.port, "127.0.0.1");
@@ -137,13 +137,13 @@ test("a client that reads no response, and one that never finishes its header, a
   deaf.write("GET /v1/openapi.json HTTP/1.1\r\nHost: bank\r\n\r\n".repeat(1_000));
   const closed = new Promise((resolve) => deaf.on("error", resolve).on("close", resolve));
   expect(await silent.read()).toMatchObject({ status: 408 });
-  // A socket that does not read learns of its end by writing.
+  // A socket that does not read detects the close only by writing.
   const writing = setInterval(() => deaf.write("x"), 50);
   await closed;
   clearInterval(writing);
 });
 
-/** Passes bytes on, and breaks connections after as many as chance says: in a request, between, or in an answer. */
+/** A proxy that breaks connections after a random number of bytes: in a request, between requests or in a response. */
 async function openBadLine(port: number, random: () => number): Promise<{ url: string; broken: () => number }> {
   let broken = 0;
   const server: Server = createServer((client) => {
@@ -156,7 +156,7 @@ async function openBadLine(port: number, random: () => number): Promise<{ url: s
         if (left > 0) return;
         broken++;
         client.destroy();
-        // What is on its way to the server arrives.
+        // Bytes already in transit to the server still arrive.
         line.end();
       });
       from.on("error", () => undefined).on("close", () => to.end());
@@ -169,7 +169,7 @@ async function openBadLine(port: number, random: () => number): Promise<{ url: s
   return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, broken: () => broken };
 }
 
-test("over a line that breaks anywhere, whoever repeats the same key pays once and is told the truth", async () => {
+test("over a connection that breaks anywhere, retries with one key pay once and get the true outcome", async () => {
   const door = await openDoor();
   const line = await openBadLine(door.api.port, seededRandom(7));
   const client = createClient({ url: line.url, key: "key", connectionsMax: 8 });

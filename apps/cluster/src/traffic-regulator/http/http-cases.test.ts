@@ -1,4 +1,4 @@
-/** What HTTP asks of a server (RFC 9110, RFC 9112), one case a row, over raw connections. */
+/** HTTP's requirements on a server (RFC 9110, RFC 9112), one case per row, over raw connections. */
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { type BankDoor, openBankDoor } from "./bank-listener.test-support.ts";
 import { RawClient } from "./raw-client.test-support.ts";
@@ -12,7 +12,7 @@ afterAll(() => door.api.close());
 
 interface ExpectedAnswer {
   readonly status: number;
-  /** Is in the body. */
+  /** Text expected in the body. */
   readonly says?: string;
   readonly header?: readonly [name: string, value: string];
   readonly isHead?: boolean;
@@ -33,7 +33,7 @@ interface Case {
 const TRANSFER = "/v1/operations/transfer";
 const JSON_TYPE = "Content-Type: application/json\r\n";
 
-/** A request with what is usual in it; `fields` end with CR LF each. */
+/** A typical request; each line of `fields` ends with CR LF. */
 const post = (body: string, fields = JSON_TYPE, line = `POST ${TRANSFER} HTTP/1.1`): string =>
   `${line}\r\nHost: bank\r\n${fields}Content-Length: ${Buffer.byteLength(body, "latin1")}\r\n\r\n${body}`;
 const pay = (amount: number): string => post(`{"amount":${amount}}`);
@@ -45,7 +45,7 @@ const chunked = (chunks: string, fields = "Transfer-Encoding: chunked\r\n"): str
 const ok: ExpectedAnswer = { status: 200 };
 const paid = (amount: number): ExpectedAnswer => ({ status: 200, says: `{"paid":${amount}}` });
 const refused = (status: number, says: string): ExpectedAnswer => ({ status, says });
-/** Refused as HTTP: the connection cannot go on. */
+/** An HTTP-level rejection, after which the connection closes. */
 const broken = (name: string, send: string, status: number, says: string): Case => ({
   name,
   send,

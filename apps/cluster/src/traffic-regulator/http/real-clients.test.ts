@@ -1,6 +1,6 @@
 /**
- * Clients that people use, on connections that they keep: after any page the next transfer is answered. A client that is not
- * installed on this machine is passed over, and says so.
+ * Real clients on persistent connections: a transfer succeeds after any other page. A client that is not installed is
+ * skipped with a notice.
  */
 import { execFile, spawnSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
@@ -27,7 +27,7 @@ const run = (command: string, options: readonly string[], input = ""): Promise<s
     const child = execFile(command, options, { timeout: SLOW_START_MS }, (error, output, errors) =>
       error ? reject(new Error(`${error.message}\n${errors}`)) : resolve(output.trimEnd().split("\n")),
     );
-    // Whoever has its answer reads no more.
+    // A client may stop reading its input once it has its response.
     child.stdin?.on("error", () => undefined).end(input);
   });
 

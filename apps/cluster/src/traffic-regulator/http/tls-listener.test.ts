@@ -22,7 +22,7 @@ async function openDoor(name = "service.example") {
   return { ...door, files };
 }
 
-/** Over TLS, believing this certificate alone. */
+/** Uses TLS, trusting only this certificate. */
 async function pay(api: ClientApi, certificate: string, servername: string, key: string): Promise<unknown> {
   const call = request({
     host: "127.0.0.1",
@@ -40,7 +40,7 @@ async function pay(api: ClientApi, certificate: string, servername: string, key:
   return { status: response.statusCode, ...JSON.parse(text) };
 }
 
-test("one port speaks TLS, and plain HTTP within the machine", async () => {
+test("one port serves TLS, and plain HTTP for local clients", async () => {
   const { api, paid, files } = await openDoor();
   expect(await pay(api, files.certificate, "service.example", "a")).toEqual({ status: 200, paid: 5 });
   const plain = await fetch(`${api.url}/v1/operations/pay`, {
@@ -68,7 +68,7 @@ test("a certificate that was renewed in its files is shown to the next client", 
   expect(await pay(api, renewed.certificate, "renewed.example", "b")).toEqual({ status: 200, paid: 5 });
 });
 
-test("files that do not fit together are named, and change nothing", async () => {
+test("mismatched files are reported, and the old certificate stays in use", async () => {
   const { files } = await openDoor();
   const other = await writeCertificate("other.example");
   const reason = new Promise((resolve) => {
@@ -78,7 +78,7 @@ test("files that do not fit together are named, and change nothing", async () =>
   expect(await reason).toBe(`${files.key}: the key of ${files.certificate} expected`);
 });
 
-test("certificates are refused by what is wrong with them", async () => {
+test("invalid certificates are refused with the reason", async () => {
   const ended = await writeCertificate("old.example", { endsAt: Date.now() - 1_000 });
   expect(() => readCertificate(ended)).toThrow("a valid certificate expected, this one expired on");
   expect(() => readCertificate({ certificate: ended.key, key: ended.key })).toThrow(
@@ -87,7 +87,7 @@ test("certificates are refused by what is wrong with them", async () => {
   expect(() => readCertificate({ certificate: "/nowhere.pem", key: ended.key })).toThrow("cannot be read (ENOENT)");
 });
 
-test("plain HTTP from where it must not come is told what is spoken", async () => {
+test("plain HTTP from a disallowed address gets an error that asks for HTTPS", async () => {
   const certificate = readCertificate(await writeCertificate("service.example"));
   const server = new HttpServer(
     CLIENT_API_LIMITS,

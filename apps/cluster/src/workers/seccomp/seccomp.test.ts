@@ -87,14 +87,14 @@ describe.each(architectures)("the workers' filter on %s", (architecture) => {
     }
   });
 
-  test("ends a process that calls the kernel as another architecture", () => {
+  test("kills a process that makes system calls of another architecture", () => {
     for (const foreign of [0x4000_0003, 0xc000_0016, ...architectures.map((name) => ARCHITECTURE_CODE[name])]) {
       if (foreign === code) continue;
       expect(interpret(filter, { number: 0, architecture: foreign })).toBe(RETURN.end);
     }
   });
 
-  test("sockets: only of the machine itself; the list of network interfaces fails without ending the process", () => {
+  test("sockets: local ones only; listing network interfaces fails without killing the process", () => {
     const [unix, inet, inet6, netlink, packet] = [1, 2, 10, 16, 17];
     expect(answer(architecture, "socket", unix)).toBe(RETURN.allow);
     for (const family of [inet, inet6, packet, 38, 40]) expect(answer(architecture, "socket", family)).toBe(RETURN.end);
@@ -124,7 +124,7 @@ describe.each(architectures)("the workers' filter on %s", (architecture) => {
   });
 });
 
-test("x32 system calls end the process on x64, whatever their number is without the bit", () => {
+test("x32 system calls kill the process on x64, whatever their number without the bit", () => {
   const architecture = ARCHITECTURE_CODE.x64;
   for (const number of [0x4000_0000, 0x4000_0001, 0x4000_0221])
     expect(interpret(workerFilter("x64"), { number, architecture })).toBe(RETURN.end);

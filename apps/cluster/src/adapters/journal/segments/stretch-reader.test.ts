@@ -46,18 +46,18 @@ async function flip(number: number): Promise<void> {
   writeFileSync(place.path, bytes.fill((bytes[at] as number) ^ 0xff, at, at + 1));
 }
 
-describe("a journal read in stretches, beside its writer", () => {
+describe("a journal read in ranges, concurrently with its writer", () => {
   it("gives every record once, a segment at a time", async () => {
     expect(await readAll(await filled())).toEqual({ stretches: 4, damaged: [] });
   });
 
-  it("names damaged records, also the very last one, which nothing that follows vouches for", async () => {
+  it("reports corrupt records, including the last one, which no later record confirms", async () => {
     const journal = await filled();
     for (const number of [5, 100, 101, COUNT - 1]) await flip(number);
     expect((await readAll(journal)).damaged).toEqual([5, 100, 101, COUNT - 1]);
   });
 
-  it("reads segments that were compressed since the reader was told of them", async () => {
+  it("reads segments that were compressed after the reader got its extent", async () => {
     const plain = await filled();
     const { extent } = plain;
     await plain.close();
@@ -68,7 +68,7 @@ describe("a journal read in stretches, beside its writer", () => {
     expect(stretch.payloads.every((bytes, index) => bytes?.equals(payload(index)))).toBe(true);
   });
 
-  it("takes all records of a segment that is gone for damaged", async () => {
+  it("reports all records of a missing segment as corrupt", async () => {
     const journal = await filled();
     const second = journal.extent.segments[1]?.header.firstRecord ?? 0;
     const third = journal.extent.segments[2]?.header.firstRecord ?? 0;
@@ -77,7 +77,7 @@ describe("a journal read in stretches, beside its writer", () => {
     expect(damaged).toEqual(Array.from({ length: third - second }, (_, index) => second + index));
   });
 
-  it("has nothing to say of records behind what was written", async () => {
+  it("refuses to read beyond the written records", async () => {
     const journal = await filled();
     await expect(new StretchReader(realDisk, journal.extent).read(COUNT)).rejects.toThrow(RangeError);
   });
