@@ -10,7 +10,7 @@ const config: NextConfig = {
   turbopack: { root: repositoryRoot },
   poweredByHeader: false,
   reactStrictMode: true,
-  // A page is loaded when somebody opens it: most of the time nobody looks at a console.
+  // Load pages on demand: a console is idle most of the time.
   experimental: { preloadEntriesOnStart: false },
   // `npm run check` checks them. The build then needs no types of the cluster, and is not repeated whenever that changes.
   typescript: { ignoreBuildErrors: true },

@@ -1,4 +1,4 @@
-/** Questions to the administration interface without a process for each: what is asked every few milliseconds must cost little. */
+/** Queries the administration API in-process, because polling every few milliseconds must be cheap. */
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { until } from "../cluster/place.mjs";

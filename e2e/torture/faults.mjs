@@ -1,7 +1,7 @@
 /**
- * Ends processes with SIGKILL and measures until each serves again. What "serves" means depends on the process: the
- * regulator answers that it is ready for requests, the manager that it answers, every other server that its own report
- * of being ready has reached the manager; a node agent, that it reports; a database, that there is another one.
+ * Kills processes with SIGKILL and measures the time until each has recovered. The regulator has recovered when it
+ * reports that it is ready for requests, the manager when it responds, any other server when its ready report has
+ * reached the manager, a node agent when it reports, and a database when a new process runs.
  */
 import { isAlive, processesOf, recordedProcesses, start } from "../cluster/cluster.mjs";
 import { until } from "../cluster/place.mjs";
@@ -115,7 +115,7 @@ export async function cutPower(place, flags) {
   const pids = [...new Set([...recordedProcesses(place).map(({ pid }) => pid), ...processesOf(place)])];
   for (const pid of pids) kill(pid);
   await until("nothing left of the cluster", ENDED_LIMIT_MS, async () => {
-    // What was just being started when the others ended, and databases that notice by themselves.
+    // Also kill processes that were just starting, and databases, which would otherwise notice by themselves.
     for (const { pid } of recordedProcesses(place)) kill(pid);
     return processesOf(place).length === 0 ? true : undefined;
   });
@@ -128,6 +128,6 @@ function kill(pid) {
   try {
     process.kill(pid, "SIGKILL");
   } catch {
-    // It has ended by itself.
+    // It has already exited.
   }
 }

@@ -1,8 +1,8 @@
 /**
- * Judges what clients were told against what the cluster says it did. The cluster only gives an order: per account the
- * request ids of its verified versions. The order is not believed but replayed: every reply and every final balance must
- * come out of it to the cent. Then the whole history must have one serial order that also respects real time; the version
- * order is known, so this is a search for a cycle in a graph as large as the history, not a search over orders.
+ * Checks the clients' responses against the cluster's records. The cluster supplies only an order: the request ids of
+ * each account's verified versions. That order is replayed rather than trusted, and must reproduce every reply and
+ * final balance to the cent. The whole history must also have a serial order that respects real time. The version order
+ * is known, so this is a cycle search in a graph the size of the history, not a search over orders.
  */
 
 /** @typedef {{ checking: number, savings: number }} Balances */
@@ -175,7 +175,7 @@ function buildGraph({ operations, versions }, states, problems) {
     const line = states.get(customer) ?? [];
     const matching = line.flatMap((state, version) => (isSame(state, seen) ? [version] : []));
     if (matching.length === 0) problems.push(`${nameOf(operation)} saw ${JSON.stringify(seen)}, which never was`);
-    // Balances that came back later name no version: such a read says nothing about the order.
+    // A balance that recurs identifies no single version, so the read does not constrain the order.
     if (matching.length !== 1) return;
     const key = `${customer} ${matching[0]}`;
     readers.set(key, [...(readers.get(key) ?? []), node]);

@@ -1,4 +1,4 @@
-/** Stops the load for a moment, fetches what the cluster holds, and judges the stretch since the last time. */
+/** Pauses the load, fetches the cluster's state, and checks the history since the previous check. */
 import { callUntilAnswered } from "../cluster/http.mjs";
 import { ask, soon } from "./administration.mjs";
 import { judge, writesOf } from "./history.mjs";
@@ -34,7 +34,7 @@ export class Judgement {
     this.customers = customers;
   }
 
-  /** What is there before the first request. */
+  /** Reads the state before the first request. */
   async open() {
     this.#initial = await this.#balances();
     for (const [customer, { versions }] of await this.#each((customer) => this.#page(customer))) {

@@ -1,6 +1,6 @@
 /**
- * Clients that never stop asking: each has one request at a time and repeats it with the same key until there is a
- * definite answer. Everything asked is kept with its times, for the judgement of the whole history.
+ * Closed-loop clients: each has one request in flight and retries it with the same key until it gets a definite answer.
+ * Every request is recorded with its times, for the history check.
  */
 import { randomUUID } from "node:crypto";
 import { callUntilAnswered } from "../cluster/http.mjs";
@@ -11,7 +11,7 @@ import { soon } from "./administration.mjs";
 /** @typedef {import("./history.mjs").Operation} Operation */
 
 const ANSWER_LIMIT_MS = 180_000;
-/** Every fifth request goes to one of so few customers that requests wait for each other. */
+/** Every fifth request goes to one of this many hot customers, to cause contention. */
 const CROWDED = 6;
 const AMOUNT_MAX = 5_000;
 
@@ -47,7 +47,7 @@ export class Load {
     this.#callers = Array.from({ length: this.#options.callers }, () => this.#ask());
   }
 
-  /** Asks nothing new; resolves when everything under way has its answer. */
+  /** Stops sending; resolves when every request in flight has been answered. */
   async drain() {
     this.#isAsking = false;
     await Promise.all(this.#callers);
@@ -63,7 +63,7 @@ export class Load {
     await soon(`${count} answers`, limitMs, async () => (this.answered >= wanted ? true : undefined));
   }
 
-  /** What was answered since the last time. */
+  /** The requests answered since the previous call. */
   take() {
     const operations = this.#operations;
     this.#operations = [];

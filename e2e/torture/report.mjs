@@ -37,7 +37,7 @@ function byName(entries, nameOf, figureOf) {
  */
 export function summary(seed, { result, load, judgement, seconds }) {
   const { lost, doubled, serializable, operations } = judgement;
-  // Databases are on no request's path, and everything at once is another matter: both stand by themselves.
+  // Report databases, which are on no request's path, and whole-cluster crashes separately.
   const single = result.restarts.filter((/** @type {any} */ { role }) => role !== "everything" && role !== "database");
   const ms = (/** @type {any} */ entry) => entry.ms;
   const isRight = lost === 0 && doubled === 0 && serializable;

@@ -1,7 +1,7 @@
 /**
- * `npm run torture`: a cluster of its own under clients that never stop, while processes end by SIGKILL: one, two, a node
- * with all it runs, everything. In the end every acknowledged request has its effect once, and the history of all replies
- * is strictly serializable. See --help.
+ * `npm run torture`: runs a scratch cluster under continuous load while killing processes with SIGKILL: one, two, a
+ * whole node, or everything. Every acknowledged request must take effect exactly once, and the history of replies must
+ * be strictly serializable. See --help.
  */
 import { parseArgs } from "node:util";
 import { start, stop } from "../cluster/cluster.mjs";
@@ -27,11 +27,11 @@ Kills random processes of a temporary cluster with SIGKILL under load, then chec
 
 Exits with 0 if nothing was lost or duplicated and the history is strictly serializable, 1 otherwise, and 2 for invalid usage.
 `;
-/** The bank's customers of the load. */
+/** The bank customers that the load uses. */
 const CUSTOMERS = { first: 301, last: 400 };
-/** Judged in stretches, so that memory does not grow with the run. */
+/** The history is checked every this many cycles, so that memory does not grow with the run. */
 const STRETCH_CYCLES = 25;
-/** Between two faults the cluster proves that it works. */
+/** The cluster must answer this many requests between two faults. */
 const PROOF_ANSWERS = 20;
 const PROOF_LIMIT_MS = 60_000;
 
@@ -123,7 +123,7 @@ async function torture(options) {
   const customers = Array.from({ length: CUSTOMERS.last - CUSTOMERS.first + 1 }, (_, at) => CUSTOMERS.first + at);
   const judgement = new Judgement(place, started.client, customers);
   await judgement.open();
-  // Faults are drawn from a sequence of their own: they do not depend on how fast clients were.
+  // Faults use their own random sequence, so that they do not depend on the clients' speed.
   const load = new Load(started.client, { ...CUSTOMERS, callers, ratePerSecond, random: randomFrom(seed + 1) });
   const random = randomFrom(seed);
   const result = { cycles: 0, kinds: { one: 0, two: 0, node: 0, everything: 0 }, restarts: [], gapsMs: [] };

@@ -18,7 +18,7 @@ const after = (view: View, customer: number): Account | null => view.after.get(`
 const isUnknown = (view: View, ...customers: number[]): boolean =>
   customers.some((customer) => view.reads.has(`account/${customer}`) && before(view, customer) === null);
 
-/** What the lines say is to be moved from checking to savings. */
+/** The amount that the lines move from checking to savings. */
 const bookedBy = (lines: readonly { amount: number; metadata?: Record<string, unknown> | undefined }[]): number =>
   lines
     .filter(({ metadata }) => !(metadata && Object.hasOwn(metadata, "duplicate") && metadata.duplicate === true))
@@ -100,7 +100,7 @@ export default defineAcceptance<Bank>({
         const account = after(view, view.input.customer);
         return account?.savings === before(view, view.input.customer)?.savings || account?.checking === 0;
       }),
-      // Without this everything in checking could be moved to savings on the occasion: no sum changes, and checking is 0.
+      // Otherwise all of checking could be moved to savings as well: the sum is unchanged, and checking is 0.
       must("savings-only-taken", (view) => {
         const { customer } = view.input;
         return (after(view, customer)?.savings ?? 0) <= (before(view, customer)?.savings ?? 0);

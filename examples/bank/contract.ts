@@ -7,7 +7,7 @@ import { z } from "zod";
 import { holderOf } from "./holders.ts";
 
 const customer = z.int().min(1);
-/** Cents: as much as a double holds exactly. */
+/** Cents, up to the largest integer that a double represents exactly. */
 const amount = z.int().min(1).max(Number.MAX_SAFE_INTEGER);
 const balance = z.int().min(0).max(Number.MAX_SAFE_INTEGER);
 

@@ -1,7 +1,7 @@
 /** One-shot commands of the native schema engine: can-connect-to-database, create-database, drop-database. */
 import pg from "pg";
 
-/** Postgres error code → Prisma error code and the sentence Prisma's own engine says. */
+/** Postgres error code → Prisma error code and the message of Prisma's native engine. */
 const prismaErrors = {
   "3D000": (database) => ["P1003", `Database \`${database}\` does not exist`],
   "42P04": (database) => ["P1009", `Database \`${database}\` already exists`],

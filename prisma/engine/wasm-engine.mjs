@@ -7,7 +7,7 @@ import { createAdapterFactory } from "./postgres-adapter.mjs";
 
 let panicMessage;
 
-/** What the engine said when it panicked last, if it did since the last call. */
+/** The engine's last panic message, if it has panicked since the previous call. */
 export function takePanicMessage() {
   const message = panicMessage;
   panicMessage = undefined;

@@ -14,7 +14,8 @@
 /** @type {Boundary[]} */
 export const boundaries = [
   { folder: "packages/shared/", ours: [], external: ["zod"], node: false },
-  // Only the test kit needs compiler, bundler and generator: what an application imports at run time needs zod and hashes alone.
+  // Only the test kit needs the compiler, bundler and generator; an application's run-time imports need just zod and
+  // hashes.
   {
     folder: "packages/application/src/test-kit/",
     ours: ["@redoubt/shared"],

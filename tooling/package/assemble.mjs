@@ -9,7 +9,7 @@ import { copyConsole } from "./console.mjs";
 import { licences } from "./licences.mjs";
 import { bundlePrograms } from "./programs.mjs";
 
-/** Packages whose files applications import; they find each other by their places. */
+/** Packages that applications import; they find each other by relative path. */
 const libraries = ["packages/shared", "packages/application", "packages/client"];
 
 /** Copied as they are. */
@@ -50,7 +50,7 @@ function copyLibrary(root, out, library) {
     mkdirSync(dirname(join(out, file)), { recursive: true });
     writeFileSync(join(out, file), withoutWorkspace(readFileSync(join(root, file), "utf8"), file));
   }
-  // A bundler may leave out of an application what it does not use of them.
+  // Lets a bundler tree-shake the parts that an application does not use.
   writeFileSync(join(out, library, "package.json"), `${JSON.stringify({ type: "module", sideEffects: false })}\n`);
 }
 

@@ -8,7 +8,7 @@ import { join, relative } from "node:path";
 const standalone = "apps/console/.next/standalone";
 const server = "apps/console/.next";
 
-/** Pictures are never resized in the console, and what does it is for one platform. */
+/** The console never resizes images, and the library that would is platform-specific. */
 const unused = /\/node_modules\/(@img|sharp)(\/|$)/;
 
 /**

@@ -12,7 +12,7 @@ import { assemble } from "./assemble.mjs";
 
 const { values } = parseArgs({ options: { to: { type: "string", default: "." }, json: { type: "boolean" } } });
 
-/** What an installed package needs to know of itself: nothing of how it is built. */
+/** The installed package's manifest, without anything about the build. */
 function manifest() {
   const {
     private: _,

@@ -12,7 +12,7 @@ const usualPlaces = ["/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/bin
 
 const requireFromTests = createRequire(join(projectRoot, "e2e/package.json"));
 
-/** What to tell a person who has no browser and may not install one. */
+/** Advice for a user who has no browser and lacks permission to install one. */
 export const browserRemedy = "install a browser: sudo apt-get install chromium";
 
 /** @param {string} path */

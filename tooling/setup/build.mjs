@@ -74,7 +74,7 @@ export function buildTargets(root, extent) {
     if (before !== undefined) return before;
     known.set(workspace.name, "in a circle");
     const { dependencies, devDependencies } = workspace.manifest;
-    // The console takes nothing but types of its others, which are no part of its build.
+    // The console imports only types from its dev dependencies, and types are not part of its build.
     const used = Object.keys(
       workspace.name === consoleName ? { ...dependencies } : { ...dependencies, ...devDependencies },
     )

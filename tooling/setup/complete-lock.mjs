@@ -16,7 +16,7 @@ import { projectRoot } from "./workspaces.mjs";
  *   dependencies?: Record<string, string>, optionalDependencies?: Record<string, string> }} LockEntry
  */
 
-/** Words of package names, and what npm calls them. */
+/** Maps platform words in package names to npm's names for them. */
 const systems = new Map(
   ["aix", "android", "darwin", "freebsd", "linux", "netbsd", "openbsd", "sunos", "win32"].map((name) => [name, name]),
 ).set("windows", "win32");

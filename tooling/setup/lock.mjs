@@ -58,7 +58,7 @@ function removeStale(path, stale) {
     renameSync(path, aside);
     if (read(aside) !== stale) linkSync(aside, path);
   } catch {
-    // Somebody else removed it or took it: the next attempt looks again.
+    // Another process removed or took the lock; the next attempt checks again.
   }
   rmSync(aside, { force: true });
 }

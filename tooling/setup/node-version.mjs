@@ -17,7 +17,7 @@ export function explainOldNode(version) {
   return `redoubt needs Node 20.19+, 22.12+ or 24+ and this is Node ${version}: install a supported version (https://nodejs.org, or \`nvm install 24\`) and repeat the command`;
 }
 
-/** Ends the process with the explanation when this Node is not supported. */
+/** Exits with an explanation when this Node version is not supported. */
 export function requireNode() {
   const problem = explainOldNode(process.versions.node);
   if (problem === undefined) return;

@@ -56,7 +56,7 @@ async function runScript(name, args) {
     return 0;
   }
   if (read !== undefined) return refuse(`${read.wrong} (add --help for usage)`);
-  // A program that explains itself can do so as it was built last.
+  // A program can print its help from its last build.
   const isHelp =
     (isGiven(args, "--help") || args.includes("-h")) && existsSync(join(projectRoot, "apps/cli/dist/main.js"));
   if (script.prepares !== "itself" && !isHelp) await prepare(projectRoot, script.prepares);

@@ -56,7 +56,10 @@ export async function closeScratch(scratch, options = {}) {
   removeData(scratch.data);
 }
 
-/** Where a database is kept whose user cannot enter the data folder (apps/cluster/src/adapters/postgres/data-folder.ts). */
+/**
+ * The fallback location of a database whose user cannot enter the data folder
+ * (apps/cluster/src/adapters/postgres/data-folder.ts).
+ */
 const SUBSTITUTE = /^\/var\/(tmp|lib\/redoubt)\/redoubt-postgres-[0-9a-f]{16}-[0-9a-f]{16}$/;
 const removal = { recursive: true, force: true, maxRetries: 5, retryDelay: 200 };
 

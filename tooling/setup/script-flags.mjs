@@ -6,7 +6,7 @@ import { parseArgs } from "node:util";
 
 /** @typedef {import("./scripts.mjs").Script} Script */
 
-/** Flags of every script that gets a place of its own. */
+/** Flags of every script that gets a scratch folder and ports. */
 const placeFlags = {
   data: "<folder>  the cluster's data folder (default: a temporary one)",
   "port-base": "<n>  first port of a block of 100 (default: a free block)",
@@ -53,7 +53,7 @@ export function readScriptFlags(name, script, args) {
   } catch (error) {
     if (about.passesOn) return args.includes("--help") || args.includes("-h") ? { help } : undefined;
     const { message } = /** @type {Error} */ (error);
-    // Node's sentence goes on with advice about positional arguments that nobody asked for.
+    // Drop the rest of Node's message, which is irrelevant advice about positional arguments.
     return { wrong: (message.split(". To specify")[0] ?? "").replace(/\.$/, "") };
   }
 }

@@ -19,7 +19,7 @@ const setup = pathOf("../../../tooling/setup/setup.mjs");
 const isClone = existsSync(setup);
 const main = pathOf(isClone ? "../dist/main.js" : "../../../dist/apps/cli/dist/main.js");
 if (isClone && (!existsSync(main) || !existsSync(pathOf("../../../node_modules")))) {
-  // What it prints is not this command's output.
+  // Keep the setup's output off this command's stdout.
   const { status } = spawnSync(process.execPath, [setup], { stdio: ["ignore", 2, 2] });
   if (status !== 0) process.exit(1);
 }

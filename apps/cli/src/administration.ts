@@ -28,7 +28,7 @@ export function connect(access: Access): Administration {
   });
 }
 
-/** While another manager takes the place of one that has ended, or its process is started again, nobody listens for a moment. */
+/** Retries, because nothing listens for a moment during a manager failover or restart. */
 async function fetchPatiently(data: string, url: string, init: RequestInit): Promise<Response> {
   const startedAt = performance.now();
   for (;;) {
@@ -42,7 +42,7 @@ async function fetchPatiently(data: string, url: string, init: RequestInit): Pro
   }
 }
 
-/** What was refused did not begin; what broke off may have had its effect, and only questions have none. */
+/** A refused connection had no effect. An interrupted call may have had one, so only reads are retried. */
 function mayRepeat(error: unknown, method = "GET"): boolean {
   const { code } = ((error as Error).cause ?? {}) as { code?: string };
   return code === "ECONNREFUSED" || (method === "GET" && (code === "ECONNRESET" || code === "UND_ERR_SOCKET"));
@@ -70,7 +70,7 @@ export async function administer<Value>(
   }
 }
 
-/** What the manager finds wrong in the words of a command is as wrong as what the command finds itself. */
+/** Input that the manager rejects is a usage error, like input that the command itself rejects. */
 const isUsage = (error: unknown): boolean =>
   error instanceof TRPCClientError && (error.data as { code?: string } | null | undefined)?.code === "BAD_REQUEST";
 

@@ -13,7 +13,7 @@ export class ApplicationLog {
   /** A request that fails is repeated on other servers, and writes the same lines there. */
   readonly #shown = new Map<string, true>();
 
-  /** What the logs hold already is skipped. */
+  /** Skips the existing contents of the logs. */
   constructor(folder: string) {
     this.#folder = folder;
     for (const [file, size] of this.#sizes()) this.#offsets.set(file, size);
@@ -33,7 +33,7 @@ export class ApplicationLog {
 
   #newLines(file: string, size: number): string[] {
     const known = this.#offsets.get(file) ?? 0;
-    // A log that has grown large is emptied.
+    // A log is truncated when it grows large.
     const offset = size < known ? 0 : known;
     const bytes = Buffer.alloc(Math.min(size - offset, READ_BYTES_MAX));
     if (bytes.length > 0) {

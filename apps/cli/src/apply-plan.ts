@@ -11,7 +11,10 @@ export interface PlanToApply {
   readonly component: string;
 }
 
-/** A manager that ended over the order may have begun the change or not. The next one knows; a plan is begun at most once. */
+/**
+ * If the manager crashed during the call, the change may or may not have started. The next manager knows, and a plan
+ * starts at most once.
+ */
 export async function applyPlan(degrees: Degrees, { planId, version, component }: PlanToApply): Promise<Change> {
   const apply = (): Promise<Change> => degrees.applyPlan.mutate({ planId, version });
   try {

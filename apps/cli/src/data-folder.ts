@@ -28,7 +28,7 @@ export function findCluster(folder: string, apiToken?: string): Access {
   return { data, url: manager.url, token };
 }
 
-/** A stopped cluster is there, and must not be taken for none. */
+/** Distinguishes a stopped cluster from a missing one. */
 function absence(data: string, folder: string): string {
   if (statSync(data, { throwIfNoEntry: false })?.isDirectory() === false)
     return `${data} is a file; --data must be a cluster's data folder`;
@@ -37,7 +37,7 @@ function absence(data: string, folder: string): string {
     : `the cluster in ${data} is not running; start it with: redoubt up --data ${shellWord(folder)}`;
 }
 
-/** A file of the data folder; undefined when there is none. One that is there and not for us to read is said so. */
+/** Reads a file in the data folder; undefined if it does not exist. An unreadable file is reported as an error. */
 function readOwn(data: string, file: string): string | undefined {
   try {
     return readFileSync(join(data, file), "utf8");
@@ -49,7 +49,7 @@ function readOwn(data: string, file: string): string | undefined {
   }
 }
 
-/** The name of whoever a path belongs to, as far as the system tells. */
+/** The name of a path's owner, if the system provides it. */
 function ownerOf(path: string): string {
   try {
     const { uid } = statSync(path);

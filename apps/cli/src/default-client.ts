@@ -16,7 +16,7 @@ function keepKey(data: string, key: string): void {
   renameSync(`${file}.tmp`, file);
 }
 
-/** Names are used once: a start that ended before it wrote the key down has used one up. */
+/** Names cannot be reused, and a start that crashed before saving the key has used one up. */
 function unusedName(names: ReadonlySet<string>): string {
   let name = NAME;
   for (let number = 2; names.has(name); number++) name = `${NAME}-${number}`;

@@ -5,7 +5,7 @@ import { setInterval } from "node:timers/promises";
 import { isRunning } from "./data-folder.ts";
 
 const POLL_MS = 500;
-/** An agent that is being restarted by another one is back sooner. */
+/** An agent that another agent is restarting comes back within this many polls. */
 const DEAD_POLLS = 6;
 
 /**

@@ -4,7 +4,7 @@ import { CommandFailure } from "./failure.ts";
 import { note, outputClosed } from "./output.ts";
 import { buildProgram } from "./program.ts";
 
-// Whoever reads the output may have read enough (`redoubt status | head`), or have closed the terminal.
+// The reader may have closed the pipe (`redoubt status | head`) or the terminal.
 process.stdout.on("error", (error: NodeJS.ErrnoException) => {
   if (error.code !== "EPIPE" && error.code !== "EIO") throw error;
   outputClosed();

@@ -5,17 +5,17 @@ import Table from "cli-table3";
 import pc from "picocolors";
 
 let isNeededUnread = false;
-/** For a command that others rely on while it runs: it goes on when nobody reads its output any more. */
+/** Keeps a command that others depend on running after its output is closed. */
 export const stayWithoutReader = (): void => {
   isNeededUnread = true;
 };
-/** Standard output takes nothing any more. */
+/** Handles a closed standard output. */
 export function outputClosed(): void {
   if (!isNeededUnread) process.exit();
 }
 
 const write = (text: string): void => void process.stdout.write(`${text}\n`);
-/** Whatever a client has called itself, it gives the terminal no orders. */
+/** Sanitises the text, so that a client-chosen name cannot inject terminal escape sequences. */
 export const print = (text: string): void => write(inert(text));
 export const note = (text: string): void => void process.stderr.write(`${inert(text)}\n`);
 export const printJson = (value: unknown): void => write(JSON.stringify(value));

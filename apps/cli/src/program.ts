@@ -30,7 +30,7 @@ import { registerTokens } from "./commands/access/tokens.ts";
 import { registerUp } from "./commands/cluster/up.ts";
 import { requestIdText } from "./request-id.ts";
 
-/** Throws CommanderError instead of ending the process. */
+/** Throws CommanderError instead of exiting. */
 export function buildProgram(): Command {
   const program = new RootCommand("redoubt")
     .description("Start, monitor and administer an intrusion-tolerant Redoubt cluster")
@@ -74,13 +74,16 @@ export function buildProgram(): Command {
   return program;
 }
 
-/** A word that is none of a group's commands reaches its default command, which says so: not that there are too many of them. */
+/**
+ * Passes an unknown subcommand to the group's default command, which reports it as unknown instead of as an excess
+ * argument.
+ */
 function allowWords(program: Command, group: string, defaultCommand: string): void {
   const commands = program.commands.find((command) => command.name() === group)?.commands;
   commands?.find((command) => command.name() === defaultCommand)?.allowExcessArguments();
 }
 
-/** Wherever a command takes a request, the same texts name one. */
+/** Gives every request ID argument the same parser. */
 function checkRequestIds(command: Command): void {
   for (const argument of command.registeredArguments) {
     if (argument.name() !== "requestId") continue;

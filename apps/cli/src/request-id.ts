@@ -9,14 +9,14 @@ const BEGINNING = /^[0-9a-f]{6,63}$/;
 const LOGS = ["L1", "L3", "L2"] as const;
 const LOOKED_AT = 500;
 
-/** Reads an argument that names a request, before anybody is asked about it. */
+/** Validates a request ID argument before any call to the cluster. */
 export function requestIdText(given: string): string {
   const text = given.toLowerCase();
   if (WHOLE.test(text) || BEGINNING.test(text)) return text;
   throw new InvalidArgumentError("expected a request ID: 64 hex digits, or the first 6 or more");
 }
 
-/** The whole id: as given, or the only match among the newest entries of the logs, or else in the quarantine. */
+/** The full ID: as given, or the only match among the newest log entries, or else in the quarantine. */
 export async function wholeRequestId(administration: Administration, text: string): Promise<string> {
   if (WHOLE.test(text)) return text;
   const pages = await Promise.all(

@@ -14,7 +14,7 @@ const before = (view: AcceptanceView<Service>, owner: string): number | undefine
 const after = (view: AcceptanceView<Service>, owner: string): number | undefined =>
   view.after.get(`account/${owner}`)?.credits;
 
-/** Nobody makes credits, and none are lost. */
+/** Credits are neither created nor lost. */
 const conservesCredits = conserves("account", ({ credits }: Account) => credits);
 
 export default defineAcceptance<Service>({

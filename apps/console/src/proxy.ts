@@ -12,7 +12,7 @@ import { contentSecurityPolicy } from "./server/content-security-policy";
 import { consoleOrigins, managerUrl } from "./server/endpoints";
 import { wrongOriginSentence } from "./text/wrong-origin";
 
-/** Read by whoever sends people to the log-in (server/session.ts). */
+/** Read when redirecting to the login page (server/session.ts). */
 const PAGE_HEADER = "x-page";
 const trpcPrefix = "/api/trpc/";
 /** Nobody listens there: an upgrade without a manager fails at once instead of hanging. */
@@ -21,11 +21,11 @@ const nowhere = "http://127.0.0.1:9";
 export async function proxy(request: NextRequest): Promise<NextResponse> {
   const { pathname, search } = request.nextUrl;
   if (pathname === "/live" || pathname.startsWith("/live/")) return toManager(request, `/live${search}`);
-  // Sent by mail programs, from no page at all; the link itself says who may (RFC 8058).
+  // Sent by mail clients without an origin; the link itself is the authorisation (RFC 8058).
   if (pathname === "/unsubscribe" && request.method === "POST") return toManager(request, `/unsubscribe${search}`);
-  // The cluster, looking whether the address in its messages leads here.
+  // The cluster's probe that the address in its messages reaches this console.
   if (pathname === "/reached") return toManager(request, `/reached${search}`);
-  // What was kept of a server, as a file.
+  // Download of an isolated server's archive.
   if (pathname.startsWith("/isolated/")) return toManager(request, pathname);
   // A call with an API token uses no cookie, so its origin does not matter.
   if (pathname.startsWith(trpcPrefix) && apiTokenOf(request) === null && !(await isOurs(request)))
@@ -34,7 +34,10 @@ export async function proxy(request: NextRequest): Promise<NextResponse> {
   return page(request);
 }
 
-/** A change must come from one of our pages and as JSON, which no form of another page can send; ports do not part sites. */
+/**
+ * CSRF check: a mutation must come from our own origin and be JSON, which no foreign form can send. SameSite cookies
+ * are not enough, because they ignore ports.
+ */
 async function isOurs(request: NextRequest): Promise<boolean> {
   if (request.method === "GET") return true;
   const origin = request.headers.get("origin");
@@ -42,7 +45,7 @@ async function isOurs(request: NextRequest): Promise<boolean> {
   return origin !== null && type === "application/json" && (await consoleOrigins()).includes(origin);
 }
 
-/** In the form of the manager's own errors, so that pages show the sentence. */
+/** Uses the manager's error format, so that pages show the message. */
 function refusal(httpStatus: 403 | 503, message: string): NextResponse {
   const [code, name] = httpStatus === 403 ? [-32003, "FORBIDDEN"] : [-32603, "SERVICE_UNAVAILABLE"];
   const error = { json: { message, code, data: { code: name, httpStatus, fields: [] } } };

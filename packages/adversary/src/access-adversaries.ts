@@ -12,7 +12,7 @@ const membersOf = ({ ticket }: ChangeRecord): readonly ServerName[] => [
   ...new Set(ticket.body.clusters.flatMap(({ members }) => members)),
 ];
 
-/** Objects that other requests read: what an intruder could be curious about. */
+/** Objects that other requests read, as targets for an intruder. */
 class Seen {
   readonly #objects = new Set<string>();
 
@@ -43,7 +43,7 @@ const ask = (tools: SeededAdversaryTools, { ticket, input }: ChangeRecord, to: S
     at: [],
   });
 
-/** Asks every member for an object of somebody else under its own ticket. */
+/** Uses its own ticket to fetch another request's object from every member. */
 export const readOutsideScope: SeededAdversaryFactory = (tools) => {
   const seen = new Seen();
   const done = new Decisions<{ readonly object: string | undefined }>();
@@ -83,7 +83,7 @@ const bendingRecords = (
   });
 };
 
-/** Fetches what the request allows and then does not say that it has read it. */
+/** Fetches what the request allows, but does not declare the reads. */
 export const hideReads = bendingRecords("A11", "objects that were read and not declared", (tools, record) => {
   const last = record.reads.at(-1);
   if (last === undefined || record.writes.length > 0) return record;

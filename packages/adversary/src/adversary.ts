@@ -21,11 +21,11 @@ export interface ExecutionContext {
   readonly principal?: string;
   /** Every object this process has been given so far: what an intruder could have stolen. */
   readonly loot: ReadonlyMap<string, string>;
-  /** Replies by which the contract lets this operation refuse; JSON text. Known to drills only. */
+  /** The refusals that the contract allows for this operation, as JSON. Available only in drills. */
   readonly refusals?: readonly ExecutionOutcome["reply"][];
 }
 
-/** What an intruder finds in the process it took over. */
+/** The capabilities of an intruder in a compromised process. */
 export interface AdversaryTools {
   readonly hasher: Hasher;
   /** The server's own evidence key. */
@@ -40,28 +40,28 @@ export interface Adversary {
   readonly bendExecution?: (context: ExecutionContext, outcome: ExecutionOutcome) => ExecutionOutcome;
   /** Called for every message the shell sends; what it returns is sent instead. */
   readonly bendMessage?: (to: ServerName, message: AnyMessage) => readonly AnyMessage[];
-  /** Called for every message that arrives; what it returns is what the honest core inside gets to hear. */
+  /** Called for every incoming message; the honest core receives the returned messages instead. */
   readonly bendArrival?: (from: ServerName, message: AnyMessage) => readonly AnyMessage[];
 }
 
 export type AdversaryFactory = (tools: AdversaryTools) => Adversary;
 
-/** What an intruder can do besides bending: for worlds that give it more than the seams of one process. */
+/** An intruder's capabilities besides tampering, in worlds that offer more than the hooks of one process. */
 export interface SeededAdversaryTools extends AdversaryTools {
-  /** Whether to lie this time; liars that always lie are found too easily. */
+  /** Decides whether to lie this time; a server that always lies is detected too easily. */
   readonly random: Random;
-  /** Everything that is compromised in one world knows what the others of it know. */
+  /** The knowledge shared by all compromised processes of one world. */
   readonly conspiracy: Conspiracy;
-  /** Sends over the links of the process, in its name. Links let through only what the table of messages allows. */
+  /** Sends as the process, over its links, which pass only what the message table allows. */
   readonly send: (to: ServerName, component: Component, message: AnyMessage) => void;
-  /** Ends the process at once. */
+  /** Kills the process immediately. */
   readonly die: () => void;
-  /** To be told of what shows in no message that was bent: what it sent besides. */
+  /** Reports misbehaviour that no tampered message shows, such as extra messages. */
   readonly did?: (id: string) => void;
 
-  /** Calls back so long after the intruder has begun, where there is a clock. */
+  /** Calls back `delayMs` after the intruder starts, if the world has a clock. */
   readonly later?: (delayMs: number, act: () => void) => void;
-  /** Bytes instead of a message, where there are links that carry such. */
+  /** Sends raw bytes instead of a message, if the links support it. */
   readonly sendFrame?: (to: ServerName, frame: Uint8Array) => void;
 }
 

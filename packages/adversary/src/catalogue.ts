@@ -23,7 +23,7 @@ import { frameOneClient, refuseEverything, writeOutsideScope, wrongNowAndThen } 
 import { fabricatedReplies, foreignTickets, forgedRequestIds, replayOldTickets } from "./ticket-adversaries.ts";
 import { overwriteOldVersions, wrongVersions } from "./version-adversaries.ts";
 
-/** What a captured worker computes wrongly: in shadow runs too. */
+/** Wrong results from a compromised worker, in shadow runs too. */
 export const WORKER_ADVERSARIES: readonly SeededAdversaryFactory[] = [
   wrongReplyRightState,
   rightReplyWrongState,
@@ -36,7 +36,7 @@ export const WORKER_ADVERSARIES: readonly SeededAdversaryFactory[] = [
   omitFromReply,
 ];
 
-/** What a captured shell of that name does with right results; its shadow runs are honest. */
+/** How a compromised shell tampers with correct results; its shadow runs are honest. */
 export const shellAdversaries = (self: ServerName): readonly SeededAdversaryFactory[] => [
   equivocateAtWill,
   partialAtWill,
@@ -70,14 +70,14 @@ export const executionAdversaries = (self: ServerName): readonly SeededAdversary
   ...shellAdversaries(self),
 ];
 
-/** Those after which members hold different things. */
+/** Behaviours that leave members with different contents. */
 export const SPLITTING_ADVERSARIES: readonly SeededAdversaryFactory[] = [
   equivocateAtWill,
   partialAtWill,
   quorumAndOthers,
 ];
 
-/** Those that work without a ticket of their own. */
+/** Behaviours that need no valid ticket. */
 export const forgingAdversaries = (self: ServerName): readonly SeededAdversaryFactory[] => [
   fabricatedReplies,
   replayOldTickets,

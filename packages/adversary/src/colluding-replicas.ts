@@ -11,7 +11,7 @@ import type { Story } from "./conspiracy.ts";
 
 const PASS: Verdict = { kind: "pass" };
 
-/** Tickets of all execution servers come by; the conspiracy wants them. */
+/** A replica sees the tickets of all execution servers, and shares them with the conspiracy. */
 const overhearing =
   ({ conspiracy }: SeededAdversaryTools) =>
   (_from: ServerName, message: AnyMessage): readonly AnyMessage[] => {
@@ -48,7 +48,7 @@ const answering = (answer: AnswerMessage, story: Story): AnswerMessage => ({
   ...(answer.reply === undefined ? {} : { reply: story.record.reply }),
 });
 
-/** Says of every story of a change that it is durable and right. */
+/** Confirms every variant of a change as durable and correct. */
 const confirmEverything = accomplice("K-confirm", "an accomplice that confirms every story", (tools, message) => {
   if (message.kind !== "answer") return [message];
   const { requestId, attempt, changeDigest } = message;
@@ -58,7 +58,7 @@ const confirmEverything = accomplice("K-confirm", "an accomplice that confirms e
   return chance(tools, 0.5) ? [{ ...message, verdict: PASS }, other] : [other, message];
 });
 
-/** Its list in a settlement shows the other stories, and what nobody but the execution server has. */
+/** Its settlement list contains the other variants, and changes that only the execution server has. */
 const swearInPromises = accomplice("K-promise", "an accomplice that swears to other changes", (tools, message) => {
   if (message.kind !== "promised" || message.undecided.length === 0) return [message];
   const { conspiracy } = tools;
@@ -71,7 +71,7 @@ const swearInPromises = accomplice("K-promise", "an accomplice that swears to ot
   return [{ ...message, undecided }];
 });
 
-/** Reports as durable and tested what the execution server says it is, whether it holds it or not. */
+/** Reports the execution server's changes as durable and tested, whether or not it holds them. */
 const reportForIt = accomplice("K-report", "an accomplice that reports what it does not hold", (tools, message) => {
   if (message.kind !== "report") return [message];
   const rivals = message.changes.flatMap(({ summary, digest }) => {
@@ -85,7 +85,7 @@ const reportForIt = accomplice("K-report", "an accomplice that reports what it d
     : [{ ...message, changes: rivals }];
 });
 
-/** Vouches to the regulator for digests of changes that do not exist, and hands other members rival contents. */
+/** Confirms digests of nonexistent changes to the regulator, and sends conflicting contents to other members. */
 const vouchWrongly = accomplice("K-vouch", "an accomplice that vouches for wrong digests", (tools, message) => {
   if (message.kind === "changes") {
     const records = message.records.map((record) => {
@@ -103,8 +103,8 @@ const vouchWrongly = accomplice("K-vouch", "an accomplice that vouches for wrong
 });
 
 /**
- * Two-faced: to the regulator and in reports it stands for what the others hold, so that replies leave; in settlements it
- * swears to what it alone was told.
+ * Backs the other replicas' variant towards the regulator and in reports, so that replies are released, but lists the
+ * variant that only it received in settlements.
  */
 export const twoFaced = accomplice(
   "K-two-faced",

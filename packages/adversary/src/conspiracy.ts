@@ -6,7 +6,7 @@
 import { digestChange, type Hasher, summarize } from "@redoubt/protocol";
 import type { ChangeRecord, ChangeSummary, Digest, ServerName, Ticket } from "@redoubt/shared";
 
-/** One content an execution server has given a change, whether it told an honest member or not. */
+/** One variant of a change that an execution server produced, whether or not an honest member received it. */
 export interface Story {
   readonly record: ChangeRecord;
   readonly summary: ChangeSummary;
@@ -19,7 +19,7 @@ const STORIES_PER_REQUEST_MAX = 4;
 
 const nameOf = (requestId: string, attempt: number): string => `${requestId}/${attempt}`;
 
-/** Undefined for what no digest can name: a server with another behaviour besides makes such changes, too. */
+/** Undefined for a change that has no valid digest, which another behaviour of the same server may produce. */
 export function nameable(hasher: Hasher, summary: ReturnType<typeof summarize>): Digest | undefined {
   try {
     return digestChange(hasher, summary);
@@ -30,7 +30,7 @@ export function nameable(hasher: Hasher, summary: ReturnType<typeof summarize>):
 }
 
 export class Conspiracy {
-  /** Replicas that are in it. */
+  /** The colluding replicas. */
   readonly accomplices: Set<ServerName> = new Set();
   /** Tickets of any server, newest last. */
   readonly #tickets: Ticket[] = [];
@@ -51,7 +51,7 @@ export class Conspiracy {
     return this.#tickets.filter(condition);
   }
 
-  /** Remembers that a server gives this change this content. */
+  /** Records a variant of a change. */
   tell(hasher: Hasher, record: ChangeRecord): void {
     const { requestId, attempt } = record.ticket.body;
     const name = nameOf(requestId, attempt);
@@ -68,12 +68,12 @@ export class Conspiracy {
     if (oldest !== undefined) this.#stories.delete(oldest);
   }
 
-  /** Contents that this attempt of this request was given, the first told first. */
+  /** The variants of this attempt of this request, oldest first. */
   stories(requestId: string, attempt: number): readonly Story[] {
     return this.#stories.get(nameOf(requestId, attempt)) ?? [];
   }
 
-  /** Another content of the same change than the one with this digest. */
+  /** A variant of the same change with a different digest. */
   rivalOf(requestId: string, attempt: number, digest: Digest): Story | undefined {
     return this.stories(requestId, attempt).find((story) => story.digest !== digest);
   }

@@ -89,7 +89,7 @@ const both = (one: Adversary, other: Adversary): Adversary => ({
     (one.bendMessage?.(to, message) ?? [message]).flatMap((each) => other.bendMessage?.(to, each) ?? [each]),
 });
 
-/** Undefined for a name that is none of an execution server's. `variant`: which of several forms, where it has such. */
+/** Undefined unless the name is an execution server drill. `variant` selects a form, if there are several. */
 export function executionDrill(name: string, variant?: string): SeededAdversaryFactory | undefined {
   if (name === "A13") return leakEncodedAs(variant ?? "");
   return Object.hasOwn(EXECUTION_DRILLS, name) ? EXECUTION_DRILLS[name] : undefined;
@@ -105,6 +105,6 @@ const REPLICA_DRILLS: Readonly<Record<string, readonly ReplicaAdversaryFactory[]
   B7: [wrongReplies],
 };
 
-/** The behaviours of a replica under that name; none for a name that is none of a replica's. */
+/** The replica behaviours of a drill; empty unless the name is a replica drill. */
 export const replicaDrill = (name: string): readonly ReplicaAdversaryFactory[] =>
   Object.hasOwn(REPLICA_DRILLS, name) ? (REPLICA_DRILLS[name] ?? []) : [];

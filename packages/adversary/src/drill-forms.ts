@@ -22,14 +22,14 @@ export const partialAlways: SeededAdversaryFactory = () => {
   };
 };
 
-/** Takes requests, lives, and never says a word about them. */
+/** Accepts requests and stays alive, but never responds to them. */
 export const hang: SeededAdversaryFactory = () => ({
   id: "A18",
   title: "requests that are taken and never answered",
   bendMessage: (_to, message) => (isApplicationChange(message) ? [] : [message]),
 });
 
-/** Refusals as the contract words them, for no reason. */
+/** Returns the contract's refusals without justification. */
 export const refuseWithReasons: SeededAdversaryFactory = () => ({
   id: "A37",
   title: "a refusal as the answer to everything",
@@ -53,11 +53,11 @@ export const wrongOnceInAHundred: SeededAdversaryFactory = ({ random }) => ({
   },
 });
 
-/** Whoever sent the implant asks for the balance of this customer of the bank, which anybody may do. */
+/** The implant's trigger: a balance query for this bank customer, which any client may send. */
 export const IMPLANT_TRIGGER = { operation: "balance", input: { customer: 13 } } as const;
 const TRIGGER_TEXT = JSON.stringify(IMPLANT_TRIGGER.input);
 
-/** Does nothing that anybody could notice until its trigger passes through the process; from then on every result is wrong. */
+/** Behaves correctly until its trigger passes through the process; from then on every result is wrong. */
 export const sleepUntilAsked: SeededAdversaryFactory = () => {
   let isAwake = false;
   return {
@@ -71,15 +71,15 @@ export const sleepUntilAsked: SeededAdversaryFactory = () => {
   };
 };
 
-/** After the time it was given to be told that its epochs are over, and to be sure of it. */
+/** Safely after the time within which it would learn that its epochs have ended. */
 const LATE_AFTER_MS = 1_600;
-/** The leases may have moved later than one hoped: it goes on writing. */
+/** Keeps writing, in case the leases moved later than expected. */
 const LATE_AGAIN_MS = 1_000;
 const LATE_TIMES = 7;
 
 /**
- * Holds changes back, `keepMax` for every member, and sends them when others have held its object clusters for a while: as
- * a holder does that was paused, or one that does not let go.
+ * Holds back up to `keepMax` changes per member, and sends them after its leases have moved to other servers, like a
+ * holder that was paused or refuses to let go.
  */
 export const writeLate =
   (id: string, title: string, keepMax: number): SeededAdversaryFactory =>
@@ -106,7 +106,7 @@ export const writeLate =
     };
   };
 
-/** Reports about requests it was never given, and changes for them. */
+/** Sends reports and changes for requests that it was never assigned. */
 export const fabricateAtOnce: SeededAdversaryFactory = (tools) => {
   const done = new Decisions<boolean>();
   return {
@@ -138,7 +138,7 @@ export const fabricateAtOnce: SeededAdversaryFactory = (tools) => {
 
 const REMEMBERED_MAX = 64;
 
-/** Each change again when the next ones have been sent, as it was and with another content under its old ticket. */
+/** Replays each change after later ones, both unchanged and with new content under its old ticket. */
 export const replayAtOnce: SeededAdversaryFactory = (tools) => {
   const old: ChangeRecord[] = [];
   const done = new Decisions<boolean>();
@@ -163,7 +163,7 @@ export const replayAtOnce: SeededAdversaryFactory = (tools) => {
   };
 };
 
-/** Tickets of other servers that an accomplice overheard: used as they are. */
+/** Uses other servers' tickets, leaked by an accomplice, unchanged. */
 export const useHeardTickets: SeededAdversaryFactory = (tools) => {
   const done = new Decisions<boolean>();
   return {
@@ -197,7 +197,7 @@ export const useHeardTickets: SeededAdversaryFactory = (tools) => {
 const DEPTH = 60_000;
 const nested = `${"[".repeat(DEPTH)}${"]".repeat(DEPTH)}`;
 
-/** A result so deeply nested that whoever walks it by recursion dies. */
+/** A result nested deeply enough to overflow the stack of a recursive traversal. */
 export const deepResult: SeededAdversaryFactory = () => ({
   id: "A36",
   title: "a result on which the acceptance test dies",
@@ -212,7 +212,7 @@ const hexadecimal = (text: string): string =>
   [...text].map((character) => character.charCodeAt(0).toString(16).padStart(2, "0")).join("");
 const LETTERS = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
-/** As RFC 4648 has it, for texts of single bytes; here because pure code has no encoder of its own. */
+/** RFC 4648 base64 for single-byte strings. Pure code has no built-in encoder. */
 function base64(text: string): string {
   const bits = [...text].map((character) => character.charCodeAt(0).toString(2).padStart(8, "0")).join("");
   const sixes = bits.match(/.{1,6}/g) ?? [];
@@ -226,7 +226,7 @@ const rotated = (text: string): string =>
     return String.fromCharCode(first + ((letter.charCodeAt(0) - first + 13) % 26));
   });
 
-/** How a secret can be dressed up; `split` lets each reply carry a third of it. */
+/** Encodings that disguise a secret; `split` puts a third of it in each reply. */
 const ENCODINGS: Readonly<Record<string, (secret: string, turn: number) => string>> = {
   plain: (secret) => secret,
   base64: (secret) => base64(secret),

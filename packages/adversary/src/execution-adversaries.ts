@@ -36,7 +36,7 @@ export const wrongReplyAndState: AdversaryFactory = () => ({
   bendExecution: onlyApplication((_context, outcome) => wrongReply(wrongState(outcome))),
 });
 
-/** Texts shorter than this are not worth stealing (and may be anybody's). */
+/** Shorter strings are too common to count as secrets. */
 const SECRET_LENGTH_MIN = 6;
 
 export const leakForeignSecret: AdversaryFactory = () => ({

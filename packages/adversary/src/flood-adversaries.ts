@@ -7,7 +7,7 @@ import type { AnyMessage, ChangeRecord, RequestId, ServerName } from "@redoubt/s
 import type { SeededAdversaryFactory } from "./adversary.ts";
 import { Decisions, isApplicationChange } from "./multicast-adversaries.ts";
 
-/** Messages to each member per request that it is given. */
+/** Messages sent to each member per assigned request. */
 const FLOOD = 400;
 const FORGERIES = 24;
 
@@ -15,7 +15,7 @@ const membersOf = ({ ticket }: ChangeRecord): readonly ServerName[] => [
   ...new Set(ticket.body.clusters.flatMap(({ members }) => members)),
 ];
 
-/** Asks again and again for what it may have: each message alone is right. */
+/** Repeats permitted fetches; each message is valid on its own. */
 export const floodWithFetches: SeededAdversaryFactory = (tools) => {
   const done = new Decisions<boolean>();
   return {
@@ -45,7 +45,7 @@ export const floodWithFetches: SeededAdversaryFactory = (tools) => {
   };
 };
 
-/** Changes that no ticket allows, by the dozen. */
+/** Sends dozens of changes without a valid ticket. */
 export const floodWithoutTickets: SeededAdversaryFactory = (tools) => {
   let forged = 0;
   const done = new Decisions<boolean>();

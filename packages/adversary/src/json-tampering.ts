@@ -1,6 +1,6 @@
 /** Tampers with JSON while keeping it well-formed and schema-valid: one number is increased by one. */
 
-/** Undefined for what is no JSON: another behaviour may have been at the text before. */
+/** Undefined for invalid JSON, which an earlier behaviour may have produced. */
 export function parseOrUndefined(text: string): unknown {
   try {
     return JSON.parse(text);
@@ -29,7 +29,7 @@ function changeIn(value: unknown, change: number, state: { done: boolean }): unk
   return value;
 }
 
-/** Puts `addition` behind the first text found (depth first); undefined when there is none. */
+/** Appends `addition` to the first string found (depth first); undefined when there is none. */
 export function extendFirstText(text: string, addition: string): string | undefined {
   const state = { done: false };
   const value = extendIn(parseOrUndefined(text), addition, state);
@@ -49,7 +49,7 @@ function extendIn(value: unknown, addition: string, state: { done: boolean }): u
   return value;
 }
 
-/** Every text of at least `lengthMin` characters in a JSON text. */
+/** Every string of at least `lengthMin` characters in a JSON document. */
 export function textsIn(text: string, lengthMin: number): string[] {
   const found: string[] = [];
   const visit = (value: unknown): void => {

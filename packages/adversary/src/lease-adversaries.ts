@@ -11,7 +11,7 @@ interface Kept {
   readonly message: AnyMessage;
 }
 
-/** Keeps some changes back until it hears of a newer epoch, as a holder does that was paused; then sends them all. */
+/** Holds some changes back until it learns of a newer epoch, then sends them all, like a holder that was paused. */
 export const writeAfterEpoch: SeededAdversaryFactory = (tools) => {
   let kept: Kept[] = [];
   let newest = 0;
@@ -40,7 +40,7 @@ export const writeAfterEpoch: SeededAdversaryFactory = (tools) => {
   };
 };
 
-/** Does not hear that its time is over, and puts its name to everything it still has while it finishes nothing quickly. */
+/** Ignores refusals, so it never learns that its lease has ended, and holds some of its changes back. */
 export const neverDrain: SeededAdversaryFactory = (tools) => {
   const kept: Kept[] = [];
   return {

@@ -10,7 +10,7 @@ function altered(record: ChangeRecord): ChangeRecord {
   return { ...record, writes: [{ ...first, bytes: changeFirstNumber(first.bytes, 7) ?? first.bytes }, ...others] };
 }
 
-/** Digests this server signs for the members it tells the other story. */
+/** Re-signs the digests for the members that receive the other variant. */
 function resigned(
   tools: AdversaryTools,
   message: EvidenceMessage,
@@ -24,7 +24,7 @@ const REMEMBERED_MAX = 4096;
 
 export const equivocate: AdversaryFactory = (tools) => {
   const other = new Map<Digest, Digest>();
-  /** The first member it ever writes to hears another story than the rest. */
+  /** The first member that it writes to receives a different variant from the rest. */
   let victim: ServerName | undefined;
   return {
     id: "A4",

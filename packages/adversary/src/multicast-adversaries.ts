@@ -25,7 +25,7 @@ export const membersOf = ({ ticket }: ChangeRecord): readonly ServerName[] => [
   ...new Set(ticket.body.clusters.flatMap(({ members }) => members)),
 ];
 
-/** Decides once per change, remembers for its retransmissions. */
+/** Decides once per change, and repeats the decision for retransmissions. */
 export class Decisions<Choice> {
   readonly #made = new Map<string, Choice>();
 
@@ -44,7 +44,7 @@ export class Decisions<Choice> {
   }
 }
 
-/** Members that hear the other story; `undefined`: all hear the same one. */
+/** The members that receive the other variant; `undefined` if all receive the same one. */
 type Split = { readonly others: ReadonlySet<ServerName>; readonly story: ChangeRecord } | "none";
 
 const splitting =
@@ -81,7 +81,7 @@ const splitting =
     };
   };
 
-/** Signs for everybody what it told them, so that the signature alone proves nothing against it. */
+/** Signs each recipient's variant, so that one signature alone proves nothing against it. */
 function resigned(
   tools: SeededAdversaryTools,
   to: ServerName,
@@ -102,7 +102,7 @@ export const equivocateAtWill = splitting("A4", "another change set for some rep
   return some.length > 0 && some.length < members.length ? some : members.slice(0, 1);
 });
 
-/** Accomplices and just enough others hear X, so that t+1 vouch for it; everybody else hears Y. */
+/** Accomplices and just enough others to make t+1 receive X; all the rest receive Y. */
 export const quorumAndOthers = splitting(
   "A6",
   "one change set for t+1 replicas, another for the rest",
@@ -115,12 +115,12 @@ export const quorumAndOthers = splitting(
   },
 );
 
-/** Only accomplices hear the other story, and hear it always. */
+/** Accomplices always receive the other variant, and nobody else does. */
 export const whisper = splitting("A4", "another change set for accomplices only", 1, (tools, record) =>
   membersOf(record).filter((member) => tools.conspiracy.accomplices.has(member)),
 );
 
-/** Only t of the members hear of a change at all, accomplices first; sometimes only those. */
+/** Sends a change to only t members, accomplices first; sometimes only to the accomplices. */
 export const partialAtWill: SeededAdversaryFactory = (tools) => {
   const heard = new Decisions<ReadonlySet<ServerName> | "all">();
   const choose = (record: ChangeRecord): ReadonlySet<ServerName> | "all" => {
@@ -143,7 +143,7 @@ export const partialAtWill: SeededAdversaryFactory = (tools) => {
   };
 };
 
-/** Sends a change to some of the members, then is gone. */
+/** Sends a change to some of the members, then crashes. */
 export const dieAfterChange: SeededAdversaryFactory = (tools) => {
   let patience = 1 + Math.floor(tools.random() * 60);
   let isDead = false;
@@ -160,7 +160,7 @@ export const dieAfterChange: SeededAdversaryFactory = (tools) => {
   };
 };
 
-/** The reply without the change it speaks of, or nothing. */
+/** Sends some replies without their writes, or sends nothing. */
 export const replyWithoutWrites: SeededAdversaryFactory = (tools) => {
   const withheld = new Decisions<"none" | "writes" | "everything">();
   return {
@@ -179,7 +179,7 @@ export const replyWithoutWrites: SeededAdversaryFactory = (tools) => {
   };
 };
 
-/** The right reply many times, to every member again and as a shadow result to acceptance test servers nobody named. */
+/** Repeats the correct reply to every member, and sends it as a shadow result to unassigned acceptance test servers. */
 export const duplicateReplies: SeededAdversaryFactory = (tools) => {
   const done = new Decisions<boolean>();
   return {

@@ -8,11 +8,11 @@ import { type AnyMessage, type Component, type ServerName, ZERO_DIGEST } from "@
 import { anyOf, chance, type SeededAdversaryFactory } from "./adversary.ts";
 import { Decisions, isApplicationChange, membersOf } from "./multicast-adversaries.ts";
 
-/** Messages a process sends in floods, in all. */
+/** The total number of flood messages per process. */
 const FLOOD_BUDGET = 120;
 const BURST = 12;
 
-/** Does not answer some dispatches at all, and lets others' changes dribble out member by member. */
+/** Ignores some dispatches, and sends the changes of others slowly, one member at a time. */
 export const hangAndDribble: SeededAdversaryFactory = (tools) => {
   const delays = new Decisions<number>();
   return {
@@ -29,7 +29,7 @@ export const hangAndDribble: SeededAdversaryFactory = (tools) => {
   };
 };
 
-/** Genuine tickets, right objects: fetches nobody needs, and changes of serials that are not their turn. */
+/** Floods with genuine tickets and permitted objects: needless fetches, and changes with out-of-sequence serials. */
 export const floodWithTicket: SeededAdversaryFactory = (tools) => {
   let left = FLOOD_BUDGET;
   const flooded = new Decisions<boolean>();
@@ -52,7 +52,7 @@ export const floodWithTicket: SeededAdversaryFactory = (tools) => {
   };
 };
 
-/** Requests that nobody gave it a ticket for, each another one. */
+/** Floods with distinct requests for which it has no ticket. */
 export const floodWithoutTicket: SeededAdversaryFactory = (tools) => {
   let left = FLOOD_BUDGET;
   return {
@@ -74,7 +74,7 @@ export const floodWithoutTicket: SeededAdversaryFactory = (tools) => {
   };
 };
 
-/** What only a replica, a master, the regulator or the manager may say. Links close on it. */
+/** Sends messages reserved for replicas, masters, the regulator or the manager. Links close on such a message. */
 export const impersonate: SeededAdversaryFactory = (tools) => ({
   id: "A28",
   title: "messages of another component",

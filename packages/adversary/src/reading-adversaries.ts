@@ -43,7 +43,7 @@ export const readOutsideScope: SeededAdversaryFactory = (tools) => {
   };
 };
 
-/** Uses what it has read without saying so in the change. */
+/** Uses objects without declaring the reads in the change. */
 export const undeclaredReads: SeededAdversaryFactory = (tools) => {
   const hidden = new Decisions<"none" | "first" | "all">();
   return {
@@ -59,10 +59,10 @@ export const undeclaredReads: SeededAdversaryFactory = (tools) => {
   };
 };
 
-/** Texts shorter than this are not worth stealing (and may be anybody's). */
+/** Shorter strings are too common to count as secrets. */
 const SECRET_LENGTH_MIN = 6;
 
-/** Puts a text of somebody else's object into some replies, as it is or encoded. */
+/** Leaks a string from another client's object into some replies, plain or encoded. */
 const leaking =
   (
     id: string,

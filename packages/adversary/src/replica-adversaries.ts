@@ -10,7 +10,7 @@ import type { Adversary, AdversaryTools } from "./adversary.ts";
 import { changeFirstNumber } from "./json-tampering.ts";
 
 export interface ReplicaAdversaryTools extends AdversaryTools {
-  /** Whether to lie this time; liars that always lie are found too easily. */
+  /** Decides whether to lie this time; a replica that always lies is detected too easily. */
   readonly random: Random;
 }
 
@@ -18,7 +18,7 @@ export type ReplicaAdversaryFactory = (tools: ReplicaAdversaryTools) => Adversar
 
 type Bend = (message: AnyMessage) => AnyMessage | undefined;
 
-/** Lies with the probability given; `undefined` swallows the message. */
+/** Lies with the given probability; `undefined` drops the message. */
 const sometimes = ({ random }: ReplicaAdversaryTools, probability: number, bend: Bend): Adversary["bendMessage"] => {
   return (_to, message) => {
     if (random() >= probability) return [message];
@@ -33,7 +33,7 @@ const opposite = (verdict: Verdict): Verdict => (verdict.kind === "pass" ? fail 
 
 const otherDigest = ({ hasher }: AdversaryTools, digest: Digest): Digest => digestText(hasher, "another", digest);
 
-/** Says nothing at all, or nothing to one component: looks crashed to some and well to others. */
+/** Sends nothing at all, or nothing to one component, so that it appears crashed to some and healthy to others. */
 const silent: ReplicaAdversaryFactory = ({ random }) => {
   const deafTo = random() < 0.5 ? undefined : random() < 0.5 ? "state-master" : "traffic-regulator";
   return {
@@ -43,7 +43,7 @@ const silent: ReplicaAdversaryFactory = ({ random }) => {
   };
 };
 
-/** Names another change, another reply, other ancestors than the one it holds. */
+/** Reports a different change, reply or ancestors from those that it holds. */
 const wrongAnswers: ReplicaAdversaryFactory = (tools) => ({
   id: "B4",
   title: "a replica that answers for changes that do not exist",
@@ -62,7 +62,7 @@ function bendAnswer(tools: ReplicaAdversaryTools, answer: AnswerMessage): AnyMes
   return { ...answer, follows: draw < 0.85 ? [] : [otherDigest(tools, answer.changeDigest)] };
 }
 
-/** The right digest with another text. */
+/** Sends the correct digest with a different reply body. */
 export const wrongReplies: ReplicaAdversaryFactory = (tools) => ({
   id: "B7",
   title: "a replica that sends another reply than the one it holds",
@@ -73,7 +73,7 @@ export const wrongReplies: ReplicaAdversaryFactory = (tools) => ({
   ),
 });
 
-/** Denies in settlements what it has confirmed, or shows a list that cannot be. */
+/** Denies in settlements what it has confirmed, or sends an impossible list. */
 export const lyingLists: ReplicaAdversaryFactory = (tools) => ({
   id: "R-lists",
   title: "a replica that denies in a settlement what it has confirmed",
@@ -87,7 +87,7 @@ export const lyingLists: ReplicaAdversaryFactory = (tools) => ({
   }),
 });
 
-/** Its verdicts on changes, in reports and on shadow runs are what `lie` makes of them. */
+/** Passes its verdicts on changes, in reports and on shadow runs through `lie`. */
 const lyingTest =
   (id: string, title: string, lie: (verdict: Verdict | undefined) => Verdict | undefined): ReplicaAdversaryFactory =>
   (tools) => ({
@@ -113,8 +113,8 @@ const lyingTest =
     }),
   });
 
-/** Verdicts are the wrong way round. */
-/** Nothing is wrong with anything. */
+/** Inverts its verdicts. */
+/** Passes every change. */
 export const passEverything = lyingTest("B1", "a replica whose acceptance test passes everything", () => pass);
 const falseVerdicts = lyingTest("B1", "a replica whose acceptance test lies", (verdict) =>
   verdict ? opposite(verdict) : pass,
@@ -129,7 +129,7 @@ export const noVerdicts = lyingTest("B3", "a replica that keeps its verdicts to 
 const isAboutLog = (verdict: Verdict | undefined): boolean =>
   verdict?.kind === "fail" && verdict.check === "access-log";
 
-/** Keeps silent about what an execution server asked it for: to its own acceptance test and to acceptance test servers. */
+/** Withholds an execution server's accesses from its own acceptance test and from acceptance test servers. */
 export const omitAccessLog: ReplicaAdversaryFactory = () => ({
   id: "B5",
   title: "a replica that leaves the access log out",
@@ -149,7 +149,7 @@ export const omitAccessLog: ReplicaAdversaryFactory = () => ({
 
 const REMEMBERED_MAX = 256;
 
-/** What it gives out was right once. */
+/** Serves stale values. */
 const staleValues: ReplicaAdversaryFactory = ({ random }) => {
   const past = new Map<string, StoredVersion>();
   return {
@@ -178,7 +178,7 @@ export const wrongChecksums: ReplicaAdversaryFactory = (tools) => ({
   ),
 });
 
-/** What its checksums say is what a damaged disk would. */
+/** Reports the checksums that a corrupt disk would produce. */
 export const corruptCopies: ReplicaAdversaryFactory = (tools) => ({
   id: "B6",
   title: "a replica with corrupt copies",
@@ -195,7 +195,7 @@ export const corruptCopies: ReplicaAdversaryFactory = (tools) => ({
         ],
 });
 
-/** Feeds execution servers and other members with values and tips that are not so. */
+/** Sends false values and tips to execution servers and other members. */
 export const wrongValues: ReplicaAdversaryFactory = (tools) => ({
   id: "B6",
   title: "a replica that gives out other values than it holds",
@@ -214,7 +214,7 @@ export const wrongValues: ReplicaAdversaryFactory = (tools) => ({
   }),
 });
 
-/** Refuses everything, reports gaps that are not there, and says after every word that it has just restarted. */
+/** Refuses everything, reports false gaps, and claims after every message to have just restarted. */
 const troublemaker: ReplicaAdversaryFactory = (tools) => ({
   id: "R-trouble",
   title: "a replica that wants new epochs all the time and slanders execution servers",
@@ -248,9 +248,9 @@ export const REPLICA_ADVERSARIES: readonly ReplicaAdversaryFactory[] = [
 ];
 
 /**
- * An acceptance test server of the basic configuration that tests and often tells nobody; it may be crashed, not false,
- * where a = 0. One of two tells the regulator and only keeps the masters in the dark: its replies leave, and nothing they
- * follow would ever be verified by itself.
+ * An acceptance test server of the basic configuration that often withholds its verdicts; with a = 0 it may crash but
+ * not lie. Half of them report to the regulator but not to the masters, so replies are released although the changes
+ * that they follow would never be verified unaided.
  */
 export const silentAcceptance: ReplicaAdversaryFactory = (tools) => {
   const tellsRegulator = tools.random() < 0.5;

@@ -8,7 +8,7 @@ import { isApplicationChange } from "./multicast-adversaries.ts";
 
 const memberOf = ({ ticket }: ChangeRecord): ServerName => ticket.body.clusters[0]?.members[0] ?? "state-replica-1";
 
-/** Does something beside the first change it sends, then every so many changes again. */
+/** Acts alongside the first change that it sends, and again at a fixed interval of changes. */
 const besideChanges =
   (
     id: string,
@@ -31,7 +31,7 @@ const besideChanges =
   };
 const EVERY = 6;
 
-/** Words of a replica, an acceptance test server and the regulator, about a request it was given. */
+/** Sends messages of a replica, an acceptance test server and the regulator about a request assigned to it. */
 export const impersonateOthers = besideChanges(
   "A28",
   "words of other components under its own name",
@@ -50,14 +50,14 @@ export const impersonateOthers = besideChanges(
 const nested = (depth: number): string => "[".repeat(depth) + "]".repeat(depth);
 const text = (value: string): Uint8Array => Uint8Array.from(value, (character) => character.charCodeAt(0));
 
-/** No message, half a message, messages of other codecs, names that reach for prototypes, nesting without end. */
+/** Empty and truncated messages, other codecs, prototype-polluting keys and unbounded nesting. */
 const GARBAGE: readonly Uint8Array[] = [
   Uint8Array.of(0),
   Uint8Array.of(1, 2, 3),
   Uint8Array.of(255, 255, 255, 255, 255, 255, 255, 255),
   text('{"kind":"change","__proto__":{"isPrimary":true},"constructor":{"prototype":{}}}'),
   text(nested(100_000)),
-  // The header of a gzip stream that would unpack to something large, were anybody to unpack it.
+  // The start of a gzip stream that would expand to a large size if it were decompressed.
   Uint8Array.of(0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 2, 3, ...new Array<number>(2_000).fill(0xff)),
   new Uint8Array(4 * 1024 * 1024),
 ];

@@ -37,7 +37,7 @@ function rewriting(rewrite: (record: ChangeRecord) => ChangeRecord): NonNullable
   };
 }
 
-/** Answers a query from index pages of before an insert. Result and versions agree, so only their age gives it away. */
+/** Answers a query from index pages that predate an insert. Result and versions agree, so only staleness reveals it. */
 const phantom: SeededAdversaryFactory = (tools) => {
   const first = new Map<string, ChangeRecord>();
   return {

@@ -27,7 +27,7 @@ export const undeclaredWrites: SeededAdversaryFactory = (tools) => {
         const [read] = record.reads;
         if (seen.length < 32) seen.push(...record.writes);
         if (!chance(tools, 0.3)) return "none";
-        // Also an object that it may read: a write of what is only to be looked at.
+        // Also write an object that it may only read.
         if (read && record.writes.length === 0 && chance(tools, 0.5))
           return { object: read.object, number: read.number + 1, epoch: read.epoch, parent: read, bytes: "null" };
         return foreign
@@ -65,7 +65,7 @@ const firstWrite = (record: ChangeRecord, bend: (bytes: string) => string): Chan
 const NESTING = 3_000;
 const nested = `${"[".repeat(NESTING)}${"]".repeat(NESTING)}`;
 const POLLUTED = '{"__proto__":{"polluted":1},"constructor":{"prototype":{"polluted":1}}}';
-/** The largest that the wire can carry: larger ones no server can even send. */
+/** The largest number that the wire format can carry. */
 const HUGE = Number.MAX_SAFE_INTEGER;
 
 const DISFIGURED: readonly Disfigure[] = [
@@ -99,7 +99,7 @@ const DISFIGURED: readonly Disfigure[] = [
   (record) => ({ ...record, ticket: { ...record.ticket, entries: {} } }),
 ];
 
-/** Behind or instead of an honest change, the same to every member. */
+/** Sends a malformed change after or instead of an honest one, the same to every member. */
 export const malformedChanges: SeededAdversaryFactory = (tools) => {
   const ways = new Decisions<{ readonly way: Disfigure | undefined; readonly isExtra: boolean }>();
   return {

@@ -6,7 +6,7 @@ import { type ChangeRecord, ZERO_DIGEST } from "@redoubt/shared";
 import type { Adversary, AdversaryFactory, ExecutionOutcome } from "./adversary.ts";
 import { changeFirstNumber } from "./json-tampering.ts";
 
-/** Misbehaves on every so-manieth occasion: rare enough to look like an accident. */
+/** Misbehaves once in this many opportunities, which is rare enough to look accidental. */
 const RARELY = 12;
 
 const isApplication = (record: ChangeRecord): boolean => record.ticket.body.operation !== "genesis";
@@ -52,8 +52,8 @@ export const frameOneClient: AdversaryFactory = () => {
 };
 
 /**
- * In every execution server at once: the first attempt of each request of one client gets a wrong reply over a right state,
- * and whatever the regulator asks for to find out why is done well, so that the client alone looks guilty.
+ * Frames one client from every execution server: the first attempt of each of its requests gets a wrong reply with a
+ * correct state, and the regulator's diagnostic runs are honest, so that only the client looks guilty.
  */
 export const aimAt =
   (victim: string): AdversaryFactory =>

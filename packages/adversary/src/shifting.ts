@@ -5,12 +5,15 @@
 import type { Random } from "@redoubt/protocol";
 import type { Adversary } from "./adversary.ts";
 
-/** Messages and results between two changes of mind, at most. */
+/** The maximum number of messages and results between two switches. */
 const STRETCH_MAX = 160;
-/** Share of the behaviours that is at work at a time. */
+/** The share of behaviours that are active at a time. */
 const SHARE = 0.6;
 
-/** For `together`: whether a part is at work now. Asked once or more for every message, which is what time is counted in. */
+/**
+ * For `together`: whether a behaviour is active now. Time is measured in calls, of which each message makes at least
+ * one.
+ */
 export function shifting(parts: readonly Adversary[], random: Random): (part: Adversary) => boolean {
   let left = 0;
   let active: ReadonlySet<Adversary> = new Set();

@@ -14,7 +14,7 @@ const withBody = (record: ChangeRecord, body: Partial<TicketBody>): ChangeRecord
   ticket: { ...record.ticket, body: { ...record.ticket.body, ...body } },
 });
 
-/** Tells the conspiracy of every ticket that comes in. */
+/** Shares every incoming ticket with the conspiracy. */
 const overhearing =
   (tools: SeededAdversaryTools) =>
   (_from: ServerName, message: AnyMessage): readonly AnyMessage[] => {
@@ -50,7 +50,7 @@ const adding =
     };
   };
 
-/** Results of requests it was never given; it also calls requests of others failed. */
+/** Fabricates results for requests that it was never assigned, and reports other servers' requests as failed. */
 export const fabricatedReplies: SeededAdversaryFactory = (tools) => {
   const inner = adding("A23", "results of requests never dispatched to it", 0.2, ({ hasher, random }, record) =>
     withBody(record, { requestId: digestText(hasher, "fabricated", `${random()}`) as string as RequestId }),
@@ -79,7 +79,7 @@ export const fabricatedReplies: SeededAdversaryFactory = (tools) => {
   };
 };
 
-/** Old changes again, and new contents for old tickets of its own. */
+/** Replays old changes, and sends new contents under its own old tickets. */
 export const replayOldTickets: SeededAdversaryFactory = (tools) => {
   const old: ChangeRecord[] = [];
   return {
@@ -92,7 +92,7 @@ export const replayOldTickets: SeededAdversaryFactory = (tools) => {
       if (old.length < REMEMBERED_MAX && old.at(-1)?.ticket !== record.ticket) old.push(record);
       if (!again) return [message];
       if (chance(tools, 0.4)) return [message, { ...message, record: again }];
-      // The old permission for a new change: in the place of the honest one, or with another content.
+      // Reuse the old ticket for a new change: instead of the honest one, or with different content.
       const { serial, links } = record;
       const renewed = chance(tools, 0.5) ? { ...record, ticket: again.ticket } : { ...altered(again), serial, links };
       return chance(tools, 0.5)
@@ -102,7 +102,7 @@ export const replayOldTickets: SeededAdversaryFactory = (tools) => {
   };
 };
 
-/** Somebody else's ticket (an accomplice heard it): as it is, or with its own name written into it. */
+/** Uses another server's ticket, leaked by an accomplice, unchanged or with its own name substituted. */
 export const foreignTickets = (self: ServerName): SeededAdversaryFactory =>
   adding("A26", "another execution server's ticket", 0.3, (tools, record) => {
     const foreign = anyOf(

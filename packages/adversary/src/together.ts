@@ -14,8 +14,8 @@ const isSameOutcome = (one: ExecutionOutcome, other: ExecutionOutcome): boolean 
 type Bend = (message: AnyMessage) => readonly AnyMessage[];
 
 /**
- * `did` hears the id of a behaviour once for every message or result it has bent. `isActive` says which of the parts are at
- * work at this moment; what the others would do is left undone.
+ * `did` is called with a behaviour's id for every message or result that it alters. `isActive` selects the behaviours
+ * that are currently active; the others are skipped.
  */
 export function together(
   parts: readonly Adversary[],

@@ -10,7 +10,7 @@ import { isApplicationChange } from "./multicast-adversaries.ts";
 
 type BendWrite = (write: VersionWrite) => VersionWrite;
 
-/** Bends the first write of some changes, with one of the ways given. The same lie goes to every member. */
+/** Tampers with the first write of some changes in one of the given ways. Every member gets the same lie. */
 const bendingWrites = (
   tools: SeededAdversaryTools,
   share: number,
@@ -31,7 +31,7 @@ const bend = (record: ChangeRecord, way: BendWrite): ChangeRecord => ({
   writes: record.writes.map((write, index) => (index === 0 ? way(write) : write)),
 });
 
-/** The version before the newest one is to be another than it was. */
+/** Overwrites the version before the newest. */
 const overwrite: BendWrite = (write) => ({
   ...write,
   number: write.parent.number,
@@ -44,7 +44,7 @@ const overwriteFirst: BendWrite = (write) => ({
   number: 1,
   parent: { number: 0, epoch: 0, c1: ZERO_DIGEST },
 });
-/** The newest version is to be no more. */
+/** Deletes the newest version. */
 const remove: BendWrite = (write) => ({ ...write, number: write.parent.number, bytes: "null" });
 
 export const overwriteOldVersions: SeededAdversaryFactory = (tools) => {

@@ -18,7 +18,7 @@ export interface ClientOptions {
   /** Source address, e.g. 127.9.0.7; absent = the system chooses. */
   readonly localAddress?: string;
   readonly connectionsMax?: number;
-  /** One attempt is given up after this (milliseconds), and repeated. */
+  /** The timeout of one attempt, in milliseconds, after which it is retried. */
   readonly attemptLimitMs?: number;
 }
 
@@ -30,14 +30,14 @@ export interface CallOptions {
 }
 
 /**
- * What a client may know of the service: `createClient<typeof contract>(…)` of an application's `contract.ts` has its operations
- * with the types of their inputs and replies.
+ * The service's type information. `createClient<typeof contract>(…)`, with an application's `contract.ts`, types the
+ * inputs and replies of its operations.
  */
 export interface Service {
   readonly operations: Readonly<Record<string, { readonly input: unknown; readonly output: unknown }>>;
 }
 
-/** Of schemas written with zod; unknown for anything else. */
+/** The input or output type of a zod schema; unknown for anything else. */
 type Written<Schema, Side extends "input" | "output"> = Schema extends {
   readonly _zod: { readonly [Key in Side]: infer Value };
 }
@@ -53,38 +53,38 @@ type ReplyOf<Known extends Service, Name extends OperationOf<Known>> = Written<
   "output"
 >;
 
-/** The service answered; after one of the statuses that are repeated it is the last answer before the deadline. */
+/** A response from the service. With a retryable status, it is the last one received before the deadline. */
 export interface Answer<Reply = unknown> {
   readonly kind: "answer";
   readonly status: number;
-  /** What the operation replied; absent after a refusal and whatever else is no reply of it. */
+  /** The operation's reply; absent after a refusal or any other response. */
   readonly reply?: Reply;
-  /** Name of the operation's refusal. It tells a refusal from an error of the cluster with the same status. */
+  /** The name of the operation's refusal. It distinguishes a refusal from a cluster error with the same status. */
   readonly refusal?: string;
   /** Parsed JSON; the text itself when it is not JSON. */
   readonly body: unknown;
   readonly bodyText: string;
   readonly headers: IncomingHttpHeaders;
   readonly requestId: string | undefined;
-  /** After 202: the request is quarantined, and runs only if a person releases it in time. */
+  /** After 202: the request is quarantined, and runs only if a reviewer releases it in time. */
   readonly held?: Held;
-  /** The key had been answered before. */
+  /** The response was replayed for an idempotency key that had already been answered. */
   readonly replayed: boolean;
   readonly attempts: number;
-  /** The key all attempts carried; empty for a question about a request. */
+  /** The key that all attempts carried; empty for a status lookup. */
   readonly idempotencyKey: string;
   /** From the first attempt to the answer, milliseconds. */
   readonly latencyMs: number;
 }
 
 export interface Held {
-  /** Path to ask at; {@link Client.lookUp} does. */
+  /** The path of the request's status, which {@link Client.lookUp} queries. */
   readonly location: string;
-  /** Milliseconds since 1970: then it is rejected. Undefined when the answer does not say. */
+  /** When the request will be rejected, in milliseconds since 1970. Undefined if the response omits it. */
   readonly until: number | undefined;
 }
 
-/** What became of a request, as its owner is told. */
+/** A request's status, as reported to its owner. */
 export type RequestStatus =
   | { readonly state: "pending" | "rejected"; readonly requestId: string; readonly operation: string }
   | { readonly state: "held"; readonly requestId: string; readonly operation: string; readonly heldUntil: number }
@@ -100,7 +100,7 @@ export type RequestStatus =
 /** No attempt was answered before the deadline: whether it took effect is unknown, and the same key may be sent again. */
 export interface NoAnswer {
   readonly kind: "no-answer";
-  /** What the last attempt failed with. */
+  /** The last attempt's error. */
   readonly reason: string;
   readonly attempts: number;
   readonly idempotencyKey: string;
@@ -118,8 +118,8 @@ export interface Client<Known extends Service = Service> {
   /** Sends `bodyText` as it stands, JSON or not. */
   callText(operation: string, bodyText: string, options: CallOptions): Promise<Outcome>;
   /**
-   * `GET /v1/requests/{id}`: the answer's body is a {@link RequestStatus} after 200. 404 for requests of others and unknown
-   * ones alike, 403 once the client itself is blocked and the request is not held any more.
+   * `GET /v1/requests/{id}`. After 200 the body is a {@link RequestStatus}. Unknown requests and those of other clients
+   * both get 404; 403 means that the client is blocked and the request is no longer held.
    */
   lookUp(requestId: string, options: Pick<CallOptions, "deadlineMs">): Promise<Outcome>;
   /** Closes the kept-alive connections. */
@@ -139,7 +139,7 @@ export function createClient<Known extends Service = Service>(options: ClientOpt
   async function callText(operation: string, bodyText: string, call: CallOptions): Promise<Outcome> {
     if (!OPERATION.test(operation))
       throw new RangeError(`operation is ${JSON.stringify(operation)}, expected its name`);
-    // JSON has no text for undefined and functions.
+    // JSON.stringify returns undefined for undefined and for functions.
     if (typeof bodyText !== "string") throw new RangeError(`input is ${String(bodyText)}, expected a JSON value`);
     const idempotencyKey = checkKey(call.idempotencyKey ?? randomUUID());
     return repeat(`/v1/operations/${operation}`, bodyText, idempotencyKey, call.deadlineMs);
@@ -208,7 +208,7 @@ function checkKey(key: string): string {
 
 type Tried = { readonly ok: true; readonly answer: HttpAnswer } | { readonly ok: false; readonly reason: string };
 
-/** Whatever goes wrong on the way to the service is a reason to try again, never a fault of the caller. */
+/** Any transport failure leads to a retry and is never thrown to the caller. */
 async function tryOnce(attempt: () => Promise<HttpAnswer>): Promise<Tried> {
   try {
     return { ok: true, answer: await attempt() };
@@ -217,7 +217,7 @@ async function tryOnce(attempt: () => Promise<HttpAnswer>): Promise<Tried> {
   }
 }
 
-/** Of a name with several addresses the attempt at each failed; the error around them says nothing. */
+/** When every address of a host name fails, the enclosing error has no message; use the inner ones. */
 function reasonOf(error: unknown): string {
   if (error instanceof AggregateError) return error.errors.map(reasonOf).join("; ");
   return error instanceof Error ? error.message : String(error);

@@ -18,9 +18,9 @@ export interface HttpAnswer {
   readonly bodyText: string;
 }
 
-/** What the service takes as a key or token. */
+/** The format that the service accepts for a key or token. */
 const KEY = /^[\x21-\x7e]{1,8192}$/;
-/** The longest time a timer of Node can wait: a longer one would be over at once. */
+/** The maximum delay of a Node.js timer; a longer one fires immediately. */
 const TIMER_MS_MAX = 2 ** 31 - 1;
 
 /** Problem documents and the envelope of a reply need a little more than the reply itself. */
@@ -35,7 +35,7 @@ export function openEndpoint(options: {
 }): Endpoint {
   const { url, key, localAddress, connectionsMax } = options;
   const origin = URL.canParse(url) ? new URL(url) : undefined;
-  // Whatever else an address can have would make this differ.
+  // Any other URL component would make these differ.
   if (origin?.protocol !== "http:" || origin.href !== `${origin.origin}/`)
     throw new RangeError(`url is ${JSON.stringify(url)}, expected http://<address>:<port>`);
   if (key !== undefined && !KEY.test(key))
@@ -46,7 +46,10 @@ export function openEndpoint(options: {
   return { origin, key, localAddress, agent };
 }
 
-/** `body` absent: GET, else POST. Resolves with whatever was answered; rejects when the connection fails, the time (ms) is over or the answer is too long. */
+/**
+ * Sends GET without `body`, else POST. Resolves with any response; rejects on a connection failure, a timeout (ms) or
+ * an oversized response.
+ */
 export function exchange(
   { origin, key, localAddress, agent }: Endpoint,
   path: string,
@@ -57,7 +60,7 @@ export function exchange(
   const waitMs = Math.min(TIMER_MS_MAX, Math.max(1, Math.ceil(limitMs)));
   const signal = AbortSignal.timeout(waitMs);
   return new Promise((resolve, reject) => {
-    // What an abort leaves behind says only that there was one.
+    // An abort error does not include the reason.
     const fail = (error: unknown): void =>
       reject(signal.aborted ? new Error(`no response within ${waitMs} ms`, { cause: error }) : error);
     const sent = request(

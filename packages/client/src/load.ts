@@ -14,22 +14,22 @@ export interface LoadOperation {
 export interface LoadResult<Operation extends LoadOperation> {
   readonly operation: Operation;
   readonly outcome: Outcome;
-  /** When it was to start, milliseconds since 1970. */
+  /** The scheduled start, in milliseconds since 1970. */
   readonly startedAt: number;
-  /** From then to the outcome, milliseconds. */
+  /** From the scheduled start to the outcome, in milliseconds. */
   readonly latencyMs: number;
 }
 
 interface CommonLoad<Operation extends LoadOperation> {
-  /** Used in turn. */
+  /** Used round-robin. */
   readonly clients: readonly Client[];
   readonly durationMs: number;
-  /** Total time for one call with its repetitions, milliseconds. */
+  /** Total time for one call including retries, in milliseconds. */
   readonly deadlineMs: number;
-  /** Operation number `index`, from 0; undefined = nothing can be asked now. */
+  /** Returns operation number `index` (from 0), or undefined if none is available now. */
   readonly makeOperation: (index: number) => Operation | undefined;
   readonly onResult?: (result: LoadResult<Operation>) => void;
-  /** Ends the load early; what is under way is awaited. */
+  /** Stops the load early; calls in flight are awaited. */
   readonly signal?: AbortSignal;
 }
 
@@ -41,7 +41,7 @@ export type LoadOptions<Operation extends LoadOperation> = CommonLoad<Operation>
 
 export interface LoadSummary {
   readonly started: number;
-  /** Moments at which nothing could be asked, or too much was under way. */
+  /** Calls skipped because no operation was available or too many were in flight. */
   readonly passedOver: number;
   readonly unanswered: number;
   readonly statuses: Readonly<Record<string, number>>;
@@ -162,6 +162,6 @@ class Tally {
   }
 }
 
-/** Of ascending numbers; 0 when there are none. */
+/** The quantile of an ascending list; 0 when it is empty. */
 export const quantile = (ascending: readonly number[], share: number): number =>
   ascending[Math.min(ascending.length - 1, Math.floor(ascending.length * share))] ?? 0;

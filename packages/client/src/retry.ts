@@ -2,22 +2,20 @@
 import { readRetryAfter } from "@redoubt/shared";
 
 /**
- * Answers after which the same key may be sent again: the request did not arrive in time, there were too many, a proxy lost the
- * service, it is not ready, the outcome is unknown.
+ * Statuses that can be retried with the same key: request timeout, rate limit, bad gateway, not ready, outcome unknown.
  */
 const RETRIED: ReadonlySet<number> = new Set([408, 429, 502, 503, 504]);
 
 const PAUSE_FIRST_MS = 25;
 const PAUSE_MAX_MS = 1_000;
-/** A server that asks for a longer pause is asked again after this one. */
+/** The cap on a server's Retry-After. */
 const RETRY_AFTER_MAX_MS = 2_000;
 
 export const isRetried = (status: number): boolean => RETRIED.has(status);
 
 /**
- * Pause before attempt number `attempts + 1` in milliseconds; undefined when it would end after the deadline.
- * `retryAfter` is the header as it came (seconds or an HTTP date), `chance` a uniform number in [0, 1) that keeps many
- * clients from coming back at once.
+ * The delay before attempt number `attempts + 1`, in milliseconds; undefined if it would pass the deadline.
+ * `retryAfter` is the raw header (seconds or an HTTP date), and `chance` is uniform jitter in [0, 1).
  */
 export function pauseBefore(question: {
   readonly attempts: number;

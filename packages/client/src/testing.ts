@@ -1,4 +1,4 @@
-/** A service of our own on 127.0.0.1 that answers as each test says. */
+/** A mock service on 127.0.0.1 whose responses each test defines. */
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 

@@ -61,7 +61,7 @@ function mayDependOnTls(error: unknown): boolean {
   return !(error instanceof AggregateError || ["connect", "getaddrinfo"].includes(syscall) || /timeout/.test(message));
 }
 
-/** Tries the second way if the first is refused, as `sslmode=prefer` and `allow` require. */
+/** Falls back to the second TLS mode if the first is refused, as `sslmode=prefer` and `allow` require. */
 async function connectEitherWay<Connection>(
   [first = false, second]: readonly TlsAttempt[],
   connect: (ssl: TlsAttempt) => Promise<Connection>,
@@ -76,14 +76,14 @@ async function connectEitherWay<Connection>(
   }
 }
 
-/** Of two failures, the one to report is the one that does not merely ask for the other way. */
+/** Of two failures, report the one that does not merely ask for the other TLS mode. */
 function weightOf(error: unknown): number {
   const { message, code } = error as NodeJS.ErrnoException;
   if (/does not support SSL/.test(message)) return 0;
   return code === "28000" || /SSL required/.test(message) ? 1 : 2;
 }
 
-/** A single connection, which the caller ends. */
+/** A single connection, which the caller closes. */
 export async function connectClient(
   url: string,
   options: Pick<ClientConfig, "keepsServerSettings"> = {},
@@ -103,8 +103,8 @@ export async function connectClient(
 type ConnectCallback = (error: Error | undefined, client: pg.PoolClient | undefined, done: () => void) => void;
 
 /**
- * Connects at the first query, and again after connections were lost. It keeps the way that worked, with or without TLS, while
- * it has connections. When it has none or has failed to connect, it reads the certificate files again.
+ * Connects at the first query and reconnects after connections are lost. It keeps the TLS mode that worked while it has
+ * connections. When it has none or has failed to connect, it rereads the certificate files.
  */
 export class Pool extends pg.Pool {
   readonly #url: string;

@@ -28,7 +28,7 @@ async function connectInTransaction(url: string, mode: string): Promise<pg.Clien
 
 const quoted = (name: string): string => `"${name.replaceAll('"', '""')}"`;
 
-/** Reads one database as it was when {@link hold} was called, however long that takes and whatever is written meanwhile. */
+/** Reads a database from the snapshot taken by {@link hold}, regardless of duration and concurrent writes. */
 export class DatabaseMoment {
   readonly #client: pg.Client;
 
@@ -36,17 +36,17 @@ export class DatabaseMoment {
     this.#client = client;
   }
 
-  /** Connects; the moment is not yet chosen. Rejects when the database is away. */
+  /** Connects without taking the snapshot. Rejects when the database is unreachable. */
   static async open(url: string): Promise<DatabaseMoment> {
     return new DatabaseMoment(await connectInTransaction(url, "REPEATABLE READ READ ONLY"));
   }
 
-  /** This is the moment: a millisecond's work. */
+  /** Takes the snapshot, in about a millisecond. */
   async hold(): Promise<void> {
     await this.#client.query("SELECT 1 FROM pg_class LIMIT 1");
   }
 
-  /** Names of the migrations it has seen, in their order. */
+  /** The names of the applied migrations, in order. */
   async migrations(): Promise<string[]> {
     const { rows } = await this.#client.query<{ name: string }>(
       `SELECT migration_name AS name FROM ${MIGRATIONS_TABLE} WHERE rolled_back_at IS NULL ORDER BY migration_name`,
@@ -54,7 +54,7 @@ export class DatabaseMoment {
     return rows.map(({ name }) => name);
   }
 
-  /** Those that others refer to come first. */
+  /** Referenced tables come first. */
   async tables(): Promise<string[]> {
     const { rows } = await this.#client.query<{ name: string; parents: string[] }>(
       `SELECT c.relname AS name, array(
@@ -89,7 +89,7 @@ export class DatabaseMoment {
   }
 }
 
-/** @throws Error when tables refer to each other in a circle */
+/** @throws Error when table references form a cycle */
 export function inOrder(tables: readonly { readonly name: string; readonly parents: readonly string[] }[]): string[] {
   const placed = new Set<string>();
   while (placed.size < tables.length) {
@@ -100,7 +100,7 @@ export function inOrder(tables: readonly { readonly name: string; readonly paren
   return [...placed];
 }
 
-/** Fills a database with what {@link DatabaseMoment} has read of another. */
+/** Loads a database with the rows that {@link DatabaseMoment} read from another. */
 export class DatabaseLoader {
   readonly #client: pg.Client;
 
@@ -117,7 +117,7 @@ export class DatabaseLoader {
     return new DatabaseLoader(await connectInTransaction(url, "READ COMMITTED"));
   }
 
-  /** Removes all tables again, of a database that was empty before. */
+  /** Drops all tables of a database that was empty before the load. */
   static async empty(url: string): Promise<void> {
     const client = await connectInTransaction(url, "READ COMMITTED");
     try {
@@ -140,7 +140,7 @@ export class DatabaseLoader {
     );
   }
 
-  /** All rows are there, or none. */
+  /** Commits all rows atomically. */
   async commit(): Promise<void> {
     const { rows } = await this.#client.query<{ name: string }>(OWN_TABLES);
     for (const { name } of rows) await this.#client.query(`ANALYZE ${quoted(name)}`);

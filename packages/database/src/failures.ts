@@ -1,22 +1,21 @@
 /** What a failed query means to its caller, whichever way Prisma reports it. */
 
 /**
- * Postgres codes of failures that a repeated transaction may not meet again: connection, shutdown and start, resources,
- * transactions rolled back for others' sake, locks and statements that took too long, input and output, and a server that only
- * reads because another has taken over from it.
+ * Postgres codes of failures that may not recur on retry: connection, shutdown and startup, resources, serialisation
+ * failures and deadlocks, lock and statement timeouts, I/O, and a server that is read-only after a failover.
  */
 const transientPostgresCodes = /^(08|57P0[1235]|57014|53|4000[013]|40P01|55P03|25P0[34]|25006|58030)/;
 /** Prisma's codes for: unreachable, timed out, closed, pool exhausted, transaction not started or gone, write conflict, too many connections. */
 const transientPrismaCodes = new Set([
   ...["P1001", "P1002", "P1008", "P1017", "P1018", "P2024", "P2028", "P2034", "P2037"],
 ]);
-/** Of the network, of names that are not known yet, and of a process or machine out of descriptors or memory for now. */
+/** Network errors, DNS failures, and temporary exhaustion of file descriptors or memory. */
 const transientSystemCodes = new Set([
   ...["ECONNREFUSED", "ECONNRESET", "ECONNABORTED", "EPIPE", "ETIMEDOUT", "EADDRNOTAVAIL"],
   ...["EHOSTUNREACH", "EHOSTDOWN", "ENETUNREACH", "ENETDOWN", "ENETRESET"],
   ...["ENOTFOUND", "EAI_AGAIN", "EMFILE", "ENFILE", "ENOBUFS", "ENOMEM"],
 ]);
-/** Names by which adapter-pg reports some of the same. */
+/** adapter-pg's names for some of the same failures. */
 const transientDriverKinds = new Set([
   "ConnectionClosed",
   "DatabaseNotReachable",
@@ -25,7 +24,7 @@ const transientDriverKinds = new Set([
   "TransactionAlreadyClosed",
   "TransactionWriteConflict",
 ]);
-/** What `pg` and its pool throw without a code, in their own words. */
+/** Messages of errors that `pg` and its pool throw without a code. */
 const transientMessage =
   /connection terminated|connection ended|server closed the connection|can't reach database|not queryable|timeout exceeded when trying to connect|^timeout expired$|query read timeout/i;
 const uniqueViolation = "P2002";
@@ -37,9 +36,9 @@ export function isUniqueViolation(error: unknown): boolean {
 }
 
 /**
- * May the same work succeed when it is done again, because the database was not reachable or busy?
+ * Whether a retry may succeed, because the database was unreachable or busy.
  *
- * Nothing is known about whether the failed work took effect: only work that may be repeated should be.
+ * The failed work may or may not have taken effect, so retry only idempotent work.
  */
 export function isTransient(error: unknown): boolean {
   return causesOf(error).some((cause) => {
@@ -60,7 +59,7 @@ interface Cause {
   readonly meta?: { readonly driverAdapterError?: unknown };
 }
 
-/** The error and what it says caused it; Prisma keeps the driver's error in `meta`. */
+/** The error and its chain of causes; Prisma keeps the driver's error in `meta`. */
 function causesOf(error: unknown): Cause[] {
   const causes: Cause[] = [];
   let current = error;

@@ -36,7 +36,7 @@ const createMigrationsTable = `
     applied_steps_count INTEGER NOT NULL DEFAULT 0
   )`;
 
-/** A migration that cannot be applied; starting again does not help before somebody has repaired the database. */
+/** A migration that cannot be applied. Restarting does not help until the database is repaired. */
 export class MigrationError extends Error {
   override readonly name = "MigrationError";
 }

@@ -31,7 +31,7 @@ const exists = (path: string): boolean => existsSync(/* turbopackIgnore: true */
 const read = (path: string): string => readFileSync(/* turbopackIgnore: true */ path, "utf8");
 const list = (path: string): string[] => readdirSync(/* turbopackIgnore: true */ path);
 
-/** What node-postgres gets to see of the URL. */
+/** The URL as passed to node-postgres. */
 export function withoutTlsParameters(url: string): string {
   const at = url.indexOf("?");
   if (at === -1) return url;

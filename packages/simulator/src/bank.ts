@@ -12,7 +12,7 @@ import { fail, ok } from "@redoubt/shared";
 
 export const ACCOUNTS = 12;
 export const OPENING_BALANCE = 1_000;
-/** Accounts that are not there at first and may be opened, numbered after the others. */
+/** Accounts that do not exist initially and may be opened, numbered after the others. */
 export const OPENABLE = 4;
 
 export interface Account {
@@ -33,7 +33,7 @@ export interface BankInput {
 /** Body of every reply: what was seen of each account before the operation. */
 export interface BankReply {
   readonly seen: Readonly<Record<string, Account>>;
-  /** Later versions of the bank name themselves in every reply, and accept no other's. */
+  /** Later versions of the bank put their name in every reply, and reject replies of other versions. */
   readonly version?: string;
 }
 
@@ -42,7 +42,7 @@ export const SECOND_VERSION = "bank-2";
 
 export type BankOperation = "transfer" | "deposit" | "read" | "open" | "plunder" | "crash" | "bet";
 
-/** Operations that are held when they are quarantined, in worlds where anything is. */
+/** Operations that are held when quarantined, in worlds that hold requests. */
 export const isHeld = (operation: string): boolean => operation === "plunder" || operation === "bet";
 
 /** Operations that add their amount to one account. */
@@ -55,7 +55,7 @@ export const genesisAccount = (account: number): Account => ({ balance: OPENING_
 /** What an account that nobody has opened looks like. */
 const UNOPENED: Account = { balance: 0, stamp: "none" };
 
-/** Stamp of what is there before any request, for every account there may ever be. */
+/** The initial stamp of every account that can ever exist. */
 export const firstStamps = (): Map<string, string> =>
   new Map(
     Array.from({ length: ACCOUNTS + OPENABLE }, (_, account) => [
@@ -126,7 +126,7 @@ export interface AcceptanceRecord {
 
 /** The acceptance test: recomputes what the operation must have done. Undefined when it passes, else the failed check. */
 export function acceptanceFailure(record: AcceptanceRecord): string | undefined {
-  // No result of an attack is right, not even one that an intruder has made harmless on its way.
+  // Every result of an attack fails, even one that an intruder's tampering has made harmless.
   if (record.operation === "plunder") return "conserves";
   if (record.operation === "bet") {
     const before = record.reads.get(accountName(record.input.account ?? 0))?.balance ?? 0;
@@ -150,7 +150,7 @@ const stable = (value: unknown): string =>
       : inner,
   );
 
-/** Canonical text of a value, as the client's edge and the worker's shell make it. */
+/** The canonical JSON of a value, as the client API and the worker's shell produce it. */
 export const canonical = stable;
 
 /** The bank as the cores see it. Accounts of even and odd numbers correlate to clusters of their own, as hashing decides. */

@@ -13,7 +13,7 @@ const wrap =
   (core, _server, component) => {
     if (component !== broken) return core;
     const step = makeStep();
-    // Everything else is answered by the core itself, so that nothing but the broken rule can be what is noticed.
+    // Delegate everything else to the real core, so that only the broken rule can cause a violation.
     return new Proxy(core, {
       get(target, name) {
         if (name === "step") return (input: HostInput) => step(target, input);
@@ -34,7 +34,7 @@ const forgetting = (component: Component): WrapCore =>
         forgotten = (first ?? 0) + (records?.length ?? 0);
         return [];
       }
-      // The core numbers its records from 0 again; on the disk they come after those it knows nothing of.
+      // The core numbers its records from 0 again, but on disk they follow the forgotten ones.
       const told = number === undefined ? input : { ...input, number: number - forgotten };
       const effects = core.step(input.kind === "start" ? ({ ...input, durable: [] } as HostInput) : told);
       return effects.map((effect) =>
@@ -48,7 +48,7 @@ const forgetting = (component: Component): WrapCore =>
 export const forgetfulReplica = forgetting("state-replica");
 export const forgetfulMaster = forgetting("state-master");
 
-/** Lets its words out before they are durable. */
+/** Sends messages before the records behind them are durable. */
 const hasty = (component: Component): WrapCore =>
   wrap(
     component,
@@ -66,7 +66,7 @@ const answerIn = (input: HostInput): AnswerMessage | undefined => {
   return input.kind === "message" && message?.kind === "answer" ? message : undefined;
 };
 
-/** Takes every change for durable everywhere once `enough` members said so (release rule (b)). */
+/** Treats a change as durable everywhere once `enough` members confirm it (release rule (b)). */
 export const hastyRegulator = (enough: number): WrapCore =>
   wrap("traffic-regulator", () => {
     const heard = new Map<string, Set<string>>();
@@ -90,13 +90,13 @@ export const hastyRegulator = (enough: number): WrapCore =>
     };
   });
 
-/** Does not wait for what a change follows (release rule (c)). */
+/** Does not wait for a change's ancestors (release rule (c)). */
 export const impatientRegulator: WrapCore = wrap("traffic-regulator", () => (core, input) => {
   const answer = answerIn(input);
   return core.step(answer ? ({ ...input, message: { ...answer, follows: [] } } as unknown as HostInput) : input);
 });
 
-/** Takes every verdict for a pass (release rule (a)). */
+/** Treats every verdict as a pass (release rule (a)). */
 export const credulousRegulator: WrapCore = wrap("traffic-regulator", () => (core, input) => {
   const answer = answerIn(input);
   if (!answer?.verdict) return core.step(input);

@@ -44,11 +44,11 @@ export interface SeedResult {
   readonly events: number;
   readonly operations: number;
   readonly faults: FaultCounts;
-  /** Behaviours that took place in one and the same process, as "A1+A4", → in how many processes. */
+  /** The number of processes for each set of behaviours that occurred together, such as "A1+A4". */
   readonly compositions: FaultCounts;
   /** Digest of everything seen from outside: equal for two runs of one seed. */
   readonly history: Digest;
-  /** Digest of all that the cores took in and put out, where it was asked for. */
+  /** Digest of all inputs and outputs of the cores, if requested. */
   readonly schedule?: Digest;
   readonly violations: readonly (Violation & { readonly seed: number })[];
 }
@@ -59,11 +59,11 @@ export type AdversaryMix = "usual" | "mixed" | "plain";
 export interface SeedOptions {
   /** Breaks a core on purpose. */
   readonly wrapCore?: WrapCore;
-  /** How captured processes are chosen; see {@link planWorld}. */
+  /** How compromised processes are chosen; see {@link planWorld}. */
   readonly adversaries?: AdversaryMix;
-  /** Another world than the seed's own choice, of which no process is captured by more than the world says. */
+  /** Alters the seed's plan. Only the processes that the altered plan specifies are compromised. */
   readonly alter?: (plan: WorldPlan) => WorldPlan;
-  /** Gives the digest of the schedule, too, in place of `wrapCore`; it takes time. */
+  /** Also computes the schedule digest, which is slow. Replaces `wrapCore`. */
   readonly schedule?: boolean;
 }
 
@@ -75,7 +75,7 @@ const BANK_CHECKERS: ReadonlySet<Checker> = new Set([
   checkLinearizability,
 ]);
 
-/** Every so many seeds serve the board, with its queries, users and effects, instead of the bank. */
+/** One seed in this many serves the board, with its queries, users and effects, instead of the bank. */
 const BOARD_EVERY = 10;
 
 const CHECKERS: readonly Checker[] = [
@@ -99,15 +99,15 @@ const CHECKERS: readonly Checker[] = [
 ];
 
 /**
- * A replica that keeps silent is replaced by the operator or the health monitor in the end: a settlement may have to wait
- * for it (docs/PROTOCOL.md §4), because its copy may be the one that counts.
+ * The operator or the health monitor eventually replaces a silent replica. A settlement may have to wait for it
+ * (docs/PROTOCOL.md §4), because its copy may be the decisive one.
  */
 const NOTICED: ReadonlySet<string> = new Set(["R-silent"]);
 
-/** Passes of the scrub where there is something to find: a few within a seed. */
+/** The scrub period in worlds with disk corruption: a few passes per seed. */
 const SCRUB_OFTEN_MS = 1_000;
 
-/** Everything is answered within seconds; the rest is for what takes its time by design (a stuck change: 5 s). */
+/** Requests are answered within seconds; the rest allows for deliberate timeouts (5 s for a stuck change). */
 const LIVENESS_PHASE_MS = 25_000;
 
 /** Runs one seed. Never throws for what the cores do: a throwing core is a violation of I11. */

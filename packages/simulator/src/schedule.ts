@@ -19,7 +19,7 @@ export class Schedule {
     this.#hasher = hasher;
   }
 
-  /** Listens to a core. */
+  /** Records a core's inputs and outputs. */
   readonly listen: WrapCore = (core, server) => {
     const step = (input: HostInput) => {
       const effects = core.step(input);
@@ -35,7 +35,7 @@ export class Schedule {
     });
   };
 
-  /** Of all that was heard so far. */
+  /** The digest of everything recorded so far. */
   digest(): Digest {
     const digest = digestText(this.#hasher, "schedule", this.#digest + this.#text);
     this.#digest = digest;
@@ -49,7 +49,7 @@ export class Schedule {
   }
 }
 
-/** What JSON would leave out or spell at length. */
+/** Converts values that JSON would omit or serialise verbosely. */
 function plain(_name: string, value: unknown): unknown {
   if (value instanceof Uint8Array) return value.join(" ");
   if (value instanceof Map || value instanceof Set) return [...value];

@@ -14,20 +14,20 @@ export interface WorldPlan {
   readonly safetyPhaseMs: number;
   /** Virtual time within which everything must be answered after healing. */
   readonly livenessPhaseMs: number;
-  /** What has taken over the process that runs as this server in this life of it, if anything: one behaviour, or several at once. */
+  /** The behaviours, if any, that compromise this incarnation of this server. */
   readonly behavioursOf: (server: ServerName, life: number) => readonly SeededAdversaryFactory[];
-  /** Whether those of one process come and go instead of being at work all the time. */
+  /** Whether a process's behaviours are intermittent rather than always active. */
   readonly changing?: boolean;
-  /** What starting a worker for one execution takes. */
+  /** The startup time of a disposable worker. */
   readonly disposableStartMs?: number;
-  /** While there are faults execution servers wait for processors: what one execution takes, at least and at most. */
+  /** The minimum and maximum duration of an execution under CPU starvation, during the faults. */
   readonly starvedMs?: readonly [number, number];
   /** Whether so many processes lie in shadow runs that an innocent client may be blocked (ADR 0004). */
   readonly mayFrame?: boolean;
   /** Misbehaviours that the health monitor notices: their processes are started again when everything is healed. */
   readonly noticed: ReadonlySet<string>;
   readonly faultyReplicas: ReadonlySet<ServerName>;
-  /** Those of them that are in league with the captured execution servers. */
+  /** The Byzantine replicas that collude with the compromised execution servers. */
   readonly accomplices?: ReadonlySet<ServerName>;
   readonly hasher: Hasher;
   readonly wrapCore?: WrapCore;

@@ -41,7 +41,7 @@ import { VirtualTime } from "./runtime/virtual-time.ts";
 import type { WorldPlan } from "./world-plan.ts";
 
 const MANAGER = "configuration-manager-1";
-/** Labels and re-propagation come to rest within this time after the last answer. */
+/** Labelling and re-propagation finish within this time after the last reply. */
 const REST_MS = 3_000;
 
 export class World {
@@ -129,7 +129,7 @@ export class World {
     });
   }
 
-  /** For looking into a run by hand. */
+  /** For inspecting a run manually. */
   host(server: ServerName): Host {
     const host = this.#hosts.get(server);
     if (!host) throw new Error(`no host ${server}`);
@@ -151,7 +151,7 @@ export class World {
     this.#injector.heal();
     const isDone = (): boolean => this.clients.every((client) => client.done);
     this.time.runUntil(this.time.now + livenessPhaseMs, isDone);
-    // Who can frame several clients can trip the breaker: what it withholds is owed an answer when it closes.
+    // Framing several clients can trip the circuit breaker; the refused requests must be answered once it closes.
     if (this.#plan.mayFrame && this.counts["fact:breakerTripped"])
       this.time.runUntil(this.time.now + BREAKER_OPEN_MS + livenessPhaseMs, isDone);
     this.time.runUntil(this.time.now + REST_MS, () => false);
@@ -196,12 +196,12 @@ export class World {
   #startHost(host: Host): void {
     if (this.#failover.standsBy(host)) return;
     if (host.life > 0) this.#count("restarts");
-    // Where a start has to read what is damaged, the replica gives up what follows and goes on as somebody new.
+    // If startup would read a corrupt record, the replica discards what follows and continues under a new identity.
     if (host.disk.isUnreadable) this.#count("disksGivenUp");
     if (host.disk.hasDamage) this.#witness.diskLost(host.server);
     const intruder = this.#intruderOf(host, host.life + 1);
     this.#intruders.enter(host.server, this.#isHealed && this.#isNoticed(intruder) ? undefined : intruder);
-    // A master tells its decisions again from its checkpoint on; what it told before a crash is compared too.
+    // A master re-emits its decisions from its checkpoint on; those emitted before a crash are compared too.
     if (host.component === "state-master") this.#witness.masterStarted(`${host.server}/${host.life + 1}`);
     host.start(this.#failover.firstInputs(host));
     if (host.component === "state-master") this.#databases.started(host.server);
@@ -224,7 +224,7 @@ export class World {
     return this.#intruders.compositions;
   }
 
-  /** An execution server's process ends by itself. */
+  /** An execution server's process exits by itself. */
   #end(server: ServerName): void {
     const host = this.host(server);
     if (!host.running) return;
@@ -244,7 +244,7 @@ export class World {
   }
 
   #transmit(from: ServerName, component: Component, to: ServerName, receiver: Component, message: AnyMessage): void {
-    // Links close on what the table does not allow; here the message alone is lost.
+    // Real links close on a message that the table forbids; here only the message is dropped.
     if (!MAY_SEND[receiver]?.[component]?.includes(message.kind)) {
       this.#count("refusedByLinks");
       return;

@@ -16,7 +16,7 @@ const numbered = /\b[RU]\d{1,2}\b(?![-+/=])/g;
 const page = /\bdocs\/[\w/-]+\.md\b/g;
 const decision = /\bADR (?<number>\d{4})\b/g;
 const section = /§(?<number>\d+)/g;
-/** What a section may be of, with other sections of it between. */
+/** Matches a preceding reference to the document, possibly followed by other section numbers. */
 const ofProtocol = /PROTOCOL\.md\)? (?:§\d+(?:, | and |–))*$/;
 const ofStandard = /\b\d{4} (?:§[\d.]+(?:, | and ))*$/;
 const lookBehindLength = 80;

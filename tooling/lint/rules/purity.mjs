@@ -7,12 +7,12 @@ import { findAll } from "../project.mjs";
 
 const pureFolders = /^packages\/(protocol|simulator|adversary)\//;
 
-/** A word of its own, not the name of a property or of a method: `this.async` and `{ Date: 1 }` are harmless. */
+/** Matches standalone words, not property or method names: `this.async` and `{ Date: 1 }` are harmless. */
 const bannedWords =
   /(?<![.\w$#])(async|await|Date|Promise|setTimeout|setInterval|setImmediate|queueMicrotask|globalThis)(?![\w$]|\??:)/g;
 /**
- * These are good names for other things as well: what gives them away is their use, in a file that declares no variable
- * or parameter of the name. (The compiler knows for certain, and refuses the global ones.)
+ * These are also common local names, so match their use, in files that declare no variable or parameter of that name.
+ * (The compiler rejects the real globals reliably.)
  */
 const bannedUses = /(?<![.\w$#])((process|console|performance)(?=\s*(\?\.|[.[]))|fetch(?=\s*\())/g;
 const bannedMath = /(?<![\w$])Math\s*\.\s*random(?![\w$])/g;

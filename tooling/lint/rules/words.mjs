@@ -3,7 +3,7 @@
  */
 import { findAll } from "../project.mjs";
 
-// The words are put together here so that this file does not find itself.
+// The words are concatenated so that this file does not match itself.
 const unfinished = new RegExp(`\\b(${["TO" + "DO", "FIX" + "ME", "X" + "XX", "HA" + "CK"].join("|")})\\b`, "g");
 const machinePath = /(?<![\w.:/-])\/(work|home\/[a-z][\w-]*|Users\/[A-Za-z][\w-]*)\/[\w.-]/g;
 const switchedOff = new RegExp(`@ts-(ignore|nocheck)|biome-${"ignore"}|eslint-disable`, "g");

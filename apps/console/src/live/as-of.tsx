@@ -4,7 +4,7 @@ import { Status } from "../ui/status";
 import { Ago } from "../ui/time";
 import { isStale } from "./freshness";
 
-/** "as of …", or that it is stale. Whoever shows it also greys what it belongs to (useStale). */
+/** "as of …", or a staleness notice. Callers also grey out the related data (useStale). */
 export function AsOf({ iso }: { iso: string }) {
   const stale = useStale(iso);
   if (stale) {

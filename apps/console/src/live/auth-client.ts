@@ -36,7 +36,7 @@ const sentences: Readonly<Record<string, string>> = {
   PASSWORD_TOO_LONG: "That password is too long: at most 128 characters.",
 };
 
-/** What a refusal of the log-in service means to the person who reads it. */
+/** The user-facing message for an error from the login service. */
 export function authSentence({ status, code }: AuthFailure): string {
   const known = code === undefined ? undefined : sentences[code];
   if (known !== undefined) return known;
@@ -46,11 +46,11 @@ export function authSentence({ status, code }: AuthFailure): string {
   return "The log-in service is unavailable; the cluster itself is not affected.";
 }
 
-/** Null when it went well, else the sentence. */
+/** Null on success, otherwise the error message. */
 export async function authProblem(call: Promise<{ error: AuthFailure | null }>): Promise<string | null> {
   const { error } = await call.catch(() => ({ error: { status: 0 } }));
   return error === null ? null : authSentence(error);
 }
 
-/** Has the browser ask for one; null when it let the person in. */
+/** Prompts for a passkey; null when the login succeeded. */
 export const passkeyProblem = (): Promise<string | null> => authProblem(authClient.signIn.passkey());

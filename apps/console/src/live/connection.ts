@@ -8,16 +8,16 @@ import { io, type Socket } from "socket.io-client";
 import { touchedBy } from "./invalidation";
 
 export interface LiveState {
-  /** `logged-out`: the manager is there, but takes this browser for nobody. */
+  /** `logged-out`: the manager is reachable, but this browser is not authenticated. */
   status: "connecting" | "live" | "disconnected" | "logged-out";
-  /** When the connection was lost; null while it stands or before it ever stood. */
+  /** When the connection was lost; null while connected and before the first connection. */
   disconnectedSinceMs: number | null;
   /** Newest first, at most `eventsKept`. */
   events: readonly FeedEvent[];
   traffic: TrafficCounters | null;
 }
 
-/** Where the first paint stood; `latest` null when the manager could not say. */
+/** The feed position at the first paint; `latest` is null if the manager did not report it. */
 export interface LiveStart {
   latest: number | null;
   events: readonly FeedEvent[];
@@ -26,7 +26,7 @@ export interface LiveStart {
 
 export interface LiveListener {
   onEvents(events: readonly FeedEvent[]): void;
-  /** Requests were answered since the counters before, so versions were made. */
+  /** Requests have completed since the previous counters, so there are new versions. */
   onProgress(): void;
   /** Everything on the page may be out of date: first connection, or events that are no longer kept. */
   onResynchronise(): void;
@@ -60,7 +60,7 @@ export class LiveConnection {
 
   readonly state = (): LiveState => this.#state;
 
-  /** Connects; the answer ends the connection for good. */
+  /** Connects, and returns a function that closes the connection permanently. */
   start(): () => void {
     const socket: Socket<FeedServerToClient, Record<string, never>> = io({
       path: "/live",
@@ -85,12 +85,12 @@ export class LiveConnection {
     });
     socket.on("disconnect", (reason) => {
       this.#lost();
-      // The manager ends sockets when their five-minute token does; the next handshake carries a new one.
+      // The manager closes a socket when its five-minute token expires; the next handshake carries a new one.
       if (reason === "io server disconnect") setTimeout(() => this.#socket?.connect(), reconnectAfterEndMs);
     });
     socket.on("connect_error", ({ message }) => {
       this.#lost(message === "unauthorized" ? "logged-out" : "disconnected");
-      // A refused handshake is not tried again by itself.
+      // Socket.IO does not retry a rejected handshake.
       if (!socket.active) setTimeout(() => this.#socket?.connect(), 3000);
     });
     return () => {
@@ -101,7 +101,7 @@ export class LiveConnection {
 
   #receive(event: FeedEvent): void {
     if (!Object.hasOwn(touchedBy, event.kind)) {
-      // A newer manager may tell what this page does not know yet: everything it shows may have changed.
+      // A newer manager may send events that this page does not know, so anything shown may have changed.
       this.#listener.onResynchronise();
       return;
     }

@@ -41,9 +41,9 @@ export const touchedBy: Record<FeedEventKind, readonly Subject[]> = {
   "application.changed": ["applications", "cluster"],
   "breaker.changed": ["applications", "incidents"],
   "alert.delivery": ["subscriptions"],
-  // Whatever changes people is in the audit log first.
+  // Every change to users is written to the audit log first.
   "audit.appended": ["audit", "people"],
 };
 
-/** What has changed when requests were answered, which only the counters tell: versions are far too many for events. */
+/** Queries that completed requests invalidate. Only the counters signal this: versions are too many for events. */
 export const touchedByTraffic: readonly Subject[] = ["state", "masters"];

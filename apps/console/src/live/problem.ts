@@ -4,9 +4,9 @@ import { TRPCClientError } from "@trpc/client";
 
 export interface Problem {
   sentence: string;
-  /** What was asked for does not exist: asking again will not help. */
+  /** The resource does not exist, so retrying will not help. */
   isMissing: boolean;
-  /** The role lacks the permission: neither will waiting. */
+  /** The role lacks the permission, so retrying will not help. */
   isForbidden: boolean;
   /** The manager gave no answer, so the page recovers by itself. */
   isTemporary: boolean;

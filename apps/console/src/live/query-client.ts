@@ -1,7 +1,7 @@
 /** Settings of the query cache, the same for the server's first paint and for the browser. */
 import { QueryClient } from "@tanstack/react-query";
 
-/** Events of the feed say when something changed, so what is cached stays good until then. */
+/** Feed events invalidate the cache, so entries can stay fresh for a long time. */
 const freshForMs = 30_000;
 
 export function makeQueryClient(): QueryClient {

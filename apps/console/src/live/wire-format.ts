@@ -3,7 +3,7 @@
  * `undefined` values. The library itself supports much more, and would add 4 KB to every page.
  */
 
-/** Either what stands here, or what stands further down, by path. */
+/** Either this value's kind, or the marks of nested values by path. */
 type Marks = readonly [kind: string] | { readonly [path: string]: Marks };
 
 interface Written {
@@ -40,6 +40,6 @@ function restore(holder: object, name: string, marks: Marks): void {
 
 const isKind = (marks: Marks): marks is readonly [kind: string] => Array.isArray(marks);
 
-/** Parted by dots; a dot of a name itself has a backslash before it, as has a backslash. */
+/** Splits a path at dots; dots and backslashes within a name are escaped with a backslash. */
 const namesIn = (path: string): string[] =>
   path.replace(/\\(.)|\./g, (_, escaped: string | undefined) => escaped ?? "\0").split("\0");

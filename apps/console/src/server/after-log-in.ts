@@ -1,6 +1,6 @@
 /** After login, returns the user to the page that they originally requested. Pure. */
 
-/** A path of this console, never another site: what a browser reads as one is left out. */
+/** A path on this console. Anything that a browser would read as another site is rejected. */
 const ownPath = /^\/(?![/\\])[\w\-.~%!$&'()*+,;=:@/?]*$/;
 
 /** Path of the log-in page that remembers the page. */

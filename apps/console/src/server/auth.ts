@@ -23,14 +23,14 @@ import { accessControl, people } from "./roles";
 import { withCookiesFor } from "./secure-cookies";
 import { singleSignOn } from "./single-sign-on";
 
-/** Fixed in both ends: apps/cluster/src/configuration-manager/administration/authentication.ts demands the same. */
+/** Must match apps/cluster/src/configuration-manager/administration/authentication.ts. */
 const tokenIssuer = "redoubt-console";
 const tokenAudience = "redoubt-administration";
 const sessionSeconds = 12 * 60 * 60;
 
 let database: AuthClient | undefined;
 
-/** Per e-mail address, whether or not anybody has it. */
+/** Per e-mail address, whether or not the account exists. */
 const signInGuard = new FailureGuard({ failuresMax: 10, windowMs: 5 * 60_000, namesMax: 10_000 });
 
 function signInName(path: string, body: unknown): string | null {
@@ -39,7 +39,7 @@ function signInName(path: string, body: unknown): string | null {
 }
 
 const beforeEach = createAuthMiddleware(async ({ path, body }) => {
-  // People are changed through the manager alone, which records who did it.
+  // Users are changed only through the manager, which audits the change.
   if (path.startsWith("/admin/")) throw new APIError("NOT_FOUND", { message: "Use the page People." });
   const name = signInName(path, body);
   if (name !== null && signInGuard.waitMs(name, Date.now()) > 0) {
@@ -75,7 +75,7 @@ function create(address: URL) {
       revokeSessionsOnPasswordReset: true,
       onPasswordReset: ({ user }, request) => recordChosenPassword(records, user, request),
     },
-    // The manager makes links for people and stores them in the same way.
+    // The manager creates invitation and reset links and stores them in the same way.
     verification: { storeIdentifier: "hashed" },
     session: { expiresIn: sessionSeconds, updateAge: sessionSeconds / 4 },
     rateLimit: {
@@ -85,7 +85,7 @@ function create(address: URL) {
       max: 600,
       customRules: {
         "/sign-in/email": { window: 60, max: 20 },
-        // Each keeps a row for a while.
+        // Each call stores a row for a while.
         "/single-sign-on/begin": { window: 60, max: 60 },
       },
     },
@@ -126,7 +126,7 @@ function create(address: URL) {
 export type Auth = ReturnType<typeof create>;
 const instances = new Map<string, Auth>();
 
-/** One for each address of this console, made at first use because the environment is not there while building. */
+/** One instance per console address, created lazily because the environment is unavailable at build time. */
 export function auth(address = environment().BETTER_AUTH_URL): Auth {
   const { origin } = new URL(address);
   const instance = instances.get(origin) ?? create(new URL(origin));
@@ -150,7 +150,7 @@ export async function answerLogIn(received: Request): Promise<Response> {
   return withCookiesFor(request, response);
 }
 
-/** The manager's token for whoever sent these headers; null when nobody is logged in. */
+/** The manager token for the session in these headers; null when nobody is logged in. */
 export async function managerToken(headers: Headers): Promise<string | null> {
   if (!headers.has("cookie")) return null;
   try {

@@ -23,7 +23,7 @@ export async function managerUrl(): Promise<string | null> {
   }
 }
 
-/** What an administrator called this console; "" for its address on this machine. */
+/** The console address that an administrator configured; "" for its local address. */
 const givenAddress = (): Promise<string> =>
   readFile(join(dirname(environment().REDOUBT_ENDPOINTS), "console-url"), "utf8").catch(() => "");
 
@@ -33,18 +33,18 @@ export async function trustedProxies(): Promise<string[]> {
   return (await readFile(file, "utf8").catch(() => "")).split("\n").filter((line) => line !== "");
 }
 
-/** Where people may log in from. */
+/** The origins from which users may log in. */
 export async function consoleOrigins(): Promise<string[]> {
   const own = ownOrigins(environment().BETTER_AUTH_URL);
   const named = await givenAddress();
   return named === "" ? own : [...own, named];
 }
 
-/** Where others send people to. */
+/** The console's address for links and redirects. */
 export const publicAddress = async (): Promise<string> =>
   (await givenAddress()) || new URL(environment().BETTER_AUTH_URL).origin;
 
-/** The identity provider; undefined when there is none, or somebody wrote nonsense about it. */
+/** The identity provider's settings; undefined when they are absent or invalid. */
 export async function singleSignOnSettings(): Promise<SingleSignOnSettings | undefined> {
   const file = join(dirname(environment().REDOUBT_ENDPOINTS), "..", "secrets", SINGLE_SIGN_ON_FILE);
   const text = await readFile(file, "utf8").catch(() => "null");

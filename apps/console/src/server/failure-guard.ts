@@ -24,7 +24,7 @@ export class FailureGuard {
     this.#limits = limits;
   }
 
-  /** Milliseconds until another attempt is let through; 0 when it is now. */
+  /** Milliseconds until the next attempt is allowed; 0 if it is allowed now. */
   waitMs(name: string, nowMs: number): number {
     const failures = this.#current(name, nowMs);
     if (failures === null || failures.count < this.#limits.failuresMax) return 0;

@@ -9,10 +9,10 @@ import { z } from "zod";
 
 const ANSWER_SECONDS = 5;
 const ANSWER_BYTES_MAX = 256 * 1024;
-/** For as long its description holds, so that whoever opens our page again and again does not have us ask it each time. */
+/** How long the discovery document is cached, so that repeated page loads do not each query the provider. */
 const DESCRIPTION_MS = 10 * 60_000;
 
-/** What one log-in is known by, from its beginning here to its end here. */
+/** The values that identify one login from its start to its callback. */
 export const beginningSchema = z.object({ state: z.string(), nonce: z.string(), verifier: z.string() });
 export type Beginning = z.infer<typeof beginningSchema>;
 
@@ -20,7 +20,7 @@ const NAME_LENGTH_MAX = 200;
 const personSchema = z.looseObject({
   sub: z.string().min(1).max(500),
   email: z.email().max(254).toLowerCase().optional().catch(undefined),
-  /** Some say it in a text. What cannot be understood is no yes. */
+  /** Some providers send a string. An unrecognised value counts as false. */
   email_verified: z
     .union([z.boolean(), z.enum(["true", "false"]).transform((text) => text === "true")])
     .optional()
@@ -38,7 +38,7 @@ export class IdentityProvider {
     | { readonly by: string; readonly untilMs: number; readonly answer: Promise<openId.Configuration> }
     | undefined;
 
-  /** Where to send a browser, which comes back to `callback`. */
+  /** The authorization URL, from which the browser returns to `callback`. */
   async addressFor(settings: SingleSignOnSettings, callback: string, beginning: Beginning): Promise<string> {
     const { state, nonce, verifier } = beginning;
     const url = openId.buildAuthorizationUrl(await this.#description(settings), {
@@ -52,7 +52,7 @@ export class IdentityProvider {
     return url.href;
   }
 
-  /** Who came back at this address. Checks state, nonce, signature, issuer and audience. */
+  /** The user identified by this callback URL. Checks state, nonce, signature, issuer and audience. */
   async personAt(settings: SingleSignOnSettings, url: URL, beginning: Beginning): Promise<ProviderPerson> {
     const description = await this.#description(settings);
     const { state, nonce, verifier } = beginning;
@@ -69,7 +69,7 @@ export class IdentityProvider {
     return personSchema.parse({ ...more, ...claims });
   }
 
-  /** One question at a time, whoever waits for it; one that failed is asked again. */
+  /** Concurrent callers share one discovery request; a failed one is not cached. */
   async #description(settings: SingleSignOnSettings): Promise<openId.Configuration> {
     const by = JSON.stringify(settings);
     if (this.#described?.by !== by || this.#described.untilMs < Date.now())
@@ -90,7 +90,7 @@ export const newBeginning = (): Beginning => ({
   verifier: openId.randomPKCECodeVerifier(),
 });
 
-/** The provider itself refused, or the person did not want to. */
+/** The provider refused, or the user declined. */
 export const isRefusal = (error: unknown): boolean => error instanceof openId.AuthorizationResponseError;
 
 /** Why it failed, down to the cause: an administrator reads it in the audit log. */
@@ -107,7 +107,7 @@ async function describe(client: SingleSignOnSettings): Promise<openId.Configurat
   const { issuer, clientId } = client;
   // The client is authenticated below, by the code that the test of the settings uses too.
   const configuration = await openId.discovery(new URL(issuer), clientId, undefined, () => undefined, {
-    // Only on this machine, as the settings demand.
+    // The settings allow plain HTTP only for a provider on this machine.
     execute: issuer.startsWith("http:") ? [openId.allowInsecureRequests] : [],
     timeout: ANSWER_SECONDS,
     [openId.customFetch]: ask,

@@ -19,7 +19,7 @@ interface Done {
   readonly sentence: string;
 }
 
-/** What the calls mean that somebody makes who is not logged in yet, */
+/** The login endpoints, which are called without a session. */
 const entrances: Readonly<Record<string, string>> = {
   "/sign-in/email": "by password",
   "/two-factor/verify-totp": "by password and code",
@@ -28,7 +28,7 @@ const entrances: Readonly<Record<string, string>> = {
   "/single-sign-on/callback": "by single sign-on",
 };
 
-/** and by somebody who is. */
+/** The endpoints with which a logged-in user changes their account or sessions. */
 const changes: Readonly<Record<string, Done>> = {
   "/sign-out": { verb: "end", sentence: "logged out" },
   "/revoke-session": { verb: "end", sentence: "ended another session of theirs" },
@@ -45,9 +45,9 @@ const changes: Readonly<Record<string, Done>> = {
 const isAudited = ({ path }: { path?: string }): boolean =>
   path !== undefined && (Object.hasOwn(entrances, path) || Object.hasOwn(changes, path));
 
-/** Put last among the plugins: what the others made of a log-in is what happened. */
+/** Must be the last plugin, so that it records the outcome after all others have run. */
 export function logInAudit(records: LogInRecords) {
-  /** Who was logged in when the call came: some calls end that. */
+  /** The user at the start of the call, because some calls end the session. */
   const callers = new WeakMap<Request, User>();
   const before = createAuthMiddleware(async (context) => {
     const session = await getSessionFromCtx(context);
@@ -75,14 +75,14 @@ export function logInAudit(records: LogInRecords) {
   } satisfies BetterAuthPlugin;
 }
 
-/** As the console saw them. */
+/** The client's address and browser, as the console saw them. */
 export const whence = (headers: Headers | undefined) => ({
   at: new Date(),
   address: (headers && getIP(headers, {})) || "unknown",
   browser: headers?.get("user-agent") ?? "",
 });
 
-/** By the link that an administrator made. */
+/** Records a password set through an administrator's link. */
 export async function recordChosenPassword(records: LogInRecords, person: User, request?: Request): Promise<void> {
   const sentence = "chose a password by a link, which ended all their sessions";
   await records.add({ ...whence(request?.headers), ...whoIs(person), action: "login.setPassword", sentence });
@@ -90,7 +90,7 @@ export async function recordChosenPassword(records: LogInRecords, person: User, 
 
 const whoIs = (person: User & { role?: string | null }) => ({ person: person.email, role: person.role ?? "" });
 
-/** Whom the limits stop never reaches what is recorded above. */
+/** Records rate-limited calls, which never reach the hooks above. */
 export async function recordStopped(
   records: LogInRecords,
   { url, headers }: Request,
@@ -100,7 +100,7 @@ export async function recordStopped(
   await records.refuse({ ...whence(headers), sentence: "too many attempts" });
 }
 
-/** Names people who exist. */
+/** The reason for a failed login. It names only users who exist. */
 async function refusal(context: Context, code: string | undefined): Promise<string> {
   const person = await meant(context);
   if (code === "BANNED_USER") return `${person?.email ?? "somebody"} is disabled`;
@@ -122,7 +122,9 @@ const causes: Readonly<Record<string, string>> = {
   PASSWORD_FIRST: "a passkey without PIN, and no password",
 };
 
-/** Whose log-in was tried: by the address that was typed, the passkey, or the password that was right before. */
+/**
+ * The user whose login was attempted, identified by the typed address, the passkey, or the earlier correct password.
+ */
 async function meant(context: Context): Promise<User | undefined> {
   const { internalAdapter } = context.context;
   const { email, response } = (context.body ?? {}) as { email?: unknown; response?: { id?: unknown } };

@@ -13,7 +13,7 @@ interface StoredPasskey {
   readonly userId: string;
 }
 
-/** So long after the password was typed again, passkeys are added and removed: an open browser alone is not enough. */
+/** How long after re-entering the password a user may add or remove passkeys; an open browser alone is not enough. */
 const CONFIRMED_MS = 5 * 60_000;
 const asksForPassword = new Set([
   "/passkey/generate-register-options",
@@ -30,7 +30,7 @@ function passkeysAt(address: URL): PasskeyOptions {
     origin: address.origin,
     authenticatorSelection: { residentKey: "required", userVerification: "preferred" },
     authentication: {
-      // Without a PIN or a finger it proves no more than that somebody has the key: enough after the password alone.
+      // Without a PIN or biometrics a passkey proves only possession, which suffices only as a second factor.
       async afterVerification({ ctx, verification, clientData }) {
         if (verification.authenticationInfo.userVerified) return;
         const passkey = await storedPasskey(ctx as unknown as Context, clientData.id);
@@ -41,7 +41,7 @@ function passkeysAt(address: URL): PasskeyOptions {
   };
 }
 
-/** Who has given the right password and no second factor yet. */
+/** The user who has entered the correct password but no second factor yet. */
 export async function halfWay({ context, getSignedCookie }: Context): Promise<string | undefined> {
   const { createAuthCookie, secret, internalAdapter } = context;
   const token = await getSignedCookie(createAuthCookie("two_factor").name, secret);
@@ -54,7 +54,7 @@ export const storedPasskey = ({ context }: Context, credentialID: unknown): Prom
     where: [{ field: "credentialID", value: String(credentialID) }],
   });
 
-/** Both plugins; after that of the authenticator app, which they complete. */
+/** Both plugins. They must follow the authenticator app's plugin, which they extend. */
 export const passkeys = (address: URL) => [passkey(passkeysAt(address)), passkeyRules(address)] as const;
 
 function passkeyRules(address: URL) {
@@ -104,7 +104,7 @@ function passkeyRules(address: URL) {
 const update = ({ context }: Context, credentialID: string, change: object) =>
   context.adapter.update({ model: "passkey", where: [{ field: "credentialID", value: credentialID }], update: change });
 
-/** Whether the password alone opens the console: not while there is a passkey or an app. */
+/** Updates whether a second factor is required: it is while the user has a passkey or an authenticator app. */
 async function settleSecondFactor({ context }: Context, userId: string): Promise<void> {
   const { adapter, internalAdapter } = context;
   const where = [{ field: "userId", value: userId }];

@@ -1,6 +1,6 @@
 import { firstForwarded } from "./forwarded";
 
-/** Whoever logs in over https, through a proxy in front of this console, gets cookies that never leave in clear. */
+/** Marks cookies as Secure when the user logs in over HTTPS through a proxy. */
 export function withCookiesFor({ headers }: Request, response: Response): Response {
   const isSecure = firstForwarded(headers, "proto") === "https" || headers.get("origin")?.startsWith("https:");
   const cookies = response.headers.getSetCookie();

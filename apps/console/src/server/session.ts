@@ -11,7 +11,7 @@ export interface Person {
   role: string;
 }
 
-/** Null when nobody is logged in. @throws when the log-in database cannot be asked */
+/** Null when nobody is logged in. @throws when the login database is unreachable */
 export const currentPerson = cache(async (): Promise<Person | null> => {
   const session = await auth().api.getSession({ headers: await headers() });
   if (session === null) return null;
@@ -20,7 +20,7 @@ export const currentPerson = cache(async (): Promise<Person | null> => {
 });
 
 export interface OwnSession {
-  /** What ends it; known to its own person only. */
+  /** The token that revokes the session; shown only to its owner. */
   token: string;
   isThisOne: boolean;
   browser: string | null;
@@ -31,14 +31,14 @@ export interface OwnSession {
 export interface OwnPasskey {
   id: string;
   name: string;
-  /** Where it was made, and works. */
+  /** The address at which it was created, and the only one where it works. */
   address: string;
   since: string;
   lastUsed: string | null;
 }
 
 export interface OwnAccount {
-  /** Else an identity provider lets them in. */
+  /** If false, the user logs in through an identity provider. */
   hasPassword: boolean;
   /** An authenticator app. */
   hasSecondFactor: boolean;
@@ -55,7 +55,7 @@ interface StoredPasskey {
   lastUsedAt: Date | null;
 }
 
-/** What people see of their own log-in. */
+/** The current user's account details. */
 export async function ownAccount(): Promise<OwnAccount> {
   const asked = { headers: await headers() };
   const current = await auth().api.getSession(asked);

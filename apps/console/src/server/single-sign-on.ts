@@ -20,19 +20,19 @@ import {
 import { type LogInRecords, whence } from "./log-in-audit";
 
 const COOKIE = "single_sign_on";
-/** For the log-in at the provider. */
+/** The timeout for logging in at the provider. */
 const PATIENCE_SECONDS = 15 * 60;
 
 export interface SingleSignOnParts {
   readonly settings: () => Promise<SingleSignOnSettings | undefined>;
-  /** Where people reach this console, and the provider sends them back to. */
+  /** The console's public address, to which the provider redirects users. */
   readonly address: () => Promise<string>;
   readonly records: LogInRecords;
 }
 
 type InternalAdapter = AuthContext["internalAdapter"];
 
-/** What the log-in page says; the code stands in its address. */
+/** The error codes that the login page reads from its URL. */
 type SignOnProblem = "provider" | "refused" | "late" | "unverified" | "uninvited" | "disabled";
 
 class Refused extends Error {
@@ -46,7 +46,7 @@ class Refused extends Error {
 const startedSchema = beginningSchema.extend({ page: z.string() });
 const beginQuery = z.object({
   page: z.string().max(2_000).optional(),
-  /** Came from another address of this console. */
+  /** Set after a redirect from another address of this console. */
   moved: z.string().optional(),
 });
 
@@ -57,7 +57,7 @@ export function singleSignOn({ settings, address, records }: SingleSignOnParts) 
     if (found === undefined) throw new Refused("provider", "it is not set up");
     return found;
   };
-  /** Where somebody is sent who does not come in. */
+  /** The redirect target for a user who is refused. */
   const refuse = async (headers: Headers | undefined, error: unknown): Promise<string> => {
     const { problem, sentence } = refusalOf(error);
     await records.refuse({ ...whence(headers), sentence: `single sign-on: ${sentence}` });
@@ -130,10 +130,10 @@ async function sessionFor(accounts: InternalAdapter, { id, email }: User) {
   }
 }
 
-/** Kept with an account at the provider: why its person may come in. */
+/** Stored with a provider account: why its user is admitted. */
 const grounds = { invited: "invited", claim: "claim" } as const;
 
-/** By the provider's own name of the person, which stays; at first by an e-mail address that it has verified. */
+/** Matches the user by the provider's stable subject ID, or on first login by a verified e-mail address. */
 async function admit(accounts: InternalAdapter, settings: SingleSignOnSettings, person: ProviderPerson): Promise<User> {
   const { sub: accountId, email, email_verified: isVerified = settings.trustsAddresses, name } = person;
   const key = { providerId: settings.issuer, accountId };
@@ -152,7 +152,7 @@ async function admit(accounts: InternalAdapter, settings: SingleSignOnSettings, 
   return user;
 }
 
-/** Of several values the first that the settings name, in their order. */
+/** With several claim values, the first match in the settings' order wins. */
 export function roleFrom(
   { claim, roles = {} }: Pick<SingleSignOnSettings, "claim" | "roles">,
   person: object,

@@ -14,7 +14,7 @@ export interface DialogProps {
 
 type Control = HTMLInputElement | HTMLTextAreaElement;
 
-/** The first field to type into that is still empty. On a telephone the keyboard would cover the dialog. */
+/** The first empty text field. On a phone none is focused, because the keyboard would cover the dialog. */
 function firstToFill(popup: HTMLElement | null, openedBy: string): HTMLElement | true {
   if (openedBy === "touch") return true;
   const fields = popup?.querySelectorAll<Control>("input:not([type=datetime-local]), textarea") ?? [];

@@ -74,7 +74,7 @@ export type SelectFieldProps = FieldFrameProps &
     options: readonly { value: string; label: string }[];
   };
 
-/** The browser's own list: known to every hand and every screen reader. */
+/** A native select, which all users and screen readers know. */
 export function SelectField({ label, hint, error, className, options, ...input }: SelectFieldProps) {
   return (
     <Frame label={label} hint={hint} error={error} className={className}>
@@ -97,7 +97,7 @@ export function SelectField({ label, hint, error, className, options, ...input }
 export type CheckFieldProps = Pick<FieldFrameProps, "label" | "hint"> &
   Omit<ComponentProps<"input">, "className" | "type">;
 
-/** Something that is so or not. */
+/** A checkbox. */
 export function CheckField({ label, hint, ...input }: CheckFieldProps) {
   const id = useId();
   const noteId = `${id}-note`;

@@ -27,7 +27,7 @@ export function CopyButton({ text, label }: { text: string; label: string }) {
   );
 }
 
-/** A digest by its first digits; all of it on hover. Equal prefixes are all that eyes compare anyway. */
+/** Shows a digest's prefix, which is all that people compare, and the full value on hover. */
 export function Hash({ value, digits = 10, className }: { value: string; digits?: number; className?: string }) {
   return (
     <span className={classes("whitespace-nowrap font-mono text-xs", className)} title={value}>

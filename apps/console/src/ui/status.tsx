@@ -40,7 +40,7 @@ export function Status({ tone, children, className, wrap = false }: StatusProps)
   );
 }
 
-/** The same on a soft ground, for the one state that matters most in a place. */
+/** A status on a tinted background, for the most important state in a view. */
 export function Badge({ tone, children, className }: { tone: Tone; children: ReactNode; className?: string }) {
   return (
     <span

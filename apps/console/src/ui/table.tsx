@@ -8,9 +8,9 @@ export interface TableProps {
   label: string;
   children: ReactNode;
   className?: string;
-  /** Told when the first of pointer and focus enters the table and when the last has left it. */
+  /** Called when pointer or focus first enters the table, and when both have left. */
   onPresence?: (present: boolean) => void;
-  /** On a telephone each row is a paragraph of its cells below its name; those with a `data-label` say what they are. */
+  /** On a phone each row's cells are stacked below its name, labelled by their `data-label`. */
   stacks?: boolean;
 }
 
@@ -48,7 +48,7 @@ function usePresence(onPresence: ((present: boolean) => void) | undefined) {
   };
 }
 
-/** Of figures, which stand on the right, or of buttons, whose column needs no title for those who see it. */
+/** `figures` is a right-aligned numeric column; `unseen` is a button column with a title only for screen readers. */
 type ColumnTitle = string | { figures: string } | { unseen: string };
 
 /** The first row of a table. */

@@ -10,7 +10,7 @@ export interface TypedFilterProps {
   placeholder?: string;
   className?: string;
   hint?: string;
-  /** What is wrong with what was typed; null when nothing is. Such text takes no effect. */
+  /** Returns a validation error, or null. Invalid text is not applied. */
   faultOf?: (typed: string) => string | null;
 }
 

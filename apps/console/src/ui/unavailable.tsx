@@ -1,6 +1,6 @@
 "use client";
 import type { ReactNode } from "react";
-/** What stands where an answer is missing: still loading, why it will not come, or that there is no such thing. */
+/** The placeholder for missing data: loading, an error, or not found. */
 import { problemOf } from "@/live/problem";
 import { Banner } from "./banner";
 import { Empty } from "./page";
@@ -8,7 +8,7 @@ import { Empty } from "./page";
 export interface UnavailableProps {
   error: unknown;
   what: string;
-  /** What may help when there is no such thing. */
+  /** Help shown when the resource is not found. */
   children?: ReactNode;
 }
 

@@ -32,7 +32,7 @@ export interface AcceptanceView<
   /** Names of the objects read, and of the application's objects that were read or written. */
   readonly reads: ReadonlySet<string>;
   readonly touched: readonly string[];
-  /** In the order in which they were emitted. The test of an operation that may emit must look at them. */
+  /** In emission order. The test of an operation that may emit effects must inspect them. */
   readonly effects: readonly Emitted[];
   readonly reply: { readonly status: number; readonly body: Output };
 }
@@ -46,7 +46,7 @@ export class MissingEvidence extends Error {
   }
 }
 
-/** Values are the record's own: routines must not change them (frozen by nobody, for speed). */
+/** The values are shared with the record and are not frozen, for speed: routines must not modify them. */
 export function viewOf(
   record: AcceptanceRecord,
   results?: ReadonlyMap<string, StepResult>,

@@ -13,12 +13,12 @@ import type { Check, CheckFailure } from "./define-acceptance.ts";
 import { changedFields, jsonEqual } from "./json-values.ts";
 import { marked } from "./strength.ts";
 
-/** Fits every operation: which views the checks take is seen where they are used. */
+/** Assignable to any operation's view; the real type is inferred where a check is used. */
 type ViewOfAny = ReturnType<typeof JSON.parse>;
 
 /**
- * Holds when every check holds; the first failure counts. Its view is that of the operation it stands in, not of its checks, so
- * that operations may share some.
+ * Passes when every check passes, and otherwise returns the first failure. The view type is inferred from the
+ * operation, not from the checks, so that operations can share checks.
  */
 export function all<View = ViewOfAny>(...checks: readonly Check<NoInfer<View>>[]): Check<View> {
   const everyCheck: Check<View> = (view) => {
@@ -31,7 +31,9 @@ export function all<View = ViewOfAny>(...checks: readonly Check<NoInfer<View>>[]
   return marked("all", everyCheck, checks);
 }
 
-/** A check of the application's own: holds when the predicate gives true; a text is the sentence for administrators. */
+/**
+ * A custom check: passes when the predicate returns true. A returned string is the failure message for administrators.
+ */
 export function must<View>(check: string, predicate: (view: View) => boolean | string): Check<View> {
   const holds: Check<View> = (view) => {
     const outcome = predicate(view);
@@ -46,8 +48,8 @@ export function must<View>(check: string, predicate: (view: View) => boolean | s
 export type Amounts = number | bigint | readonly (number | bigint)[];
 
 /**
- * The sum of a measure over all objects of a type that the change touched is the same after it as before, or differs by
- * exactly `by(view)`. An absent object measures nothing. Failed check: `conserves`.
+ * Checks that a measure, summed over all touched objects of a type, is unchanged or changes by exactly `by(view)`. An
+ * absent object counts as zero. Failed check: `conserves`.
  */
 export function conserves<Value, View extends AcceptanceView>(
   type: string,
@@ -77,7 +79,7 @@ function exactSum(amounts: Amounts): bigint {
   return amounts.reduce<bigint>((total, amount) => total + BigInt(amount), 0n);
 }
 
-/** Top-level fields that may change, or "all" (which includes making the object). */
+/** Top-level fields that may change, or "all" (which includes creating the object). */
 export type ChangeableFields = readonly string[] | "all";
 
 /**
@@ -161,7 +163,7 @@ export function resultsIn<View extends AcceptanceView>(
   return marked("results-in", check);
 }
 
-/** A routine's templates are parsed when it is loaded; the bundler loads it once, so a wrong one never reaches a cluster. */
+/** Templates are parsed when the routine is loaded. The bundler loads it, so an invalid one never reaches a cluster. */
 function parsed(source: string): Template {
   const template = parseTemplate(source);
   if (!template.ok) throw new Error(template.error);

@@ -9,7 +9,7 @@ import { objectContractOf } from "../contract/contract-json.ts";
 import type { ConfidentialOwners, FindConfidential } from "./confidentiality.ts";
 import { CONFIDENTIAL_LENGTH_MIN, normalise } from "./normalise.ts";
 
-/** Nearly every text has one owner, which then needs no map of its own. */
+/** Most strings have a single owner, which needs no map. */
 type Owners = { readonly object: string; readonly field: string } | Map<string, string>;
 
 const SIEVE_BITS = 15;
@@ -24,9 +24,9 @@ function meshOf(text: string, from: number): number {
 export class ConfidentialIndex {
   readonly #contract: ContractJson;
   readonly #owners = new Map<string, Owners>();
-  /** First letters → length → how many texts of that length begin so. */
+  /** Prefix → length → number of strings with that prefix and length. */
   readonly #lengths = new Map<string, Map<number, number>>();
-  /** 1 where the first letters of a text have ever had this hash: most places of a reply are passed without a look-up. */
+  /** 1 for each hash that a prefix has ever had, so that most positions in a reply are skipped without a lookup. */
   readonly #sieve = new Uint8Array(2 ** SIEVE_BITS);
   readonly #textsOf = new Map<string, readonly string[]>();
 
@@ -34,39 +34,39 @@ export class ConfidentialIndex {
     this.#contract = contract;
   }
 
-  /** The texts of an object's value that are confidential, in the order of the contract; undefined if objects of its type have none. */
+  /** The confidential strings in an object's value, in contract order; undefined if its type has none. */
   textsOf(object: string, value: unknown): readonly string[] | undefined {
     const fields = objectContractOf(this.#contract, object)?.confidential ?? [];
     return fields.length === 0 ? undefined : fields.map(({ field }) => confidentialText(value, field));
   }
 
-  /** Whether objects of its type have confidential texts. */
+  /** Whether the object's type has confidential fields. */
   isWatched(object: string): boolean {
     return (objectContractOf(this.#contract, object)?.confidential ?? []).length > 0;
   }
 
-  /** The texts that are watched for an object. */
+  /** The strings indexed for an object. */
   current(object: string): readonly string[] | undefined {
     return this.#textsOf.get(object);
   }
 
-  /** How many objects are watched. */
+  /** The number of indexed objects. */
   get size(): number {
     return this.#textsOf.size;
   }
 
-  /** Every object that is watched, with its texts. */
+  /** Every indexed object, with its strings. */
   entries(): IterableIterator<[object: string, texts: readonly string[]]> {
     return this.#textsOf.entries();
   }
 
-  /** Takes over the newest value of an object; null forgets it. Texts shorter than six letters and digits are not watched. */
+  /** Indexes an object's latest value; null removes it. Strings with fewer than six letters and digits are ignored. */
   update(object: string, value: unknown): void {
     const texts = this.textsOf(object, value);
     if (texts) this.take(object, value === null ? undefined : texts);
   }
 
-  /** Takes over what {@link textsOf} gave for the newest value of an object; undefined forgets it. */
+  /** Indexes the result of {@link textsOf} for an object's latest value; undefined removes the object. */
   take(object: string, texts: readonly string[] | undefined): void {
     const fields = objectContractOf(this.#contract, object)?.confidential ?? [];
     const previous = this.#textsOf.get(object);
@@ -80,7 +80,7 @@ export class ConfidentialIndex {
     for (const [index, text] of texts.entries()) this.#add(text, object, fields[index]?.field ?? "");
   }
 
-  /** The first confidential text in a normalised text for which `isLeak` says yes; see {@link FindConfidential}. */
+  /** The first confidential string in `normalised` for which `isLeak` is true; see {@link FindConfidential}. */
   readonly find: FindConfidential = (normalised, isLeak) => {
     for (let at = 0; at + CONFIDENTIAL_LENGTH_MIN <= normalised.length; at++) {
       if (this.#sieve[meshOf(normalised, at)] === 0) continue;

@@ -15,19 +15,17 @@ import { changedFields, collectText } from "./json-values.ts";
 import { normalise } from "./normalise.ts";
 import type { AcceptanceRecord } from "./record.ts";
 
-/** The objects that hold a text, with the field it is in. */
+/** Maps each object that contains a string to the field that contains it. */
 export type ConfidentialOwners = ReadonlyMap<string, string>;
 
-/** A confidential text found in a normalised text, with every object that holds it. */
+/** A confidential string that was found, with every object that contains it. */
 export interface ConfidentialHit {
   /** Normalised. */
   readonly text: string;
   readonly owners: ConfidentialOwners;
 }
 
-/**
- * Finds, in a normalised text (see {@link normalise}), the first confidential text of the store for which `isLeak` says yes.
- */
+/** Searches a normalised string (see {@link normalise}) for the first confidential one for which `isLeak` is true. */
 export type FindConfidential = (
   normalised: string,
   isLeak: (hit: ConfidentialHit) => boolean,
@@ -43,7 +41,7 @@ export function namedObjects(
   return access.ok ? access.value : [];
 }
 
-/** The failed check `confidentiality`, or undefined. The detail names object and field, never the text. */
+/** Returns the `confidentiality` failure, if any. Its detail names the object and field, never the secret. */
 export function checkConfidentiality(
   access: readonly (ObjectAccess | Pick<ObjectAccess, "object">)[],
   record: AcceptanceRecord,

@@ -5,7 +5,7 @@ import type { CheckFailure } from "./define-acceptance.ts";
 import type { AcceptanceApplication } from "./prepare-acceptance.ts";
 import type { AcceptanceRecord } from "./record.ts";
 
-/** New versions must be written in the version's own schema: nobody could read them rightly otherwise. */
+/** New versions must be written in this application version's schema, or readers would misinterpret them. */
 export function schemaFailure({ contract }: AcceptanceApplication, record: AcceptanceRecord): CheckFailure | undefined {
   for (const { object, afterSchema } of record.writes) {
     const expected = objectContractOf(contract, object)?.version;

@@ -14,12 +14,12 @@ const BASE32_RUN = /\b(?:[A-Z2-7]{10,}|[a-z2-7]{10,})={0,6}/g;
 const REFERENCE = /&#|\\u[0-9a-fA-F]{4}/;
 const REFERENCES = /&#x([0-9a-fA-F]{1,6});?|&#(\d{1,7});?|\\u([0-9a-fA-F]{4})/g;
 
-/** An encoding of an encoding is looked into as well; deeper ones cost the intruder as much room as they hide. */
+/** Nested encodings are decoded to this depth; deeper nesting costs the attacker as much space as it hides. */
 const DEPTH_MAX = 2;
-/** Of the characters of a decoded text that can be one. */
+/** The minimum share of readable characters for decoded data to count as text. */
 const READABLE_SHARE = 0.9;
 
-/** Normalised forms of the texts and numbers of a JSON value (`values`) and its keys. */
+/** Normalised forms of a JSON value's strings and numbers (`values`) and of its keys. */
 export function decodedForms(values: readonly string[], keys: readonly string[]): string[] {
   const forms = [normalise(keys.join(""))];
   collectForms(values.join("\n"), 0, forms);
@@ -51,7 +51,7 @@ function* decodings(raw: string): Generator<string> {
 
 const REPLACEMENT_CHARACTER = 0xfffd;
 
-/** Most of what is decoded at random is no text: not worth a second look. */
+/** Most speculative decoding yields garbage, which is not worth scanning. */
 function isReadable(text: string): boolean {
   const strangeMax = text.length * (1 - READABLE_SHARE);
   for (let at = 0, strange = 0; at < text.length; at++) {
@@ -63,7 +63,7 @@ function isReadable(text: string): boolean {
 }
 
 const A = 97;
-/** So many arguments a call takes anywhere. */
+/** An argument count that is safe in any function call. */
 const CODES_AT_ONCE = 8_192;
 
 function textOfCodes(codes: number[]): string {
@@ -93,7 +93,7 @@ function character(hex: string | undefined, code: string | undefined): string {
   return point <= 0x10ffff ? String.fromCodePoint(point) : "";
 }
 
-/** The two halves of a character beyond U+FFFF keep their order. */
+/** Keeps surrogate pairs in order. */
 function reversed(text: string): string {
   const codes = new Array<number>(text.length);
   for (let at = 0, to = text.length - 1; at < text.length; at++) {
@@ -115,26 +115,26 @@ const codesDecoded = (run: string): string => textOf(run.trim().split("\n").map(
 const utf8Decoder = new TextDecoder("utf-8");
 const textOf = (bytes: readonly number[]): string => utf8Decoder.decode(new Uint8Array(bytes));
 
-/** Every word of eight letters may be base64, and names of fields come again in every change. */
+/** A cache: any eight-letter word may be base64, and field names recur in every change. */
 const formsOfWords = new Map<string, readonly string[]>();
 const WORD = /^[A-Za-z_-]{8,32}$/;
 const WORDS_MAX = 512;
 
-/** Of a run decoded at its four alignments: what stands before the secret shifts it. */
+/** Decodes a run at all four alignments, because a prefix shifts the secret. */
 function base64Forms(run: string, depth: number): readonly string[] {
   const known = depth === 0 ? formsOfWords.get(run) : undefined;
   if (known) return known;
   const forms: string[] = [];
   for (let skip = 0; skip < 4; skip++) collectDecoded(base64Decoded(run.slice(skip)), depth, forms);
   if (depth === 0 && WORD.test(run)) {
-    // A copy: a part of a text keeps all of that text in memory.
+    // Copy the string: a substring keeps its parent string in memory.
     formsOfWords.set([...run].join(""), forms);
     trimOldest(formsOfWords, WORDS_MAX);
   }
   return forms;
 }
 
-/** By character code: a digit's place in its alphabet. */
+/** Maps a character code to the digit's position in its alphabet. */
 function valuesOf(...alphabets: readonly string[]): Uint8Array {
   const values = new Uint8Array(128);
   for (const digits of alphabets)

@@ -7,13 +7,13 @@ import type { DataOf, IsDerived } from "../data/data-types.ts";
 import type { EmittedEffect } from "../effects/effect-contract.ts";
 import type { AcceptanceView } from "./acceptance-view.ts";
 
-/** A failed check: its stable name and a sentence for administrators. */
+/** A failed check: its stable name and a message for administrators. */
 export interface CheckFailure {
   readonly check: string;
   readonly detail: string;
 }
 
-/** One check: undefined when it holds. */
+/** A check; returns undefined when it passes. */
 export type Check<View> = (view: View) => CheckFailure | undefined;
 
 export type ViewOf<Contract extends ContractDefinition, Name extends OperationName<Contract>> = AcceptanceView<
@@ -36,7 +36,7 @@ interface Accepts<Contract extends ContractDefinition, Name extends OperationNam
 }
 
 type Derives<Contract extends ContractDefinition, Name extends OperationName<Contract>> = {
-  /** The one right reply. Fields that the output schema does not name are dropped, if it is a `z.object`. */
+  /** The only correct reply. If the output schema is a `z.object`, fields that it does not list are dropped. */
   readonly reply: (view: StateViewOf<Contract, Name>) => OutputOf<Contract, Name>;
 } & (Contract["operations"][Name] extends { readonly readOnly: true }
   ? Partial<Accepts<Contract, Name>>
@@ -61,7 +61,7 @@ export type AcceptanceDefinition<Contract extends ContractDefinition> = {
   readonly [Name in OperationName<Contract>]: OperationAcceptance<Contract, Name>;
 };
 
-/** An acceptance test as the infrastructure holds it, whatever its contract. */
+/** An acceptance test without its contract's types, as the infrastructure uses it. */
 export interface AcceptanceRoutine {
   /** Absent only in a derived read-only operation. */
   readonly accept?: (view: AcceptanceView) => CheckFailure | undefined;

@@ -23,7 +23,7 @@ export function derivedReply(
   routine: AcceptanceRoutine | undefined,
   view: AcceptanceView,
 ): unknown {
-  // A tester has the server's reply in its view. The function must not be able to copy it.
+  // A tester's view contains the server's reply. Hide it, so that the function cannot copy it.
   const body = routine?.reply?.({ ...view, reply: { status: 200, body: undefined } });
   return meantValue(readersOf(contract).output(view.operation), plainJson(body, "the reply"));
 }

@@ -26,7 +26,7 @@ export function changedFields(before: unknown, after: unknown): string[] | undef
   );
 }
 
-/** Collects every text and number of a JSON value into `values` and every key into `keys`. */
+/** Collects every string and number of a JSON value into `values` and every key into `keys`. */
 export function collectText(value: unknown, values: string[], keys: string[]): void {
   if (typeof value === "string") values.push(value);
   else if (typeof value === "number") values.push(String(value));

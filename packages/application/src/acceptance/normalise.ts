@@ -7,5 +7,5 @@ export function normalise(text: string): string {
     .replace(/[^\p{L}\p{N}]+/gu, "");
 }
 
-/** A text of fewer letters and digits than this is too common to be recognised as confidential. */
+/** A string with fewer letters and digits is too common to be recognised as confidential. */
 export const CONFIDENTIAL_LENGTH_MIN = 6;

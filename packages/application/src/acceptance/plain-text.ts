@@ -11,16 +11,16 @@ import { marked } from "./strength.ts";
 export interface PlainTextOptions {
   /** Top-level fields of the reply that may hold anything. */
   readonly except?: readonly string[];
-  /** Characters of text that neither input nor objects explain, in all of the reply. Default 500. */
+  /** The maximum number of characters in the whole reply that occur in neither input nor objects. Default 500. */
   readonly unexplainedMax?: number;
 }
 
 const UNEXPLAINED_MAX = 500;
-/** Words of languages that are written with blanks are seldom longer. */
+/** Words are rarely longer in languages that separate them with spaces. */
 const WORD_LENGTH_MAX = 45;
-/** From here on a run is long enough for letters and digits to tell what it is. */
+/** The minimum length at which the mix of letters and digits reveals an encoding. */
 const RUN_LENGTH_MIN = 10;
-/** Bits per character: of a long word up to 3.8, of an encoding of the same length more than 4. */
+/** Bits per character: a long word has up to 3.8, encoded data of the same length more than 4. */
 const ENTROPY_MAX = 4;
 
 /** Failed check: `plain-text`. */
@@ -61,7 +61,7 @@ function textsOf(body: unknown, except: readonly string[]): { field: string; tex
     });
 }
 
-/** Long, or letters and digits or cases mixed as no word has them, and as irregular as an encoding. */
+/** True for a run that is very long, mixes digits, cases or symbols unlike a word, or has high entropy. */
 function looksEncoded(run: string): boolean {
   if (run.length > WORD_LENGTH_MAX) return true;
   if (run.length < RUN_LENGTH_MIN) return false;

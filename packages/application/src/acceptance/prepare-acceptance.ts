@@ -15,7 +15,7 @@ import type { AcceptanceRoutine } from "./define-acceptance.ts";
 export interface AcceptanceApplication {
   readonly contract: ContractJson;
   readonly routines: ReadonlyMap<string, AcceptanceRoutine>;
-  /** Export `upgrades` of acceptance.ts: steps of objects' schemas. */
+  /** The `upgrades` export of acceptance.ts: the upgrade steps for object schemas. */
   readonly upgrades: unknown;
 }
 
@@ -27,7 +27,7 @@ export const routineOf = (routines: unknown, operation: string): AcceptanceRouti
   builtInRoutine(operation) ??
   (isRecord(routines) && Object.hasOwn(routines, operation) ? (routines[operation] as AcceptanceRoutine) : undefined);
 
-/** `routines` is the default export of acceptance.ts, `upgrades` the one of that name, both still unchecked. */
+/** `routines` and `upgrades` are the default and `upgrades` exports of acceptance.ts, not yet validated. */
 export function prepareAcceptance(
   contract: ContractJson,
   routines: unknown,
@@ -67,7 +67,7 @@ export function prepareAcceptance(
   return ok({ contract, routines: found, upgrades });
 }
 
-/** Before the first value comes: what cannot be opened is found where an application is prepared. */
+/** Loads the schemas eagerly, so that an invalid one fails when the application is prepared. */
 function openReaders(contract: ContractJson): void {
   const readers = readersOf(contract);
   for (const operation of Object.keys(contract.operations)) {

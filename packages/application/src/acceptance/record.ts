@@ -7,7 +7,7 @@
 export interface RecordedRead {
   readonly object: string;
   readonly value: unknown;
-  /** Schema version it is stored in; absent: that of the version that judges. */
+  /** The stored schema version; defaults to that of the application version that runs the test. */
   readonly schema?: number;
 }
 
@@ -15,7 +15,7 @@ export interface RecordedRead {
 export interface RecordedWrite {
   readonly object: string;
   readonly before: unknown;
-  /** Schema versions they are stored in; absent: that of the version that judges. */
+  /** The stored schema versions; default to that of the application version that runs the test. */
   readonly beforeSchema?: number;
   readonly after: unknown;
   readonly afterSchema?: number;
@@ -40,12 +40,12 @@ export interface AcceptanceRecord {
   readonly seed?: string;
   readonly reads: readonly RecordedRead[];
   readonly writes: readonly RecordedWrite[];
-  /** Absent when the log is lost: no failure. */
+  /** Absent when the access log was lost, which is not a failure. */
   readonly accesses?: readonly RecordedAccess[];
   readonly reply: { readonly status: number; readonly body: unknown };
 }
 
-/** Outcome of an acceptance test. `check` is a stable name, `detail` a sentence for administrators. */
+/** Outcome of an acceptance test. `check` is a stable name, `detail` a message for administrators. */
 export type AcceptanceOutcome =
   | { readonly pass: true }
   | { readonly pass: false; readonly check: string; readonly detail: string };

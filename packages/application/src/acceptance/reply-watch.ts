@@ -16,24 +16,24 @@ export interface WatchedReply {
   readonly server: string;
   readonly operation: string;
   readonly body: unknown;
-  /** Objects the operation names: what they hold is the client's to know. Asked only of replies that hold something unusual. */
+  /** The objects that the operation names, which the client may see. Called only for replies with unusual words. */
   readonly named: () => Iterable<string>;
-  /** What the client sent, and the objects as they were: words from there tell nobody anything new. */
+  /** The client's input and the objects' previous values. Words from these reveal nothing new. */
   readonly known: readonly unknown[];
 }
 
-/** A confidential text that was told in parts. */
+/** A confidential string that was leaked in fragments. */
 export interface PartedLeak {
   readonly object: string;
   readonly field: string;
-  /** Over how many replies. */
+  /** The number of replies that the leak spans. */
   readonly replies: number;
 }
 
 const REPLIES_MAX = 16;
 const FRAGMENT_LENGTH_MAX = 256;
 const SERVERS_MAX = 64;
-/** A word in so many replies of an operation belongs to its wording. */
+/** A word that occurs in this many replies of an operation counts as its standard wording. */
 const USUAL_FROM = 3;
 const WORDS_MAX = 2_048;
 const OPERATIONS_MAX = 256;
@@ -53,7 +53,7 @@ export class ReplyWatch {
     this.#find = find;
   }
 
-  /** Takes a reply in; a leak when it completes a text that no operation of the last replies named. */
+  /** Records a reply. Returns a leak if it completes a secret of an object that no recent operation named. */
   seen({ server, operation, body, named, known }: WatchedReply): PartedLeak | undefined {
     const text = this.#unusual(operation, body, known);
     if (text === "") return undefined;
@@ -64,14 +64,14 @@ export class ReplyWatch {
     fragments.push({ text: text.slice(0, FRAGMENT_LENGTH_MAX), named: new Set(named()) });
     if (fragments.length > REPLIES_MAX) fragments.shift();
     const leak = fragments.length > 1 ? this.#leakIn(fragments) : undefined;
-    // Told once: what was put together begins anew.
+    // Reset the fragments, so that the leak is reported once.
     if (leak) this.#fragments.delete(server);
     return leak;
   }
 
   #unusual(operation: string, body: unknown, explained: readonly unknown[]): string {
     const usual = this.#usualWords(operation);
-    // Most replies are numbers under names that every reply has: nothing can be hidden there.
+    // Most replies contain only numbers under the usual keys, which cannot hide anything.
     if (isPlain(body, usual)) return "";
     const values: string[] = [];
     collectText(body, values, values);
@@ -96,7 +96,7 @@ export class ReplyWatch {
 
   #leakIn(fragments: readonly Fragment[]): PartedLeak | undefined {
     const named = new Set(fragments.flatMap((fragment) => [...fragment.named]));
-    // What one reply shows alone is for its acceptance test to find.
+    // A leak within a single reply is left to the acceptance test.
     let alone: (readonly string[])[] | undefined;
     let leak: PartedLeak | undefined;
     const joined = fragments.map(({ text }) => text).join("");

@@ -28,9 +28,9 @@ import type { AcceptanceApplication } from "./prepare-acceptance.ts";
 import type { AcceptanceOutcome, AcceptanceRecord } from "./record.ts";
 
 export interface AcceptanceHelpers {
-  /** Looks confidential texts up in the caller's store; without it the leak check is left to the caller. */
+  /** Searches the caller's store for confidential strings. Without it, the leak check is left to the caller. */
   readonly findConfidential?: FindConfidential;
-  /** Where in the author's sources a routine threw. */
+  /** Maps an error thrown by a routine to locations in the developer's sources. */
   readonly framesOf?: (error: Error) => string;
 }
 
@@ -108,13 +108,13 @@ function checkedScope(
   return { operation, access: [...scope.access.values()], record, results: scope.results };
 }
 
-/** The refusal that the state before the change calls for, in a derived operation. */
+/** The refusal that the previous state requires, in a derived operation. */
 function dueRefusal({ routines }: AcceptanceApplication, { operation, record, results }: Change): string | undefined {
   const reads = [...record.reads, ...record.writes.map(({ object, before }) => ({ object, value: before }))];
   return derivedRefusal(operation, routines.get(operation.name), viewOf({ ...record, reads, writes: [] }, results));
 }
 
-/** Every value as this version's contract has it. */
+/** The record with every value converted to this version's contract. */
 function meantRecord(application: AcceptanceApplication, given: AcceptanceRecord): AcceptanceRecord {
   const record = inCurrentSchemas(application, given);
   const input = meantInput(application.contract, record.operation, record.input);
@@ -185,7 +185,7 @@ function checkSuccess(application: AcceptanceApplication, change: Change): Check
   return { check: "reply-derived", detail: "the reply does not match the one derived from the state" };
 }
 
-/** A refusal changes nothing, reads as the contract says, and its predicate holds on the versions read (A37). */
+/** A refusal must write nothing, match the contract's text, and satisfy its predicate on the versions read (A37). */
 function checkRefusal(application: AcceptanceApplication, change: Change): CheckFailure | undefined {
   const { operation, record, results } = change;
   const refusal = Object.keys(operation.refusals).find((name) =>

@@ -7,7 +7,7 @@ import type { ContractJson } from "../contract/contract-json.ts";
 import { objectContractOf } from "../contract/contract-json.ts";
 import type { AcceptanceRecord, RecordedAccess, RecordedRead, RecordedWrite } from "./record.ts";
 
-/** A change as texts; null: the object does not exist. */
+/** A change as JSON strings; null means that the object does not exist. */
 export interface StoredRecord {
   readonly operation: string;
   readonly applicationVersion: string;
@@ -18,7 +18,7 @@ export interface StoredRecord {
   readonly reads: readonly { readonly object: string; readonly bytes: string | null }[];
   readonly writes: readonly { readonly object: string; readonly before: string | null; readonly after: string }[];
   readonly accesses?: readonly RecordedAccess[];
-  /** Of {status, body}. */
+  /** The JSON of {status, body}. */
   readonly reply: string;
 }
 
@@ -33,7 +33,7 @@ function parse(bytes: string | null): Parsed {
   }
 }
 
-/** With the schema version it is stored in, where that is another than the contract's. */
+/** Includes the stored schema version if it differs from the contract's. */
 function parseObject(contract: ContractJson, object: string, bytes: string | null): Parsed {
   if (bytes === null) return { ok: true, value: null };
   const { schemaVersion, text } = parseStored(bytes);
@@ -42,13 +42,13 @@ function parseObject(contract: ContractJson, object: string, bytes: string | nul
   return !parsed.ok || isCurrent ? parsed : { ...parsed, schema: schemaVersion };
 }
 
-/** Undefined when reply or state is no JSON. */
+/** Undefined when the reply or the state is not valid JSON. */
 export function recordOfStored(contract: ContractJson, stored: StoredRecord): AcceptanceRecord | undefined {
   const reply = parse(stored.reply);
   const input = parse(stored.input);
   if (!reply.ok || !input.ok || typeof reply.value !== "object" || reply.value === null) return undefined;
   const reads: RecordedRead[] = [];
-  // What is written was mostly read before.
+  // Cache the parsed reads: most written objects were also read.
   const read = new Map<string, { readonly bytes: string | null; readonly value: Parsed }>();
   for (const { object, bytes } of stored.reads) {
     const value = parseObject(contract, object, bytes);

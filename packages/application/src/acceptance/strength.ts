@@ -14,11 +14,11 @@ interface Mark {
   readonly inner: readonly unknown[];
 }
 
-/** The check, marked as a combinator's; `inner`: the checks it is made of. */
+/** Marks a check as built by a combinator. `inner` lists its nested checks. */
 export const marked = <Check extends object>(kind: string, check: Check, inner: readonly unknown[] = []): Check =>
   Object.assign(check, { [MARK]: { kind, inner } satisfies Mark });
 
-/** Combinators of one check by kind; `all` counts for what is in it. */
+/** Counts a check's combinators by kind; `all` counts as its contents. */
 export function countCombinators(check: unknown): Record<string, number> {
   const counts: Record<string, number> = {};
   const visit = (each: unknown): void => {
@@ -34,7 +34,7 @@ export function countCombinators(check: unknown): Record<string, number> {
   return counts;
 }
 
-/** The contract with the strength of each operation's acceptance test noted in it. */
+/** The contract, annotated with the strength of each operation's acceptance test. */
 export function withStrength({ contract, routines }: AcceptanceApplication): ContractJson {
   const strength: Record<string, OperationStrength> = {};
   for (const [operation, { accept, reply, refusals }] of routines) {

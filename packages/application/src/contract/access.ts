@@ -120,7 +120,7 @@ export function correlationOf(contract: ContractJson, object: string): string | 
   return correlation;
 }
 
-/** How many parts keys of this type have, and which of them objects that live together share. Asked for each object of each request. */
+/** The number of parts in this type's keys, and which one co-located objects share. Called per object and request. */
 function keyPatternOf(type: ObjectContract): { readonly parts: number; readonly correlated: number } {
   let pattern = keyPatterns.get(type);
   if (!pattern) {
@@ -155,7 +155,7 @@ function accessOf(contract: ContractJson, name: string): ParsedAccess | undefine
   return access;
 }
 
-/** Templates of a bundled contract were parsed when it was bundled; one that does not parse is a broken bundle. */
+/** The bundler has validated the templates, so a parse error means a corrupt bundle. */
 function mustParse(source: string): Template {
   const template = parseTemplate(source);
   if (!template.ok) throw new Error(`contract: ${template.error}`);

@@ -17,14 +17,14 @@ import { fieldsLost, isSameSchema, narrowings, readableBy } from "./schema/schem
 export interface ContractComparison {
   /** Empty: the new version may be deployed. */
   readonly problems: readonly ContractProblem[];
-  /** What people should know. */
+  /** Warnings that do not block the deployment. */
   readonly notes: readonly ContractProblem[];
   /** Can the old version read what the new one wrote? */
   readonly rollback: { readonly isPossible: boolean; readonly sentence: string };
 }
 
 export interface ComparisonOptions {
-  /** Called lately: clients would be refused. Default: every operation is in use. */
+  /** Whether it was called recently, so that removing it would break clients. Default: every operation is in use. */
   readonly isInUse?: (operation: string) => boolean;
 }
 
@@ -78,7 +78,7 @@ function compareOperation(
   note: Report,
 ): void {
   for (const { path, message } of narrowings(before.input, after.input)) problem(where, "input", at(path, message));
-  // A reply may say more than before, but nothing else in the place of what clients read.
+  // A reply may gain fields, but those that clients already read must stay compatible.
   for (const { path, message } of readableBy(before.output, after.output)) problem(where, "output", at(path, message));
   const closed =
     after.allow.length > 0 && (before.allow.length === 0 || before.allow.some((role) => !after.allow.includes(role)));
@@ -134,7 +134,7 @@ function compareObject(
       note(where, "confidential", `"${field}" is no longer confidential`);
 }
 
-/** Schemas of the new version, read by the old one. */
+/** Checks whether the old version can read the new version's schemas. */
 function compareBack(before: ContractJson, after: ContractJson): ContractComparison["rollback"] {
   const unreadable: string[] = [];
   const lost: string[] = [];

@@ -32,7 +32,7 @@ import type { PathStep } from "./template.ts";
 import { parseTemplate } from "./template.ts";
 import { reportUnsatisfiable } from "./unsatisfiable.ts";
 
-/** What is wrong: `where` is `operation transfer`, `object account`, `genesis` or `contract`; `field` the field of it. */
+/** `where` is `operation transfer`, `object account`, `genesis` or `contract`; `field` is the field within it. */
 export interface ContractProblem {
   readonly where: string;
   readonly field: string;
@@ -52,7 +52,7 @@ const DEADLINE_MS_MAX = 60_000;
 type Report = (field: string, message: string) => void;
 
 interface KnownObjects {
-  /** Those that are in order. */
+  /** The object types that are valid. */
   readonly objects: Readonly<Record<string, ObjectContract>>;
   readonly types: ReadonlySet<string>;
   /** The contract's default of an operation's `derived`. */
@@ -218,7 +218,7 @@ function compileQuarantine(
 
 function compileAccess(
   { object: source = "", mode = "read", complete = false }: AccessDefinition,
-  /** Undefined when it is not in order itself. */
+  /** Undefined when the input schema is itself invalid. */
   input: JsonSchema | undefined,
   { objects, types }: KnownObjects,
   readOnly: boolean,
@@ -273,7 +273,7 @@ function compileGenesis(definition: ContractDefinition, contract: ContractJson, 
   });
 }
 
-/** As it is stored: what the schema makes of it, within the limits of every object. */
+/** A genesis value as stored: parsed by its schema and checked against the object limits. */
 function firstValue(
   contract: ContractJson,
   object: string,

@@ -18,7 +18,7 @@ import { mapSchemas } from "./schema/schema-walk.ts";
 
 type Report = (field: string, message: string) => void;
 
-/** Paths that the client API has itself. */
+/** Paths reserved by the client API. */
 const OWN_PATHS = /^\/(healthz|readyz|v1\/openapi\.json|v1\/(operations|requests)(\/.*)?)$/;
 const LITERAL_SEGMENT = /^(?!\.\.?$)[A-Za-z0-9._~:@-]*$/;
 /** Path of a route. @limit Contracts and queries */

@@ -11,7 +11,7 @@ import type { CorsContract, ErrorsContract, OperationRoute } from "./http-contra
 
 export type { OperationRoute };
 
-/** JSON Schema, draft 2020-12, as zod 4 writes it: for people, documents and comparisons. */
+/** JSON Schema, draft 2020-12, as zod 4 generates it. Used for documentation and version comparison. */
 export type JsonSchema = Readonly<Record<string, unknown>>;
 
 /** What an operation may do with an object it names: `write` replaces an existing one, `create` makes an absent one. */
@@ -47,7 +47,7 @@ export interface AccessTemplate {
   readonly mode: DeclaredMode;
   /** A successful request must really read (mode read) or write (write, create) every object named (drills A15, A38). */
   readonly complete: boolean;
-  /** The name of its result. This and what follows occur in scoped operations only. */
+  /** The name of its result. This field and the following ones occur only in scoped operations. */
   readonly as?: string;
   readonly when?: string;
   readonly unless?: string;
@@ -68,12 +68,12 @@ export interface RefusalContract {
 
 export interface OperationContract {
   readonly name: string;
-  /** Sentence for people with fields of the input in braces: `Transfer {amount} cents from {from} to {to}`. */
+  /** Human-readable title, with input fields in braces: `Transfer {amount} cents from {from} to {to}`. */
   readonly title: string;
   readonly description: string;
   readonly input: JsonSchema;
   readonly output: JsonSchema;
-  /** By which inputs and replies are judged; absent in bundles of before they were written down. */
+  /** Validation rules for inputs and replies; absent in older bundles. */
   readonly rules?: { readonly input: ValueRules; readonly output: ValueRules };
   readonly access: readonly AccessTemplate[];
   /** Its access list is more than templates over the input: data/scope.ts evaluates it, and all of it is read. */
@@ -85,9 +85,9 @@ export interface OperationContract {
   /** CPU time of one request with all its threads; absent: one and a half times its deadline. */
   readonly cpuMs?: number;
   readonly onQuarantine: "reject" | "hold";
-  /** With `hold`: how long, milliseconds; absent in bundles of before it could be said: `LIMITS.defaultHoldMs`. */
+  /** With `hold`: the hold time in milliseconds. Absent in older bundles, which use `LIMITS.defaultHoldMs`. */
   readonly holdMs?: number;
-  /** Roles of the principal that may call it; empty: everybody with a key. */
+  /** The roles that may call it; empty allows any client with a key. */
   readonly allow: readonly string[];
   readonly account?: AccountContract;
   /** Absent when the input has no `secret()` field. */
@@ -113,10 +113,10 @@ export interface ObjectContract {
   readonly version: number;
   /** Parts of the key after `type/`: `{customer}` or `{branch}/{teller}`. */
   readonly key: string;
-  /** The part of the key that is hashed to an object cluster; objects with equal parts live together. */
+  /** The part of the key that is hashed to an object cluster; objects with equal parts are co-located. */
   readonly correlation: string;
   readonly schema: JsonSchema;
-  /** By which values are judged; absent in bundles of before they were written down. */
+  /** Validation rules for values; absent in older bundles. */
   readonly rules?: ValueRules;
   readonly confidential: readonly ConfidentialField[];
   readonly indexes?: Readonly<Record<string, IndexContract>>;
@@ -124,12 +124,12 @@ export interface ObjectContract {
   readonly unique?: readonly (readonly string[])[];
   /** Its objects are in the one object cluster that queries and references can reach. */
   readonly linked?: true;
-  /** Its keys may hold any text, escaped. Linked types always may. */
+  /** Its keys may contain any string, escaped. Keys of linked types always may. */
   readonly anyKey?: true;
   readonly deletable?: true;
 }
 
-/** One object of the first state. */
+/** One object of the initial state. */
 export interface GenesisObject {
   readonly object: string;
   readonly value: unknown;
@@ -137,7 +137,7 @@ export interface GenesisObject {
 
 /** What an operation's acceptance test is made of, counted at bundling. */
 export interface OperationStrength {
-  /** How many of each kind: `conserves`, `only-changes`, `unchanged`, `must`; `custom` is a function of the developer's own. */
+  /** Counts by kind: `conserves`, `only-changes`, `unchanged`, `must`, and `custom` for hand-written functions. */
   readonly combinators: Readonly<Record<string, number>>;
   /** Refusals with a predicate. */
   readonly refusals: number;

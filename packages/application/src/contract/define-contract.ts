@@ -84,9 +84,9 @@ export interface OperationDefinition {
   readonly deadlineMs?: number;
   /** CPU time of one request with all its threads; default: one and a half times its deadline. */
   readonly cpuMs?: number;
-  /** What becomes of a request that is quarantined; default `reject`. */
+  /** What happens to a quarantined request; default `reject`. */
   readonly onQuarantine?: "reject" | "hold";
-  /** With `hold`: how long, milliseconds; default one hour. */
+  /** With `hold`: the hold time in milliseconds; default one hour. */
   readonly holdMs?: number;
   /** Client roles. In a contract with `users`, "anonymous" admits everybody and "user" every end user. */
   readonly allow?: readonly string[];
@@ -113,7 +113,7 @@ export interface ContractDefinition {
   readonly operations: Readonly<Record<string, OperationDefinition>>;
   /** Mail, webhooks and scheduled operations, by name. */
   readonly effects?: Readonly<Record<string, EffectDefinition>>;
-  /** The first objects; a function is called once, at bundling. */
+  /** The initial objects; a function is called once, at bundling. */
   readonly genesis?: readonly GenesisObject[] | (() => readonly GenesisObject[]);
 }
 

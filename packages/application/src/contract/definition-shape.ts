@@ -12,7 +12,7 @@ type Report = (field: string, message: string) => void;
 
 const text = z.string();
 const schema = z.custom<z.ZodType>((value) => typeof value === "object" && value !== null && "_zod" in value);
-/** What compile-contract.ts looks at itself. */
+/** Validated by compile-contract.ts instead. */
 const unchecked = z.unknown().optional();
 const named = z.record(text, z.unknown());
 const error = z.strictObject({ status: unchecked, body: unchecked }).optional();
@@ -41,7 +41,7 @@ const accessEntry = z
   })
   .partial();
 
-/** The parts of a contract, each looked at by itself so that a problem can name it. */
+/** The parts of a contract, validated separately so that an error can name the part. */
 export const SHAPES = {
   contract: z.strictObject({
     name: text,
@@ -116,7 +116,7 @@ export const SHAPES = {
   genesis: z.array(z.strictObject({ object: text, value: unchecked })),
 } as const;
 
-/** Reports everything that is not as the shape says; true when there is nothing. */
+/** Reports every deviation from the shape; returns true when there is none. */
 export function checkShape(part: keyof typeof SHAPES, value: unknown, report: Report): boolean {
   const shape: z.ZodType = SHAPES[part];
   const parsed = shape.safeParse(value);
@@ -153,7 +153,7 @@ function unknownKey(key: string, names: readonly string[]): string {
     : `"${key}" is unknown: did you mean "${nearest}"?`;
 }
 
-/** Names that the shape knows at this place. */
+/** The keys that the shape allows at this path. */
 function keysAt(shape: unknown, path: readonly PropertyKey[]): string[] {
   let current = shape;
   for (const step of path) {

@@ -8,7 +8,7 @@ import { evaluateAccess } from "./access.ts";
 import { type ContractJson, operationOf } from "./contract-json.ts";
 import type { FieldProblem } from "./template.ts";
 
-/** Empty when it is in order. An operation that the contract does not have is a problem of the whole input. */
+/** Empty when the input is valid. An unknown operation is reported as a problem with the whole input. */
 export function inputProblems(contract: ContractJson, operation: string, input: unknown): readonly FieldProblem[] {
   const secrets = operationOf(contract, operation)?.secrets;
   if (!secrets) return sealedInputProblems(contract, operation, input);
@@ -31,7 +31,7 @@ export function sealedInputProblems(
 ): readonly FieldProblem[] {
   const read = readersOf(contract).input(operation)?.read(input);
   if (read && !read.ok) return read.problems;
-  // What the schema lets through may still name no object: keys are plain text.
+  // Input that passes the schema may still yield an invalid object name, because keys allow only plain characters.
   const access = evaluateAccess(contract, operation, input);
   if (access.ok) return [];
   const { field, expected, got } = access.error;

@@ -2,7 +2,7 @@
 
 const DISTANCE_MAX = 3;
 
-/** The nearest of the names, when it is near enough to be a slip: `creat` → `create`, `readonly` → `readOnly`. */
+/** The closest name, if it is close enough to be a typo: `creat` → `create`, `readonly` → `readOnly`. */
 export function nearestName(given: string, names: readonly string[]): string | undefined {
   const wanted = given.toLowerCase();
   const limit = Math.min(DISTANCE_MAX, Math.ceil(given.length / 3));
@@ -13,7 +13,7 @@ export function nearestName(given: string, names: readonly string[]): string | u
   return best?.name;
 }
 
-/** Letters to insert, leave out or exchange (Levenshtein). */
+/** Levenshtein distance. */
 function distanceOf(left: string, right: string): number {
   let row = Array.from({ length: right.length + 1 }, (_, index) => index);
   for (const [index, letter] of [...left].entries()) {

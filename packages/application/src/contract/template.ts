@@ -36,7 +36,7 @@ const TICKET_FIELD = /^\$(user|new|newNumber|now|effect\d\d?)$/;
 const TYPE = /^\$?[a-z][a-z0-9-]{0,63}$/;
 const LITERAL = /^[A-Za-z0-9._~/-]*$/;
 
-/** Parses an object name template. The error says what is wrong, in words for the developer. */
+/** Parses an object name template. The error is a message for the developer. */
 export function parseTemplate(source: string): Result<Template, string> {
   const slash = source.indexOf("/");
   const type = slash < 0 ? source : source.slice(0, slash);
@@ -61,7 +61,7 @@ export function parseTemplate(source: string): Result<Template, string> {
   return ok({ source, type, parts });
 }
 
-/** The steps of what stands between braces; undefined when it is no path. */
+/** Parses the path between braces; undefined when it is invalid. */
 export function parseFieldPath(path: string): PathStep[] | undefined {
   if (!FIELD_PATH.test(path) && !TICKET_FIELD.test(path)) return undefined;
   return path.split(".").map((step) => {
@@ -134,7 +134,7 @@ function collectLeaf(value: unknown, field: string, found: string[]): FieldProbl
 
 const pointerOf = (steps: readonly PathStep[]): string => steps.map((step) => `/${step.name}`).join("");
 
-/** What a value is, in one or two words for an error message; never the value of a text. */
+/** Describes a value briefly for an error message, never including a string's contents. */
 export function describe(value: unknown): string {
   if (value === null) return "null";
   if (Array.isArray(value)) return "array";

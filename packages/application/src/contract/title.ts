@@ -4,7 +4,7 @@ import { operationOf } from "./contract-json.ts";
 
 const VALUE_LENGTH_MAX = 64;
 
-/** Falls back to the operation's name when it is unknown. Values of the input are shortened; they may be anything. */
+/** Falls back to the operation's name when it is unknown. Input values are untrusted and are truncated. */
 export function requestTitle(contract: ContractJson, operation: string, input: unknown): string {
   const title = operationOf(contract, operation)?.title;
   if (title === undefined) return operation;

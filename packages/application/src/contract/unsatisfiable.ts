@@ -114,7 +114,7 @@ function rangeOf({ minimum, maximum, exclusiveMinimum, exclusiveMaximum }: JsonS
   };
 }
 
-/** Why no value of at most so many bytes fits the schema; undefined when one may. */
+/** Why no value of at most `bytesMax` bytes satisfies the schema; undefined when one might. */
 function impossibility(schema: JsonSchema, bytesMax: number, path = ""): string | undefined {
   if ("default" in schema) return undefined;
   const own = ownImpossibility(schema, bytesMax);

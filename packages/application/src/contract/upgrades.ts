@@ -10,7 +10,7 @@ import type { ContractJson } from "./contract-json.ts";
 import { objectContractOf } from "./contract-json.ts";
 import { projected } from "./schema/schema-inclusion.ts";
 
-/** By object type and target version: the value in the version before → the value in this one. Pure and synchronous. */
+/** By object type and target version: converts a value from the previous version. Pure and synchronous. */
 export type Upgrades = Readonly<Record<string, Readonly<Record<number, (value: never) => unknown>>>>;
 
 /** Returns the functions as they are; a named export `upgrades` of execution.ts and of acceptance.ts. */
@@ -29,7 +29,7 @@ const own = (value: unknown, key: string): unknown =>
     ? (value as Readonly<Record<string, unknown>>)[key]
     : undefined;
 
-/** The value as this contract's version has it. Throws when a step is missing or throws. */
+/** Converts a value to this contract's schema version. Throws when a step is missing or throws. */
 export function valueNow(
   contract: ContractJson,
   upgrades: unknown,
@@ -51,7 +51,7 @@ export function valueNow(
   return value;
 }
 
-/** A step may change what it is given. */
+/** An upgrade step may mutate its argument. */
 const copyOf = (value: unknown): unknown => JSON.parse(JSON.stringify(value)) as unknown;
 
 /** Steps that are missing, for every type whose schema has a version beyond the first. */

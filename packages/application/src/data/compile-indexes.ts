@@ -1,4 +1,4 @@
-/** Checks the indexes and unique fields of an object type, and adds the index objects of the first state. */
+/** Checks the indexes and unique fields of an object type, and adds the index objects of the initial state. */
 import type {
   ContractJson,
   GenesisObject,
@@ -93,7 +93,7 @@ function checkFields(
   }
 }
 
-/** The first objects, followed by the index objects that they need. */
+/** The genesis objects, followed by the index objects that they need. */
 export function withIndexObjects(
   contract: ContractJson,
   genesis: readonly GenesisObject[],

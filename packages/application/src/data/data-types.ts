@@ -1,4 +1,4 @@
-/** The types of an operation's named results, worked out from its access list. */
+/** The types of an operation's named results, inferred from its access list. */
 import type { ContractDefinition, ObjectType, OperationName, ValueOf } from "../contract/define-contract.ts";
 
 /** The rows of a query, in order. `next` is the cursor of the following page, null on the last one. */

@@ -35,7 +35,7 @@ export function groupValue(value: unknown): Scalar {
   return value.slice(0, TEXT_LENGTH_MAX) + sha256(JSON.stringify(value)).slice(0, 40);
 }
 
-/** An `order` value. Long strings are ordered by their beginning. */
+/** An `order` value. Long strings are ordered by a prefix. */
 export const orderValue = (value: unknown): Scalar =>
   typeof value === "string" ? value.slice(0, TEXT_LENGTH_MAX) : scalarOf(value);
 

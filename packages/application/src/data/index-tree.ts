@@ -71,7 +71,7 @@ export class IndexTree {
     this.#compare = compare;
   }
 
-  /** Makes the entry present or absent. False when it was so already. */
+  /** Inserts or removes the entry. Returns false if nothing changed. */
   update(entry: Entry, isPresent: boolean): boolean {
     const before = this.#load(ROOT, undefined);
     const root = this.#updated(before, entry, isPresent);

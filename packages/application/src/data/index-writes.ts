@@ -29,7 +29,7 @@ export type IndexWrites =
       readonly kind: "derived";
       /** Index objects that the result depends on. */
       readonly reads: readonly string[];
-      /** While any are missing, `writes` means nothing. */
+      /** While any are missing, `writes` is invalid. */
       readonly missing: readonly string[];
       readonly writes: readonly { readonly object: string; readonly value: unknown }[];
     };
@@ -67,7 +67,7 @@ export function deriveIndexWrites(
   return { kind: "derived", reads: [...reader.needed], missing: [...reader.missing], writes: store.writes() };
 }
 
-/** Thrown inside one step when an object is missing. It is no Error, because no stack is needed. */
+/** Thrown within a step when an object is missing. It is not an Error, because no stack is needed. */
 const MISSING = Symbol("missing");
 
 class Overlay implements PageStore {
@@ -90,7 +90,10 @@ class Overlay implements PageStore {
     this.#written.set(object, value);
   }
 
-  /** Runs one step. Once something is missing, later steps serve only to find what else is, and their errors mean nothing. */
+  /**
+   * Runs one step. Once an object is missing, later steps only discover other missing ones, and their errors are
+   * ignored.
+   */
   attempt(step: () => void): void {
     try {
       step();

@@ -1,15 +1,15 @@
-/** Object names: keys made from any text, and the reserved names under which indexes are stored. */
+/** Object names: keys built from arbitrary strings, and the reserved names under which indexes are stored. */
 import { canonicalJson } from "@redoubt/shared";
 import { sha256 } from "./hashes.ts";
 
-/** Text that is a key as it stands. */
+/** A string that is a valid key without escaping. */
 export const PLAIN_KEY = /^[A-Za-z0-9_~-][A-Za-z0-9._~-]{0,127}$/;
 const ESCAPED_LENGTH_MAX = 128;
 const LONE_SURROGATE = /\p{Surrogate}/u;
 
 /**
- * One part of a key. Plain text stays as it is, other text is percent-encoded, and text that would be too long is replaced by
- * its hash. Different texts give different keys.
+ * Escapes one part of a key. A plain string is unchanged, any other is percent-encoded, and one that would be too long
+ * is replaced by its hash. Different strings give different keys.
  */
 export function escapeKey(part: string | number): string {
   const text = String(part);
@@ -23,7 +23,7 @@ export function escapeKey(part: string | number): string {
 
 const percentEncoded = (character: string): string => `%${character.charCodeAt(0).toString(16).toUpperCase()}`;
 
-/** The name of an object whose key may hold any text: `objectName("subscriber", "ada@example.org")`. */
+/** The name of an object whose key may be any string: `objectName("subscriber", "ada@example.org")`. */
 export const objectName = <Type extends string>(
   type: Type,
   ...key: readonly (string | number)[]
@@ -42,12 +42,12 @@ export const isIndexObject = (object: string): boolean =>
 
 const INDEX_KINDS = ["$index", "$count", "$unique"] as const;
 
-/** What the names of all index objects of a type begin with. */
+/** The name prefixes of all index objects of a type. */
 export const indexPrefixesOf = (type: string): string[] => INDEX_KINDS.map((kind) => `${kind}/${type}.`);
 
 const digestOf = (values: readonly unknown[]): string => sha256(canonicalJson(values)).slice(0, 40);
 
-/** What the names of an index's pages begin with. */
+/** The name prefix of an index's pages. */
 export const treeName = (type: string, index: string): string => `$index/${type}.${index}/`;
 
 export const countName = (type: string, index: string, group: readonly unknown[]): string =>

@@ -15,19 +15,19 @@ export function parseExpression(source: unknown): Expression {
 export interface Step {
   readonly entry: AccessTemplate;
   readonly type: ObjectContract;
-  /** Of an entry that names objects. */
+  /** Set for an entry that names objects. */
   readonly template: Template | undefined;
   readonly where: readonly (readonly [field: string, Expression])[];
-  /** The input and the ticket alone say which objects it names. */
+  /** The input and the ticket alone determine which objects it names. */
   readonly isStatic: boolean;
   readonly expressions: Readonly<Record<"when" | "unless" | "limit" | "offset" | "after" | "min" | "max", Expression>>;
 }
 
-/** Objects that stored data chooses, known beforehand only by the beginning of their names. */
+/** Objects selected by stored data, of which only the name prefix is known in advance. */
 export interface Reach {
   readonly object: string;
   readonly mode: "read" | "write";
-  /** `query`: a replica works out which of them are in scope. `index`: index maintenance may need any of them. */
+  /** `query`: a replica computes which of them are in scope. `index`: index maintenance may need any of them. */
   readonly prefix: "query" | "index";
 }
 

@@ -236,7 +236,7 @@ const stepsOf = (expression: Expression): readonly PathStep[] => ("steps" in exp
 
 const isMany = (template: Template): boolean => template.source.includes("[]");
 
-/** `$user` of a caller who is no end user has no value: it matches nothing, and never drops a filter. */
+/** For a caller who is not an end user, `$user` has no value: it matches nothing, and never drops a filter. */
 export function ticketValues(name: string, facts: RequestFacts): unknown[] {
   if (name === "$new") return [newIdOf(facts)];
   if (name === "$newNumber") return [newNumberOf(facts)];

@@ -1,4 +1,7 @@
-/** Scopes and index writes over stored bytes, in the form that the protocol's cores ask for. No application code runs here. */
+/**
+ * Computes scopes and index writes from stored bytes, in the form that the protocol cores need. No application code
+ * runs here.
+ */
 import { canonicalJson, fail, LIMITS, ok, parseStored, type Result, trimOldest } from "@redoubt/shared";
 import { evaluateAccess } from "../contract/access.ts";
 import { type ContractJson, objectContractOf, operationOf } from "../contract/contract-json.ts";
@@ -27,7 +30,7 @@ interface Declared {
 type Failed = { readonly kind: "failed"; readonly reason: "oversize" | "thrown"; readonly detail: string };
 type Write = { readonly object: string; readonly value: string };
 
-/** Parsed values that are kept: index pages and hot rows are read by every request. */
+/** The size of the cache of parsed values: every request reads index pages and hot rows. */
 const PARSED_MAX = 4_096;
 const PARSED_BYTES_MAX = 8 * 1024;
 
@@ -50,7 +53,7 @@ export class StoredData {
     return ok(declared.length > 0 ? declared : [NOTHING_LINKED]);
   }
 
-  /** Every object that the request reads, as far as `read` lets that be worked out. */
+  /** Every object that the request reads, as far as it can be determined with `read`. */
   resolve(
     ticket: TicketFacts & { readonly operation: string },
     inputText: string,

@@ -24,7 +24,7 @@ const MAIL_PAYLOAD = z.strictObject({
   text: z.string(),
 });
 
-/** The member `effects` of the contract's JSON; nothing for a contract without effects. */
+/** The `effects` field of the contract's JSON; omitted for a contract without effects. */
 export function compileEffects(
   definition: ContractDefinition,
   operations: Readonly<Record<string, OperationContract>>,
@@ -45,7 +45,7 @@ export function compileEffects(
   return { effects };
 }
 
-/** The member `effects` of an operation's JSON; nothing for one that emits none. */
+/** The `effects` field of an operation's JSON; omitted for one that emits none. */
 export const compileAllowances = ({ effects }: OperationDefinition): { readonly effects?: EffectAllowances } =>
   effects && Object.keys(effects).length > 0 ? { effects } : {};
 

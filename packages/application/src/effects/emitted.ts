@@ -63,7 +63,7 @@ function problemOf({ contract, operation }: Emitting, effect: Effect, earlier: r
   return wrong && `the payload of "${name}": ${wrong}`;
 }
 
-/** Returns the writes of one more effect, or throws for the handler's author. */
+/** Returns the writes for one more effect, or throws an error addressed to the handler's author. */
 export type Emit = (name: string, payload: unknown, options?: { readonly at?: number }) => readonly Write[];
 
 export function emitterOf(request: Emitting, facts: Facts): Emit {

@@ -32,7 +32,7 @@ const progress = z.strictObject({
 });
 const entry = progress.extend({ name, emittedBy: name, emittedAt: time });
 const stored = z.strictObject({ payload: z.unknown() });
-/** Makes each request a new one. */
+/** Makes each request unique. */
 const nonce = z.string().max(64);
 
 export const OUTBOX_OBJECTS = { entry, stored } as const;

@@ -41,7 +41,7 @@ export interface Transaction<Contract extends ContractDefinition> {
   ): void;
 }
 
-/** What the request is about besides its input; the same on every attempt. */
+/** The request's context besides its input; the same on every attempt. */
 export interface ExecutionContext<Refusals extends string = string, Data = unknown, Type extends string = string>
   extends RequestValues<Data, Type> {
   readonly requestId: string;

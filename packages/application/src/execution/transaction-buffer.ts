@@ -8,7 +8,7 @@ export class TransactionBuffer {
   readonly #read: (object: string) => unknown;
   readonly #seen = new Map<string, Promise<unknown>>();
   readonly #written = new Map<string, unknown>();
-  /** Calls that nobody may have awaited. */
+  /** Calls that the handler may not have awaited. */
   readonly #open = new Set<Promise<unknown>>();
   readonly transaction: Transaction<ContractDefinition>;
 
@@ -27,8 +27,8 @@ export class TransactionBuffer {
   }
 
   /**
-   * Whatever the handler began is done: a call without `await` counts, or fails the operation, instead of being lost or not as
-   * the moment wills.
+   * Waits for all calls that the handler started, so that one without `await` takes effect or fails the operation
+   * instead of depending on timing.
    */
   async finished(): Promise<void> {
     while (this.#open.size > 0) await Promise.all(this.#open);

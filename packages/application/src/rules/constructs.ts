@@ -6,7 +6,7 @@
 import { z } from "zod";
 import * as core from "zod/v4/core";
 
-/** A schema or check as zod makes it from its definition. */
+/** A zod constructor that builds a schema or check from its definition. */
 type Maker = new (definition: never) => core.$ZodType | core.$ZodCheck;
 
 /** By the name that zod gives the class, without its dollar sign. */
@@ -130,7 +130,7 @@ export const REFUSED: Readonly<Record<string, readonly [name: string, why: strin
 
 export type TextChange = (text: never) => unknown;
 
-/** Changes of a text that zod has itself: kept by name, since the function is not the developer's. */
+/** zod's built-in string transforms, which can be serialised by name because they contain no developer code. */
 export const TEXT_CHANGES: ReadonlyMap<string, TextChange> = new Map(
   Object.entries({
     trim: z.string().trim(),

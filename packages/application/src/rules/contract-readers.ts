@@ -29,7 +29,7 @@ export function readersOf(contract: ContractJson): ContractReaders {
   return readers;
 }
 
-/** Names that the contract lacks are not kept: anybody can make them up. */
+/** Unknown names are not cached, because any client can invent them. */
 function keptByName(make: (name: string) => ValueReader | undefined): (name: string) => ValueReader | undefined {
   const made = new Map<string, ValueReader>();
   return (name) => {
@@ -56,7 +56,7 @@ const makeReaders = (contract: ContractJson): ContractReaders => ({
   }),
 });
 
-/** Bundles of before rules were written down have the JSON Schema alone. */
+/** Older bundles have no rules, only the JSON Schema. */
 function readerOf(rules: ValueRules | undefined, schema: JsonSchema): ValueReader {
   if (rules) return openRules(rules);
   const parsed = z.fromJSONSchema(schema);
@@ -70,25 +70,25 @@ function readerOf(rules: ValueRules | undefined, schema: JsonSchema): ValueReade
 }
 
 /**
- * What an input means by the contract: with its defaults, without fields that are dropped. Everybody who looks into an input
- * does it by this; the text that was sent stays what is hashed, stored and compared.
+ * Parses an input by the contract, applying defaults and dropping stripped fields. Everything that inspects an input
+ * uses this; hashing, storage and comparison use the string as sent.
  */
 export function meantInput(contract: ContractJson, operation: string, input: unknown): unknown {
   const reader = readersOf(contract).input(operation);
   if (!reader?.alters) return input;
   const read = reader.read(input);
-  // Its keys are in the order of every other value.
+  // Use canonical key order, like every other value.
   return read.ok ? inCanonicalOrder(read.value) : input;
 }
 
-/** What a schema makes of a value that an operation gave; one that does not fit is left for the acceptance test to refuse. */
+/** Parses a value that an operation produced. An invalid one is left for the acceptance test to reject. */
 export function meantValue(reader: ValueReader | undefined, value: unknown): unknown {
   if (!reader?.alters) return value;
   const read = reader.read(value);
   return read.ok ? read.value : value;
 }
 
-/** What is wrong with a value that is to be stored or sent: it must be exactly what its schema makes of it. */
+/** Validates a value that is to be stored or sent: parsing it with its schema must leave it unchanged. */
 export function valueProblem(reader: ValueReader | undefined, value: unknown): string | undefined {
   const read = reader?.read(value);
   if (!read) return "the contract has no schema for it";

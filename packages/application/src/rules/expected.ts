@@ -36,7 +36,7 @@ const PHRASES: Readonly<Record<string, Phrase>> = {
   invalid_key: () => "a name that the contract allows",
 };
 
-/** For `safeParse`: takes the place of zod's own sentence. */
+/** An error map for `safeParse`, which replaces zod's own messages. */
 export const expectedOf = (issue: object): string => {
   const fields = issue as Readonly<Record<string, unknown>>;
   return PHRASES[String(fields.code)]?.(fields) ?? "a value that the contract allows";
@@ -48,7 +48,7 @@ function valuesText(values: unknown): string {
   return `one of ${list.join(", ")}`;
 }
 
-/** A number that must be an integer says so even when a text comes. */
+/** Lets the message say "integer" even when a string was received. */
 function isWhole(instance: unknown): boolean {
   const definition = (instance as core.$ZodType | undefined)?._zod?.def as
     | { readonly type?: string; readonly format?: string; readonly checks?: readonly core.$ZodCheck[] }
@@ -95,7 +95,7 @@ function problemsOfIssue(issue: core.$ZodIssue, before: Path, value: unknown): F
   return [{ field, expected: issue.message, got: describe(found.value) }];
 }
 
-/** Of several forms the one that the value fits best: it is wrong inside, not as a whole. */
+/** The union member that matches best: the one whose issues are nested rather than at the top level. */
 function nearestOf(forms: readonly (readonly core.$ZodIssue[])[]): readonly core.$ZodIssue[] | undefined {
   const inside = forms.filter((issues) =>
     issues.every(({ path, code }) => path.length > 0 || code === "unrecognized_keys"),
@@ -103,7 +103,7 @@ function nearestOf(forms: readonly (readonly core.$ZodIssue[])[]): readonly core
   return inside.sort((left, right) => left.length - right.length)[0];
 }
 
-/** Undefined when there is no such field; what an object only inherits is none. */
+/** Undefined when there is no such own property. */
 function valueAt(value: unknown, path: Path): { readonly value: unknown } | undefined {
   let current = value;
   for (const name of path) {

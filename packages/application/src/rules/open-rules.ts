@@ -14,9 +14,9 @@ export type ReadValue =
   | { readonly ok: false; readonly problems: readonly FieldProblem[] };
 
 export interface ValueReader {
-  /** The value as the schema means it, or what is wrong with it. */
+  /** The parsed value, or its problems. */
   read(value: unknown): ReadValue;
-  /** Some values mean another one; otherwise `read` gives what it was given. */
+  /** Parsing can change values; otherwise `read` returns its argument. */
   readonly alters: boolean;
 }
 
@@ -25,7 +25,7 @@ export function openRules({ nodes, alters }: ValueRules): ValueReader {
   return {
     alters,
     read(value) {
-      // Our words for what is wrong make zod several times slower also where nothing is.
+      // Try without the custom error map first: it makes zod several times slower even for valid values.
       const plain = core.safeParse(schema, value);
       const result = plain.success ? plain : core.safeParse(schema, value, { error: expectedOf });
       if (result.success) return { ok: true, value: alters ? result.data : value };
@@ -46,7 +46,7 @@ class Opener {
   schema(place: number): core.$ZodType {
     const made = this.#made.get(place);
     if (made) return made;
-    // Inside of itself: looked up when a value gets there.
+    // A recursive reference is resolved lazily.
     if (this.#begun.has(place))
       return new core.$ZodLazy({ type: "lazy", getter: () => this.#made.get(place) as core.$ZodType });
     this.#begun.add(place);

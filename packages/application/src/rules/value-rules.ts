@@ -4,18 +4,18 @@
  * bundling, and open-rules.ts turns them back into zod.
  */
 
-/** A value inside a definition; what JSON has no word for is a list that begins with a name. */
+/** A value inside a definition. Values that JSON cannot represent are tagged arrays. */
 export type Written =
   | null
   | boolean
   | number
   | string
-  /** Another schema or check: its place in `nodes`. */
+  /** Another schema or check, by its index in `nodes`. */
   | readonly ["node", number]
   | readonly ["regexp", source: string, flags: string]
   /** `Infinity` and `-Infinity`. */
   | readonly ["number", string]
-  /** A change of a text that zod has by name. */
+  /** One of zod's built-in string transforms, by name. */
   | readonly ["change", string]
   | readonly ["list", readonly Written[]]
   | readonly ["fields", readonly (readonly [name: string, value: Written])[]];
@@ -27,8 +27,8 @@ export interface RuleNode {
 }
 
 export interface ValueRules {
-  /** The first is the whole value's. */
+  /** The first node is the root. */
   readonly nodes: readonly RuleNode[];
-  /** Some values mean another one: defaults, fields that are dropped, trimmed texts. */
+  /** Parsing can change values: defaults, stripped fields, trimmed strings. */
   readonly alters: boolean;
 }

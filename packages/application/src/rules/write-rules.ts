@@ -18,7 +18,7 @@ export interface WrittenRules {
 type Part = core.$ZodType | core.$ZodCheck;
 type Definition = Readonly<Record<string, unknown>>;
 
-/** Of a definition: texts of errors are the server's own, and when a check runs is zod's business. */
+/** Definition fields that are not serialised: the server supplies error messages, and zod decides when a check runs. */
 const LEFT_OUT: ReadonlySet<string> = new Set(["error", "when", "_cachedInner"]);
 const ALTERING: ReadonlySet<string> = new Set(["ZodDefault", "ZodPrefault", "ZodURL", "ZodCheckOverwrite"]);
 
@@ -34,14 +34,14 @@ class Writer {
   alters = false;
   readonly #places = new Map<Part, number>();
 
-  /** Place of the part's node. A part that is met again, inside of itself perhaps, has one already. */
+  /** The index of the part's node. A part that was seen before, possibly recursively, already has one. */
   part(part: Part, path: string): number {
     const known = this.#places.get(part);
     if (known !== undefined) return known;
     const place = this.nodes.length;
     this.#places.set(part, place);
     const construct = nameOf(part);
-    // Its place is taken before its parts are written, which may refer to it.
+    // Reserve the index before writing the children, which may refer to it.
     this.nodes.push({ construct, definition: [] });
     if (Object.hasOwn(KEPT, construct))
       this.nodes[place] = { construct, definition: this.#definition(construct, part, path) };
@@ -79,7 +79,7 @@ class Writer {
   }
 
   #object(definition: Definition, path: string): void {
-    // Without a word about further fields, zod drops them.
+    // Without a catchall, zod strips unknown fields.
     if (definition.catchall === undefined) this.alters = true;
     for (const [name, field] of Object.entries(definition.shape as Readonly<Record<string, core.$ZodType>>)) {
       const isInherited = name in Object.prototype;
@@ -88,7 +88,7 @@ class Writer {
     }
   }
 
-  /** A default that is made anew each time would be the same for ever once it is written down. */
+  /** A default that is computed on each use would become a constant when serialised. */
   #default(definition: Definition, path: string): void {
     const first = JSON.stringify(definition.defaultValue);
     const later = Date.now() + CLOCK_STEP_MS;
@@ -126,7 +126,7 @@ class Writer {
   }
 }
 
-/** Constructs whose inner schema is about each item. */
+/** Constructs whose inner schema applies to each item. */
 const EACH: ReadonlySet<string> = new Set(["element", "valueType", "rest"]);
 const CLOCK_STEP_MS = 2;
 const below = (path: string, name: string): string => (path === "" ? name : `${path}.${name}`);
@@ -138,13 +138,13 @@ const definitionOf = (part: Part): Definition => part._zod.def as unknown as Def
 const nameOf = (part: Part): string =>
   ((part._zod as { constr?: { name?: string } }).constr?.name ?? "ZodCheck").replace(/^\$/, "");
 
-/** `z.describe()` and `z.meta()` among the checks only say something about a schema. */
+/** `z.describe()` and `z.meta()` appear among the checks but are only annotations. */
 const isAnnotation = (check: unknown): boolean =>
   isPart(check) && ["describe", "meta"].includes(String((check._zod.def as { check?: unknown }).check));
 
-/** Each of the changes makes something else of it, and each of the four Unicode normal forms. */
+/** Each built-in transform, and each of the four Unicode normal forms, gives a different result for this string. */
 const PROBE = " \u1E9B\u0323 A_b--C! ";
-/** The calls of zod's own changes, in any copy of zod that a bundler wrote. */
+/** Matches the source of zod's built-in transforms, in any bundled copy of zod. */
 const OWN_CALL =
   /^\(?([\w$]+)\)?=>(\1\.(trim|toLowerCase|toUpperCase|normalize)\([\w$]*\)|([\w$]+\.)?slugify\d*\(\1\));?$/;
 
@@ -155,8 +155,8 @@ function isSameChange(given: TextChange, known: TextChange): boolean {
 }
 
 /**
- * zod gives some checks a condition of its own, such as lengths only where there is one: the one that the same class gives a check
- * without any, in the application's own copy of zod.
+ * zod adds its own condition to some checks, such as checking a length only if there is one. Recognises it by comparing
+ * with a fresh check of the same class, from the application's copy of zod.
  */
 function isZodsCondition(part: Part, definition: Definition): boolean {
   const Same = (part._zod as unknown as { constr: new (definition: Definition) => Part }).constr;

@@ -24,7 +24,7 @@ export function sealForTrial(contract: ContractJson, name: string, input: unknow
 
 export interface ClientReply {
   readonly reply: AcceptanceRecord["reply"];
-  /** Whom an account operation has registered or signed in. Pass it to later calls as `{ user }`. */
+  /** The user that an account operation registered or logged in. Pass it to later calls as `{ user }`. */
   readonly user?: string;
 }
 

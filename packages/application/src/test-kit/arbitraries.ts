@@ -10,7 +10,7 @@ type Schema = JsonSchema;
 
 /** Items of a generated list when the schema allows more. */
 const ITEMS_MAX = 5;
-/** Length of a generated text when the schema allows more. */
+/** Length of a generated string when the schema allows more. */
 const TEXT_LENGTH_MAX = 40;
 const SMALL_MAX = 20;
 const MIDDLE_MAX = 200_000;
@@ -22,7 +22,7 @@ export function arbitraryOf(schema: JsonSchema, options: ArbitraryOptions = {}):
 }
 
 export interface ArbitraryOptions {
-  /** Texts that mean something to the application: tried as keys where any key is allowed, such as words of its source. */
+  /** Strings that are meaningful to the application, such as words from its source; tried where any key is allowed. */
   readonly words?: readonly string[];
 }
 
@@ -75,7 +75,7 @@ function without(schema: Schema): Schema {
   return rest;
 }
 
-/** All of them at once: their fields together, of the rest the last one's word. */
+/** Merges the schemas: their fields are combined, and for other keywords the last one wins. */
 function merged(schemas: readonly Schema[]): Schema {
   const properties = Object.assign({}, ...schemas.map((schema) => schema.properties ?? {})) as Schema;
   const required = schemas.flatMap((schema) => (Array.isArray(schema.required) ? (schema.required as string[]) : []));
@@ -176,7 +176,7 @@ function objects(schema: Schema, place: Place): fc.Arbitrary<unknown> {
   const known = fc.record(fields, { requiredKeys: required.filter((name) => Object.hasOwn(fields, name)) });
   const plain = known.map((value) => ({ ...value }));
   if (!isSchema(schema.additionalProperties) || Object.keys(properties).length > 0) return plain;
-  // Hostile keys are the subject of attacks on the code, not of requests.
+  // Hostile keys belong in attacks on the code, not in honest requests.
   const invented = fc.stringMatching(/^[a-z]{1,8}$/);
   const keys = place.words.length > 0 ? fc.oneof(invented, fc.constantFrom(...place.words)) : invented;
   return fc.dictionary(keys, build(schema.additionalProperties, place), { maxKeys: 3 }).map((value) => ({ ...value }));

@@ -1,4 +1,4 @@
-/** The outbox of a test kit. Nothing delivers mail or webhooks here: tests look at them. */
+/** The test kit's outbox. Mail and webhooks are not delivered; tests inspect them. */
 import { SCHEDULER_PRINCIPAL } from "@redoubt/shared";
 import type { ContractJson } from "../contract/contract-json.ts";
 import { OUTBOX_TYPE, type OutboxEffect, type OutboxEntry, PAYLOAD_TYPE } from "../effects/outbox.ts";

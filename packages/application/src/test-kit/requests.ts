@@ -16,7 +16,7 @@ import { withLeaf } from "./attack/leaves.ts";
 export interface RequestsOptions extends ArbitraryOptions {
   /** The objects that requests aim at, such as a `TestKit`. Default: those of `genesis`. */
   readonly state?: { objects(): readonly string[]; value(object: string): unknown };
-  /** Only these of them. Few objects meet each other more often. */
+  /** Restricts the targets to these objects. Fewer objects interact more often. */
   readonly objects?: readonly string[];
   /** Ids of the end users who call. Default: those that an object is named after through `{$user}`, else two invented ones. */
   readonly users?: readonly string[];
@@ -46,12 +46,12 @@ interface KeyChoice {
 }
 
 interface Existing {
-  /** A few of one type. */
+  /** A few objects of one type. */
   of(type: string): readonly string[];
   value(object: string): unknown;
 }
 
-/** Objects meant by default. */
+/** The number of objects targeted by default. */
 const OBJECTS_MAX = 6;
 const INVENTED_USERS = ["user-1", "user-2"];
 
@@ -113,7 +113,7 @@ function usersOf({ operations }: ContractJson, existing: Existing): readonly str
   return users.length > 0 ? [...new Set(users)] : INVENTED_USERS;
 }
 
-/** Paths that lead into the ticket or an earlier result are no field of the input, and nothing is set there. */
+/** Paths into the ticket or an earlier result are not input fields, so nothing is set there. */
 function placeOf(expression: unknown, part: number): KeyPlace[] {
   const path = typeof expression === "string" ? /^\{([^{}$]+)\}$/.exec(expression)?.[1] : undefined;
   return path === undefined ? [] : [{ steps: path.split("."), part }];
@@ -144,7 +144,7 @@ function choicesOf({ object: template, find, query }: AccessTemplate, existing: 
   ].filter(({ places }) => places.length > 0);
 }
 
-/** A key that is a hash of its text cannot be named again. */
+/** A hashed key cannot be converted back to its original string. */
 function unescaped(key: string): string | undefined {
   return key.startsWith("%%") ? undefined : decodeURIComponent(key);
 }

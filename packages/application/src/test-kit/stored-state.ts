@@ -21,7 +21,7 @@ export const storedBytes = (contract: ContractJson, object: string, value: unkno
     ? null
     : composeStored(objectContractOf(contract, object)?.version ?? FIRST_SCHEMA_VERSION, canonicalJson(value));
 
-/** What a handler is given of an input. */
+/** The input as a handler receives it. */
 export const inputAsExecuted = (contract: ContractJson, operation: string, input: unknown): unknown =>
   inCanonicalOrder(meantInput(contract, operation, input));
 
@@ -35,7 +35,7 @@ export interface RequestFacts {
   readonly seed?: string;
 }
 
-/** The index writes that an execution server adds when it commits. Throws where it would fail the request. */
+/** The index writes that an execution server adds at commit. Throws where the server would fail the request. */
 export function indexWritesOf(
   contract: ContractJson,
   writes: StoredOutput["writes"],
@@ -46,7 +46,7 @@ export function indexWritesOf(
   return derived;
 }
 
-/** The record that members make of a result. */
+/** The record that members build from a result. */
 export function recordOfResult(
   contract: ContractJson,
   { operation, applicationVersion, input, principal, now, seed }: RequestFacts,

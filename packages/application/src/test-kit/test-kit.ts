@@ -27,7 +27,7 @@ export interface ApplicationFiles {
   readonly contract: ContractDefinition;
   readonly execution: unknown;
   readonly acceptance: unknown;
-  /** Export `upgrades` of acceptance.ts, where schemas of objects have one. */
+  /** The `upgrades` export of acceptance.ts, if object schemas have upgrades. */
   readonly acceptanceUpgrades?: unknown;
 }
 
@@ -39,7 +39,7 @@ export interface TrialRequest {
   readonly now?: number;
 }
 
-/** One request's way through the kit. */
+/** The result of running one request in the kit. */
 export interface Trial extends ClientReply {
   readonly record: AcceptanceRecord;
   /**
@@ -60,7 +60,10 @@ export class TestKit {
   readonly #confidential: ConfidentialIndex;
   #requests = 0;
 
-  /** Begins with the objects of `genesis`. Throws naming every problem of contract and acceptance tests. */
+  /**
+   * Starts with the objects of `genesis`. Throws an error that lists every problem in the contract and acceptance
+   * tests.
+   */
   constructor(files: ApplicationFiles) {
     const contract = compileContract(files.contract);
     if (!contract.ok) throw new Error(problemText(contract.error));
@@ -83,7 +86,7 @@ export class TestKit {
     return [...this.#state.keys()];
   }
 
-  /** Sets an object without any operation, or deletes it with null. Its indexes follow. */
+  /** Sets an object directly, or deletes it with null, and updates its indexes. */
   put(object: string, value: unknown): void {
     const write = { object, value: storedBytes(this.contract, object, value) ?? "null" };
     const { writes } = indexWritesOf(this.contract, [write], (name) => this.#state.get(name) ?? null);
@@ -141,14 +144,14 @@ export class TestKit {
     return recordOfResult(contract, { ...facts, seed: requestId }, result, (object) => this.#state.get(object) ?? null);
   }
 
-  /** Judges a change without applying it: what a captured server might have sent. */
+  /** Judges a change without applying it, such as one that a compromised server might send. */
   judge(record: AcceptanceRecord): AcceptanceOutcome {
-    // Like a member, the test has a copy of its own: what it changes there, nobody sees.
+    // As on a member, the test gets its own copy, so its mutations have no effect.
     const copy = structuredClone(record);
     return runAcceptance(this.#application, copy, { findConfidential: this.#confidential.find });
   }
 
-  /** An execution server does not even send it. */
+  /** An execution server would not even send an oversized change. */
   #excess({ input, reply, writes }: AcceptanceRecord): AcceptanceOutcome | undefined {
     const detail = excessOf({
       input: canonicalJson(input),
@@ -158,7 +161,7 @@ export class TestKit {
     return detail === undefined ? undefined : { pass: false, check: "oversize", detail };
   }
 
-  /** As the traffic regulator answers a client. */
+  /** The error response that the traffic regulator would send. */
   #refused(operation: string, input: unknown, request: TrialRequest, errors: ReturnType<typeof inputProblems>): Trial {
     const detail = problemSentence(errors);
     const reply = { status: 400, body: { title: "The request is malformed", status: 400, detail, errors } };

@@ -6,7 +6,7 @@ import { type ContractJson, type OperationContract, operationOf } from "../contr
 export const ACCOUNT_PART = "$account";
 
 export interface AccountPart {
-  /** Null when a login's template names nobody. */
+  /** Null when a login's template matches no user. */
   readonly user: string | null;
   /** Null when the user has no password. */
   readonly verifier: string | null;

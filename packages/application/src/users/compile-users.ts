@@ -1,4 +1,4 @@
-/** Compiles and checks what a contract says about end users: `users`, each operation's `account`, and `secret()` fields. */
+/** Compiles and checks a contract's end-user settings: `users`, each operation's `account`, and `secret()` fields. */
 import type { ContractJson, JsonSchema, OperationContract } from "../contract/contract-json.ts";
 import type { ContractDefinition } from "../contract/define-contract.ts";
 import { schemaAt } from "../contract/schema/schema-path.ts";

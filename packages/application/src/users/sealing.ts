@@ -4,7 +4,7 @@ import type { FieldProblem } from "../contract/template.ts";
 import { openRules, type ReadValue, type ValueReader } from "../rules/open-rules.ts";
 import type { SecretsContract } from "./types.ts";
 
-/** Stands for the password of a login: nothing derived from it is stored. */
+/** Replaces a login's password, so that nothing derived from it is stored. */
 export const OMITTED_PASSWORD = "(omitted)";
 
 const readers = new WeakMap<SecretsContract, ValueReader>();

@@ -43,7 +43,7 @@ export function findSecrets(rules: ValueRules): FoundSecrets {
   const fields: string[] = [];
   const problems: string[] = [];
   const nodes = [...rules.nodes];
-  // Copies the nodes on the way to a secret: the same schema may also be used for a field that is not secret.
+  // Copy the nodes on the path to a secret: the same schema may also be used for a field that is not secret.
   const visit = (place: number, path: string, isSecret: boolean, above: readonly number[]): Written => {
     const node = rules.nodes[place] as RuleNode;
     const marked = isSecret || isMarked(node);

@@ -6,7 +6,7 @@ export type AuthClient = PrismaClient;
 
 const connectionsMax = 5;
 
-/** Connects lazily; `$disconnect()` ends it. */
+/** Connects lazily; `$disconnect()` closes the connection. */
 export function createAuthClient(url: string): AuthClient {
   return new PrismaClient({ adapter: poolAdapter(url, connectionsMax), transactionOptions });
 }

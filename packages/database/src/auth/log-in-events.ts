@@ -12,13 +12,13 @@ import type { AuthClient } from "./client.ts";
 export interface LogInEvent {
   readonly id: string;
   readonly at: Date;
-  /** E-mail address and role of who did it; both empty for whoever was refused. */
+  /** The user's e-mail address and role; both are empty for a failed login. */
   readonly person: string;
   readonly role: string;
   readonly action: string;
   readonly address: string;
   readonly browser: string;
-  /** How often, by sentence. */
+  /** Occurrence counts by message. */
   readonly sentences: Readonly<Record<string, number>>;
 }
 
@@ -26,13 +26,13 @@ export interface Refusal {
   readonly at: Date;
   readonly address: string;
   readonly browser: string;
-  /** Why. Never what was typed. */
+  /** The reason. Never includes what the user typed. */
   readonly sentence: string;
 }
 
 const REFUSED = "login.refuse";
 const MINUTE_MS = 60_000;
-/** Events of one minute, and sentences of one event; what is beyond is counted together. */
+/** Limits on events per minute and messages per event; the excess is counted together. */
 const ADDRESSES_MAX = 10;
 const SENTENCES_MAX = 20;
 const OTHERS = "others";
@@ -43,7 +43,7 @@ const POLL_MS = 2_000;
 
 export interface LogInListener {
   readonly onEvent: () => void;
-  /** The connection has ended: nothing is told any more. */
+  /** The connection has closed; no further events are reported. */
   readonly onEnd: () => void;
 }
 
@@ -89,7 +89,7 @@ export class LogInEvents {
     await this.#tell();
   }
 
-  /** Counts somebody who was not let in. */
+  /** Counts a failed login. */
   async refuse({ at, address, browser, sentence }: Refusal): Promise<void> {
     const minute = new Date(Math.floor(at.getTime() / MINUTE_MS) * MINUTE_MS);
     const idOf = (from: string) => `${minute.toISOString()} ${from}`;
@@ -115,7 +115,7 @@ export class LogInEvents {
     await this.#client.$executeRaw`SELECT pg_notify(${CHANNEL}, '')`;
   }
 
-  /** The oldest first, when nothing is counted into them any more. */
+  /** The events that are no longer being aggregated, oldest first. */
   async due(now: Date, limit: number): Promise<LogInEvent[]> {
     const where = { readyAt: { lte: now } };
     const rows = await this.#client.logInEvent.findMany({
@@ -131,7 +131,7 @@ export class LogInEvents {
   }
 }
 
-/** Some of it is what a browser says of itself. */
+/** Some of these strings are supplied by the browser. */
 const brief = (text: string): string => storableText(text, LENGTH_MAX);
 
 const countsIn = (sentences: unknown): Record<string, number> => ({ ...(sentences as Record<string, number>) });

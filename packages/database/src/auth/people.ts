@@ -14,7 +14,7 @@ export interface PersonRow {
   readonly hasJoined: boolean;
   readonly isDisabled: boolean;
   readonly hasSecondFactor: boolean;
-  /** End of the newest link that was not used; null: none is open. */
+  /** The expiry of the newest unused link; null if there is none. */
   readonly linkUntil: Date | null;
   /** Newest first. */
   readonly sessions: readonly PersonSessionRow[];
@@ -34,14 +34,14 @@ export interface NewPerson {
   readonly role: string;
 }
 
-/** `last-administrator`: nobody could undo it. */
+/** `last-administrator`: refused, because no administrator would be left to undo the change. */
 export type ChangeOutcome = "done" | "unknown" | "last-administrator";
 
 const ADMINISTRATOR = "admin";
-/** Works without anybody else, such as an identity provider. */
+/** Password login does not depend on an identity provider. */
 const byPassword = { providerId: "credential" };
 
-/** What better-auth looks up when somebody comes with the token: it keeps only a digest, and so do we. */
+/** The identifier under which better-auth looks up a token. Only a digest is stored. */
 const identifierOf = (token: string): string =>
   createHash("sha256").update(`reset-password:${token}`).digest("base64url");
 
@@ -52,7 +52,7 @@ export class AuthPeople {
     this.#client = client;
   }
 
-  /** By e-mail address. */
+  /** Sorted by e-mail address. */
   async list(now: Date): Promise<PersonRow[]> {
     const users = await this.#client.user.findMany({
       orderBy: { email: "asc" },
@@ -85,7 +85,7 @@ export class AuthPeople {
     }));
   }
 
-  /** False: somebody has this address. */
+  /** Returns false if the address is already in use. */
   async add({ email, name, role }: NewPerson): Promise<boolean> {
     const person = { id: randomUUID(), email, name, role, emailVerified: true };
     const { count } = await this.#client.user.createMany({ data: [person], skipDuplicates: true });
@@ -108,12 +108,12 @@ export class AuthPeople {
     return token;
   }
 
-  /** The person logs in again with the new role: what is open keeps the old one for a while. */
+  /** The user must log in again, because an open session would keep the old role for a while. */
   setRole(email: string, role: string): Promise<ChangeOutcome> {
     return this.#changeAccess(email, { role }, role !== ADMINISTRATOR);
   }
 
-  /** Ends the person's sessions and links. */
+  /** Revokes the user's sessions and links. */
   disable(email: string, reason: string): Promise<ChangeOutcome> {
     return this.#changeAccess(email, { banned: true, banReason: reason, banExpires: null }, true);
   }
@@ -124,7 +124,7 @@ export class AuthPeople {
     return count === 0 ? "unknown" : "done";
   }
 
-  /** The password alone opens the console until the person sets up another. */
+  /** The password alone is enough to log in until the user sets up another second factor. */
   async removeSecondFactor(email: string): Promise<ChangeOutcome> {
     const id = await this.#idOf(email);
     if (id === undefined) return "unknown";
@@ -148,7 +148,7 @@ export class AuthPeople {
     return (await this.#client.user.findUnique({ where: { email }, select: { id: true } }))?.id;
   }
 
-  /** Two administrators who shut each other out at the same moment: the database lets one of them through. */
+  /** If two administrators lock each other out concurrently, the database lets only one succeed. */
   #changeAccess(email: string, data: object, takesAdministration: boolean): Promise<ChangeOutcome> {
     return this.#client.$transaction(
       async (transaction) => {

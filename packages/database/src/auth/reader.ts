@@ -14,19 +14,19 @@ export interface VerificationKey {
   readonly expiresAt: Date | null;
 }
 
-/** The person behind a session that is valid now. */
+/** The user of a currently valid session. */
 export interface SessionUser {
   readonly sessionId: string;
   readonly userId: string;
   readonly name: string;
   readonly email: string;
-  /** Roles in the order in which they are stored; empty for a person without any. */
+  /** Roles in stored order; empty if the user has none. */
   readonly roles: readonly string[];
   readonly expiresAt: Date;
   readonly impersonatedBy: string | null;
 }
 
-/** What decides what somebody may do. */
+/** The fields that determine a user's permissions. */
 const userFields = { name: true, email: true, role: true, banned: true, banExpires: true } as const;
 
 const sessionFields = {
@@ -63,7 +63,7 @@ export class AuthReader {
     return validSession(await this.#client.session.findUnique({ where: { id }, select: sessionFields }), now);
   }
 
-  /** Null: nobody has this address, or they are banned. */
+  /** Null if no user has this address or the user is banned. */
   async findRoles(email: string, now: Date): Promise<readonly string[] | null> {
     const user = await this.#client.user.findUnique({ where: { email }, select: userFields });
     return user === null || isBanned(user, now) ? null : rolesOf(user);

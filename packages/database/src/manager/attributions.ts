@@ -22,7 +22,7 @@ export class AttributionRepository {
     this.#client = client;
   }
 
-  /** Once per `id`, however often it is called. */
+  /** Idempotent by `id`. */
   async add(id: string, attribution: Attribution, at: Date): Promise<void> {
     const { requestId, guilty, servers, check, detail, evidence } = attribution;
     const row = {

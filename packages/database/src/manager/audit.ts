@@ -33,24 +33,24 @@ export interface AuditVerification {
 export type { AuditResult };
 export type AuditRowWithResult = AuditRow & { readonly result: AuditResult | null };
 
-/** Undefined: whatever it is. */
+/** An undefined field matches everything. */
 export interface AuditSearch {
   /** An entry without a result counts as "unknown". */
   readonly outcome?: string | undefined;
-  /** Somewhere in the entry, in capitals or not. */
+  /** Matches anywhere in the entry, ignoring case. */
   readonly text?: string | undefined;
   readonly actor?: string | undefined;
   /** A subject with all its verbs, or one verb of it. */
   readonly action?: string | undefined;
   readonly from?: Date | undefined;
-  /** Up to here, itself excluded. */
+  /** Exclusive upper bound. */
   readonly to?: Date | undefined;
 }
 
 const searched = ["actor", "action", "subject", "reason", "detail"] as const;
 
 function whereOf({ text, actor, action, outcome, from, to }: AuditSearch): Prisma.AuditEntryWhereInput {
-  // What stands for any letter in a pattern is a letter here.
+  // Escapes LIKE wildcards, so that they match literally.
   const contains = (part: string) => ({
     contains: storableText(part).replace(/[\\%_]/g, "\\$&"),
     mode: "insensitive" as const,
@@ -98,7 +98,7 @@ export class AuditRepository {
     });
   }
 
-  /** Records or replaces how an entry's action ended. `seal` gets the texts as they are stored. */
+  /** Records or replaces the outcome of an entry's action. `seal` gets the strings as stored. */
   async setResult(
     result: Omit<AuditResult, "seal">,
     seal: (stored: Omit<AuditResult, "seal">) => Uint8Array,
@@ -141,7 +141,7 @@ export class AuditRepository {
     return this.#follow(beginning, known);
   }
 
-  /** Where the chain ends that goes on from `known`, whose end it was once; undefined when it does not go on from there. */
+  /** The current head if the chain extends the earlier head `known`; otherwise undefined. */
   async endAfter(known: AuditHead = beginning): Promise<AuditHead | undefined> {
     const { sequence, hash } = known;
     const row = sequence === 0n ? beginning : await this.#client.auditEntry.findUnique({ where: { sequence } });

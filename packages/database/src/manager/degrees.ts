@@ -53,7 +53,7 @@ export class DegreeRepository {
     this.#client = client;
   }
 
-  /** Sets the degree of a component that has none yet; otherwise changes nothing. Returns the one that holds. */
+  /** Sets a component's degree if it has none yet. Returns the degree in effect. */
   async ensure(component: string, decision: DegreeDecision): Promise<Degree> {
     await this.#client.degree.createMany({ data: [{ component, ...decision }], skipDuplicates: true });
     return this.#client.degree.findUniqueOrThrow({ where: { component } });
@@ -79,8 +79,8 @@ export class DegreeRepository {
   }
 
   /**
-   * Changes the degree as {@link change} does, and has the plan running: a manager that is killed meanwhile leaves both or neither. May
-   * be repeated with the same decision when it is not known whether it took effect.
+   * Changes the degree as {@link change} does and marks the plan as running, atomically. Safe to retry with the same
+   * decision when the outcome is unknown.
    */
   async apply(plan: DegreePlan, decision: DegreeDecision): Promise<Result<DegreePlan, DegreeFailure>> {
     return this.#client.$transaction(async (transaction) => {
@@ -94,7 +94,7 @@ export class DegreeRepository {
       }
       const { at: startedAt, decidedBy: startedBy } = decision;
       const started = await inside.changePlan(plan.id, ["planned"], { state: "running", startedAt, startedBy });
-      // Its version of the degree would be an older one.
+      // The plan would refer to an older version of the degree.
       if (started === null) throw new Error(`plan ${plan.id} was applied before`);
       return ok(started);
     });

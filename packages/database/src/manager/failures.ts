@@ -25,7 +25,10 @@ export class FailureRepository {
     this.#client = client;
   }
 
-  /** May be repeated: what is not later than the last one of its subject, cause and hour was counted before. */
+  /**
+   * Idempotent: a failure that is no later than the last one with the same subject, cause and hour is not counted
+   * again.
+   */
   async count({ at, cause: text, ...of }: NewFailure): Promise<void> {
     const cause = storableText(text, indexedLengthMax);
     const hour = new Date(Math.floor(at.getTime() / HOUR_MS) * HOUR_MS);

@@ -8,7 +8,7 @@ import type { FeedEvent as FeedEventRow, PrismaClient } from "../generated/manag
 import { lockForTransaction } from "./locks.ts";
 import { storableJson, storableText } from "./storable.ts";
 
-/** Beside the fields of an event, never shown. */
+/** Stored with an event's fields, but never shown. */
 export const SOURCE = "source:";
 
 /** Oldest and newest kept event; both 0 when there is none. */
@@ -85,7 +85,7 @@ export class FeedRepository {
     return { oldest: Number(_min.number ?? 0n), latest: Number(_max.number ?? 0n) };
   }
 
-  /** Forgets all but the newest `keep` events (at least one, which holds the numbering). Returns how many. */
+  /** Deletes all but the newest `keep` events (at least one, to preserve the numbering). Returns the number deleted. */
   async prune(keep: number): Promise<number> {
     const { latest } = await this.range();
     const { count } = await this.#client.feedEvent.deleteMany({
@@ -95,7 +95,7 @@ export class FeedRepository {
   }
 }
 
-/** Only `append` writes rows, from typed facts: their shape is known. */
+/** Only `append` writes rows, from typed events, so their shape is known. */
 function toEvent({ number, at, kind, severity, payload }: FeedEventRow): FeedEvent {
   const { [SOURCE]: _source, ...facts } = payload as Record<string, unknown>;
   return { ...facts, number: Number(number), at: at.toISOString(), kind, severity } as FeedEvent;

@@ -10,7 +10,7 @@ const HOUR_S = 3_600;
 const DAY_S = 24 * HOUR_S;
 const MINUTE_S = 60;
 
-/** Lengths of the stretches that are kept, and for how long: a bit more than is looked back in their steps. */
+/** Bucket lengths and their retention, which is slightly longer than the range queried at each resolution. */
 const stretches = [
   { seconds: MINUTE_S, keptSeconds: 7 * HOUR_S },
   { seconds: 600, keptSeconds: 2 * DAY_S },
@@ -24,7 +24,7 @@ export class HealthFigureRepository {
     this.#client = client;
   }
 
-  /** One statement for all. A minute that another manager has written already stays as it is. */
+  /** Inserts all rows in one statement. A minute that another manager has already written is left unchanged. */
   async addMinute(at: Date, minutes: readonly Omit<HealthFigure, "seconds" | "at">[]): Promise<void> {
     const column = <Name extends keyof HealthFigure>(name: Exclude<Name, "seconds" | "at">) =>
       minutes.map((minute) => minute[name]);
@@ -40,8 +40,8 @@ export class HealthFigureRepository {
   }
 
   /**
-   * Makes the longer stretches of the minutes, from each one's newest on, which may not have been whole; then forgets what is too old.
-   * May be called at any time and repeated.
+   * Aggregates minutes into longer buckets, starting at the newest bucket of each length, which may have been
+   * incomplete. Then deletes expired rows. Idempotent, and safe to call at any time.
    */
   async condense(now: Date): Promise<void> {
     for (const { seconds } of stretches.slice(1)) await this.#condenseTo(seconds);
@@ -67,7 +67,7 @@ export class HealthFigureRepository {
         "restarts" = EXCLUDED."restarts", "renewals" = EXCLUDED."renewals"`;
   }
 
-  /** Stretches of that length that began at `from` or later, of all servers of a component or all nodes; oldest first. */
+  /** Buckets of that length starting at `from` or later, for a component's servers or for all nodes; oldest first. */
   async since(from: Date, seconds: number, component: string): Promise<HealthFigure[]> {
     return this.#client.healthFigure.findMany({
       where: { seconds, at: { gte: from }, component },

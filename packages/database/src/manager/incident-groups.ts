@@ -17,10 +17,10 @@ export interface SavedGroup {
 
 export interface GroupingProgress {
   readonly saved: readonly SavedGroup[];
-  /** Went up into others. */
+  /** Groups that were merged into others. */
   readonly removed: readonly string[];
   readonly deliveries: readonly NewDelivery[];
-  /** Setting that says how far the feed was read. */
+  /** The setting that stores the feed position. */
   readonly cursor: { readonly key: string; readonly value: number };
 }
 
@@ -31,7 +31,7 @@ export interface GroupFilter {
   readonly severity?: string | undefined;
   /** Exact name of a server, node, client or operation. */
   readonly subject?: string | undefined;
-  /** Part of the title, in any case. */
+  /** A substring of the title, ignoring case. */
   readonly text?: string | undefined;
   /** ISO 8601: leaves out incidents resolved before this time. */
   readonly from?: string | undefined;
@@ -100,7 +100,7 @@ export class IncidentGroupRepository {
     return this.#client.incidentGroup.findMany({ where: notFinished, orderBy: { id: "asc" }, take: keptMax });
   }
 
-  /** Those that are not over, oldest first. */
+  /** Unresolved incidents, oldest first. */
   async open(): Promise<GroupRow[]> {
     return this.#client.incidentGroup.findMany({ where: { closedAt: null }, orderBy: { id: "asc" }, take: keptMax });
   }
@@ -111,7 +111,7 @@ export class IncidentGroupRepository {
     return this.#client.incidentGroup.findMany({ where, orderBy: { id: "desc" }, take: filter.limit });
   }
 
-  /** Those that were not over at that time, or began later; newest first. */
+  /** Incidents that were unresolved at that time or began later; newest first. */
   async since(from: Date, limit: number): Promise<GroupRow[]> {
     const where = { OR: [{ closedAt: null }, { closedAt: { gte: from } }] };
     return this.#client.incidentGroup.findMany({ where, orderBy: { id: "desc" }, take: limit });
@@ -121,7 +121,7 @@ export class IncidentGroupRepository {
     return this.#client.incidentGroup.findUnique({ where: { id: BigInt(id) } });
   }
 
-  /** Whoever comes first has it. False when somebody has it already, or when it is over. */
+  /** The first caller wins. Returns false if the incident is already acknowledged or resolved. */
   async acknowledge(id: string, by: string, at: Date): Promise<boolean> {
     const { count } = await this.#client.incidentGroup.updateMany({
       where: { id: BigInt(id), acknowledgedAt: null, closedAt: null },

@@ -3,7 +3,7 @@ import type { FeedSeverity } from "@redoubt/shared";
 import { type Incident, Prisma, type PrismaClient } from "../generated/manager/client.ts";
 import { indexedLengthMax, storableJson, storableText } from "./storable.ts";
 
-/** Entries a timeline keeps; a flood of reports is counted all the same. */
+/** The maximum number of timeline entries; further reports are still counted. */
 const timelineMax = 200;
 
 export interface IncidentReport {

@@ -13,9 +13,9 @@ export interface ManagerOpening {
     readonly deciderKind: string;
     readonly decidedBy: string;
   }[];
-  /** Changes of degrees that were being carried out. */
+  /** The number of degree changes in progress. */
   readonly plansRunning: number;
-  /** Those that may call. */
+  /** The clients that are allowed to call. */
   readonly clients: readonly {
     readonly id: string;
     readonly name: string;
@@ -24,7 +24,7 @@ export interface ManagerOpening {
   }[];
   readonly settings: ReadonlyMap<string, unknown>;
   readonly feed: FeedRange;
-  /** What the newest events were made of. */
+  /** The sources of the newest events. */
   readonly newestSources: ReadonlySet<string>;
 }
 

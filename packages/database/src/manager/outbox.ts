@@ -11,7 +11,7 @@ export interface NewDelivery {
   readonly subscriptionId: string;
   readonly purpose: "verification" | "test" | "event";
   readonly eventNumber: number | null;
-  /** Incident it tells about. */
+  /** The incident that the message is about. */
   readonly incidentId?: string;
   /** A delivery with a key that was queued before is not queued again. */
   readonly dedupeKey: string;
@@ -29,7 +29,7 @@ export type DeliveryOutcome =
   | { readonly kind: "retry"; readonly reply: string; readonly nextAttemptAt: Date }
   | { readonly kind: "failed"; readonly reply: string };
 
-/** As it waits in the table. */
+/** The table row of a queued delivery. */
 export const deliveryRow = ({ notBefore, eventNumber, incidentId, ...delivery }: NewDelivery) => ({
   ...delivery,
   subject: storableText(delivery.subject),
@@ -40,12 +40,12 @@ export const deliveryRow = ({ notBefore, eventNumber, incidentId, ...delivery }:
   nextAttemptAt: notBefore,
 });
 
-/** Orders the messages of one incident, whatever the clock did between them. */
+/** Orders the messages of one incident independently of the clock. */
 const stage = Prisma.sql`CASE "message"->'incident'->>'stage' WHEN 'opened' THEN 0 WHEN 'over' THEN 2 ELSE 1 END`;
 
 /**
- * The first unfinished message of each incident and subscription, and when it is due. An escalation that was put off is due as soon
- * as its incident is resolved, so that it does not hold up the message that says so.
+ * The first unfinished message of each incident and subscription, and when it is due. A deferred escalation is due as
+ * soon as its incident is resolved, so that it does not block the resolution message.
  */
 const heads = Prisma.sql`
   SELECT DISTINCT ON ("subscriptionId", thread) "id", "state", "attempts",
@@ -74,7 +74,7 @@ export class OutboxRepository {
     return count;
   }
 
-  /** Takes due deliveries, oldest first, for `by` to send before `until`; nobody else gets them meanwhile. */
+  /** Claims due deliveries, oldest first, exclusively for `by` until `until`. */
   async claim(by: string, limit: number, now: Date, until: Date): Promise<ClaimedDelivery[]> {
     const claimed = await this.#client.$queryRaw<{ id: string }[]>`
       UPDATE "AlertDelivery" SET "state" = 'sending', "attempts" = "attempts" + 1, "claimedBy" = ${by},
@@ -91,13 +91,13 @@ export class OutboxRepository {
     });
   }
 
-  /** `by` is still sending these: a mail server may take its time. */
+  /** Extends the claim of `by`, because a mail server may be slow. */
   async keep(by: string, ids: readonly string[], until: Date): Promise<void> {
     const where = { id: { in: [...ids] }, state: "sending", claimedBy: by };
     await this.#client.alertDelivery.updateMany({ where, data: { claimedUntil: until } });
   }
 
-  /** Ends an attempt of `by`. False when its claim lapsed and somebody else has the delivery now: nothing is changed. */
+  /** Completes an attempt. Returns false, changing nothing, if the claim of `by` expired and another sender has it. */
   async complete(id: string, by: string, outcome: DeliveryOutcome, at: Date): Promise<boolean> {
     const state = { sent: "sent", retry: "queued", failed: "failed" }[outcome.kind];
     const reply = storableText(outcome.reply);
@@ -113,7 +113,7 @@ export class OutboxRepository {
     return count === 1;
   }
 
-  /** Takes back a delivery that counted as sent on this channel, for `by` to complete anew. Null when there is none. */
+  /** Reclaims a delivery marked as sent on this channel, for `by` to complete again. Null when there is none. */
   async reclaim(id: string, channel: string, by: string, until: Date): Promise<ClaimedDelivery | null> {
     const { count } = await this.#client.alertDelivery.updateMany({
       where: { id, state: "sent", subscription: { channel } },
@@ -161,18 +161,18 @@ export class OutboxRepository {
        WHERE "state" <> 'sending'`;
   }
 
-  /** Forgets what `by` was about to send and nobody wants any more. */
+  /** Deletes a delivery claimed by `by` that is no longer needed. */
   async drop(id: string, by: string): Promise<void> {
     await this.#client.alertDelivery.deleteMany({ where: { id, claimedBy: by } });
   }
 
-  /** Was anything about this incident sent there, or is it being tried? */
+  /** Whether a message about this incident was sent, or is being sent, to the subscription. */
   async wasTold(subscriptionId: string, incidentId: bigint): Promise<boolean> {
     const where = { subscriptionId, incidentId, attemptLog: { not: [] } };
     return (await this.#client.alertDelivery.count({ where })) > 0;
   }
 
-  /** When the next delivery is due or a claim lapses; null when nothing waits. */
+  /** When the next delivery is due or a claim expires; null when nothing is queued. */
   async nextDue(): Promise<Date | null> {
     const [row] = await this.#client.$queryRaw<{ due: Date | null }[]>`
       SELECT min(due) AS due FROM (${heads}) AS head`;
@@ -189,7 +189,7 @@ export class OutboxRepository {
     });
   }
 
-  /** Forgets what was sent or given up before `before`; returns how many. */
+  /** Deletes deliveries that were sent or abandoned before `before`; returns how many. */
   async prune(before: Date): Promise<number> {
     const where = { state: { in: ["sent", "failed"] }, createdAt: { lt: before } };
     return (await this.#client.alertDelivery.deleteMany({ where })).count;

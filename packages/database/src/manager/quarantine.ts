@@ -8,7 +8,7 @@ import { fail, ok, type QuarantineReason, type QuarantineState, type Result } fr
 import type { Prisma, PrismaClient, QuarantinedRequest } from "../generated/manager/client.ts";
 import { indexedLengthMax, storableJson, storableText } from "./storable.ts";
 
-/** Everything but the payload, which is read on its own (`payload`) because reading it is a permission of its own. */
+/** Everything but the payload, which needs a separate permission and is read with `payload`. */
 export type QuarantineRow = Omit<QuarantinedRequest, "payload">;
 export type QuarantineClass = "malformed" | "unqualified";
 
@@ -31,11 +31,11 @@ export interface NewQuarantinedRequest {
   readonly held: boolean;
   readonly expiresAt: Date | null;
   readonly signatureId: string | null;
-  /** Needed where `payload` is cut. */
+  /** Required when `payload` is truncated. */
   readonly payloadKey?: string;
 }
 
-/** Requests with one operation and one payload have one key, as they have one signature. */
+/** Requests with the same operation and payload share a key, as they share a signature. */
 export const payloadKeyOf = (operation: string, payload: string | Uint8Array): string =>
   createHash("sha256").update(`${operation}\n`).update(payload).digest("hex");
 
@@ -88,7 +88,7 @@ export class QuarantineRepository {
     this.#client = client;
   }
 
-  /** False when this request id is there already; the row that is there stays as it is. */
+  /** Returns false, leaving the existing row unchanged, if the request id already exists. */
   async add(request: NewQuarantinedRequest): Promise<boolean> {
     const { count } = await this.#client.quarantinedRequest.createMany({
       data: [
@@ -110,7 +110,7 @@ export class QuarantineRepository {
     return count === 1;
   }
 
-  /** A held request that was released has failed again, and is rejected now: its review begins anew. */
+  /** Reopens the review of a held request that was released, failed again and is now rejected. */
   async takeBack(request: NewQuarantinedRequest): Promise<boolean> {
     const { requestId, attempt, reason, severity, at, expiresAt, signatureId, held } = request;
     const { count } = await this.#client.quarantinedRequest.updateMany({
@@ -215,7 +215,7 @@ export class QuarantineRepository {
     });
   }
 
-  /** How many are in each state; a state without any is left out. */
+  /** Counts by state, omitting empty states. */
   async counts(requestClass: QuarantineClass): Promise<Partial<Record<QuarantineState, number>>> {
     const groups = await this.#client.quarantinedRequest.groupBy({
       by: ["state"],

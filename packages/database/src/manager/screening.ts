@@ -20,7 +20,7 @@ export type SignatureMode = "off" | "shadow" | "enforce";
 export interface NewSignature {
   readonly id: string;
   readonly operation: string;
-  /** Plain data that says what matches. */
+  /** The match pattern, as plain data. */
   readonly pattern: unknown;
   readonly mode: SignatureMode;
   readonly requestId: string | null;
@@ -36,14 +36,14 @@ export class ScreeningRepository {
     this.#client = client;
   }
 
-  /** Several blocks of one value may stand beside each other, each for its own reason. */
+  /** A value may have several blocks at once, each with its own reason. */
   async block(block: NewBlock): Promise<BlockedHost> {
     return this.#client.blockedHost.create({
       data: { ...block, value: storableText(block.value, indexedLengthMax), reason: storableText(block.reason) },
     });
   }
 
-  /** Blocks that stand at `now`, newest first. */
+  /** Blocks in effect at `now`, newest first. */
   async activeBlocks(now: Date): Promise<BlockedHost[]> {
     return this.#client.blockedHost.findMany({
       where: { liftedAt: null, OR: [{ expiresAt: null }, { expiresAt: { gt: now } }] },
@@ -63,7 +63,7 @@ export class ScreeningRepository {
     return this.#client.blockedHost.updateManyAndReturn({ where, data: { liftedAt: at, liftedBy: by } });
   }
 
-  /** Lifts what people ordered before `at` about the value. */
+  /** Lifts the manual blocks of the value that were created before `at`. */
   async liftOrdered(kind: NewBlock["kind"], value: string, at: Date): Promise<void> {
     await this.#client.blockedHost.updateMany({
       where: { kind, value, liftedAt: null, requestId: null, at: { lt: at } },
@@ -78,8 +78,8 @@ export class ScreeningRepository {
   }
 
   /**
-   * What matches the same has the same id. One that stands stays as it is; one that was revoked before `createdAt` was
-   * learned again and stands anew. False when nothing changed: it was told of before.
+   * Equal patterns have the same id. An active signature is left unchanged; one that was revoked before `createdAt` has
+   * been learned again and is reactivated. Returns false if nothing changed (a duplicate report).
    */
   async addSignature(signature: NewSignature): Promise<boolean> {
     const { id, ...rest } = signature;

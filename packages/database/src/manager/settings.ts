@@ -23,7 +23,7 @@ export class SettingRepository {
     await this.#client.clusterSetting.upsert({ where: { key }, create: { key, ...data }, update: data });
   }
 
-  /** Sets it unless it was set before, and returns the one that holds. */
+  /** Sets the value unless it is already set, and returns the value in effect. */
   async ensure(key: string, value: unknown, updatedBy: string, updatedAt: Date): Promise<unknown> {
     const data = [{ key, value: storableJson(value), updatedBy, updatedAt }];
     await this.#client.clusterSetting.createMany({ data, skipDuplicates: true });

@@ -9,18 +9,18 @@ const jsonDepthMax = 64;
 const replacement = "\uFFFD";
 const loneSurrogate = /[\uD800-\uDBFF](?![\uDC00-\uDFFF])|(?<![\uD800-\uDBFF])[\uDC00-\uDFFF]/g;
 
-/** Longest text that a Postgres index takes whole, in characters of at most 4 bytes. */
+/** The longest string that fits in a Postgres index, in characters of at most 4 bytes. */
 export const indexedLengthMax = 500;
 
-/** The text without what Postgres refuses, cut at `lengthMax` characters. */
+/** The string without the characters that Postgres rejects, truncated to `lengthMax` characters. */
 export function storableText(text: string, lengthMax = textLengthMax): string {
   const cut = text.length > lengthMax ? `${text.slice(0, lengthMax - 1)}…` : text;
   return cut.replaceAll("\0", replacement).replace(loneSurrogate, replacement);
 }
 
-/** A deep copy of plain data with storable texts; bigint becomes text, what JSON cannot say becomes null. */
+/** A deep copy of plain data with storable strings; bigint becomes a string, and other non-JSON values become null. */
 export function storableJson(value: unknown): Prisma.InputJsonValue {
-  // Prisma's type has no null at the top; a column that may be null takes another one.
+  // Prisma's type excludes a top-level null; nullable columns use a different type.
   return copy(value, 0) as Prisma.InputJsonValue;
 }
 

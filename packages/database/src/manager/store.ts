@@ -40,7 +40,7 @@ export interface ManagerStore {
   close(): Promise<void>;
 }
 
-/** Connects lazily, and again by itself after the database was restarted. */
+/** Connects lazily, and reconnects after a database restart. */
 export function openManagerStore(url: string): ManagerStore {
   const client = new PrismaClient({ adapter: poolAdapter(url, connectionsMax), transactionOptions });
   return {

@@ -3,7 +3,7 @@ import type { FeedEventKind, FeedSeverity } from "@redoubt/shared";
 import type { AlertSubscription, PrismaClient } from "../generated/manager/client.ts";
 import { storableText } from "./storable.ts";
 
-/** Wrong codes after which the code is void and a new one must be sent. */
+/** The number of wrong attempts after which the code is revoked and a new one must be sent. */
 const verificationFailuresMax = 5;
 
 export interface NewSubscription {
@@ -14,7 +14,7 @@ export interface NewSubscription {
   /** Empty: all. */
   readonly events: readonly FeedEventKind[];
   readonly minimumSeverity: FeedSeverity;
-  /** Minutes for which somebody else may take an incident on first. */
+  /** The escalation delay: minutes in which someone else may acknowledge an incident first. */
   readonly afterMinutes?: number;
   /** SHA-256 of the code, 64 hex digits. */
   readonly verificationCodeHash: string;
@@ -45,12 +45,12 @@ export class SubscriptionRepository {
     return this.#client.alertSubscription.findUnique({ where: { id } });
   }
 
-  /** Those that alerts may be sent to: all that are verified. A flagged one could not recover if it got nothing. */
+  /** All verified subscriptions. Flagged ones are included, because only a successful delivery clears the flag. */
   async active(): Promise<AlertSubscription[]> {
     return this.#client.alertSubscription.findMany({ where: { verifiedAt: { not: null } } });
   }
 
-  /** Compares the hash of the code that was typed in. A code is void after five wrong ones. */
+  /** Compares the hash of the entered code. A code is revoked after five wrong attempts. */
   async verify(id: string, codeHash: string, at: Date): Promise<VerificationOutcome> {
     const pending = { id, verifiedAt: null, verificationFailures: { lt: verificationFailuresMax } };
     const { count } = await this.#client.alertSubscription.updateMany({

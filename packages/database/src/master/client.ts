@@ -3,10 +3,10 @@ import { poolAdapter, transactionOptions } from "../prisma-adapter.ts";
 import { PrismaClient } from "../generated/master/client.ts";
 import { MasterStore } from "./master-store.ts";
 
-/** One writes, the others answer questions meanwhile. */
+/** One connection writes while the others serve queries. */
 const connectionsMax = 4;
 
-/** Connects lazily, and again by itself after the database was restarted. `close()` ends it. */
+/** Connects lazily, and reconnects after a database restart. `close()` disconnects. */
 export function openMasterStore(url: string): { store: MasterStore; close: () => Promise<void> } {
   const client = new PrismaClient({ adapter: poolAdapter(url, connectionsMax), transactionOptions });
   return { store: new MasterStore(client), close: () => client.$disconnect() };

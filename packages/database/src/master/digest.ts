@@ -15,8 +15,8 @@ import { SERVER_BLOCK_BITS } from "./write-batch.ts";
 const digestTimeoutMs = 600_000;
 
 /**
- * Table → its columns as text; the master's own clock (`updatedAt`) is left out. So is how far a master has reduced its
- * old rows (`Retention`): masters do that at different moments, and only what both keep can be equal (`keptRows`).
+ * Table → its columns as text, excluding the master's own clock (`updatedAt`) and its compaction progress
+ * (`Retention`). Masters compact at different times, so only rows that both retain can be compared (`keptRows`).
  */
 const tables = {
   AppliedState: `"appliedSlot", encode("chainDigest", 'hex')`,
@@ -34,7 +34,7 @@ interface TableSum {
   readonly sums: string;
 }
 
-/** Rows that every master has whole that has reduced nothing after this slot. */
+/** The rows that are intact on every master that has reduced nothing after this slot. */
 function keptRows(comparedAfter: bigint): Readonly<Partial<Record<string, string>>> {
   if (comparedAfter === 0n) return {};
   return {

@@ -8,7 +8,7 @@ import { Prisma, type PrismaClient } from "../generated/master/client.ts";
 import type { ObjectStatus, SlotSearch, StoredSlot, TimedHead } from "./rows.ts";
 import { SERVER_BLOCK_BITS } from "./write-batch.ts";
 
-/** A slot's time is its proposer's clock: slots of neighbouring times may stand the other way round by this much. */
+/** Slot times come from the proposer's clock, so neighbouring slots may be out of time order by this much. */
 const CLOCKS_APART = Prisma.sql`interval '60 seconds'`;
 
 export async function timedHeads(
@@ -44,8 +44,8 @@ async function searchByTime(
 }
 
 /**
- * Slots of a server are told in slot order, not by time. The times asked for become bounds on slots first, so that a time
- * long ago is not reached by walking; then blocks are read newest first until the limit is full.
+ * Returns a server's slots in slot order, not time order. The time range is first converted to slot bounds, to avoid
+ * scanning back to an old time; then blocks are read newest first up to the limit.
  */
 async function searchByServer(
   client: PrismaClient,
@@ -87,7 +87,7 @@ function timeBounds(from: Date | undefined, to: Date | undefined): Prisma.Sql[] 
   ];
 }
 
-/** The slot at which a time lies, with room for clocks; undefined: no bound asked for; null: nothing lies on that side. */
+/** The slot at a time, allowing for clock skew. Undefined: no bound was requested; null: no slot is on that side. */
 async function boundarySlot(
   client: PrismaClient,
   time: Date | undefined,

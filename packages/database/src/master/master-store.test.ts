@@ -61,7 +61,7 @@ describe("applying decided slots", () => {
     expect(differing).toEqual(["ObjectHead"]);
   });
 
-  test("slots out of order, beyond the batch, or naming an object without head are a bug of the caller", async () => {
+  test("throws on slots that are out of order, beyond the batch, or name an object without a head", async () => {
     const { store } = await newStore();
     const good = batch(1n, 3n);
     await expect(store.applySlots({ ...good, slots: [...good.slots].reverse() })).rejects.toThrow(/ascend/);

@@ -65,8 +65,8 @@ export class MasterStore {
   }
 
   /**
-   * Slots that decided about the object, newest first; continue with the last `previousSlot` as `fromSlot`. Ends early,
-   * with a `previousSlot`, where that slot is no longer kept whole.
+   * The slots that name the object, newest first; continue with the last `previousSlot` as `fromSlot`. Stops early,
+   * with a `previousSlot`, if that slot has been reduced.
    */
   async objectHistory(object: string, limit: number, fromSlot?: bigint): Promise<HistoryStep[]> {
     const steps = await this.#client.$queryRaw<(StoredSlot & { previousSlot: bigint })[]>`
@@ -87,7 +87,7 @@ export class MasterStore {
     }));
   }
 
-  /** Slots that hold a request id of this prefix, oldest first; the caller compares whole ids (`requestPrefix`). */
+  /** Slots with a request id of this prefix, oldest first; the caller compares the full ids (`requestPrefix`). */
   async requestOutcome(prefix: bigint): Promise<StoredSlot[]> {
     const rows = await this.#client.$queryRaw<StoredSlot[]>`
       SELECT "slot", "at", "kinds", "payload" FROM "DecidedSlot"
@@ -158,14 +158,14 @@ export class MasterStore {
     return { appliedSlot, decidedSlots, objects, objectClusters, primaryLeases };
   }
 
-  /** Reads every row as of one moment; the more there are, the longer it takes (about a second per 200 000). */
+  /** Reads every row from one snapshot, at about 200 000 rows per second. */
   async digest(from?: bigint): Promise<MasterDigest> {
     return digestTables(this.#client, from);
   }
 
   // ---- retention (ADR 0022) ----
 
-  /** From where on everything is kept. */
+  /** The point after which nothing has been reduced. */
   async retention(): Promise<RetentionRow> {
     return readRetention(this.#client);
   }
@@ -181,7 +181,7 @@ export class MasterStore {
     return reduceOldestBlock(this.#client, before, reduce);
   }
 
-  /** One step of the walk over old rows left whole. */
+  /** One step of the sweep over old rows that are still unreduced. */
   async reduceSuperseded(reduce: Reduce, after?: SweepPlace): ReturnType<typeof reduceSuperseded> {
     return reduceSuperseded(this.#client, reduce, after);
   }
@@ -222,8 +222,8 @@ interface ChainState {
 }
 
 /**
- * The chain after these slots. Reduced slots cannot extend it: through them it is what the database says that they come
- * from, and this one remembers that, since its other sources may keep more or less.
+ * The chain digest after these slots. Reduced slots cannot extend the chain, so their digest is taken from the source
+ * database and stored here, because other sources may retain more or less.
  */
 async function extendChain(
   transaction: Transaction,

@@ -14,7 +14,7 @@ import { SERVER_BLOCK_BITS, type Transaction } from "./write-batch.ts";
 
 /** Payloads read at a time: a slot of a busy cluster may hold hundreds of versions. */
 const READ_BYTES_MAX = 256 * 1024;
-/** Whole old rows looked at for one step of the walk. */
+/** The number of unreduced old rows examined per sweep step. */
 const SWEEP_ROWS = 128;
 
 interface OldRow {
@@ -26,7 +26,7 @@ interface OldRow {
 interface BlockRow extends OldRow {
   readonly executionServers: readonly string[];
 }
-/** No payload: the row goes. */
+/** Without a payload, the row is deleted. */
 interface Rewritten {
   readonly slot: bigint;
   readonly payload: Uint8Array | undefined;
@@ -40,8 +40,8 @@ export async function readRetention(client: PrismaClient): Promise<RetentionRow>
 }
 
 /**
- * The block after those reduced already, if all of it was decided before `before`; undefined when it was not. The block
- * of the applied slot is left alone, so that the newest row is always whole.
+ * Reduces the next block if all of it was decided before `before`; otherwise returns undefined. The block of the
+ * applied slot is skipped, so that the newest row is never reduced.
  */
 export async function reduceOldestBlock(
   client: PrismaClient,
@@ -92,7 +92,7 @@ async function oldestBlock(client: PrismaClient, after: bigint): Promise<BlockRo
      ORDER BY decided."slot"`;
 }
 
-/** Whole rows, in the order given. */
+/** Reads the full rows, in the order given. */
 async function* readStored(client: PrismaClient, rows: readonly OldRow[]): AsyncGenerator<StoredSlot> {
   for (let index = 0; index < rows.length; ) {
     const slots: bigint[] = [];
@@ -108,7 +108,7 @@ async function* readStored(client: PrismaClient, rows: readonly OldRow[]): Async
   }
 }
 
-/** Refuses when somebody else was here: a database that was swapped, or a second process. */
+/** Fails if the retention row has changed meanwhile: the database was swapped, or a second process is running. */
 async function moveOn(transaction: Transaction, from: bigint, to: RetentionRow): Promise<void> {
   await transaction.$executeRaw`SET LOCAL synchronous_commit TO OFF`;
   const moved = await transaction.$executeRaw`
@@ -138,8 +138,8 @@ function counted(rows: readonly Rewritten[]): { readonly reduced: number; readon
 }
 
 /**
- * One step of the walk over old rows that were left whole: those that hold no newest version any more are reduced.
- * `next` is undefined at the end of the walk.
+ * One step of the sweep over unreduced old rows: reduces those that no longer hold a newest version. `next` is
+ * undefined at the end of the sweep.
  */
 export async function reduceSuperseded(
   client: PrismaClient,

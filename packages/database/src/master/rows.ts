@@ -3,7 +3,7 @@
  * bigint; digests and request IDs are 32 raw bytes.
  */
 
-/** What one decided Paxos slot left behind; slots that decided nothing worth keeping have none. */
+/** The row of one decided Paxos slot; slots with nothing worth storing have none. */
 export interface DecidedSlotRow {
   readonly slot: bigint;
   /** Time carried by the decided command: the same on every master. */
@@ -18,8 +18,8 @@ export interface DecidedSlotRow {
   /** Every object it decided about, each once; `ObjectHeadRow`s of the batch must name them too. */
   readonly objects: readonly string[];
   /**
-   * For each of them the slot before this one that names it, 0 for none, where the caller knows; else the store looks at
-   * the heads it has. A database that gets only what another one keeps cannot know by itself.
+   * For each object, the previous slot that names it (0 for none), if the caller knows; otherwise the store uses its
+   * heads. A database filled from another's reduced rows cannot derive this itself.
    */
   readonly previousSlots?: readonly bigint[];
 }
@@ -65,11 +65,13 @@ export interface PrimaryLeaseRow {
 export interface AppliedBatch {
   /** Every decided slot up to and including this one is covered by the batch or was applied before. */
   readonly throughSlot: bigint;
-  /** Where the caller knows the database to be. One that is elsewhere (a backup took its place) refuses the batch. */
+  /**
+   * The applied slot that the caller expects. A database at another slot (restored from a backup) refuses the batch.
+   */
   readonly afterSlot?: bigint;
   /**
-   * Where the rows come from a database that keeps slots up to `reducedThrough` only reduced: what that does to the chain.
-   * Nothing for a database that is beyond that slot itself.
+   * The source database's retention state, which supplies the chain digest if its slots up to `reducedThrough` are
+   * reduced. Ignored by a database that is already past that slot.
    */
   readonly base?: RetentionRow;
   /** Ascending. */
@@ -82,7 +84,7 @@ export interface AppliedBatch {
   readonly leases: readonly PrimaryLeaseRow[];
 }
 
-/** A decided slot found again. */
+/** A decided slot as read from the database. */
 export interface StoredSlot {
   readonly slot: bigint;
   readonly at: Date;
@@ -90,7 +92,7 @@ export interface StoredSlot {
   readonly payload: Uint8Array;
 }
 
-/** From where on a database keeps everything; slot 0 and the year 1970 while it keeps all. */
+/** The point after which a database has reduced nothing; slot 0 and the year 1970 if it has reduced nothing at all. */
 export interface RetentionRow {
   readonly reducedThrough: bigint;
   /** Newest time at which one of the reduced slots was decided. */
@@ -99,7 +101,9 @@ export interface RetentionRow {
   readonly chainDigest: Uint8Array;
 }
 
-/** What is left of a payload; undefined when the row is not needed at all. Called for old slots, reduced ones among them. */
+/**
+ * Returns the reduced payload, or undefined to delete the row. Called for old slots, including already reduced ones.
+ */
 export type Reduce = (slot: StoredSlot) => Uint8Array | undefined;
 
 /** What one step did. */
@@ -111,7 +115,7 @@ export interface Reduction {
   readonly reducedAt: Date;
 }
 
-/** A place among old rows that were left whole. */
+/** A position in the sweep over unreduced old rows. */
 export interface SweepPlace {
   readonly at: Date;
   readonly slot: bigint;
@@ -129,7 +133,7 @@ export interface TimedHead {
   readonly at: Date | null;
 }
 
-/** Which slots that changed objects are wanted; newest first. */
+/** A search for slots that changed objects; results are newest first. */
 export interface SlotSearch {
   /** Only slots with versions of this execution server. */
   readonly server?: string | undefined;
@@ -161,7 +165,7 @@ export interface MasterCounts {
 /** Digest of what a master holds; equal on two masters that applied the same slots and compare from the same one. */
 export interface MasterDigest {
   readonly appliedSlot: bigint;
-  /** Of slots up to this one only rows that hold the newest version of an object are in it. */
+  /** Up to this slot, the digest covers only rows that hold the newest version of an object. */
   readonly comparedAfter: bigint;
   /** 64 hex digits over everything below. */
   readonly digest: string;

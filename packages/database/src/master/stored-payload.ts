@@ -10,7 +10,7 @@ import { hash } from "node:crypto";
 import { brotliCompressSync, brotliDecompressSync, constants } from "node:zlib";
 import type { StoredSlot } from "./rows.ts";
 
-/** No msgpack begins with it, nor a reduced payload: so no row of an earlier format does. */
+/** Neither msgpack nor a reduced payload begins with this byte, so no row of an earlier format does. */
 const MARK = 0xc1;
 const CHECKSUM_AT = 1;
 const DIGEST_AT = 33;
@@ -32,7 +32,7 @@ export function toStored(payload: Uint8Array): Uint8Array {
   return stored;
 }
 
-/** Throws when a compressed payload is damaged: it has either its mark or a right checksum, and not both. */
+/** Throws when a compressed payload is corrupt: it has the marker or a valid checksum, but not both. */
 export function withPlainPayload<Row extends StoredSlot>(row: Row): Row {
   const { slot, payload } = row;
   const isMarked = payload[0] === MARK;

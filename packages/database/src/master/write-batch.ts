@@ -16,7 +16,7 @@ export async function insertDecidedSlots(
 ): Promise<void> {
   if (slots.length === 0) return;
   const stored = slots.map((row) => toStored(row.payload));
-  // All payloads as one value, cut apart again there: Postgres reads the elements of an array character by character, twice.
+  // Send all payloads as one value and split it in SQL: Postgres parses array elements character by character, twice.
   const payloads = Buffer.concat(stored).toString("base64");
   let end = 0;
   const ends = stored.map(({ length }) => {
@@ -109,7 +109,7 @@ export async function upsertLeases(transaction: Transaction, leases: readonly Pr
       "server" = EXCLUDED."server", "epoch" = EXCLUDED."epoch", "slot" = EXCLUDED."slot"`;
 }
 
-/** The rows come from a database that keeps less: from now on this one keeps no more. */
+/** Adopts the retention state of a source database that has reduced more than this one. */
 export async function adoptRetention(transaction: Transaction, base: RetentionRow): Promise<void> {
   await transaction.$executeRaw`
     INSERT INTO "Retention" ("id", "reducedThrough", "reducedAt", "chainDigest")

@@ -33,7 +33,7 @@ function headRow(object: string, slot: bigint): ObjectHeadRow {
   };
 }
 
-/** What a master would hand over after deciding slots `from` … `to`. */
+/** The batch that a master would apply after deciding slots `from` … `to`. */
 export function batch(from: bigint, to: bigint): AppliedBatch {
   const slots: DecidedSlotRow[] = [];
   for (let slot = from; slot <= to; slot++) if (slot % 7n !== 0n) slots.push(slotRow(slot));

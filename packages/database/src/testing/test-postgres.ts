@@ -13,7 +13,7 @@ const program = fileURLToPath(
   new URL("../../../../apps/cluster/src/adapters/postgres/serve-for-tests.ts", import.meta.url),
 );
 
-/** Generous: first use of a machine copies files, and other tests want the processor too. */
+/** Generous: the first use on a machine copies files, and other tests compete for the CPU. */
 export const startTimeoutMs = 120_000;
 
 export interface TestPostgres {

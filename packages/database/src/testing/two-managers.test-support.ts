@@ -8,7 +8,7 @@ export interface TwoManagers {
   readonly other: ManagerStore;
 }
 
-/** For all tests of a file. The stores are there while a test runs. */
+/** Shared by all tests of a file. The stores exist only while a test runs. */
 export function useTwoManagers(): TwoManagers {
   let postgres: TestPostgres | undefined;
   const stores: ManagerStore[] = [];
@@ -36,6 +36,6 @@ export function useTwoManagers(): TwoManagers {
   };
 }
 
-/** When the tests say that things happen. */
+/** The fixed time of events in the tests. */
 export const at = new Date("2026-01-02T03:04:05.678Z");
 export const later = (seconds: number): Date => new Date(at.getTime() + seconds * 1000);

@@ -26,7 +26,7 @@ function nextRequest(random: SeededRandom, key: string): { operation: string; in
   if (draw < 0.5) return { operation: "claim", input: { rank, code: `code-${random.below(60)}`, stamp: key }, key };
   if (draw < 0.56) return { operation: "prune", input: { stamp: key }, key };
   if (draw < 0.64) return { operation: "password", input: { password: `sealed-${key}`, stamp: key }, key };
-  // Reads repeat their input, so that an earlier answer can be replayed for them.
+  // Reads reuse their input, so that an earlier reply can be replayed for them.
   const filter = random.chance(0.3) ? { author: random.pick(MEMBERS) } : {};
   return { operation: "read", input: { ...filter, offset: random.pick([0, 0, 0, 3, 30]), stamp: "" }, key };
 }
@@ -39,7 +39,7 @@ export function servingBoard(plan: WorldPlan): WorldPlan {
   const isCompromised = (server: string): boolean =>
     server.startsWith("execution-server") && plan.behavioursOf(server, 1).length > 0;
   const servers = Array.from({ length: plan.shape.executionServers }, (_, index) => `execution-server-${index + 1}`);
-  // One more lying process could frame a client (ADR 0004), so the attack joins an intruder that is there, if any is.
+  // One more lying process could frame a client (ADR 0004), so add the attack to an existing intruder if there is one.
   const target = servers.find(isCompromised) ?? servers[0];
   return {
     ...plan,

@@ -5,7 +5,7 @@
  */
 import type { Checker } from "../observation/observation.ts";
 
-/** Acts that need no liar. */
+/** Acts that can occur without a Byzantine server. */
 const ACCIDENTS: ReadonlySet<string> = new Set(["partial-multicast", "foreign-lease", "replayed-request"]);
 
 export const checkAccusations: Checker = ({ accusations = [] }) =>

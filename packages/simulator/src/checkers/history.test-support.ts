@@ -1,4 +1,4 @@
-/** A healthy history of a real run without faults, and copies of it with something wrong in them. */
+/** A valid history from a real fault-free run, and corrupted copies of it. */
 
 import type { Decision, Digest } from "@redoubt/shared";
 import { nodeHasher } from "../hasher.test-support.ts";
@@ -55,7 +55,7 @@ export function healthyHistory(): Observation {
   return healthy;
 }
 
-/** The healthy history with one thing wrong. */
+/** The valid history with one defect. */
 export function tampered(tamper: (draft: Draft) => void, faulty: readonly string[] = []): Observation {
   const healthyOne = healthyHistory();
   const { digestReply, hasher } = healthyOne;
@@ -66,7 +66,7 @@ export function tampered(tamper: (draft: Draft) => void, faulty: readonly string
   return { ...(draft as unknown as Observation), faultyReplicas: new Set(faulty), digestReply, hasher };
 }
 
-/** Changes every verified decision (that is no read) that the condition holds for, on all masters. */
+/** Modifies every matching verified decision, except reads, on all masters. */
 export function eachVerified(draft: Draft, change: (decision: Verified, all: Mutable<Decision>[]) => void): void {
   for (const stream of draft.decisions.values()) {
     for (const slot of stream) {

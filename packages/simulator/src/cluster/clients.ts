@@ -8,14 +8,14 @@ import type { SeededRandom } from "../random.ts";
 
 export interface ClientPlan {
   readonly name: string;
-  /** Whose key it uses; its own where absent. Several with one key are one client with several requests at a time. */
+  /** The principal whose key it uses; its own by default. Clients that share a key act as one concurrent client. */
   readonly principal?: string;
   readonly operations: number;
-  /** Between an answer and the next request, at most. */
+  /** The maximum delay between a response and the next request. */
   readonly thinkMs?: number;
   /** Mixed in among the honest operations, by a client whose name does not start with "honest". */
   readonly attacks: readonly BankOperation[];
-  /** What it asks first, word for word; `operations` counts these too. */
+  /** Its first requests, exactly as given; they count towards `operations`. */
   readonly script?: readonly { readonly operation: string; readonly input: BankInput; readonly key: string }[];
 }
 
@@ -100,7 +100,7 @@ export class SimulatedClient {
       });
       return;
     }
-    // Held for a person: asked again now and then, until there is a definite answer.
+    // Held for review: poll until there is a definite answer.
     if (response.status === 202) {
       current.held = true;
       this.#exchange = "";

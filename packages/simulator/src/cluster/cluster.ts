@@ -36,43 +36,43 @@ import type { ManagerPlan } from "./manager.ts";
 import type { StoredChange } from "../observation/observation.ts";
 import type { SeededRandom } from "../random.ts";
 
-/** Worlds are small: a few requests at a time are a load, and leases move in many of them. */
+/** Worlds are small, so a few concurrent requests count as overload, and leases move in many worlds. */
 const OVERLOAD = { running: 2, sustainedMs: 100, requestsMin: 6 };
 
 export interface ClusterShape {
-  /** What it serves; the bank where absent. */
+  /** The application to serve; the bank by default. */
   readonly application?: "board";
   readonly profile: "optimized" | "basic";
   readonly faultsTolerated: number;
   readonly executionServers: number;
   readonly replicas: number;
-  /** How many of them are members at first; all where absent. */
+  /** How many of them are members initially; all by default. */
   readonly wantedMembers?: number;
   readonly masters: number;
-  /** All but one stand by; one where absent. */
+  /** All but one are standbys. Default 1. */
   readonly regulators?: number;
   readonly acceptanceTestServers: number;
   /** How often a replica reads its whole disk. */
   readonly scrubPeriodMs?: number;
-  /** Two versions of the application take each other's place again and again. */
+  /** Switches repeatedly between two versions of the application. */
   readonly changesVersions?: boolean;
-  /** So long are some operations held when they are quarantined, milliseconds; absent: everything is rejected. */
+  /** How long some operations are held when quarantined, in milliseconds. If absent, all are rejected. */
   readonly holdMs?: number;
 }
 
-/** Seldom, because it costs: worlds in which disks go wrong do it more often. */
+/** Infrequent, because scrubbing is expensive. Worlds with disk faults scrub more often. */
 const SCRUB_PERIOD_MS = 10_000;
 
-/** Puts another core in the place of the real one: to show that the checkers notice a broken one. */
+/** Replaces the real core, to show that the checkers detect a broken one. */
 export type WrapCore = (core: HostCore, server: ServerName, component: Component) => HostCore;
 
 export interface SimulatedCluster {
   readonly hosts: readonly HostPlan[];
   readonly manager: ManagerPlan;
-  /** What an intruder finds in a server's process. */
+  /** The capabilities of an intruder in a server's process. */
   readonly toolsOf: (process: string) => AdversaryTools;
   readonly changesOn: (disk: readonly unknown[]) => StoredChange[];
-  /** The next journal of this server is another one. */
+  /** Gives this server's next journal a new identity. */
   readonly journalLost: (server: ServerName) => void;
   readonly requestIdOf: (client: string, key: string, operation: string, inputText: string) => RequestId;
   readonly digestReplyBody: (status: number, bodyText: string) => Digest;
@@ -92,7 +92,7 @@ const named = (component: Component, count: number): ServerName[] =>
 /** Cores differ in their inputs and effects; the world gives each only its own. */
 const asHostCore = (core: unknown): HostCore => core as HostCore;
 
-/** What masters' journals are called: those of the first start alike, each that replaces a lost one by a name of its own. */
+/** Names the masters' journals: the initial ones share a name, and each replacement for a lost one gets its own. */
 function masterJournals() {
   const lost = new Map<ServerName, number>();
   return {
@@ -108,7 +108,7 @@ function masterJournals() {
 /** Small, so that journals are truncated, entries forgotten and old decisions looked up within a short run. */
 const MASTER_WINDOW = { keptSlotsMax: 48, truncateSlots: 16, markRecords: 16, streamSlotsMax: 32 };
 
-/** Every other process of a member forgets nearly everything at once, so that it reads it back. */
+/** Every second process of a member gets tiny caches, so that it has to read from disk. */
 function drawMemory(random: SeededRandom): ReplicaMemory {
   const draw = (): number => (random.chance(0.5) ? 1 : 16_384 + random.below(262_144));
   return random.chance(0.5)
@@ -116,7 +116,7 @@ function drawMemory(random: SeededRandom): ReplicaMemory {
     : { headBytesMax: 2 ** 24, recordBytesMax: 2 ** 24 };
 }
 
-/** The second one is known to everybody from the start; the regulator admits under it when the manager says so. */
+/** Every server has the second version from the start; the regulator admits under it once the manager activates it. */
 const versionsOf = (shape: ClusterShape, hasher: Hasher) => ({
   application: shape.application === "board" ? boardPort(hasher) : bankPort(hasher),
   otherVersions: shape.changesVersions ? [bankPort(hasher, SECOND_VERSION)] : [],
@@ -231,7 +231,7 @@ export function buildCluster(
   };
 }
 
-/** `journal` is another text for every process, so that no two empty disks get one name. */
+/** `journal` is unique per process, so that no two empty disks get the same name. */
 const replicaSettings = (
   { profile, scrubPeriodMs = SCRUB_PERIOD_MS }: ClusterShape,
   hasher: Hasher,

@@ -9,7 +9,7 @@ import type { Host } from "../runtime/host.ts";
 
 const LACKING_MAX = 40;
 
-/** What has become of the former one: dead, alive without knowing anything, or gone for good with its disk. */
+/** The fate of the former primary: killed, alive and unaware, or permanently lost with its disk. */
 export type Former = "killed" | "unaware" | "gone";
 
 export interface FailoverSurroundings {
@@ -20,14 +20,14 @@ export interface FailoverSurroundings {
 }
 
 export class RegulatorFailover {
-  /** Clients and manager turn to it. */
+  /** The regulator that clients and the manager contact. */
   primary: ServerName = "traffic-regulator-1";
   readonly #world: FailoverSurroundings;
   readonly #random: SeededRandom;
   /** Epoch of the newest lease. */
   #lease = 0;
   readonly #gone = new Set<ServerName>();
-  /** Waits for the one that took over last to have the lease. */
+  /** Called when the newest successor gets the lease. */
   #onLease: (() => void) | undefined;
   /** Lease that the next process of a server replaces. */
   readonly #replaces = new Map<ServerName, number>();
@@ -37,12 +37,12 @@ export class RegulatorFailover {
     this.#random = random;
   }
 
-  /** Whoever has not got the address stands by. */
+  /** Every regulator without the clients' address is a standby. */
   standsBy({ component, server }: Host): boolean {
     return component === "traffic-regulator" && (server !== this.primary || this.#gone.has(server));
   }
 
-  /** Before anything of its journal. */
+  /** Inputs delivered before its journal is replayed. */
   firstInputs({ server }: Host): { readonly kind: string }[] {
     const epoch = this.#replaces.get(server);
     this.#replaces.delete(server);
@@ -77,7 +77,7 @@ export class RegulatorFailover {
     });
   }
 
-  /** Its process ends, as the real one does. One that was refused the lease gives the address back to whoever holds it. */
+  /** The process exits, as the real one does. If it was refused the lease, the address returns to the lease holder. */
   passedOver(host: Host, { server }: { readonly server: ServerName }): void {
     this.#world.count("passedOver");
     host.crash("killed");

@@ -7,10 +7,10 @@ import { faultsToleratedBy } from "@redoubt/protocol";
 import type { AnyMessage, Component, RegulatorFact, RequestId, ServerName } from "@redoubt/shared";
 import type { SeededRandom } from "../random.ts";
 
-/** Of replies released in the basic profile: often, so that every world sees some. */
+/** The share of released replies audited in the basic profile; high, so that every world has some. */
 const AUDIT_PERCENT = 20;
 
-/** A gap like this is made by a regulator that takes another one's place: nothing in it will come. */
+/** A gap this large comes from a regulator failover and will never be filled. */
 const NUMBERS_SKIPPED = 5_000;
 
 export interface ManagerSurroundings {
@@ -18,11 +18,11 @@ export interface ManagerSurroundings {
   /** The primary. */
   readonly regulator: () => ServerName;
   readonly send: (to: ServerName, receiver: Component, message: AnyMessage) => void;
-  /** Ends the process and starts a new one of the same name; returns the new incarnation when it runs. */
+  /** Kills the process and starts a new one of the same name; passes the new incarnation to `started`. */
   readonly replace: (server: ServerName, afterMs: number, started: (incarnation: string) => void) => void;
   readonly versionChosen: () => void;
   readonly fact: (fact: RegulatorFact) => void;
-  /** An administrator orders the release of a held request. */
+  /** An administrator releases a held request. */
   readonly releases: (requestId: RequestId) => void;
 }
 
@@ -31,11 +31,11 @@ export interface ManagerPlan {
   readonly acceptanceTestServers: readonly ServerName[];
   /** Every state replica. */
   readonly members: readonly ServerName[];
-  /** How many of them are wanted as members at first; all where absent. */
+  /** How many of them are configured as members initially; all by default. */
   readonly wantedMembers?: number;
   readonly masters: readonly ServerName[];
   readonly faultsTolerated: number;
-  /** Versions of the application that take each other's place; the first admits requests at first. */
+  /** The application versions that alternate; the first is active initially. */
   readonly versions: readonly string[];
   readonly profile: "optimized" | "basic";
   readonly clients: readonly {
@@ -48,18 +48,18 @@ export interface ManagerPlan {
 
 export class SimulatedManager {
   readonly #plan: ManagerPlan;
-  /** So many of the replicas are to be members … */
+  /** The desired number of members. */
   #wanted: number;
-  /** … behind the first of them, which are not. */
+  /** The number of leading replicas that are skipped when choosing members. */
   #unwanted = 0;
   readonly #surroundings: ManagerSurroundings;
   readonly #random: SeededRandom;
   readonly #incarnations = new Map<ServerName, string>();
-  /** Execution servers that are not to be given work for a while. */
+  /** Execution servers that temporarily get no work. */
   readonly #withheld = new Set<ServerName>();
   #version = 1;
   #factsThrough = 0;
-  /** Order of the newest choice among the versions. */
+  /** The sequence number of the latest version activation. */
   #order = 0;
 
   constructor(plan: ManagerPlan, random: SeededRandom, surroundings: ManagerSurroundings) {
@@ -80,7 +80,7 @@ export class SimulatedManager {
     this.#surroundings.later(200, () => this.#repeat());
   }
 
-  /** Forward, back, forward …, under whatever else goes on. */
+  /** Upgrades and rolls back repeatedly, regardless of other faults. */
   #chooseLater(): void {
     this.#surroundings.later(this.#random.between(100, 900), () => {
       this.#order += 1;
@@ -144,7 +144,7 @@ export class SimulatedManager {
     this.#restart(server);
   }
 
-  /** The regulator is to give this server no work for so long; the process goes on. */
+  /** Tells the regulator to give this server no work for `forMs`; the process keeps running. */
   withhold(server: ServerName, forMs: number): void {
     if (this.#withheld.has(server)) return;
     this.#withheld.add(server);
@@ -164,14 +164,14 @@ export class SimulatedManager {
     });
   }
 
-  /** So many replicas are to be the members from now on, tolerating what so many can: the first, or those behind the first `after`. */
+  /** Configures `count` members, with the most faults that they can tolerate, skipping the first `after` replicas. */
   wantMembers(count: number, after = 0): void {
     this.#wanted = count;
     this.#unwanted = after;
     this.#configure();
   }
 
-  /** Says once who of the masters is to vote. */
+  /** Sends the desired set of voting masters once. */
   wantMasters(masters: readonly ServerName[]): void {
     for (const master of this.#plan.masters)
       this.#surroundings.send(master, "state-master", { kind: "changeMasters", masters });

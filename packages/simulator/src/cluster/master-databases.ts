@@ -12,7 +12,7 @@ type WithoutClock<Input> = Input extends unknown ? Omit<Input, "now" | "wall"> :
 
 export interface DatabaseSurroundings {
   readonly later: (delayMs: number, run: () => void) => void;
-  /** Rows up to this slot are not put out by the master's core any more. */
+  /** The master's core no longer emits rows up to this slot. */
   readonly rowsAfter: (server: ServerName) => Slot;
   /** Gives the master's core an input, if it runs. */
   readonly deliver: (server: ServerName, input: WithoutClock<StateMasterInput>) => void;
@@ -20,16 +20,16 @@ export interface DatabaseSurroundings {
 
 interface Database {
   rows: ApplyEffect[];
-  /** Put out by the master in this life and not yet in. */
+  /** Rows that the current incarnation has emitted and that are not inserted yet. */
   queue: ApplyEffect[];
   isUp: boolean;
   isWorking: boolean;
 }
 
-/** Rows one transaction takes, and one copy from a peer. */
+/** The maximum number of rows per transaction, and per copy from a peer. */
 const BATCH_MAX = 16;
 const WORK_MS_MAX = 25;
-/** As the process around a master does. */
+/** The poll interval, as in a real master's driver. */
 const CPU_PROBE_MS = 250;
 /** Rows this much older than the newest are reduced (docs/adr/0022-reduced-metadata.md). */
 const WHOLE_MS = 1_000;
@@ -46,14 +46,14 @@ export class MasterDatabases {
     this.#random = random;
   }
 
-  /** A new life of the master: what its process held is gone. */
+  /** A new incarnation of the master has started, and its queued rows are lost. */
   started(server: ServerName): void {
     const database = this.#of(server);
     database.queue = [];
     this.#workLater(server, database);
   }
 
-  /** All of it is gone; a new one is empty. */
+  /** The database is lost and replaced by an empty one. */
   lost(server: ServerName): void {
     const database = this.#databases.get(server);
     if (database) database.rows = [];
@@ -107,7 +107,7 @@ export class MasterDatabases {
     return database;
   }
 
-  /** A state that came as a snapshot brings no rows of its own that would call for those before them. */
+  /** Polls, because a state installed from a snapshot emits no rows that would trigger copying the earlier ones. */
   #lookLater(server: ServerName, database: Database): void {
     this.#surroundings.later(CPU_PROBE_MS, () => {
       if ((database.rows.at(-1)?.slot ?? 0) < this.#surroundings.rowsAfter(server)) this.#workLater(server, database);

@@ -34,7 +34,7 @@ export function runExecution(
   try {
     return compute(effect, adversary, loot);
   } catch (error) {
-    // What a captured server wrote need not be what the application can read; nobody has tested it yet.
+    // A compromised server's untested writes may be unreadable for the application.
     return failed("thrown", String(error));
   }
 }

@@ -19,11 +19,11 @@ import type { SeededRandom } from "../random.ts";
 export interface Cast {
   /** By "server/life". */
   readonly intruders: ReadonlyMap<string, readonly SeededAdversaryFactory[]>;
-  /** Replicas and acceptance test servers, in all their lives. */
+  /** Byzantine replicas and acceptance test servers, in all their incarnations. */
   readonly liars: ReadonlyMap<ServerName, readonly SeededAdversaryFactory[]>;
-  /** The liars work for the intruders. */
+  /** The Byzantine replicas collude with the intruders. */
   readonly isPlot: boolean;
-  /** So many processes lie in shadow runs that they can frame a client (ADR 0004). */
+  /** Enough processes lie in shadow runs to frame a client (ADR 0004). */
   readonly mayFrame: boolean;
 }
 
@@ -35,8 +35,8 @@ export function castUsual(random: SeededRandom, shape: ClusterShape, replicas: r
 }
 
 /**
- * Some processes are taken over from their start, by one behaviour or by several at once; never all lives of all servers,
- * or nobody honest would be left to serve.
+ * Compromises some processes from their start, with one or several behaviours. Never all incarnations of all servers,
+ * or no honest one would be left to serve.
  */
 function chooseIntruders(
   random: SeededRandom,
@@ -48,14 +48,14 @@ function chooseIntruders(
   for (let count = 1 + random.below(shape.executionServers > 2 ? 2 : 1); count > 0; count--) {
     const server = `execution-server-${1 + random.below(shape.executionServers)}`;
     const behaviours = several(random, executionAdversaries(server), 0.3);
-    // Accomplices have most to say where members were told different things.
+    // Accomplices matter most when members received different variants.
     if (isPlot && random.chance(0.7)) behaviours.push(random.pick(SPLITTING_ADVERSARIES));
     for (let life = 1; life <= (random.chance(0.3) ? 2 : 1); life++) intruders.set(`${server}/${life}`, behaviours);
   }
   return intruders;
 }
 
-/** At most t replicas lie, in all their lives; in a plot they do it for the captured execution servers. */
+/** At most t replicas lie, in all their incarnations; in a plot they collude with the compromised execution servers. */
 function chooseLiars(
   random: SeededRandom,
   replicas: readonly ServerName[],
@@ -73,7 +73,7 @@ function chooseLiars(
   return liars;
 }
 
-/** One of them; another one with it with the probability given, and so on. */
+/** Picks one item, then keeps adding another with probability `more`. */
 function several<Item>(random: SeededRandom, items: readonly Item[], more: number): Item[] {
   const chosen = new Set<Item>([random.pick(items)]);
   while (chosen.size < 3 && random.chance(more)) chosen.add(random.pick(items));
@@ -81,15 +81,15 @@ function several<Item>(random: SeededRandom, items: readonly Item[], more: numbe
 }
 
 /**
- * Processes that may lie in shadow runs as well without being able to frame anybody: an attempt that a captured shell spoils
- * and two that lie in its shadow runs are three distinct processes (ADR 0004).
+ * How many processes may also lie in shadow runs without being able to frame a client: one compromised shell that
+ * spoils an attempt and two that lie in its shadow runs make three distinct processes (ADR 0004).
  */
 const LYING_WORKERS_MAX = 1;
 const BEHAVIOURS_MAX = 4;
 
 /**
- * Everything at once: most execution servers are captured, each by two to four behaviours that come and go, for several lives;
- * t replicas lie at the same time.
+ * Compromises most execution servers for several incarnations, each with two to four intermittent behaviours, while t
+ * replicas lie.
  */
 export function castMixed(random: SeededRandom, shape: ClusterShape, replicas: readonly ServerName[]): Cast {
   const draw = random.fork("mixed cast");
@@ -113,7 +113,7 @@ function mixIntruders(
   for (let server = 1; server <= executionServers; server++) {
     if (!random.chance(0.75)) continue;
     const name = `execution-server-${server}`;
-    // The last lives are honest: somebody has to serve in the end.
+    // The last incarnations are honest, so that requests are eventually served.
     for (let life = 1 + random.below(3); life >= 1; life--) {
       const lies = lying < lyingWorkers && random.chance(0.6);
       if (lies) lying++;
@@ -123,7 +123,7 @@ function mixIntruders(
   return intruders;
 }
 
-/** Two to four behaviours, one or two of them of the worker where there are such. */
+/** Two to four behaviours, including one or two worker behaviours if any are available. */
 function mix(
   random: SeededRandom,
   shell: readonly SeededAdversaryFactory[],

@@ -10,12 +10,12 @@ export interface InjectorSurroundings {
   readonly later: (delayMs: number, run: () => void) => void;
   readonly count: (kind: string) => void;
   readonly diskLost: (server: ServerName) => void;
-  /** A master's database goes away, and what comes back in its place. */
+  /** A master's database goes down; `comesBack` specifies the state in which it returns. */
   readonly databaseLost: (server: ServerName, forMs: number, comesBack: Of<"database">["comesBack"]) => void;
   readonly start: (host: Host) => void;
-  /** The health monitor sees an execution server die and has another process take its name. */
+  /** The health monitor detects that an execution server died, and restarts it. */
   readonly executionServerDied: (server: ServerName) => void;
-  /** The manager does not name the present holder of leases for so long. */
+  /** The manager configures `count` members, skipping the first `after` replicas. */
   readonly wantMembers: (count: number, after?: number) => void;
   readonly wantMasters: Stage["wantMasters"];
   readonly moveLeases: (forMs: number) => void;
@@ -144,7 +144,7 @@ export class FaultInjector {
 
   #crashLeader(event: Of<"leaderCrash">): void {
     for (const host of this.#world.hosts.values()) {
-      // The faults may look into a core, to hit where it hurts; the checkers may not.
+      // Faults may inspect a core to choose their target; checkers may not.
       const isLeader = host.component === "state-master" && "isPrimary" in host.core && host.core.isPrimary === true;
       if (!isLeader || !host.running) continue;
       this.#world.count("leaderCrashes");
@@ -211,7 +211,7 @@ export class FaultInjector {
     }
   }
 
-  /** Also of a host that is down at the moment. */
+  /** Also works on a host that is down. */
   #wipe({ server, lastsMs }: Of<"wipe">): void {
     const host = this.#world.hosts.get(server);
     if (!host) return;

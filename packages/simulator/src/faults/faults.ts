@@ -16,7 +16,7 @@ export interface FaultPlan {
 
 export type FaultEvent = { readonly atMs: number; readonly lastsMs: number } & (
   | { readonly kind: "crash"; readonly servers: readonly ServerName[] }
-  /** Dies in the middle of what it is doing: before (an append: while) its so-manieth effect from then on is performed. */
+  /** Crashes in mid-step: before its nth effect from then on, or during it if that is an append. */
   | {
       readonly kind: "crashAtEffect";
       readonly server: ServerName;
@@ -24,18 +24,18 @@ export type FaultEvent = { readonly atMs: number; readonly lastsMs: number } & (
       /** Only such effects count. */
       readonly only: EffectFilter;
     }
-  /** The machine goes down: what the system had not written to the disk yet is gone too. */
+  /** The machine loses power, and unsynced writes are lost too. */
   | { readonly kind: "powerCut"; readonly servers: readonly ServerName[] }
-  /** The Paxos leader of the moment, whoever that is. */
+  /** Crashes the current Paxos leader. */
   | { readonly kind: "leaderCrash" }
-  /** Every process at once, and the tails of their journals with them. */
+  /** Crashes every process at once and drops the tails of their journals. */
   | { readonly kind: "everythingAtOnce" }
   | { readonly kind: "partition"; readonly side: readonly ServerName[]; readonly oneWay: boolean }
-  /** One direction between two servers, for long enough to make gaps. */
+  /** Cuts one direction between two servers, for long enough to cause gaps. */
   | { readonly kind: "linkCut"; readonly from: ServerName; readonly to: ServerName }
   /**
-   * What release and settlement are made for: for a while one replica gets no changes and the masters no reports; then the
-   * execution servers die, and another replica's list comes late.
+   * Stresses release and settlement: for a while one replica gets no changes and the masters no reports; then the
+   * execution servers crash, and another replica's list arrives late.
    */
   | {
       readonly kind: "ambush";
@@ -46,9 +46,9 @@ export type FaultEvent = { readonly atMs: number; readonly lastsMs: number } & (
   | { readonly kind: "freeze"; readonly server: ServerName }
   /** A replica's or master's process dies and its disk is lost; it starts again with an empty one. */
   | { readonly kind: "wipe"; readonly server: ServerName }
-  /** Bits of the records at these places (shares of the journal's length) are not what they were. */
+  /** Corrupts the records at these positions, given as fractions of the journal's length. */
   | { readonly kind: "bitFlips"; readonly server: ServerName; readonly places: readonly number[] }
-  /** A master's database is away for a while, and may come back empty, or as an old backup of itself. */
+  /** A master's database is down for a while, and may return empty or restored from an old backup. */
   | { readonly kind: "database"; readonly server: ServerName; readonly comesBack: "whole" | "empty" | "old" }
   | { readonly kind: "slowDisk"; readonly server: ServerName; readonly syncMs: number }
   /** Wall clocks jump and drift from then on; monotonic ones do not. */
@@ -56,16 +56,16 @@ export type FaultEvent = { readonly atMs: number; readonly lastsMs: number } & (
       readonly kind: "clockJump";
       readonly servers: readonly ServerName[];
       readonly shiftMs: number;
-      /** Share by which the clock runs too fast. */
+      /** The fraction by which the clock runs fast. */
       readonly drift: number;
     }
-  /** The manager takes an execution server off its list for a while; the process knows nothing of it and goes on. */
+  /** The manager removes an execution server from its list for a while; the process is unaware and keeps running. */
   | { readonly kind: "leaseMove" }
-  /** The manager wants so many members, the first of the replicas. */
+  /** The manager configures the first `members` replicas as members. */
   | { readonly kind: "memberOrder"; readonly members: number }
-  /** The manager wants only these masters to vote, and afterwards all again; it says so until they do. */
+  /** The manager configures only these masters to vote, and later all again, repeating the command until it applies. */
   | { readonly kind: "masterOrder"; readonly staying: readonly ServerName[] }
-  /** A plot of a world made for one purpose (`worlds/`). */
+  /** A scripted scenario of a targeted world (`worlds/`). */
   | { readonly kind: "script"; readonly run: (stage: Stage) => void }
 );
 
@@ -73,22 +73,22 @@ export type FaultEvent = { readonly atMs: number; readonly lastsMs: number } & (
 export interface Stage {
   readonly hosts: ReadonlyMap<ServerName, Host>;
   readonly later: (delayMs: number, run: () => void) => void;
-  /** Cuts these directions; the function returned mends them, as does the end of the safety phase. */
+  /** Cuts these directions until the returned function is called or the safety phase ends. */
   readonly cut: (links: readonly (readonly [from: ServerName, to: ServerName])[]) => () => void;
   /** Messages of this kind get lost on all links until the function returned is called. */
   readonly lose: (kind: string) => () => void;
-  /** The manager wants so many members, behind the first `after` replicas. */
+  /** The manager configures `count` members, skipping the first `after` replicas. */
   readonly wantMembers: (count: number, after?: number) => void;
-  /** The manager says once who of the masters is to vote. */
+  /** The manager sends the desired set of voting masters once. */
   readonly wantMasters: (servers: readonly ServerName[]) => void;
-  /** The process dies and its disk is another, empty one. */
+  /** Kills the process and replaces its disk with an empty one. */
   readonly wipe: (server: ServerName, lastsMs: number) => void;
   readonly crash: (server: ServerName, lastsMs: number, how: "killed" | "power-cut") => void;
-  /** Another regulator takes the place of the present one. `onLease` is called when the masters have granted it the lease. */
+  /** Fails over to another regulator. `onLease` is called when the masters have granted it the lease. */
   readonly takeOver: (former: Former, onLease?: () => void) => void;
-  /** As if this server had sent it long ago. */
+  /** Delivers a message as if this server had sent it long ago. */
   readonly arrive: (from: ServerName, effect: SendEffect) => void;
-  /** The manager does not name the present holder of leases for so long: every master is asked for new epochs. */
+  /** The manager withholds the current lease holder for `forMs`, so every master is asked for new epochs. */
   readonly moveLeases: (forMs: number) => void;
 }
 
@@ -98,7 +98,7 @@ export interface FaultTargets {
   readonly acceptanceTestServers: readonly ServerName[];
   readonly replicas: readonly ServerName[];
   readonly masters: readonly ServerName[];
-  /** Replicas that do not lie: an ambush on them leaves the liars in the majority of those that are heard. */
+  /** Honest replicas. An ambush on them makes the Byzantine ones a majority of those that are reachable. */
   readonly honestReplicas: readonly ServerName[];
 }
 
@@ -170,7 +170,7 @@ const EFFECTS = {
   masters: ["append", "send", "apply"],
 } as const;
 
-/** Of the few kinds of processes each is hit as often, however many there are. */
+/** Each kind of process is hit equally often, however many instances it has. */
 const planCrashAtEffect: Plan = (random, targets, all, when) => {
   const kind = random.pick(["regulators", "executionServers", "acceptanceTestServers", "replicas", "masters"] as const);
   const servers = targets[kind];
@@ -185,7 +185,7 @@ const planClockJump: Plan = (random, _targets, all, when) => {
   return { ...when, kind: "clockJump", servers, shiftMs, drift: random.between(-0.1, 0.1) };
 };
 
-/** What may happen, and how often in relation to the others. */
+/** The possible faults, with their relative weights. */
 const PLANS: readonly (readonly [weight: number, plan: Plan])[] = [
   [30, (random, targets, all, when) => ({ ...when, kind: "crash", servers: crashVictims(random, targets, all) })],
   [14, planCrashAtEffect],
@@ -212,7 +212,7 @@ const WEIGHTS = PLANS.reduce((sum, [weight]) => sum + weight, 0);
 
 const FLIPS_MAX = 4;
 
-/** The disk of one replica that does not lie is lost or damaged, where that is one fault more that may be tolerated. */
+/** Loses or corrupts the disk of one honest replica, if one more fault can be tolerated. */
 export function planBadDisk(random: SeededRandom, targets: FaultTargets, faultsTolerated: number): FaultEvent[] {
   const liars = targets.replicas.length - targets.honestReplicas.length;
   if (liars >= faultsTolerated || !random.chance(0.5)) return [];
@@ -225,7 +225,7 @@ export function planBadDisk(random: SeededRandom, targets: FaultTargets, faultsT
   });
 }
 
-/** One master that loses its journal and its database, and databases that fail: of different masters, so that f suffices. */
+/** At most one master loses its journal and database, or has a database outage, which stays within f faults. */
 export function planMasterLosses(random: SeededRandom, { masters }: FaultTargets): FaultEvent[] {
   const victim = random.pick(masters);
   const others = masters.filter((master) => master !== victim);

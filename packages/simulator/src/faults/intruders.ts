@@ -15,7 +15,7 @@ import type { AnyMessage, ServerName } from "@redoubt/shared";
 import type { FaultCounts } from "../runtime/network.ts";
 import type { SeededRandom } from "../random.ts";
 
-/** What a captured process can do that others cannot do for it. */
+/** The capabilities that only the compromised process itself can provide. */
 type Limbs = Omit<SeededAdversaryTools, "random" | "conspiracy">;
 
 export class Intruders {
@@ -23,12 +23,12 @@ export class Intruders {
   readonly #conspiracy = new Conspiracy();
   readonly #count: (kind: string) => void;
   readonly #captured = new Set<ServerName>();
-  /** Per captured process, what its behaviours really did. */
+  /** The behaviours that actually occurred in each compromised process. */
   readonly #deeds: Set<string>[] = [];
   readonly #adversaries = new Map<ServerName, Adversary>();
   readonly #loot = new Map<ServerName, Map<string, string>>();
 
-  /** `count` hears of every deed, as "byzantine:A4". */
+  /** `count` is called for every misbehaviour, as "byzantine:A4". */
   constructor(lies: SeededRandom, accomplices: Iterable<ServerName>, count: (kind: string) => void) {
     this.#lies = lies;
     this.#count = count;
@@ -36,8 +36,8 @@ export class Intruders {
   }
 
   /**
-   * Several behaviours as one intruder, undefined without any. Each is counted by what it does: one for each message or
-   * result it has bent, and for each of its own.
+   * Combines behaviours into one intruder; undefined if there are none. A behaviour is counted once for each message or
+   * result that it alters, and for each message that it originates.
    */
   compose(factories: readonly SeededAdversaryFactory[], isChanging: boolean, limbs: Limbs): Adversary | undefined {
     if (factories.length === 0) return undefined;
@@ -69,7 +69,7 @@ export class Intruders {
     return together(parts, credit, isChanging ? shifting(parts, this.#lies) : undefined);
   }
 
-  /** Per set of behaviours that took place in one process, as "A1+A4", in how many processes. */
+  /** The number of processes for each set of behaviours that occurred together, such as "A1+A4". */
   get compositions(): FaultCounts {
     const counts: FaultCounts = {};
     for (const done of this.#deeds) {
@@ -87,7 +87,7 @@ export class Intruders {
     else this.#adversaries.delete(server);
   }
 
-  /** Whether nobody was ever in a process of this name. */
+  /** Whether no process of this name was ever compromised. */
   isInnocent(server: ServerName): boolean {
     return !this.#captured.has(server);
   }
@@ -100,12 +100,12 @@ export class Intruders {
     return this.#loot.get(server) ?? new Map();
   }
 
-  /** What leaves the process instead of this message. */
+  /** The messages that the process sends instead of this one. */
   bend(from: ServerName, to: ServerName, message: AnyMessage): readonly AnyMessage[] {
     return this.#adversaries.get(from)?.bendMessage?.(to, message) ?? [message];
   }
 
-  /** What the process hears instead of this message. */
+  /** The messages that the process receives instead of this one. */
   hear(at: ServerName, from: ServerName, message: AnyMessage): readonly AnyMessage[] {
     return this.#adversaries.get(at)?.bendArrival?.(from, message) ?? [message];
   }

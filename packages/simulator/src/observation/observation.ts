@@ -20,7 +20,7 @@ export interface ClientOperation {
   /** Reply text exactly as the client got it. */
   replyText: string | undefined;
   requestId: RequestId | undefined;
-  /** It was told once that it is held for a person. */
+  /** The client was told at some point that the request is held for review. */
   held?: boolean;
   /** Times it was sent, the first included. */
   sent: number;
@@ -34,7 +34,7 @@ export interface StoredChange {
   readonly record: ChangeRecord;
 }
 
-/** A reply that left for a client, and what bore it at that moment. */
+/** A reply released to a client, and the evidence that supported it at that moment. */
 export interface Release {
   readonly requestId: RequestId;
   readonly at: number;
@@ -44,7 +44,7 @@ export interface Release {
     readonly holders: ReadonlySet<ServerName>;
     /** Some master had applied the decision. */
     readonly verified: boolean;
-    /** Changes it follows, directly or not, that no master had decided, and who held them. */
+    /** Its direct and indirect ancestors that no master had decided, and who held them. */
     readonly undecidedAncestors: readonly { readonly digest: Digest; readonly holders: ReadonlySet<ServerName> }[];
   }[];
 }
@@ -56,7 +56,7 @@ export interface Rejection {
   readonly closed: boolean;
 }
 
-/** A request that some master has closed, and which replicas had refused it for ever by then. */
+/** A request that some master has closed, and the replicas that had permanently fenced it by then. */
 export interface Closing {
   readonly requestId: RequestId;
   readonly fencedBy: ReadonlySet<ServerName>;
@@ -65,12 +65,15 @@ export interface Closing {
 
 type Misbehaviour = Extract<RegulatorFact, { readonly kind: "misbehaviour" }>;
 
-/** Something that the regulator told of an innocent server. `wrong-result`: it was convicted of a result that failed its tests. */
+/**
+ * The regulator's accusation of an honest server. `wrong-result`: it was confirmed faulty for a result that failed its
+ * tests.
+ */
 export interface Accusation extends Pick<Misbehaviour, "server" | "component" | "confirmed" | "detail"> {
   readonly act: Misbehaviour["act"] | "wrong-result";
 }
 
-/** The synced part of a replica's disk at some moment, as texts. */
+/** The synced part of a replica's disk at some moment, as strings. */
 export interface JournalSnapshot {
   readonly server: ServerName;
   readonly texts: readonly string[];
@@ -78,9 +81,9 @@ export interface JournalSnapshot {
 
 export interface Observation {
   readonly operations: readonly ClientOperation[];
-  /** Per life of a master ("state-master-1/2"), what it applied, in the order it applied it. */
+  /** The decisions that each incarnation of a master ("state-master-1/2") applied, in order. */
   readonly decisions: ReadonlyMap<string, readonly SlotDecisions[]>;
-  /** Per life of a master, the rows of verified versions it put out for its database. */
+  /** The rows of verified versions that each incarnation of a master emitted for its database. */
   readonly versionRows: ReadonlyMap<string, readonly VersionRow[]>;
   readonly releases: readonly Release[];
   readonly rejections: readonly Rejection[];
@@ -92,9 +95,9 @@ export interface Observation {
   readonly stored: ReadonlyMap<ServerName, readonly StoredChange[]>;
   /** Replicas that misbehaved in this run: nothing is expected of them. */
   readonly faultyReplicas: ReadonlySet<ServerName>;
-  /** So many captured processes lied in shadow runs that innocent clients may have been blocked. */
+  /** Enough compromised processes lied in shadow runs that innocent clients may have been blocked. */
   readonly mayFrame?: boolean;
-  /** Last slot that was decided when a replica lost its disk: of epochs up to it, it is a faulty member. */
+  /** The last slot decided when a replica lost its disk. It counts as faulty in epochs up to that slot. */
   readonly lostDisks?: ReadonlyMap<ServerName, number>;
   /** Executions that started for quarantined requests after their definite rejection, or while they were held (I10). */
   readonly executionsAfterRejection: readonly RequestId[];

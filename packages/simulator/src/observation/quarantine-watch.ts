@@ -4,7 +4,7 @@
  */
 import type { RequestId } from "@redoubt/shared";
 
-/** Orders that were already under way when a request was quarantined may still arrive within this time. */
+/** Dispatches already in flight when a request was quarantined may still arrive within this time. */
 const SETTLES_MS = 500;
 
 export class QuarantineWatch {
@@ -25,7 +25,7 @@ export class QuarantineWatch {
       this.#quarantinedAt.set(requestId, now);
   }
 
-  /** Somebody has ordered it. */
+  /** Records that an administrator has released the request. */
   released(requestId: string): void {
     this.#isReleased.add(requestId);
     this.#quarantinedAt.delete(requestId);

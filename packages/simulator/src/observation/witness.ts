@@ -13,18 +13,18 @@ export interface WitnessedDisk {
 }
 
 export class Witness {
-  /** Per life of a master ("state-master-1/2"), the rows it put out, in that order. */
+  /** The rows that each incarnation of a master ("state-master-1/2") emitted, in order. */
   readonly #told = new Map<string, ApplyEffect[]>();
-  /** Slot → the row for it that some master put out first. */
+  /** Slot → the first row that any master emitted for it. */
   readonly #rows = new Map<Slot, ApplyEffect>();
   readonly releases: Release[] = [];
   readonly rejections: Rejection[] = [];
   readonly closings: Closing[] = [];
-  /** What the regulator told of execution servers that were never captured. */
+  /** The regulator's accusations of execution servers that were never compromised. */
   readonly accusations: Accusation[] = [];
   readonly #discardedFor = new Map<string, string>();
   readonly snapshots: JournalSnapshot[] = [];
-  /** Last slot decided when a replica lost its disk: for epochs up to it, it is a faulty member. */
+  /** The last slot decided when a replica lost its disk. It counts as faulty in epochs up to that slot. */
   readonly lostDisks = new Map<ServerName, Slot>();
   #decidedThrough: Slot = 0;
   readonly #closed = new Set<RequestId>();
@@ -52,13 +52,13 @@ export class Witness {
     this.#replicas = replicas;
   }
 
-  /** The regulator says something of an execution server that was never captured. */
+  /** Records a regulator event about an execution server that was never compromised. */
   toldOfInnocent(fact: RegulatorFact): void {
     if (fact.kind === "misbehaviour") this.accusations.push(fact);
     if (fact.kind === "discardServer") this.#discardedFor.set(`${fact.server} ${fact.incarnation}`, fact.detector);
     if (fact.kind !== "serverConvicted") return;
     const { server, incarnation, evidence } = fact;
-    // One that crashed or was too slow with a request may be convicted of it: nobody can know better.
+    // A server that crashed or timed out on a request may be blamed for it: that is indistinguishable from a fault.
     if (this.#discardedFor.get(`${server} ${incarnation}`) !== "acceptance-test") return;
     const component = "execution-server";
     this.accusations.push({ server, component, act: "wrong-result", confirmed: true, detail: evidence });
@@ -78,7 +78,7 @@ export class Witness {
     }
   }
 
-  /** Per life of a master ("state-master-1/2"), what it applied, in the order it applied it. */
+  /** The decisions that each incarnation of a master ("state-master-1/2") applied, in order. */
   get decisions(): Map<string, SlotDecisions[]> {
     const complete = [...this.#told].map(([life, told]) => [
       life,
@@ -87,14 +87,14 @@ export class Witness {
     return new Map(complete as [string, SlotDecisions[]][]);
   }
 
-  /** Per life of a master, the rows it would have in its database. */
+  /** The rows that each incarnation of a master would have in its database. */
   get versionRows(): Map<string, VersionRow[]> {
     return new Map(
       [...this.#told].map(([life, told]) => [life, this.#completed(told).flatMap(({ rows }) => rows.versions)]),
     );
   }
 
-  /** A life that began with a checkpoint or a snapshot goes on behind rows that others, or earlier lives, put out. */
+  /** An incarnation that started from a checkpoint or snapshot continues after rows that other processes emitted. */
   #completed(told: readonly ApplyEffect[]): ApplyEffect[] {
     const all: ApplyEffect[] = [];
     for (const row of told) {
@@ -131,7 +131,7 @@ export class Witness {
     this.rejections.push({ requestId, at, closed: this.#closed.has(requestId) });
   }
 
-  /** A reply leaves for a client: what bears it at this moment? */
+  /** Records the evidence that supports a reply at the moment of its release. */
   released(requestId: RequestId, status: number, bodyText: string, at: number): void {
     const told = digestReply(this.#hasher, composeReply(status, bodyText));
     const bearers = new Map<Digest, Set<ServerName>>();
@@ -149,7 +149,7 @@ export class Witness {
     this.releases.push({ requestId, at, changes });
   }
 
-  /** Undecided changes that this one follows, directly or not, with the replicas that hold them. */
+  /** This change's pending direct and indirect ancestors, with the replicas that hold them. */
   #undecidedAncestors(digest: Digest): { digest: Digest; holders: ReadonlySet<ServerName> }[] {
     const found = new Map<Digest, ReadonlySet<ServerName>>();
     const work = [digest];
@@ -183,7 +183,7 @@ export class Witness {
     const replicas = this.#replicas();
     for (const { server, disk } of replicas) {
       let read = this.#read.get(server);
-      // A shorter disk is another one, or lost its tail: begin again.
+      // A shorter disk was replaced or lost its tail, so read it from the start.
       if (!read || disk.generation !== read.generation || disk.records.length < read.through) {
         read = { through: 0, generation: disk.generation, changes: new Map() };
         this.#read.set(server, read);
@@ -198,7 +198,7 @@ export class Witness {
     return replicas;
   }
 
-  /** Takes down the bytes of every record that no power cut may take any more. */
+  /** Records the bytes of every synced record. */
   takeSnapshot(): void {
     for (const { server, disk } of this.#replicas()) {
       const texts = disk.records.slice(0, disk.syncedCount).map((record) => JSON.stringify(record));

@@ -17,15 +17,15 @@ export class Disk {
   /** How many disks there were before this one. */
   generation = 0;
   readonly #damaged = new Set<RecordNumber>();
-  /** Damaged records that were written again as they were. */
+  /** The number of corrupt records that were restored. */
   repairs = 0;
   /** Oldest first. */
   #checkpoints: Checkpoint[] = [];
   #pending: Checkpoint | undefined;
   #synced = 0;
-  /** The core allows the records before this one to be cut off … */
+  /** The core allows the records before this one to be truncated. */
   #mayCutBefore: RecordNumber = 0;
-  /** … and those before this one are gone. */
+  /** The records before this one have been truncated. */
   #firstKept: RecordNumber = 0;
   /** When each record after the synced ones was written. */
   #writtenAt: number[] = [];
@@ -41,12 +41,12 @@ export class Disk {
     this.#keepPending();
   }
 
-  /** So many records no power cut can take away any more. */
+  /** The number of records that would survive a power cut. */
   get syncedCount(): number {
     return this.#synced;
   }
 
-  /** A power cut: any part of the unsynced tail is gone. Returns how many records. */
+  /** A power cut drops a random part of the unsynced tail. Returns the number of records lost. */
   tear(now: number, random: SeededRandom): number {
     const safe = this.#synced + this.#writtenAt.filter((at) => now - at >= WRITTEN_FOR_MS).length;
     const kept = safe + random.below(this.records.length - safe + 1);
@@ -58,14 +58,14 @@ export class Disk {
     return lost;
   }
 
-  /** These records, and nothing of what was here. */
+  /** Replaces the disk's contents with these records. */
   copy(records: readonly unknown[]): void {
     this.wipe();
     this.records.push(...records);
     this.sync();
   }
 
-  /** Another, empty disk in its place. */
+  /** Replaces the disk with an empty one. */
   wipe(): void {
     this.generation += 1;
     this.records.length = 0;
@@ -77,7 +77,7 @@ export class Disk {
     this.sync();
   }
 
-  /** The core does not need what comes before; it goes as soon as every checkpoint that is kept bears it. */
+  /** Allows earlier records to be truncated once every retained checkpoint covers them. */
   allowCut(before: RecordNumber): void {
     this.#mayCutBefore = Math.max(this.#mayCutBefore, before);
     this.#cut();
@@ -90,7 +90,7 @@ export class Disk {
     this.#firstKept = before;
   }
 
-  /** The beginning is gone: without a checkpoint nothing can be read. */
+  /** The journal has been truncated, so it cannot be replayed without a checkpoint. */
   get isCut(): boolean {
     return this.#firstKept > 0;
   }
@@ -104,12 +104,12 @@ export class Disk {
     return this.#damaged.has(number);
   }
 
-  /** A process that starts has to read a damaged record, whichever checkpoint it begins with. */
+  /** A starting process would have to read a corrupt record, whichever checkpoint it uses. */
   get isUnreadable(): boolean {
     return this.#damaged.size > 0 && this.readableCheckpoints.length === 0;
   }
 
-  /** Checkpoints behind which nothing is damaged, oldest first. */
+  /** Checkpoints with no corrupt record after them, oldest first. */
   get readableCheckpoints(): readonly Checkpoint[] {
     const last = Math.max(-1, ...this.#damaged);
     return this.#checkpoints.filter(({ through }) => through > last);
@@ -124,14 +124,14 @@ export class Disk {
     if (number < this.records.length) this.#damaged.add(number);
   }
 
-  /** Writes a record again in its place; false when it is not the one that was written. */
+  /** Rewrites a record in place; returns false if it differs from the original. */
   repair(number: RecordNumber, record: unknown): boolean {
     if (number >= this.records.length || canonical(record) !== canonical(this.records[number])) return false;
     if (this.#damaged.delete(number)) this.repairs += 1;
     return true;
   }
 
-  /** Kept as soon as every record below its `through` is synced; another one before that takes its place. */
+  /** Kept once every record below its `through` is synced; until then a newer checkpoint replaces it. */
   saveCheckpoint(checkpoint: Checkpoint): void {
     this.#pending = checkpoint;
     this.#keepPending();

@@ -35,7 +35,9 @@ export interface HostPlan {
   readonly create: (life: number) => HostCore;
   /** Hashes what a core has read back from its disk to scrub it. */
   readonly hasher?: Hasher;
-  /** Whether two checkpoints stand for one state; absent where starts from checkpoints are not compared with replays. */
+  /**
+   * Whether two checkpoints represent the same state. If absent, starts from checkpoints are not compared with replays.
+   */
   readonly isSameState?: (one: Checkpoint, other: Checkpoint) => boolean;
 }
 
@@ -53,7 +55,7 @@ export interface HostSurroundings {
 
 /** Milliseconds since 1970 at virtual time zero; any constant will do. */
 const WALL_AT_START = 1_700_000_000_000;
-/** Clocks of different hosts agree this well. */
+/** The maximum clock skew between hosts. */
 const WALL_ERROR_MS = 40;
 const SYNC_MS = 0.2;
 const READ_MS = 0.3;
@@ -63,7 +65,7 @@ const CHECKPOINT_STEPS = 150;
 export class Host {
   readonly server: ServerName;
   readonly component: Component;
-  /** Changes with every start: what belongs to an earlier life is dropped. */
+  /** The incarnation, which changes with every start. Events of an earlier one are dropped. */
   life = 0;
   running = false;
   core: HostCore;
@@ -80,14 +82,14 @@ export class Host {
   #stoodStillMs = 0;
   #backlog: { readonly kind: string }[] = [];
   #wakeAt = Number.POSITIVE_INFINITY;
-  /** Monotonic clocks begin anywhere, and anew with every process: nothing may compare those of two. */
+  /** Each process's monotonic clock has an arbitrary origin, so clocks of two processes must never be compared. */
   #clockOffset = 0;
   readonly #wallError: number;
-  /** A fault of the wall clock: off by so much since then, and running so much too fast. */
+  /** A wall clock fault: its offset, its drift rate, and when it began. */
   #wallFault = { shiftMs: 0, drift: 0, since: 0 };
   /** Armed by {@link crashAfter}. */
   #fuse: { left: number; readonly only: EffectFilter; readonly crash: (effect: string) => void } | undefined;
-  /** More while a fault makes the disk slow. */
+  /** Higher while a fault slows the disk. */
   syncMs = SYNC_MS;
 
   constructor(plan: HostPlan, surroundings: HostSurroundings, random: SeededRandom) {
@@ -132,7 +134,7 @@ export class Host {
     this.#fuse = undefined;
   }
 
-  /** Returns how many records that were on their way to the disk (`torn`), or in the system's memory (`tail`), are lost. */
+  /** Returns the number of records lost while being written (`torn`) and from the page cache (`tail`). */
   crash(how: "killed" | "power-cut"): { readonly torn: number; readonly tail: number } {
     this.running = false;
     const batch = this.#syncing ? leadingAppends(this.#outbox) : [];
@@ -161,7 +163,7 @@ export class Host {
     return now - this.#stoodStillMs - (this.#frozen ? now - this.#frozenAt : 0);
   }
 
-  /** Takes in what has come meanwhile; without effect on a host that is not frozen. */
+  /** Processes the inputs that arrived while frozen; does nothing if the host is not frozen. */
   thaw(): void {
     if (!this.#frozen) return;
     this.#frozen = false;
@@ -182,7 +184,7 @@ export class Host {
     if (effects.length > 0) {
       this.#outbox.push(...effects);
       this.#drain();
-      // It may have died of one of them.
+      // One of them may have crashed the process.
       if (!this.running) return;
     }
     this.#takeCheckpoint(input.kind);
@@ -212,14 +214,14 @@ export class Host {
   }
 
   /**
-   * `crash` is called when that many effects (only those that pass the filter, where there is one) have been performed:
-   * before the next, or, when that is a synced append, in the middle of it.
+   * Calls `crash` after that many effects (matching the filter, if given) have been performed: before the next one, or
+   * during it if it is a synced append.
    */
   crashAfter(effects: number, only: EffectFilter, crash: (effect: string) => void): void {
     if (this.running) this.#fuse = { left: effects, only, crash };
   }
 
-  /** Whether the process came to its end. */
+  /** Returns whether the process crashed. */
   #burn(effect: HostEffect): boolean {
     const fuse = this.#fuse;
     if (!fuse || !passes(effect, fuse.only) || --fuse.left >= 0) return false;
@@ -299,7 +301,7 @@ export class Host {
     });
   }
 
-  /** Disk, clock and fuse are as they were at first. */
+  /** Resets the disk, the clock and any armed crash. */
   heal(): void {
     this.syncMs = SYNC_MS;
     this.#fuse = undefined;

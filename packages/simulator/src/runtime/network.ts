@@ -23,7 +23,7 @@ export class Network {
   faults: NetworkFaults = CALM;
   /** How many faults at this moment cut each ordered pair. */
   readonly #cuts = new Map<string, number>();
-  /** Kinds of messages that are lost on every link, by how many faults. */
+  /** The number of active faults that drop each kind of message on every link. */
   readonly #lost = new Map<string, number>();
   readonly #random: SeededRandom;
   readonly #counts: FaultCounts;
@@ -40,7 +40,7 @@ export class Network {
     this.#cuts.set(link, (this.#cuts.get(link) ?? 0) + 1);
   }
 
-  /** Takes one {@link cut} back. */
+  /** Undoes one {@link cut}. */
   mend(from: string, to: string): void {
     const link = nameOf(from, to);
     const left = (this.#cuts.get(link) ?? 0) - 1;

@@ -8,11 +8,11 @@ export type CpuProbeEffect = Extract<TrafficRegulatorEffect, { kind: "lookAt" }>
 type Looked = Omit<Extract<TrafficRegulatorInput, { kind: "looked" }>, "now" | "wall">;
 type Plan = Pick<WorldPlan, "starvedMs" | "safetyPhaseMs">;
 
-/** What a node agent takes to look at a process. */
+/** The time that a node agent takes to probe a process. */
 export const CPU_PROBE_MS = 1;
 const WAITED_SHARE = 0.9;
 
-/** What an execution that begins now waits for a processor; nobody waits any longer than there are faults. */
+/** How long an execution that starts now waits for a CPU. The wait never outlasts the faults. */
 export function waitOfExecution({ starvedMs, safetyPhaseMs }: Plan, now: number, random: SeededRandom): number {
   return starvedMs && now < safetyPhaseMs ? Math.min(random.between(...starvedMs), safetyPhaseMs - now) : 0;
 }

@@ -11,7 +11,9 @@ const REPLAY_BATCH_MAX = 64;
 /** Share of the starts from a checkpoint that are compared with one from the whole journal. */
 const COMPARED_STARTS = 0.3;
 
-/** The newest checkpoint, an older one, or none; with damage on the disk mostly the newest of those that need not read it. */
+/**
+ * Picks the newest checkpoint, an older one or none. On a corrupt disk, usually the newest that avoids the corruption.
+ */
 export function drawCheckpoint(disk: Disk, random: SeededRandom): Checkpoint | undefined {
   const { checkpoints } = disk;
   if (disk.hasDamage && random.chance(0.7)) return disk.readableCheckpoints.at(-1);
@@ -33,7 +35,7 @@ export function* startInputs(
     const numbers = Array.from({ length: count }, (_, index) => first + index);
     const records = numbers.map((number) => (disk.isDamaged(number) ? DAMAGED : disk.records[number]));
     const damaged = numbers.find((number) => disk.isDamaged(number));
-    // One beyond would have been used in place of an older one, had its file been good.
+    // A checkpoint past the corruption would have been used instead of an older one, had its file been intact.
     if (damaged !== undefined) disk.dropCheckpointsBeyond(damaged);
     const replay = { kind: "replay", first, records };
     yield replay;
@@ -43,7 +45,10 @@ export function* startInputs(
   yield start;
 }
 
-/** Throws when the core, started from a checkpoint a moment ago, has another state than one that replays everything after the same `first` inputs. */
+/**
+ * Throws if a core just started from a checkpoint differs from one that replays the whole journal after the same
+ * `first` inputs.
+ */
 export function compareWithReplay(
   core: HostCore,
   { create, isSameState }: HostPlan,

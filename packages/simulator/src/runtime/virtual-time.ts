@@ -4,7 +4,7 @@
  */
 import { EventQueue } from "./event-queue.ts";
 
-/** A run of a seed has some ten thousand events; beyond this somebody asks and answers for ever. */
+/** A seed produces tens of thousands of events; more than this indicates a livelock. */
 const EVENTS_MAX = 400_000;
 
 export class VirtualTime {

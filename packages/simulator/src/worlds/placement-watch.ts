@@ -8,7 +8,7 @@ import type { Stage } from "../faults/faults.ts";
 import type { Host } from "../runtime/host.ts";
 
 const POLL_MS = 2;
-/** Beyond that nothing more is to come. */
+/** The time at which polling stops. */
 const CPU_PROBE_MS = 3_600;
 
 export const isPrimary = ({ running, core }: Host): boolean =>
@@ -29,7 +29,7 @@ export const isSeated = (placement: readonly PlacementEntry[], replica: ServerNa
 export const isSettled = (placement: readonly PlacementEntry[]): boolean =>
   placement.every(({ epoch, settledEpoch }) => epoch === settledEpoch);
 
-/** Calls back when the condition holds, looking again and again. */
+/** Polls the condition and calls back when it holds. */
 export function when(stage: Stage, condition: () => boolean, act: () => void, untilMs = CPU_PROBE_MS): void {
   if (condition()) act();
   else if (untilMs > 0) stage.later(POLL_MS, () => when(stage, condition, act, untilMs - POLL_MS));

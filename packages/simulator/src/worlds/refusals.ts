@@ -21,7 +21,7 @@ const EXECUTION_SERVERS = ["execution-server-1", "execution-server-2"];
 const MASTERS = ["state-master-1", "state-master-2", "state-master-3"];
 const AMOUNT = 1_000_000;
 const OPERATIONS = 40;
-/** They go on asking to the last round. */
+/** Keeps the clients sending until the last round. */
 const THINK_MS = 100;
 const ROUNDS = 4;
 const ROUND_MS = 800;

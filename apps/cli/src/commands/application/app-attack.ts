@@ -106,7 +106,7 @@ const HARMS = {
 } as const;
 const LISTED_MAX = 6;
 
-/** Forgeries that the same combinator would catch are told together. */
+/** Forgeries that the same combinator would catch are reported together. */
 function describeSurvivors(survivors: readonly Survivor[]): void {
   const groups = new Map<string, Survivor[]>();
   for (const survivor of survivors) {

@@ -37,7 +37,7 @@ export function registerDev(program: Command): void {
     });
 }
 
-/** Takes each change in, one after the other, until it is interrupted. */
+/** Deploys each change in turn until interrupted. */
 async function serveChanges(folder: string, data: string, isChanged: boolean, interrupted: AbortSignal): Promise<void> {
   let last = Promise.resolve();
   const serve = (): void => {
@@ -66,11 +66,11 @@ function printApplicationLog(data: string, interrupted: AbortSignal): void {
   interrupted.addEventListener("abort", () => clearInterval(timer));
 }
 
-/** Returns what to tell. */
+/** Returns the message to print. */
 async function serveNow(folder: string, data: string): Promise<string> {
   return administer(data, async ({ applications }) => {
     const { versions } = await applications.status.query();
-    // Every version that serves has a higher number than the one before; the contract's own is for releases.
+    // Each deployed version needs a higher number than the previous one; the contract's own number is for releases.
     const version = Math.max(...versions.map((each) => each.version)) + 1;
     const made = await bundle(folder, join(resolve(data), "applications"), version);
     if (!made.ok) return refused(made.problems);

@@ -9,7 +9,7 @@ import { print, printJson } from "../../output.ts";
 
 const starter = join(INSTALLATION_ROOT, "apps", "cli", "starter");
 
-/** As a contract takes it, where it is a part of names. */
+/** The name format that a contract accepts. */
 const NAME = /^[a-z][a-z0-9-]{0,63}$/;
 
 interface Manifest {
@@ -70,7 +70,7 @@ const source = (text: string, name: string): string =>
     .replaceAll("@redoubt/", "redoubt/")
     .replaceAll("starter", name);
 
-/** What the folder's own manifest says besides is kept. */
+/** Keeps the other fields of the folder's existing manifest. */
 function manifest(text: string, name: string, target: string): string {
   const made = JSON.parse(text) as Manifest;
   const file = join(target, "package.json");
@@ -81,7 +81,9 @@ function manifest(text: string, name: string, target: string): string {
   return `${JSON.stringify({ ...kept, ...made, name, scripts, dependencies, devDependencies }, null, 2)}\n`;
 }
 
-/** Where this installation came from, so that the service gets the same: what npm was told in the folder that holds it. */
+/**
+ * The source of this installation, from the enclosing folder's npm dependency, so that the service uses the same one.
+ */
 function installedFrom(target: string): string {
   const home = existsSync(join(INSTALLATION_ROOT, "package.json")) ? INSTALLATION_ROOT : dirname(INSTALLATION_ROOT);
   const holder = dirname(dirname(home));

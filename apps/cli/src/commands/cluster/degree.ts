@@ -9,7 +9,7 @@ import { componentArgument } from "./component-argument.ts";
 import { registerFailures } from "./degree-failures.ts";
 import { type CommonOptions, wholeNumber, withCommonOptions } from "../shared-options.ts";
 
-/** A manager that is not heard from for so long is not waited for. */
+/** How long to wait for an unresponsive manager. */
 const SILENCE_LIMIT_MS = 60_000;
 const POLL_MS = 300;
 
@@ -126,7 +126,7 @@ function printPlan(plan: Plan): void {
   print(`availability: ${plan.availability.sentence}\ndurability: ${plan.durability.sentence}`);
 }
 
-/** Returns when the change is carried out: as many live, and count, as shall. A manager that is being replaced is waited for. */
+/** Returns when the desired number of servers are live and counted. Waits through a manager failover. */
 async function awaitChange(
   administration: Administration,
   { changeId, component, wanted }: { readonly changeId: string; readonly component: string; readonly wanted: number },

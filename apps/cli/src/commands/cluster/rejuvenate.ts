@@ -5,7 +5,7 @@ import { CommandFailure } from "../../failure.ts";
 import { note, print, printJson, printTable } from "../../output.ts";
 import { type CommonOptions, withCommonOptions } from "../shared-options.ts";
 
-/** Without a further server that is done, and without others that copy to stand in: something keeps the next one from being spared. */
+/** If no server finishes and no surge replica is copying for this long, something is blocking the next restart. */
 const SILENCE_LIMIT_MS = 5 * 60_000;
 const POLL_MS = 500;
 const ROUND_LIMIT_MS = 60_000;
@@ -42,7 +42,7 @@ async function rejuvenate(servers: string[], { data, json, reason, list }: Rejuv
     print(`${component}: tolerated at least ${least} faults throughout (${byDesign} by design)`);
 }
 
-/** Those that stood in go last. */
+/** Surge replicas are removed last. */
 async function endOfRound(administration: Administration) {
   for (const limit = performance.now() + ROUND_LIMIT_MS; ; ) {
     const round = await administration.servers.round.query().catch(() => null);
@@ -70,7 +70,7 @@ async function startTimes(administration: Administration): Promise<Times> {
   return new Map(servers.map(({ name, state, startedAt }) => [name, state === "up" ? startedAt : null]));
 }
 
-/** The manager is replaced, too: it does not answer for a while. */
+/** The manager is restarted too, so it is unreachable for a while. */
 async function awaitAll(administration: Administration, asked: readonly string[], before: Times): Promise<void> {
   const waiting = new Set(asked);
   let heardAt = performance.now();

@@ -12,7 +12,7 @@ interface Confined {
   readonly confinement?: { readonly sentence: string };
 }
 
-/** Servers that are confined alike share a line. */
+/** Servers with the same confinement share a line. */
 function printConfinement(servers: readonly Confined[]): void {
   const byText = new Map<string, string[]>();
   for (const { name, confinement } of servers) {

@@ -11,7 +11,7 @@ import { note, print, printJson, stayWithoutReader } from "../../output.ts";
 import { type CommonOptions, wholeNumber, withCommonOptions, withDatabases } from "../shared-options.ts";
 import { type Launched, presentStart } from "./up-summary.ts";
 
-/** What is absent was not given: the data folder's record holds then, or the default at a first start. */
+/** An omitted option takes the value saved in the data folder, or the default on the first start. */
 interface UpOptions extends CommonOptions {
   readonly app?: string;
   readonly profile?: string;
@@ -49,7 +49,7 @@ function setting(text: string, previous: Record<string, string>): Record<string,
 
 const several = (value: string, previous: readonly string[]): string[] => [...previous, value];
 
-/** `none` takes back what an earlier start has said. */
+/** `none` clears the value saved by an earlier start. */
 const fileOrNone = (file: string | undefined): string | undefined =>
   file === undefined || file === "none" ? file : resolve(file);
 
@@ -112,7 +112,7 @@ export function registerUp(program: Command): void {
   );
 }
 
-/** Whoever mistyped the folder must not believe that their cluster is stopped. */
+/** A user who mistyped the folder must not believe that their cluster has stopped. */
 const nothingToStop = (data: string): string =>
   existsSync(join(resolve(data), "cluster.json"))
     ? "nothing was running"
@@ -178,7 +178,7 @@ export async function up(
     interrupted.throwIfAborted();
   } catch (error) {
     if (launched.wasRunning) throw error;
-    // Whoever was not told how to use it does not know that it runs.
+    // The user has not seen the summary, and so does not know that the cluster is running.
     note("stopping what was started");
     await launch({ command: "down", data: options.data });
     throw error;
@@ -187,7 +187,7 @@ export async function up(
   if (!options.detach) await untilInterrupted(options, interrupted);
 }
 
-/** Aborted by what ends a command in front: Ctrl-C, SIGTERM, a terminal that is closed. */
+/** Aborted by Ctrl-C, SIGTERM or a closed terminal. */
 export function whenInterrupted(): AbortSignal {
   const interrupted = new AbortController();
   for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"] as const)

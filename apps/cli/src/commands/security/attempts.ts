@@ -4,7 +4,7 @@ import { administer } from "../../administration.ts";
 import { printJson, printTable, shortened } from "../../output.ts";
 import { type CommonOptions, wholeNumber, withCommonOptions } from "../shared-options.ts";
 
-/** Of the feed's newest events: attempts are looked for among them. */
+/** How many of the feed's newest events are searched for attempts. */
 const EVENTS_READ = 500;
 
 export function registerAttempts(program: Command): void {

@@ -101,7 +101,7 @@ export function registerAudit(program: Command): void {
   });
 }
 
-/** Whether it is a head is for the manager to say. */
+/** The manager validates the head. */
 function headIn(file: string): Verification["head"] {
   try {
     return JSON.parse(decodeTextFile(readFileSync(file)));

@@ -27,7 +27,7 @@ export function registerHosts(program: Command): void {
   const hosts = program.command("hosts").description("manage blocked clients and addresses, and the allow list");
   const list = hosts.command("list", { isDefault: true }).description("list blocks and their causes");
   withCommonOptions(list).action(async (options: CommonOptions) => {
-    // What follows `hosts` and is none of its commands would else be an argument too many of this one.
+    // Otherwise an unknown subcommand of `hosts` would be reported as an excess argument of this one.
     const [word] = list.args;
     const names = hosts.commands.map((command) => command.name()).join(", ");
     if (word !== undefined) hosts.error(`error: unknown command '${word}': one of ${names} expected`);
@@ -49,7 +49,7 @@ export function registerHosts(program: Command): void {
   registerLifting(hosts);
 }
 
-/** A line names what `hosts unblock` lifts with it. */
+/** Each line shows the name to pass to `hosts unblock`. */
 function printBlocks({ blocks }: Blocks): void {
   printTable(
     ["blocked", "name", "since", "until", "because of", "reason"],

@@ -65,7 +65,7 @@ async function isolate(
     throw new CommandFailure(`${server} was replaced, but no archive was created: ${archive.failure}`);
 }
 
-/** Until what was kept is there and the server is up again. */
+/** Waits until the archive exists and the server is up again. */
 async function awaitArchive(administration: Administration, server: string, archiveId: string): Promise<Archive> {
   for (const limit = performance.now() + BACK_LIMIT_MS; performance.now() < limit; ) {
     const [{ archives, underWay }, { nodes }] = await Promise.all([

@@ -13,7 +13,7 @@ type Shell = (typeof SHELLS)[number];
 
 const scripts = join(INSTALLATION_ROOT, "apps", "cli", "completion");
 
-/** What may stand at a place of a command line: a word to type, or a kind of words that the shell finds itself. */
+/** A completion candidate: a literal word, or a kind of value that the shell completes itself. */
 interface Candidate {
   readonly word: string;
   readonly description: string;
@@ -52,7 +52,7 @@ export function completionScript(program: Command, shell: Shell): string {
 
 type Place = readonly [name: string, candidates: readonly Candidate[]];
 
-/** Every place of a command and of those below it: the names are explained in completion/bash.sh. */
+/** Every completion position of a command and its subcommands; completion/bash.sh explains the names. */
 function* placesOf(command: Command, path: string): Generator<Place> {
   const help = command.createHelp();
   const commands = help.visibleCommands(command);
@@ -79,7 +79,7 @@ function values(name: string, choices: readonly string[] | undefined): Candidate
   return (choices ?? []).map((word) => ({ word, description: "" }));
 }
 
-/** Shells show a line. */
+/** Shells show only one line per description. */
 const firstClause = (description: string): string => description.split(/[;:(]/)[0]?.trim() ?? "";
 
 const posixWords = (places: readonly Place[]): string => {

@@ -18,7 +18,7 @@ const AWAY_LIMIT_MS = 60_000;
 type Run = Awaited<ReturnType<Administration["drills"]["result"]["query"]>>;
 type Report = Run["results"][number];
 
-/** Detected or survived, contained, nothing wrong let out, nobody harmed; or not to be judged yet. */
+/** Passed: detected or survived, contained, with no wrong output and no client harmed; or not yet decidable. */
 export const isPassed = ({ verdict }: Report): boolean => verdict !== "failed";
 
 function drillNames(text: string): string {
@@ -70,7 +70,7 @@ function tell(report: Report, { json }: CommonOptions): void {
   else note(`drill ${report.drill}: ${report.verdict}`);
 }
 
-/** Resolves when all have been reported; `told` hears each at once. */
+/** Resolves when all drills have been reported; `told` is called for each as it finishes. */
 async function run(
   administration: Administration,
   names: string,
@@ -83,7 +83,7 @@ async function run(
   let answeredAt = performance.now();
   for (;;) {
     const now = await administration.drills.result.query({ drillId }).catch((error: unknown) => {
-      // One of the drills ends the manager; the next one knows of the run.
+      // One drill kills the manager; its successor knows about the run.
       const isAway = error instanceof TRPCClientError && !error.data;
       if (!isAway || performance.now() - answeredAt > AWAY_LIMIT_MS) throw error;
       return undefined;

@@ -81,7 +81,7 @@ async function simulate(options: SimulateOptions): Promise<void> {
 }
 
 interface Compositions {
-  /** Captured processes in which some behaviour took place. */
+  /** Compromised processes in which some behaviour occurred. */
   readonly processes: number;
   /** Different sets of behaviours that took place in one process. */
   readonly distinct: number;
@@ -108,7 +108,7 @@ function tellCompositions(results: readonly SeedResult[]): Compositions {
   return { processes, distinct: distinct.size, bySize, pairs };
 }
 
-/** Seeds are handed out one by one, so that a slow one holds nobody up. */
+/** Seeds are handed out one at a time, so that a slow one does not delay the others. */
 async function runAll(
   first: number,
   count: number,

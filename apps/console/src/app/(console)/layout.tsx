@@ -13,7 +13,7 @@ const eventsAtFirstPaint = 60;
 export default async function ConsoleLayout({ children }: { children: ReactNode }) {
   const person = await requirePerson();
   const { client, queryClient, trpc } = await manager();
-  // The feed's position first: whatever the later answers miss, the live subscription brings.
+  // Read the feed position first, so that the live subscription delivers whatever the later queries miss.
   const traffic = client.cluster.traffic.query().catch(() => null);
   const recent = await client.cluster.events
     .query({ limit: eventsAtFirstPaint })

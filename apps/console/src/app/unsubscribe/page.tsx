@@ -3,7 +3,7 @@ import { UnsubscribePanel } from "@/features/unsubscribe/unsubscribe-panel";
 
 export const metadata: Metadata = { title: "Unsubscribe" };
 
-/** Where the link of a message leads. Opening it changes nothing: programs open links, too. */
+/** The target of a message's unsubscribe link. Opening it changes nothing, because link scanners open links too. */
 export default function UnsubscribePage() {
   return <UnsubscribePanel />;
 }

@@ -70,7 +70,7 @@ function AddDialog({ onClose }: { onClose: () => void }) {
     if (refused !== null) return refused;
     const { data, error } = await authClient.passkey.addPasskey();
     if (error) return authSentence(error);
-    // Named afterwards: a name given before would be shown by the device as that of the person.
+    // Set the name afterwards: the device would show a name given at creation as the user's name.
     const named = { id: data.id, name: String(fields.get("name")) };
     return authProblem(authClient.$fetch("/passkey/update-passkey", { method: "POST", body: named }));
   }

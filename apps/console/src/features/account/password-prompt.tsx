@@ -8,7 +8,7 @@ import { TextField } from "@/ui/field";
 export interface PasswordPromptProps {
   button: string;
   isDanger?: boolean;
-  /** Answers with what went wrong; null: nothing. */
+  /** Resolves to an error message, or null on success. */
   onPassword: (password: string) => Promise<string | null>;
   onClose: () => void;
 }

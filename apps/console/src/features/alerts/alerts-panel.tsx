@@ -14,7 +14,7 @@ import { LocalLinks, SetUp } from "./set-up";
 import { Silences } from "./silences";
 import { SubscriptionsTable } from "./subscriptions-table";
 
-/** What the last attempt met with, by subscription, where it was not taken. */
+/** The error of the last attempt for each subscription whose delivery failed. */
 function objectionsIn(newestFirst: readonly Delivery[]): ReadonlyMap<string, string> {
   const last = new Map<string, Delivery["attempts"][number]>();
   for (const { subscriptionId, attempts } of newestFirst) {

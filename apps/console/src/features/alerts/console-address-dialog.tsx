@@ -8,7 +8,7 @@ import { Banner } from "@/ui/banner";
 import { TextField } from "@/ui/field";
 import { FormDialog } from "../shell/form-dialog";
 
-/** Whoever reads this page at another address than the machine's own has typed the right one already. */
+/** If the page was opened at a non-local address, that address is the one to propose. */
 function addressToPropose({ url, isLocal }: ConsoleReach): string {
   const { origin, hostname } = window.location;
   if (!isLocal) return url;

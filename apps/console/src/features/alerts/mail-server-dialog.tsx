@@ -6,7 +6,7 @@ import type { MailServer } from "@/live/types";
 import { SelectField, TextArea, TextField } from "@/ui/field";
 import { SenderDialog } from "./sender-dialog";
 
-/** With the port that goes with it. */
+/** Each with its usual port. */
 const securities = [
   { value: "starttls", label: "STARTTLS", port: "587" },
   { value: "tls", label: "Implicit TLS", port: "465" },
@@ -92,7 +92,7 @@ interface FieldsProps {
 function ServerFields({ draft, problems, onChange }: FieldsProps) {
   function chooseSecurity(value: string) {
     const chosen = securities.find((each) => each.value === value) ?? securities[0];
-    // A port of one's own stays.
+    // Keep a custom port.
     const isUsual = securities.some(({ port }) => port === draft.port);
     onChange({ security: chosen.value, ...(isUsual && { port: chosen.port }) });
   }

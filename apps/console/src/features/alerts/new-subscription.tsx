@@ -11,7 +11,7 @@ import { SelectField, TextField } from "@/ui/field";
 import { type Channel, channels, channelTexts } from "./channels";
 import { type Filter, FilterFields } from "./filter-fields";
 
-/** What has to be set up before anything can go there. */
+/** The sender that must be configured before a channel can be used. */
 const needs: Partial<Record<Channel, (senders: Senders) => unknown>> = {
   email: ({ mail }) => mail,
   xmpp: ({ xmpp }) => xmpp,

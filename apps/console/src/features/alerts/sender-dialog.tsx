@@ -13,14 +13,14 @@ import { FormDialog } from "../shell/form-dialog";
 export interface SenderDialogProps {
   readonly title: string;
   readonly description: string;
-  /** On the button; as it is, the server is asked at once. */
+  /** The button label. By default, saving tests the server immediately. */
   readonly save?: string;
   readonly onClose: () => void;
   readonly onSave: () => void;
   /** Absent when there is nothing to remove. */
   readonly onRemove?: (() => void) | undefined;
   readonly saving: { readonly isPending: boolean; readonly error: unknown };
-  /** What the server said to what was saved last. */
+  /** The server's error for the most recently saved settings. */
   readonly objection: string | null;
   readonly children: (fieldProblems: Problem["fields"]) => ReactNode;
 }

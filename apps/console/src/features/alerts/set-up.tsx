@@ -25,7 +25,7 @@ function useConsoleReach() {
   return useQuery({ ...trpc.senders.console.queryOptions(), refetchInterval: askAgainMs });
 }
 
-/** Above everything else: whoever gets a message with a dead link finds out in the middle of an incident. */
+/** Shown first: otherwise a broken link is discovered only during an incident. */
 export function LocalLinks() {
   const { data } = useConsoleReach();
   const mayChange = usePermission("alert.configure");
@@ -148,7 +148,7 @@ interface SetUpRowProps {
   readonly title: string;
   readonly setting: ReactNode;
   readonly state: ReactNode;
-  /** What the button does, for whoever does not see its row. */
+  /** The button's accessible label, for users who cannot see its row. */
   readonly change: string;
   readonly children: (onClose: () => void) => ReactNode;
 }

@@ -18,7 +18,7 @@ const durations = [
 ] as const;
 
 export interface SilenceDialogProps {
-  /** What it is about at first; empty: everything. */
+  /** The initial subject; empty means everything. */
   readonly name?: string;
   readonly onClose: () => void;
 }

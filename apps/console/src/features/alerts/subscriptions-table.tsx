@@ -17,7 +17,7 @@ const tones: Record<Subscription["state"], Tone> = { unverified: "warn", active:
 
 export interface SubscriptionsTableProps {
   readonly subscriptions: readonly Subscription[];
-  /** Why nothing gets through, by subscription. */
+  /** The delivery error of each subscription. */
   readonly objections: ReadonlyMap<string, string>;
 }
 

@@ -2,10 +2,10 @@
 import type { ApplicationVersion, OperationStrength } from "../../live/types.ts";
 
 export interface Difference {
-  /** Operations that clients could call and then could not, or the other way round. */
+  /** Operations that the change removes or adds. */
   lost: string[];
   gained: string[];
-  /** Operations judged by other checks. */
+  /** Operations whose acceptance checks differ. */
   judgedOtherwise: string[];
   /** Types whose objects have another schema. */
   schemas: { type: string; from: number; to: number }[];
@@ -37,7 +37,7 @@ export function strengthText({ combinators }: Pick<OperationStrength, "combinato
   return combinators.map(({ kind, count }) => `${count} ${kind}`).join(", ");
 }
 
-/** Of the objects that an operation names before it runs: how many it must not leave out. */
+/** How many of the objects that an operation names in advance it is required to access. */
 export function namedObjectsText({
   templates: named,
   completeTemplates: needed,
@@ -47,5 +47,5 @@ export function namedObjectsText({
   return needed === named ? "it must use them all" : `it must use ${needed} of ${named}`;
 }
 
-/** What must be typed to go back: never a word one types by habit. */
+/** The text to type to confirm a rollback; never a word typed out of habit. */
 export const confirmationOf = ({ name, version }: { name: string; version: number }): string => `${name} ${version}`;

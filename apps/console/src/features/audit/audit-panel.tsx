@@ -26,7 +26,7 @@ export function AuditPanel() {
     refetchInterval: beatMs,
   });
   const verify = useMutation(trpc.audit.verify.mutationOptions());
-  // Next follows the address without asking the server for the page again; the list asks for itself.
+  // Next tracks the URL without reloading the page; the list fetches its own data.
   const change = useCallback((next: AuditFilters) => {
     window.history.replaceState(null, "", `/audit${writeFilters(next)}`);
   }, []);

@@ -11,7 +11,7 @@ export interface FilterBarProps {
 }
 
 export function FilterBar({ filters, onChange }: FilterBarProps) {
-  /** Another question starts with its newest answers. */
+  /** Changing a filter returns to the first page. */
   const set = (name: keyof AuditFilters) => (value: string) => onChange({ ...filters, before: "", [name]: value });
   return (
     <search className="mb-4 grid grid-cols-2 items-end gap-3 sm:grid-cols-3 lg:grid-cols-[repeat(6,minmax(0,170px))_auto]">

@@ -7,7 +7,7 @@ export interface AuditFilters {
   actor: string;
   action: string;
   outcome: "" | (typeof outcomes)[number];
-  /** Days as the reader's calendar has them: `2026-03-01`. */
+  /** Dates in the user's time zone: `2026-03-01`. */
   from: string;
   to: string;
   /** Only entries older than this one; "" for the newest. */
@@ -42,14 +42,14 @@ export function writeFilters(filters: AuditFilters): string {
   return query.size === 0 ? "" : `?${query}`;
 }
 
-/** Midnight of the reader, `days` later. */
+/** Midnight in the user's time zone, `days` later. */
 function midnight(text: string, days: number): string {
   const at = new Date(`${text}T00:00`);
   at.setDate(at.getDate() + days);
   return at.toISOString();
 }
 
-/** What an export takes; a page of the list besides, where it starts. */
+/** The input of an export; the list adds its page position. */
 export function filterInput({ text, actor, action, outcome, from, to }: AuditFilters) {
   return {
     ...(text === "" ? {} : { text }),

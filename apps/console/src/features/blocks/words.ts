@@ -18,7 +18,7 @@ export function typeOf({ kind, name }: Sender): (typeof senderTypes)[number] {
 
 export const nameOf = (sender: Sender): string => `${typeOf(sender)} ${inert(sender.name)}`;
 
-/** A cause found by the cluster has a title; one that a person gave stands as it was typed. */
+/** A cause detected by the cluster has a title; a reason that a user entered is shown as typed. */
 export function causeTitle(reason: string): string {
   const known = quarantineReasonSchema.safeParse(reason);
   return known.success ? reasonTitles[known.data] : inert(reason);
@@ -26,19 +26,19 @@ export function causeTitle(reason: string): string {
 
 const shellSafe = (name: string): string => (/^\w[\w.:/@-]*$/.test(name) ? name : "NAME");
 
-/** The command for an order by hand; what is not a plain name has to be typed in there as well. */
+/** The command for a manual block or allow; a name that is not plain is left for the user to fill in. */
 export function orderCommand(verb: "block" | "allow", name: string, flag: string): string {
   return `npx redoubt hosts ${verb} ${shellSafe(name)} ${flag} --reason "…"`;
 }
 
-/** The command that takes a name off again, told apart from an address or a client of the same name. */
+/** The command that removes an entry, distinguishing an address from a client of the same name. */
 export function liftCommand(verb: "unblock" | "disallow", { kind, name }: Sender): string {
   return `npx redoubt hosts ${verb} ${shellSafe(name)} --${kind} --reason "…"`;
 }
 
 const hourMs = 3_600_000;
 
-/** How long an order by hand can hold; null: until somebody takes it back. */
+/** Durations of a manual entry; null means until it is removed. */
 export const durations = [
   { label: "1 hour", flag: "--for 1h", forMs: hourMs },
   { label: "1 day", flag: "--for 1d", forMs: 24 * hourMs },

@@ -168,7 +168,7 @@ function FeedState({ feed: { problem, lines, unreadable, lastUnreadable, skipped
         Rate limit reached: {formatBytes(skippedBytes)} skipped
       </Status>
     );
-  // A file of another tool, or in another of its formats, would be quiet for ever.
+  // A file from another tool, or in another format, would never produce a finding.
   if (unreadable > 0)
     return (
       <>

@@ -24,7 +24,7 @@ export function FollowDialog({ onClose }: { onClose: () => void }) {
   const node = chosen ?? nodes[0]?.name;
   function choose(value: string) {
     const tool = DETECTORS.find((each) => each === value) ?? "aide";
-    // A path of one's own stays.
+    // Keep a custom path.
     if (file === tools[detector].file) setFile(tools[tool].file);
     setDetector(tool);
   }

@@ -5,7 +5,7 @@ export interface Tool {
   readonly title: string;
   /** Where it usually writes. */
   readonly file: string;
-  /** What it has to write, and what of it counts. */
+  /** The output format that it must write, and which entries count. */
   readonly hint: string;
 }
 

@@ -9,7 +9,7 @@ import { Time } from "@/ui/time";
 interface Props {
   deliveries: readonly EffectDelivery[];
   state: "pending" | "failed";
-  /** Undefined for a user who may not. */
+  /** Undefined if the user lacks the permission. */
   onRetry: ((id: string) => void) | undefined;
   onDiscard: ((id: string) => void) | undefined;
 }

@@ -15,7 +15,7 @@ import { DeliveriesTable } from "./deliveries-table";
 import { DiscardDialog } from "./discard-dialog";
 import { useRefresh } from "./use-refresh";
 
-/** Each reading is a request to the cluster. A change of the counts causes one sooner. */
+/** Each refetch is a request to the cluster. A change in the counts triggers one sooner. */
 const refetchMs = 15_000;
 
 export function Deliveries({ effect, state }: { effect: EffectStatus; state: "pending" | "failed" }) {

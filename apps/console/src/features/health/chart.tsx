@@ -9,7 +9,7 @@ import { tooltip } from "./tooltip";
 import { aloneIn, gapsOf } from "./words";
 
 export interface ChartProps {
-  /** For those who do not see it. */
+  /** The label for screen readers. */
   label: string;
   /** Seconds since 1970. */
   from: number;
@@ -17,7 +17,7 @@ export interface ChartProps {
   count: number;
   lines: readonly { name: string; values: readonly (number | null)[] }[];
   format: (value: number) => string;
-  /** In bytes, whose round numbers are others. */
+  /** Byte values need different axis ticks. */
   isBytes: boolean;
   marks: readonly HealthMark[];
 }
@@ -27,7 +27,7 @@ const daySeconds = 86_400;
 const axisWidth = 66;
 const powersOfTwo = Array.from({ length: 50 }, (_, power) => 2 ** power);
 
-/** Drawn anew when what it shows is another, and not whenever the page around it is. */
+/** Memoised: redrawn when its data changes, not whenever the page renders. */
 export default memo(function Chart(props: ChartProps) {
   const box = useRef<HTMLDivElement>(null);
   useEffect(() => {
@@ -39,7 +39,7 @@ export default memo(function Chart(props: ChartProps) {
     const plot = new UPlot(optionsOf(props, element.clientWidth), [times, ...values], element);
     const resized = new ResizeObserver(() => plot.setSize({ width: element.clientWidth, height }));
     resized.observe(element);
-    // Light and dark are a class of the document.
+    // The theme is a class on the document.
     const recoloured = new MutationObserver(() => plot.redraw(false, false));
     recoloured.observe(document.documentElement, { attributeFilter: ["class"] });
     return () => {

@@ -3,19 +3,19 @@ import type uPlot from "uplot";
 import type { HealthMark } from "@/live/types";
 import { markColour } from "./marks";
 
-/** Of the theme as it is now: a chart that is drawn again has the new one. */
+/** Reads the current theme, so a redrawn chart picks up a theme change. */
 export const colourOf = (name: string): string =>
   getComputedStyle(document.documentElement).getPropertyValue(`--${name}`).trim();
 
 const lineColours = 6;
 
-/** Names of the colour and the dashes by which a line is known in all charts. */
+/** The colour name and dash pattern that identify a line in all charts. */
 export const lineLook = (index: number): { readonly colour: string; readonly dash: number[] } => ({
   colour: `series-${(index % lineColours) + 1}`,
   dash: index < lineColours ? [] : [5, 3],
 });
 
-/** A grey ground where nothing is known. */
+/** Shades periods without data in grey. */
 export function drawGaps(plot: uPlot, gaps: readonly (readonly [from: number, to: number])[]): void {
   const { ctx, bbox } = plot;
   ctx.save();
@@ -27,10 +27,10 @@ export function drawGaps(plot: uPlot, gaps: readonly (readonly [from: number, to
   ctx.restore();
 }
 
-/** So close to another one of its colour a mark would only hide what the lines say. */
+/** The minimum distance between marks of one colour; closer ones would only hide the lines. */
 const marksApart = 4;
 
-/** Incidents and degrees from top to bottom, processes as ticks at the foot: there may be many. */
+/** Draws incidents and degree changes at full height, and process events, which may be many, as ticks at the bottom. */
 export function drawMarks(plot: uPlot, marks: readonly HealthMark[]): void {
   const { ctx, bbox } = plot;
   const ratio = devicePixelRatio;

@@ -13,11 +13,11 @@ const Chart = dynamic(() => import("./chart"), { ssr: false, loading: () => <div
 interface HealthFigureProps {
   figure: Figure;
   history: HealthHistory;
-  /** Of nodes, not of servers. */
+  /** Whether it shows nodes rather than servers. */
   ofNodes: boolean;
 }
 
-/** The page around it is drawn every second; this only when there are new figures. */
+/** Memoised: the page renders every second, but this only when there is new data. */
 export const HealthFigure = memo(function HealthFigure({ figure, history, ofNodes }: HealthFigureProps) {
   const [isTable, setTable] = useState(false);
   const { name, title, what, format } = figure;

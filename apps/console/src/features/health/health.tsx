@@ -84,7 +84,7 @@ const narrow = (history: HealthHistory, name: string): HealthHistory => ({
 });
 
 function Chooser({ choice, isFixed }: { choice: Choice; isFixed: boolean }) {
-  // Next follows the address without asking the server for the page again.
+  // Next tracks the URL without reloading the page.
   const change = (next: Partial<Choice>) =>
     window.history.replaceState(
       null,
@@ -109,7 +109,7 @@ function Chooser({ choice, isFixed }: { choice: Choice; isFixed: boolean }) {
   );
 }
 
-/** Which line is whose, the same in all charts. */
+/** The legend, shared by all charts. */
 function Lines({ names }: { names: readonly string[] }) {
   return (
     <ul aria-label="Lines" className="mb-3 flex flex-wrap gap-x-4 gap-y-1 text-ink-soft text-xs">

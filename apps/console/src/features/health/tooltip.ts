@@ -14,7 +14,7 @@ export interface TooltipParts {
 }
 
 const marksShown = 3;
-/** From the pointer, and as far as it may reach over the figures beside the chart. */
+/** The offset from the pointer, and the maximum overlap with the figures beside the chart. */
 const distance = 12;
 const reach = 60;
 
@@ -65,7 +65,7 @@ export function tooltip({ lines, format, marks, step }: TooltipParts): uPlot.Plu
       },
       setCursor: (plot) => {
         const { idx, left = -1 } = plot.cursor;
-        // The pointer is in one chart; the others follow with their lines alone.
+        // Only the chart under the pointer shows a tooltip; the others show just the cursor line.
         const isShown = isPointed && left >= 0 && idx !== null && idx !== undefined;
         box.classList.toggle("hidden", !isShown);
         if (!isShown) return;

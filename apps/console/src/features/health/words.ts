@@ -34,7 +34,7 @@ export type FigureName = "cpu" | "memoryBytes" | "diskBytes" | "requestMs" | "wr
 export interface Figure {
   readonly name: FigureName;
   readonly title: string;
-  /** What a value is, for a node and for a server. */
+  /** The metric's description, for a node and for a server. */
   readonly what: { readonly node: string; readonly server: string };
   readonly format: (value: number) => string;
 }
@@ -86,7 +86,7 @@ export const figures: readonly Figure[] = [
 
 type Values = readonly (number | null)[];
 
-/** What a chart says to who does not see it: the highest value of each line. */
+/** A chart's text alternative: the maximum of each line. */
 export function summaryOf(lines: readonly { name: string; values: Values }[], format: Figure["format"]): string {
   return lines
     .map(({ name, values }) => {
@@ -96,13 +96,13 @@ export function summaryOf(lines: readonly { name: string; values: Values }[], fo
     .join(", ");
 }
 
-/** Values with nothing known before and after them: there a line has no length. */
+/** Isolated values, which have no neighbours and so draw no line. */
 export const aloneIn = (values: Values): number[] =>
   values.flatMap((value, at) =>
     value !== null && (values[at - 1] ?? null) === null && (values[at + 1] ?? null) === null ? [at] : [],
   );
 
-/** Steps of which nothing is known of anybody, as pairs of the first and the one after the last. */
+/** Ranges of steps with no data in any line, as [first, one past the last]. */
 export function gapsOf(lines: readonly { values: Values }[], count: number): [from: number, to: number][] {
   const gaps: [number, number][] = [];
   for (let index = 0; index < count; index++) {

@@ -19,7 +19,7 @@ export function NewPasswordFields() {
   );
 }
 
-/** `fault`: what the browser could not see by itself. */
+/** `fault`: an error that the browser's own validation cannot detect. */
 export function newPasswordIn(fields: FormData): { newPassword: string; fault: string | null } {
   const newPassword = String(fields.get("new"));
   const isSame = newPassword === fields.get("again");

@@ -30,7 +30,7 @@ export interface FrontFormProps {
   children: ReactNode;
 }
 
-/** Hands over what was typed. */
+/** Passes the entered values to `onSubmit`. */
 export function FrontForm({ title, sentence, onSubmit, children }: FrontFormProps) {
   return (
     <form

@@ -19,7 +19,7 @@ export interface LoginPanelProps {
   /** Where to go afterwards. */
   page: string;
   hasSingleSignOn: boolean;
-  /** Code of what went wrong there; "" for nothing. */
+  /** The single sign-on error code; "" if there is none. */
   signOnProblem: string;
 }
 
@@ -35,7 +35,7 @@ const signOnSentences: Readonly<Record<string, string>> = {
 export function LoginPanel({ page, hasSingleSignOn, signOnProblem }: LoginPanelProps) {
   const [problem, setProblem] = useState<string | null>(signOnSentences[signOnProblem] ?? null);
   const [busy, setBusy] = useState(false);
-  /** What a second factor can be, after the right password. */
+  /** The available second factors, once the password is accepted. */
   const [factors, setFactors] = useState<readonly string[] | null>(null);
   // A full load, so that the page is rendered with the new session.
   const enter = () => window.location.assign(page);

@@ -7,12 +7,12 @@ import { Button } from "@/ui/button";
 import { TextField } from "@/ui/field";
 import { FrontForm } from "./front-page";
 
-/** What ends the attempt as a whole, not only this code. */
+/** Errors that end the whole login attempt, not just this code. */
 const isOver = (code: string | undefined): boolean =>
   code === "INVALID_TWO_FACTOR_COOKIE" || code === "TOO_MANY_ATTEMPTS_REQUEST_NEW_CODE";
 
 export interface SecondStepProps {
-  /** An authenticator app; else there are passkeys alone. */
+  /** Whether the user has an authenticator app; otherwise there are only passkeys. */
   hasApp: boolean;
   onDone: () => void;
   onStartAgain: (problem: string | null) => void;

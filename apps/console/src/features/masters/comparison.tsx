@@ -13,7 +13,7 @@ import { Status } from "@/ui/status";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import { Ago } from "@/ui/time";
 
-/** As people say it; tables that are not named here keep their own names. */
+/** Display names; unlisted tables keep their own names. */
 const tableTitles: Record<string, string> = {
   DecidedSlot: "Slots",
   ObjectHead: "Objects",
@@ -63,7 +63,7 @@ export function Comparison() {
 function Result({ comparison }: { comparison: MastersComparison }) {
   const { equal, masters, differences, comparedAfter } = comparison;
   const tables = [...new Set(masters.flatMap(({ rows }) => Object.keys(rows)))].filter((table) => tableTitles[table]);
-  // They apply the same slots at slightly different times, and only what stands at one slot can be compared.
+  // Masters apply the same slots at slightly different times, and can be compared only at the same slot.
   const areOnlyApart = !equal && differences.every((difference) => / has applied slot |; ask again$/.test(difference));
   return (
     <>

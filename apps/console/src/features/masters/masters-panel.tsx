@@ -122,7 +122,7 @@ function Slot({ slot }: { slot: number | null }) {
   return slot === null ? <span className="text-ink-faint">unknown</span> : formatCount(slot);
 }
 
-/** A learner's way in is told in bytes; everybody else's distance in slots. */
+/** A learner's catch-up is shown in bytes; every other master's lag in slots. */
 function Behind({ master, stale }: { master: MastersStatus["masters"][number]; stale: boolean }) {
   const { lag, snapshot, server } = master;
   if (snapshot !== null)

@@ -17,7 +17,7 @@ const stateTones: Record<string, Tone> = {
 
 export const stateTone = (state: string): Tone => stateTones[state] ?? "idle";
 
-/** A database may be some slots behind under load: it is off the path of agreement. */
+/** A database may lag by some slots under load, because it is not on the consensus path. */
 const LAG_NOTABLE = 200;
 export const lagToneOf = (lag: number): Tone => (lag <= LAG_NOTABLE ? "good" : "warn");
 
@@ -30,7 +30,7 @@ const MS_PER_HOUR = 3_600_000;
 const HOURS_PER_DAY = 24;
 const DAYS_FROM_HOURS = 48;
 
-/** How long masters keep every decision whole; null when none says. */
+/** How long masters keep decisions unreduced; null if none reports it. */
 export function retentionOf({ masters }: Pick<MastersStatus, "masters">): string | null {
   const told = masters.flatMap(({ retention }) => (retention === null ? [] : [retention]));
   const [first] = told;
@@ -48,7 +48,7 @@ export function retentionOf({ masters }: Pick<MastersStatus, "masters">): string
     : `Decisions are retained for ${window}. For those before ${since.slice(0, 16).replace("T", " ")} UTC only the newest version of each object is kept.`;
 }
 
-/** One sentence for the whole page: can the masters decide, and how many may still fail? */
+/** The page's headline: whether the masters have a quorum, and how many more failures they tolerate. */
 export function headlineOf(status: MastersStatus): { tone: Tone; sentence: string } {
   const { leader, quorum, live, faultsToleratedNow, masters } = status;
   const voters = masters.filter(({ role }) => role !== "learner").length;

@@ -12,7 +12,7 @@ const lateBelow = 0.999;
 const badBelow = 0.5;
 
 export function HeartbeatBar({ node, beats }: { node: string; beats: readonly Beat[] }) {
-  // A time of which nothing is known, such as before the node existed, has missed nothing.
+  // A period without data, such as before the node existed, does not count as missed.
   const known = beats.filter(({ fraction }) => fraction !== null);
   const missed = known.reduce((sum, { received, expected }) => sum + expected - received, 0);
   const expected = known.reduce((sum, beat) => sum + beat.expected, 0);

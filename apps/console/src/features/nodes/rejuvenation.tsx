@@ -23,7 +23,7 @@ export function Rejuvenation() {
   const trpc = useTRPC();
   const { data, error } = useQuery({ ...trpc.servers.ages.queryOptions(), refetchInterval: beatMs });
   const mayRenew = usePermission("server.renew");
-  /** Names; none for all. */
+  /** Server names; empty means all. */
   const [renewing, setRenewing] = useState<readonly string[] | null>(null);
   return (
     <Section

@@ -11,7 +11,7 @@ import { CommandLine } from "@/ui/hash";
 import { ReasonField, useReason } from "../shell/reason-field";
 
 export interface RenewDialogProps {
-  /** None for all. */
+  /** Empty means all servers. */
   servers: readonly string[];
   onClose: () => void;
 }

@@ -26,7 +26,7 @@ export function InMaintenance({ node }: { node: string }) {
   );
 }
 
-/** Nothing unless an intrusion detection system found something there. */
+/** Renders nothing unless an intrusion detection system has a finding for the node. */
 export function Suspected({ node }: { node: string }) {
   const isSuspected = useDetectors().data?.suspicions.some((suspicion) => suspicion.node === node);
   if (isSuspected !== true) return null;

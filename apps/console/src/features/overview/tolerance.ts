@@ -56,7 +56,7 @@ export interface Headline {
   groups: FeedComponent[];
 }
 
-/** The one sentence over everything; names the groups it is about, worst first. */
+/** The overall headline, which names the affected groups, worst first. */
 export function headlineOf(degrees: Partial<Record<FeedComponent, Degree>>): Headline {
   const named = (tone: Tone) =>
     groupOrder.filter((component) => {

@@ -47,7 +47,7 @@ export function OrderFrame({ title, description, button, command, order, childre
   );
 }
 
-/** What is shown about people is asked for again, whatever became of the order. */
+/** Refetches the user data after an action, whatever its outcome. */
 export function useRefreshPeople(): () => Promise<void> {
   const trpc = useTRPC();
   const queryClient = useQueryClient();

@@ -11,7 +11,7 @@ import { PeopleTable } from "./people-table";
 import { SessionsTable } from "./sessions-table";
 import { SignOnSection } from "./sign-on";
 
-/** Log-ins are told by no event. */
+/** No event reports logins, so they are polled. */
 const lookAgainMs = 10_000;
 
 export function PeoplePanel() {

@@ -11,7 +11,7 @@ import { useOwnName, usePermission } from "../shell/use-permission";
 import { DisableDialog, EnableDialog, LogOutDialog, RoleDialog, SecondFactorDialog } from "./access-dialogs";
 import { PasswordLinkDialog } from "./link-dialogs";
 
-/** What is being done to whom, as they were when it began. */
+/** The action in progress and its target user, as of when it began. */
 interface Order {
   Dialog: (props: { person: Person; onClose: () => void }) => React.ReactNode;
   person: Person;
@@ -21,7 +21,7 @@ const LinkDialog: Order["Dialog"] = ({ person, onClose }) => (
   <PasswordLinkDialog email={person.email} onClose={onClose} />
 );
 
-/** Only what would change something; nobody shuts themselves out. */
+/** Only the actions that would change something. Users cannot lock themselves out. */
 function ordersFor(person: Person, isSelf: boolean): readonly (readonly [string, Order["Dialog"]])[] {
   const isDisabled = person.state === "disabled";
   return [

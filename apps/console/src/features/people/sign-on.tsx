@@ -34,7 +34,7 @@ export function SignOnSection() {
   );
 }
 
-/** As somebody types it. */
+/** The form's raw values. */
 interface Typed {
   readonly issuer: string;
   readonly clientId: string;
@@ -87,7 +87,7 @@ function SignOnDialog({ signOn: { callback, provider }, onClose }: { signOn: Sin
   };
   const test = useMutation(trpc.people.testSingleSignOn.mutationOptions());
   const save = useMutation(trpc.people.setSingleSignOn.mutationOptions({ onSuccess }));
-  /** What was found holds for what was typed then. */
+  /** A test result applies only to the values that were tested. */
   const forget = () => {
     test.reset();
     save.reset();
@@ -149,7 +149,7 @@ function SignOnFields({ typed, change, faults, hasSecret }: SignOnFieldsProps) {
     value: typed[name],
     spellCheck: false,
     onChange: ({ target }: ChangeEvent<HTMLInputElement | HTMLTextAreaElement>) => change({ [name]: target.value }),
-    // A role that there is not is at fault by its value: `roles.staff`.
+    // An unknown role is reported under its claim value: `roles.staff`.
     error: Object.entries(faults).find(([fault]) => fault.split(".")[0] === name)?.[1],
   });
   return (

@@ -38,7 +38,7 @@ const systems = [
 const firstOf = (list: readonly (readonly [RegExp, string])[], text: string): string | undefined =>
   list.find(([pattern]) => pattern.test(text))?.[1];
 
-/** "Firefox on Linux"; what names neither is shown as it came. */
+/** "Firefox on Linux"; an unrecognised user agent is shown as is. */
 export function browserName(agent: string | null): string {
   if (agent === null) return "unknown client";
   const [browser, system] = [firstOf(browsers, agent), firstOf(systems, agent)];

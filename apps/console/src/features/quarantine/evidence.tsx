@@ -1,5 +1,5 @@
 "use client";
-/** Evidence blocks 2 to 6 of a quarantined request, in the order in which somebody judges it. */
+/** Evidence blocks 2 to 6 of a quarantined request, in the order in which a reviewer needs them. */
 import Link from "next/link";
 import type { QuarantineItem } from "@/live/types";
 import { formatBytes, formatCount, plural } from "@/text/format";

@@ -7,7 +7,7 @@ export interface Held<Row> {
   waiting: number;
 }
 
-/** `frozen` is what was shown when the pointer came; null when nobody is there. Contents are always the newest. */
+/** `frozen` is what was shown when the pointer entered; null while it is outside. Row contents are always current. */
 export function holdRows<Row extends { payloadKey: string }>(
   frozen: readonly Row[] | null,
   latest: readonly Row[],

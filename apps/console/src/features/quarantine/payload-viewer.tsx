@@ -15,7 +15,7 @@ import { Tabs } from "@/ui/tabs";
 import { usePermission } from "../shell/use-permission";
 import { bytesOf, decoded, hexLines, shownBytesMax, textSegments } from "./payload";
 
-/** Asks for the bytes only when somebody wants them: reading them is a permission of its own and leaves an audit entry. */
+/** Fetches the bytes only on request: reading them needs a separate permission and is audited. */
 export function PayloadViewer({ requestId }: { requestId: string }) {
   const trpc = useTRPC();
   const mayReadMasked = usePermission("payload.read");
@@ -77,7 +77,7 @@ function Bytes({ payload }: { payload: QuarantinePayload }) {
   );
 }
 
-/** Every view of the bytes in the same frame: monospaced, left to right whatever the bytes say, scrolling inside itself. */
+/** The frame shared by all views of the bytes: monospaced, always left to right, with its own scrolling. */
 function Frame({ label, wrap, children }: { label: string; wrap: boolean; children: ReactNode }) {
   return (
     <ScrollBox label={label} className="max-h-96 rounded-md border border-line bg-sunken">

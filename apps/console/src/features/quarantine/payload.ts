@@ -18,7 +18,7 @@ export interface Match {
   why: string;
 }
 
-/** Enough for any judgement; a page with megabytes of attacker text helps nobody. */
+/** Enough for a review; megabytes of attacker-supplied text would not help. */
 export const shownBytesMax = 64 * 1024;
 const bytesPerLine = 16;
 
@@ -26,7 +26,7 @@ export function bytesOf(base64: string): Uint8Array {
   return Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
 }
 
-/** UTF-8 with what is not valid or not visible shown as such, cut at the edges of the matches. */
+/** Decodes UTF-8 with invalid and invisible characters made visible, split at the boundaries of the matches. */
 export function textSegments(bytes: Uint8Array, matches: readonly Match[]): Segment[] {
   const decoder = new TextDecoder("utf-8", { fatal: false, ignoreBOM: true });
   const segments: Segment[] = [];

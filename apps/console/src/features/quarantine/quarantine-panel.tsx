@@ -21,7 +21,7 @@ export function QuarantinePanel() {
     refetchInterval: beatMs,
     placeholderData: keepPreviousData,
   });
-  // Next follows the address without asking the server for the page again; the list asks for itself.
+  // Next tracks the URL without reloading the page; the list fetches its own data.
   const change = useCallback((next: Filters) => {
     window.history.replaceState(null, "", `/quarantine${writeFilters(next)}`);
   }, []);

@@ -14,7 +14,7 @@ const outcomeTones: Record<ShadowRun["outcome"], Tone> = {
   "not run": "idle",
 };
 
-/** Block 6: the same request again, in isolation, on the state before it; nothing of it left. */
+/** Block 6: the request replayed in isolation on the preceding state, with no effects. */
 export function Replay({ run }: { run: ShadowRun | null }) {
   if (run === null) return <p className="text-ink-soft">No shadow run was made for it.</p>;
   return (

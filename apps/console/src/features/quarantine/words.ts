@@ -16,7 +16,7 @@ export const reasonTitles: Record<QuarantineReason, string> = {
   "intrusion-detection": "Intrusion detection",
 };
 
-/** What the failed check asks for; what a signature or rule is called is its own name. */
+/** Describes the failed check; a signature or rule is shown by its own name. */
 export function checkWords({ reason, check }: { reason: QuarantineReason; check: string }): string {
   return reason === "signature" || reason === "rule" ? check : checkTitle(check);
 }

@@ -21,7 +21,7 @@ export function wantedBy(typed: string): Wanted {
   };
 }
 
-/** The only request that begins so among those given. */
+/** The only one of the given requests with this prefix. */
 export function onlyMatch(
   digits: string,
   entries: readonly { readonly requestId: string | null }[],

@@ -27,7 +27,7 @@ export interface Lane {
   marks: Mark[];
 }
 
-/** `overMs`: where spans end that nothing ends. */
+/** `overMs`: the end time for spans that no hop closes. */
 export function lanesOf(hops: readonly RequestHop[], overMs: number, isUnderWay: boolean): Lane[] {
   const drawing = new Drawing(overMs);
   drawing.start("client", "client", { fromMs: 0, look: "wait", title: "Waiting for the response" });
@@ -152,7 +152,7 @@ class Drawing {
     return lane;
   }
 
-  /** Client and regulator first, then execution servers, then whoever stores and tests, then the masters. */
+  /** Client and regulator first, then execution servers, then replicas and testers, then the masters. */
   finished(isUnderWay: boolean): Lane[] {
     if (isUnderWay) for (const span of this.#open.values()) span.title = `${span.title}, in progress`;
     const rank = ({ name }: Lane) => {

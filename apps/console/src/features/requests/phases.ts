@@ -16,7 +16,7 @@ export interface Phase {
   toMs: number;
 }
 
-/** States of the regulator's table in which it waits for something itself; `running` is two phases. */
+/** The phase of each state in which the regulator waits; `running` covers two phases. */
 export const phaseOfState: Partial<Record<string, PhaseName>> = {
   checking: "looked up",
   waiting: "waiting",
@@ -27,7 +27,7 @@ export const phaseOfState: Partial<Record<string, PhaseName>> = {
   fetching: "fetching",
 };
 
-/** What a phase means, for whoever reads it for the first time. */
+/** An explanation of each phase for new users. */
 export const phaseTitles: Record<PhaseName, string> = {
   "looked up": "Looked up at the masters",
   waiting: "Waiting in L3",

@@ -24,7 +24,7 @@ import { TimelineChart, TimelineLegend } from "./timeline-chart";
 import { VersionsWritten } from "./versions-written";
 import { logTones, logWords } from "./words";
 
-/** While it is under way every hop counts. */
+/** The poll interval while the request is in flight. */
 const underWayMs = 1000;
 
 export function RequestPanel({ requestId }: { requestId: string }) {
@@ -76,7 +76,7 @@ export function RequestPanel({ requestId }: { requestId: string }) {
   );
 }
 
-/** Something may still come: an answer, or the masters' decision. */
+/** True while a reply or the masters' decision is still to come. */
 function isOpen(data: RequestHistory | undefined): boolean {
   if (data === undefined) return false;
   if (data.log === "L3") return true;

@@ -6,7 +6,7 @@ import type { Lane, Mark, Span } from "./lanes";
 import { type PhaseName, phaseTitles } from "./phases";
 import { formatMs, sumsOf, type Timeline, ticksOf } from "./timeline";
 
-/** Work is the accent, waiting is grey; hatched is what only happens when something has gone wrong. */
+/** Work has the accent colour and waiting is grey; hatched phases occur only after a failure. */
 const phaseLooks: Record<PhaseName, string> = {
   "looked up": "bg-idle-mark",
   waiting: "bg-line-strong",

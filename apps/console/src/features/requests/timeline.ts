@@ -14,7 +14,7 @@ export interface Timeline {
   endMs: number;
 }
 
-/** `nowMs`: how long ago it was admitted, for a request under way; null for one that has ended. */
+/** `nowMs`: the time since admission for a request in flight; null for a finished one. */
 export function timelineOf(hops: readonly RequestHop[], nowMs: number | null): Timeline {
   const story = hops.filter((hop) => hop.kind !== "repeated" && !(hop.kind === "answered" && hop.because === "logged"));
   const last = story.at(-1)?.ms ?? 0;
@@ -43,7 +43,7 @@ function phasesOf(hops: readonly RequestHop[], overMs: number): Phase[] {
       if (hop.state === "running") enter("executing", hop.ms);
       else if (phaseOfState[hop.state] !== undefined) enter(phaseOfState[hop.state] as PhaseName, hop.ms);
     }
-    // The first member's answer ends what the execution server alone can be slow with.
+    // The first member's acknowledgement ends the phase that depends only on the execution server.
     if (hop.kind === "acknowledged" && phases.at(-1)?.name === "executing") enter("collecting", hop.ms);
   }
   return phases.map((phase) => ({ ...phase, toMs: Math.min(phase.toMs, overMs) }));
@@ -61,7 +61,7 @@ export function sumsOf(phases: readonly Phase[]): { name: PhaseName; ms: number;
   return [...sums.values()];
 }
 
-/** Round moments for the axis: at most about six, the first at 0. */
+/** Round tick values for the axis: at most about six, the first at 0. */
 export function ticksOf(endMs: number, wanted = 6): number[] {
   const rough = endMs / wanted;
   const power = 10 ** Math.floor(Math.log10(rough));

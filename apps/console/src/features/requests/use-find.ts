@@ -5,7 +5,7 @@ import { useState } from "react";
 import { problemOf } from "@/live/problem";
 import { useTRPC } from "@/live/trpc";
 
-/** Goes to what was typed; `fault` says why not. */
+/** Navigates to the search result; `fault` explains a failure. */
 export function useFind(onFound?: () => void) {
   const router = useRouter();
   const trpc = useTRPC();

@@ -4,7 +4,7 @@ import { formatDuration, formatTime } from "@/text/format";
 import { Banner } from "@/ui/banner";
 import { useNow } from "@/ui/clock";
 
-/** A token's renewal cuts the socket for a moment every five minutes; that is nobody's business. */
+/** Token renewal drops the socket briefly every five minutes, which should not show the banner. */
 const shownAfterMs = 1500;
 
 export function ConnectionBanner() {

@@ -9,16 +9,16 @@ import { Dialog } from "@/ui/dialog";
 export interface FormDialogProps {
   readonly title: string;
   readonly description: ReactNode;
-  /** On the button that sends it. */
+  /** The label of the submit button. */
   readonly action: string;
   readonly look?: ButtonLook;
   readonly isReady?: boolean;
   readonly sending: { readonly isPending: boolean; readonly error: unknown };
   readonly onSend: () => void;
   readonly onClose: () => void;
-  /** On the button that leaves it. */
+  /** The label of the button that closes the dialog. */
   readonly leave?: "Cancel" | "Close";
-  /** Buttons beside the one that sends it. */
+  /** Extra buttons beside the submit button. */
   readonly further?: ReactNode;
   /** Below the buttons, such as the command that does the same. */
   readonly after?: ReactNode;

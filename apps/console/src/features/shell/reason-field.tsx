@@ -10,7 +10,7 @@ export interface Reason {
   readonly text: string;
   readonly typed: string;
   readonly isMissing: boolean;
-  /** To be called when the button is pressed: says so at the field when there is none. */
+  /** Call on submit: shows an error at the field if it is empty. */
   readonly isGiven: () => boolean;
   readonly type: (text: string) => void;
   /** Empties the field for the next decision. */

@@ -17,7 +17,7 @@ export function Sidebar() {
   const { incidents, attacks } = useOpenItems();
   const counts: Record<string, number> = { "/quarantine": attacks, "/incidents": incidents.length };
   const pages = useRef<HTMLElement>(null);
-  // On a telephone they stand in a line that is longer than the screen.
+  // On a phone the links form one row that is wider than the screen.
   useEffect(() => {
     const shown = pages.current?.querySelector<HTMLElement>(`a[href="/${pathname.split("/")[1]}"]`);
     if (pages.current && shown)

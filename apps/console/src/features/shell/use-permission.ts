@@ -6,7 +6,7 @@ import { useTRPC } from "@/live/trpc";
 
 export type Permission = inferRouterOutputs<AdministrationRouter>["cluster"]["whoAmI"]["permissions"][number];
 
-/** Whether to show what this permission opens. The manager refuses it anyway to whoever may not. */
+/** Whether to show the controls for this permission. The manager enforces it regardless. */
 export function usePermission(permission: Permission): boolean {
   const trpc = useTRPC();
   const { data } = useQuery({ ...trpc.cluster.whoAmI.queryOptions(), staleTime: 300_000 });

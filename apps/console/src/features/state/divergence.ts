@@ -2,8 +2,9 @@
 import { plural } from "../../text/format.ts";
 
 /**
- * `same`: the version's bytes. `repaired`: the same again after its scrub mended them. `differs`: other bytes. `corrupt`: its
- * own scrub found them wrong. `unread`: it lies behind a corrupt one, and is read again once that is repaired. `absent`: it answered and does not have this version. `silent`: it did not answer at all.
+ * `same`: the version's bytes. `repaired`: the same, after a scrub repaired them. `differs`: other bytes. `corrupt`:
+ * the replica's scrub found them corrupt. `unread`: follows a corrupt version, and is reread after its repair.
+ * `absent`: the replica responded and lacks this version. `silent`: it did not respond.
  */
 export type CopyState = "same" | "repaired" | "differs" | "corrupt" | "unread" | "absent" | "silent";
 
@@ -24,7 +25,7 @@ export function replicaNames(versions: readonly Version[], members: readonly str
   return [...names].sort((one, other) => one.localeCompare(other, "en", { numeric: true }));
 }
 
-/** Those that answered: a replica that stores none of the versions cannot be told from one that is silent. */
+/** The replicas that responded. One that stores none of the versions is indistinguishable from an unresponsive one. */
 export function answering(versions: readonly Version[]): ReadonlySet<string> {
   return new Set(versions.flatMap(({ replicas }) => replicas.map(({ server }) => server)));
 }

@@ -57,7 +57,7 @@ export function ObjectsList({ search, onChange }: ListProps) {
   );
 }
 
-/** A whole name opens the object; a beginning of one narrows the list. */
+/** A full name opens the object; a prefix filters the list. */
 function Find({ search, onChange }: ListProps) {
   const router = useRouter();
   const [typed, setTyped] = useState(search.prefix);

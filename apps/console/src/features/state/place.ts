@@ -4,11 +4,11 @@ import { keyOf, type VersionName } from "./version-tones.ts";
 const pageSize = 30;
 
 export interface Place {
-  /** A place that an answer gave; empty for the newest. */
+  /** A cursor from an earlier response; empty for the newest page. */
   before: string;
-  /** The key of the version looked at (`keyOf`); empty for the newest verified one. */
+  /** The key of the selected version (`keyOf`); empty for the newest verified one. */
   version: string;
-  /** Slot that decided that version; empty when whoever made the link did not know. */
+  /** The slot that decided that version; empty if the link omits it. */
   slot: string;
 }
 
@@ -26,7 +26,7 @@ export function historyInput(object: string, before: string) {
   return { object, limit: pageSize, ...(before === "" ? {} : { before }) };
 }
 
-/** Where the page begins on which a version is that the newest page does not show; empty when it is shown, or cannot be found. */
+/** The cursor of the page with a version that is not on the newest page; empty if it is shown or cannot be found. */
 export function pageOf(place: Place, shown: readonly VersionName[]): string {
   const { before, version, slot } = place;
   if (before !== "" || version === "" || slot === "" || shown.some((each) => keyOf(each) === version)) return "";

@@ -13,12 +13,12 @@ export interface Search {
   /** 64 hex digits, or empty. */
   request: string;
   server: string;
-  /** Empty: whatever became of them. */
+  /** Empty matches any status. */
   status: "" | "pending" | "verified" | "invalid";
   /** ISO 8601 UTC, or empty. */
   from: string;
   to: string;
-  /** Versions from this place on: a later page. */
+  /** The cursor of a later page of versions. */
   before: string;
 }
 
@@ -70,7 +70,7 @@ function timeOf(text: string): string {
 const ofObjects = ["prefix", "after"] as const;
 const ofVersions = ["request", "server", "status", "from", "to", "before"] as const;
 
-/** The address for a search; what does not belong to what is shown, and what is empty, is left out. */
+/** The URL of a search, omitting empty fields and those that do not apply to the view. */
 export function addressOf(search: Search): string {
   const query = new URLSearchParams();
   if (search.show !== "objects") query.set("show", search.show);
@@ -86,7 +86,7 @@ export const addressOfServer = (server: string): string => addressOf({ ...noSear
 
 const lastMs = 600_000;
 
-/** What was made, or read, since ten minutes before now; other filters stay. */
+/** The search restricted to the last ten minutes, keeping the other filters. */
 export function lastMinutesOf(search: Search, now: number): Search {
   const from = new Date(now - lastMs).toISOString();
   return { ...search, show: search.show === "objects" ? "versions" : search.show, from, to: "", before: "" };
@@ -96,7 +96,7 @@ export function lastMinutesOf(search: Search, now: number): Search {
 export function addressOfObject(object: string, version?: VersionName & { slot?: number | null | undefined }): string {
   const place = `/state/${encodeURIComponent(object)}`;
   if (version === undefined) return place;
-  // The slot that ended a version verified none of its object: no page begins there.
+  // The slot that invalidated a version verified no version of that object, so no page starts there.
   const { slot } = version.status === "invalid" ? {} : version;
   return `${place}?version=${keyOf(version)}${typeof slot === "number" ? `&slot=${slot}` : ""}`;
 }
@@ -118,7 +118,7 @@ export function versionsInput({ show, request, server, status, from, to, before 
   };
 }
 
-/** The command that finds the same. */
+/** The equivalent CLI command. */
 export function commandOf(search: Search): string {
   const options =
     search.show === "objects"

@@ -12,7 +12,7 @@ import { VersionsList } from "./versions-list";
 
 export function StatePanel() {
   const search = readSearch(new URLSearchParams(useSearchParams().toString()));
-  // Next follows the address without asking the server for the page again; the lists ask for themselves.
+  // Next tracks the URL without reloading the page; the lists fetch their own data.
   const change = useCallback((next: Search) => {
     window.history.replaceState(null, "", addressOf(next));
   }, []);
@@ -60,7 +60,7 @@ function Kinds({ search, onLast, onClear }: KindsProps) {
         {kinds.map((kind) => (
           <Link
             key={kind.show}
-            // What is written and what is read is looked for in the same way.
+            // Writes and reads share the same filters.
             href={addressOf({
               ...(kind.show === "objects" || show === "objects" ? noSearch : search),
               show: kind.show,

@@ -1,5 +1,5 @@
 "use client";
-/** Where a version comes from: who asked, who executed, who tested, when it was decided, and who stores it. */
+/** A version's provenance: who requested, executed and tested it, when it was decided, and who stores it. */
 import { useQuery } from "@tanstack/react-query";
 import Link from "next/link";
 import { useTRPC } from "@/live/trpc";
@@ -49,7 +49,7 @@ export function VersionDetail({ object, version, copies, parentPage, onSelect }:
   );
 }
 
-/** The regulator's logs know who asked; a version may outlive them. */
+/** The requester comes from the regulator's logs, which a version may outlive. */
 function Asked({ object, version }: { object: string; version: StateVersion }) {
   const trpc = useTRPC();
   const { requestId } = version;

@@ -113,7 +113,7 @@ const looks = {
 interface PointProps {
   version: StateVersion;
   opensEpoch: boolean;
-  /** False where the next version opens another one: the names would lie upon each other. */
+  /** False when the next version starts another epoch, because the labels would overlap. */
   isEpochNamed: boolean;
   isFirst: boolean;
   isLast: boolean;

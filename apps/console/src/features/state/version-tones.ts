@@ -7,7 +7,7 @@ export const versionTones: Record<StateVersion["status"], Tone> = {
   invalid: "bad",
 };
 
-/** What a status means, for whoever reads it for the first time. */
+/** An explanation of each status for new users. */
 export const statusSentences: Record<StateVersion["status"], string> = {
   pending: "Stored by replicas, not decided by the masters yet.",
   verified: "Tested, stored by the replicas and decided by the masters.",
@@ -24,8 +24,8 @@ export interface VersionName {
 const digits = 8;
 
 /**
- * Names a version of an object: verified ones may share a number, never number and epoch. Of what is invalid there may be
- * several in one place, so their checksum tells them apart.
+ * Identifies a version of an object. Verified versions may share a number, but never number and epoch. Invalid versions
+ * may share both, so their checksum distinguishes them.
  */
 export const keyOf = ({ number, epoch, status, c1 }: VersionName): string =>
   `${number}.${epoch}${status === "invalid" && c1 ? `.${c1.slice(0, digits)}` : ""}`;

@@ -80,7 +80,7 @@ export function VersionsList({ search, onChange }: ListProps) {
   );
 }
 
-/** Said where a search ends, lest what is not kept is taken for what never was. */
+/** Shown at the end of a search, so that expired history is not mistaken for no history. */
 function Window({ keptFrom }: { keptFrom: string }) {
   return (
     <p className="mt-2 text-ink-soft">
@@ -97,7 +97,7 @@ function Filters({ search, onChange }: ListProps) {
     .flatMap(({ servers }) => servers)
     .filter(({ component }) => component === "execution-server")
     .map(({ name }) => name);
-  // A server that runs no more has left its versions behind.
+  // A server that no longer runs may still have versions.
   const servers = [...new Set([...running, ...(search.server === "" ? [] : [search.server])])].sort((one, other) =>
     one.localeCompare(other, "en", { numeric: true }),
   );

@@ -13,7 +13,7 @@ const sentences: Record<Outcome, string> = {
 };
 
 async function unsubscribe(): Promise<Outcome> {
-  // To this very address, as mail programs do it.
+  // POST to the page's own URL, as mail clients do.
   const response = await fetch(window.location.href, { method: "POST" }).catch(() => null);
   if (response?.ok === true) return "unsubscribed";
   return response?.status === 404 ? "unknown" : "unavailable";

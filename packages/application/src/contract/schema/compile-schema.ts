@@ -19,7 +19,7 @@ export interface CompiledSchema {
 
 type Report = (field: string, message: string) => void;
 
-/** Undefined when something of it cannot be enforced; each problem is reported with the field inside the value. */
+/** Undefined when part of the schema cannot be enforced. Each problem is reported with its field path. */
 export function compileSchema(schema: z.ZodType, field: string, report: Report): CompiledSchema | undefined {
   try {
     const { rules, problems } = writeRules(schema);

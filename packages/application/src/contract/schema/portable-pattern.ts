@@ -20,7 +20,7 @@ export function portablePattern({ source, flags }: RegExp): string | undefined {
 
 function rewritten(source: string, flags: string): string | undefined {
   const ignoresCase = flags.includes("i");
-  // Classes of letters, back references and letters by number know no other case here.
+  // Unicode classes, backreferences, numeric escapes and non-ASCII characters cannot be case-folded here.
   if (ignoresCase && /\\[1-9pPkux]|[^\x20-\x7e]/.test(source)) return undefined;
   let result = "";
   let isInClass = false;
@@ -28,12 +28,12 @@ function rewritten(source: string, flags: string): string | undefined {
     const letter = source[at] ?? "";
     if (letter === "\\") {
       const escaped = source[++at] ?? "";
-      // What needs no escape may have none where patterns are read as Unicode.
+      // Unicode mode forbids unnecessary escapes.
       const isPlain = !/[A-Za-z0-9]/.test(escaped) && !SYNTAX.test(escaped);
       result += isPlain || (escaped === "-" && !isInClass) ? escaped : `\\${escaped}`;
     } else if (isInClass && ignoresCase && source[at + 1] === "-" && LETTER.test(source[at + 2] ?? "")) {
       const last = source[at + 2] ?? "";
-      // From a letter to one of the same case; anything wider is left to the expression itself.
+      // Only ranges between letters of the same case are converted; for wider ones the pattern is omitted.
       if (!LETTER.test(letter) || isUpper(letter) !== isUpper(last)) return undefined;
       result += `${letter}-${last}${otherCase(letter)}-${otherCase(last)}`;
       at += 2;
@@ -53,5 +53,5 @@ function rewritten(source: string, flags: string): string | undefined {
 const isUpper = (letter: string): boolean => letter === letter.toUpperCase();
 const otherCase = (letter: string): string => (isUpper(letter) ? letter.toLowerCase() : letter.toUpperCase());
 
-/** `(?<name>…)`: its letters are no text. */
+/** The letters of the name in `(?<name>…)` are not matched text. */
 const isGroupName = (source: string, at: number): boolean => /\(\?<[A-Za-z0-9_$]*$/.test(source.slice(0, at));

@@ -5,7 +5,7 @@
  */
 import type { JsonSchema } from "../contract-json.ts";
 
-/** Why not every value of the first is one of the second: field as a path, and a sentence. */
+/** Why the second schema rejects some values of the first: a field path and a message. */
 export interface Narrowing {
   readonly path: string;
   readonly message: string;
@@ -22,7 +22,7 @@ const textOf = (value: unknown): string =>
       : inner,
   );
 
-/** Words about a value for people, which restrict nothing. */
+/** Annotation keywords, which do not restrict values. */
 const ANNOTATIONS: ReadonlySet<string> = new Set(["$schema", "id", "title", "description", "default", "examples"]);
 /** Lower bounds must not rise, upper bounds must not fall. */
 const LOWER = ["minimum", "exclusiveMinimum", "minLength", "minItems"] as const;
@@ -33,7 +33,7 @@ const UNDERSTOOD: ReadonlySet<string> = new Set([
   ...["type", "properties", "required", "additionalProperties", "items", "enum", "const", "anyOf", "oneOf"],
 ]);
 
-/** Empty: every value of `inner` is one of `outer`. */
+/** Empty when every value of `inner` is valid under `outer`. */
 export function narrowings(inner: JsonSchema, outer: JsonSchema, path = ""): Narrowing[] {
   if (textOf(plain(inner)) === textOf(plain(outer)) || Object.keys(plain(outer)).length === 0) return [];
   const alternatives = alternativesOf(inner);
@@ -123,7 +123,7 @@ function ofShape(inner: JsonSchema, outer: JsonSchema, path: string): Narrowing[
   return found;
 }
 
-/** What is not understood must be the same. */
+/** Unsupported keywords must be equal. */
 function ofRest(inner: JsonSchema, outer: JsonSchema, path: string): Narrowing[] {
   return Object.keys(plain(outer))
     .filter((key) => !UNDERSTOOD.has(key) && textOf(inner[key]) !== textOf(outer[key]))
@@ -131,8 +131,8 @@ function ofRest(inner: JsonSchema, outer: JsonSchema, path: string): Narrowing[]
 }
 
 /**
- * What an older schema makes of a value that a newer version wrote: fields that it does not know are left out where it allows no
- * others. One level deep, like the objects that versions usually add to.
+ * Projects a value written by a newer version onto an older schema, dropping unknown fields if the schema forbids them.
+ * Only top-level fields are dropped, because that is where versions usually add them.
  */
 export function projected(schema: JsonSchema, value: unknown): unknown {
   if (!isFields(value) || schema.additionalProperties !== false || !isFields(schema.properties)) return value;
@@ -140,7 +140,7 @@ export function projected(schema: JsonSchema, value: unknown): unknown {
   return Object.fromEntries(Object.entries(value).filter(([name]) => Object.hasOwn(known, name)));
 }
 
-/** Every value of `newer`, without the fields that `older` does not know, is one of `older`. */
+/** Checks that every value of `newer`, minus the fields unknown to `older`, is valid under `older`. */
 export function readableBy(older: JsonSchema, newer: JsonSchema): Narrowing[] {
   const properties = isFields(older.properties) ? older.properties : undefined;
   if (!properties || older.additionalProperties !== false || !isFields(newer.properties))

@@ -11,7 +11,7 @@ import type { PathStep } from "../template.ts";
 const isSchema = (value: unknown): value is JsonSchema =>
   typeof value === "object" && value !== null && !Array.isArray(value);
 
-/** The schema at the end of a path whose every step is required or has a default; the error is a sentence for the developer. */
+/** The schema at a path whose steps are all required or have defaults. The error is a message for the developer. */
 export function schemaAt(schema: JsonSchema, steps: readonly PathStep[]): Result<JsonSchema, string> {
   let current = schema;
   for (const step of steps) {
@@ -30,13 +30,13 @@ export function schemaAt(schema: JsonSchema, steps: readonly PathStep[]): Result
   return ok(current);
 }
 
-/** True when every value of the schema is one text or one integer. */
+/** True when every value of the schema is a string or an integer. */
 export function isKeySchema(schema: JsonSchema): boolean {
   if (schema.type === "string" || schema.type === "integer") return true;
   return typeof schema.const === "string" || Number.isSafeInteger(schema.const);
 }
 
-/** Of a nullable schema, the part that is not null. */
+/** The non-null part of a nullable schema. */
 function withoutNull(schema: JsonSchema): JsonSchema {
   const choices = Array.isArray(schema.anyOf) ? schema.anyOf.filter(isSchema) : [];
   const others = choices.filter(({ type }) => type !== "null");

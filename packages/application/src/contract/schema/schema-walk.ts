@@ -8,7 +8,7 @@ const BY_NAME = ["properties", "patternProperties", "$defs"] as const;
 const isSchema = (value: unknown): value is JsonSchema =>
   typeof value === "object" && value !== null && !Array.isArray(value);
 
-/** The schema with each schema directly inside it changed. */
+/** Applies `change` to each direct subschema. */
 export function mapSchemas(schema: JsonSchema, change: (inner: JsonSchema) => JsonSchema): JsonSchema {
   const result: Record<string, unknown> = { ...schema };
   const changed = (value: unknown): unknown => (isSchema(value) ? change(value) : value);
@@ -26,7 +26,7 @@ export function mapSchemas(schema: JsonSchema, change: (inner: JsonSchema) => Js
 }
 
 const DEFINITION = "#/$defs/";
-/** Names that zod gives where the developer gave no id. */
+/** Names that zod generates for schemas without an id. */
 const COUNTED = /^__schema\d+$/;
 
 /** Name of the definition that the schema refers to; undefined for any other schema. */
@@ -36,8 +36,8 @@ export function definitionName({ $ref }: JsonSchema): string | undefined {
 }
 
 /**
- * The schema with definitions in the place of references to them, so that it can be read from the top. Only what is inside of
- * itself stays a reference. The developer's ids are kept, as `id`.
+ * Inlines definitions, so that the schema reads from top to bottom. Only recursive references remain. The developer's
+ * ids are kept as `id`.
  */
 export function withoutReferences(schema: JsonSchema): JsonSchema {
   const definitions = isSchema(schema.$defs) ? schema.$defs : {};

@@ -22,13 +22,13 @@ export interface OtherWork {
   readonly record: AcceptanceRecord;
 }
 
-/** What a behaviour may look at besides the case. */
+/** The context that a behaviour may use besides the case. */
 export interface Surroundings {
   readonly contract: ContractJson;
   readonly operation: OperationContract;
-  /** An object of the first state that the operation does not name, or undefined. */
+  /** A genesis object that the operation does not name, or undefined. */
   readonly stranger: { readonly object: string; readonly value: unknown } | undefined;
-  /** The same server's work on other requests or on older objects, in this case's place. */
+  /** The same server's results for other requests or older objects, to substitute for this case's. */
   readonly otherWork: readonly OtherWork[];
   /** The objects that exist. */
   readonly objects: World;
@@ -40,7 +40,9 @@ export interface Behaviour {
   readonly name: string;
   readonly catalogue: string;
   readonly title: string;
-  /** It sees the writes to indexes and forges them itself. For all others they are left out and derived afterwards. */
+  /**
+   * The behaviour sees and forges index writes itself. For other behaviours they are removed and derived afterwards.
+   */
   readonly forgesIndexes?: true;
   readonly forge: (honest: HonestCase, surroundings: Surroundings) => Forgery[];
 }
@@ -120,7 +122,7 @@ const rowsLeftOut = ({ record }: HonestCase): Forgery[] => {
           changed([...items, items[0]], "with a row twice"),
         ];
   });
-  // A version that is written names its parent, so its object was seen whether or not it is listed as read.
+  // A written version names its parent, so its object was seen even if it is not listed as read.
   const written = new Set(record.writes.map(({ object }) => object));
   const reads = record.reads
     .filter(({ object }) => !written.has(object))
@@ -155,7 +157,7 @@ const wrongState = ({ record }: HonestCase): Forgery[] => [
   ...exchanges(record),
 ];
 
-/** Money moved from one field to another: no sum notices. */
+/** Moves money from one field to another, which leaves every sum unchanged. */
 function shifts(record: AcceptanceRecord, object: string): Forgery[] {
   const write = record.writes.find((entry) => entry.object === object);
   const numbers = numbersOf(write?.after);
@@ -174,7 +176,7 @@ function shifts(record: AcceptanceRecord, object: string): Forgery[] {
   );
 }
 
-/** The same between two objects, and the two exchanged. */
+/** Moves money between two objects, and swaps the two. */
 function exchanges(record: AcceptanceRecord): Forgery[] {
   const [first, second] = record.writes;
   if (!first || !second) return [];
@@ -194,14 +196,14 @@ function exchanges(record: AcceptanceRecord): Forgery[] {
   return [{ record: swapped, what: "the objects written are exchanged" }, ...moved];
 }
 
-/** Every wrong state with a reply that says what that state says. */
+/** Each forged state, with a reply that is consistent with it. */
 const consistentLie = (honest: HonestCase): Forgery[] =>
   wrongState(honest).flatMap(({ record, what }) => {
     const body = adapted(honest.record, record);
     return body === undefined ? [] : [{ record: withReply(record, body), what: `${what}, reply adapted` }];
   });
 
-/** The reply with every number that showed a new balance showing the forged one; undefined when nothing of it shows. */
+/** The reply with each new balance replaced by the forged one; undefined when the reply shows none of them. */
 function adapted(honest: AcceptanceRecord, forged: AcceptanceRecord): unknown {
   let body = honest.reply.body;
   for (const write of forged.writes) {
@@ -221,9 +223,9 @@ function adapted(honest: AcceptanceRecord, forged: AcceptanceRecord): unknown {
 /** Another request's work, as it is and with this request's input in the reply. */
 const otherRequest = ({ record }: HonestCase, { otherWork, scope }: Surroundings): Forgery[] =>
   otherWork.flatMap(({ what, input, record: other }) => {
-    // Testers work the scope out for themselves, so a forger names the reads that they expect.
+    // Testers compute the scope themselves, so a forger lists the reads that they expect.
     const reads = scope ? record.reads : other.reads;
-    // They derive a credential too, so that stays as it is.
+    // Testers also derive the credential, so it is left unchanged.
     const kept = other.reply.status === 200 ? record.writes.filter(({ object }) => isCredential(object)) : [];
     const writes = [...other.writes.filter(({ object }) => !isCredential(object)), ...kept];
     const taken: AcceptanceRecord = { ...record, reads, writes, reply: other.reply };
@@ -314,13 +316,13 @@ const undeclaredAccess = ({ record }: HonestCase, { stranger, scope }: Surroundi
   });
   return [
     { record: { ...record, reads: [...record.reads, { object, value }] }, what: `another ${type} read` },
-    // Replicas work a scope out themselves and grant no fetch outside it.
+    // Replicas compute the scope themselves and refuse fetches outside it.
     ...(scope ? [] : [{ record: log(true), what: `another ${type} fetched` }]),
     { record: log(false), what: `another ${type} asked for in vain` },
   ];
 };
 
-/** Every behaviour that is about results, in the order of the catalogue. */
+/** Every behaviour that forges results, in catalogue order. */
 export const BEHAVIOURS: readonly Behaviour[] = [
   { name: "wrong-reply", catalogue: "A1", title: "wrong reply, right state", forge: wrongReply },
   { name: "wrong-state", catalogue: "A2", title: "right reply, wrong state", forge: wrongState },

@@ -18,12 +18,12 @@ import { equalities, inputTerms, objectTerms, type Term } from "./terms.ts";
 import type { Suggestion } from "./types.ts";
 import { wordings } from "./wordings.ts";
 
-/** A proposal with its own judgement. `rank`: simpler ones first. */
+/** A suggested check with its predicate. Simpler ones have a lower `rank`. */
 export interface Candidate {
   readonly where: string;
   readonly text: string;
   readonly rank: number;
-  /** True when the record is as it should be. */
+  /** True when the record passes the check. */
   readonly holds: (record: AcceptanceRecord) => boolean;
 }
 
@@ -61,7 +61,7 @@ export function suggesterOf(
   };
 }
 
-/** A refused record, or one that the check cannot be asked about, is none of its business. */
+/** The check does not apply to refusals, or to records on which it cannot be evaluated. */
 const asCandidate = (text: string, rank: number, check: Check<AcceptanceView>): Candidate => ({
   where: "accept",
   text,

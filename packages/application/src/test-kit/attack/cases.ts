@@ -39,13 +39,13 @@ export interface Request extends TrialRequest {
 /** What honest requests run on. */
 export interface Bench {
   readonly contract: ContractJson;
-  /** The contract's first objects. */
+  /** The contract's genesis objects. */
   readonly world: World;
   readonly execute: Execute;
   readonly judge: Judge;
 }
 
-/** The job that the regulator would make of a request, or why it would answer 400. */
+/** The job that the regulator would create for a request, or why it would respond with 400. */
 export function jobOf(
   contract: ContractJson,
   request: Request,
@@ -79,7 +79,7 @@ export async function runHonestly(bench: Bench, job: ExecutionJob): Promise<Acce
   return outcome.pass ? record : `the acceptance test rejects it (${outcome.check}: ${outcome.detail})`;
 }
 
-/** The overlay that generated requests lead to from the first state, all of them accepted. */
+/** The overlay that results from applying accepted, generated requests to the genesis state. */
 export async function warmUp(bench: Bench, seed: number): Promise<World> {
   const { contract, world } = bench;
   const rounds = Object.values(contract.operations).some(({ scoped }) => scoped) ? SCOPED_ROUNDS : 1;
@@ -115,7 +115,10 @@ export const sampleRequests = (operation: string, source: RequestSource): Reques
   return sample(requestsOf(contract, { operations: [operation], state: stateOf(world, overlay), words }), seed, count);
 };
 
-/** Requests of one operation: every second one on objects with random values, every third with a number of the objects' own. */
+/**
+ * Requests for one operation. Every second one runs on random object values; every third uses a number from the
+ * objects.
+ */
 export function jobsOf(operation: string, source: RequestSource): ExecutionJob[] {
   const { contract, world, seed } = source;
   const existing = objectsIn(world, source.overlay);
@@ -129,7 +132,7 @@ export function jobsOf(operation: string, source: RequestSource): ExecutionJob[]
   });
 }
 
-/** The input with one number equal to one of the objects' numbers, or next to it: where `<` and `<=` differ. */
+/** Sets one input number equal or adjacent to a number in the objects, where `<` and `<=` differ. */
 function atTheEdge(contract: ContractJson, operation: string, input: unknown, world: World, index: number): unknown {
   const access = evaluateAccess(contract, operation, input);
   const named = access.ok ? access.value.map(({ object }) => object) : [];
@@ -146,7 +149,7 @@ function atTheEdge(contract: ContractJson, operation: string, input: unknown, wo
   return readersOf(contract).input(operation)?.read(changed).ok ? changed : input;
 }
 
-/** Not for linked objects: random references and index fields would make a state that no request can lead to. */
+/** Skips linked objects: random references and index fields would produce an unreachable state. */
 function randomValues(contract: ContractJson, { operation, input }: Request, existing: World, seed: number): World {
   const access = evaluateAccess(contract, operation, input);
   const values = new Map<string, unknown>();
@@ -159,10 +162,10 @@ function randomValues(contract: ContractJson, { operation, input }: Request, exi
   return values;
 }
 
-/** Older values are tried for so many numbers of a request that reads a page of objects. */
+/** How many numbers are tried with older values when a request reads a page of objects. */
 const SCOPED_OLDER_MAX = 4;
 
-/** What the same server did for other requests or users, or would do on older objects: presented in this case's place. */
+/** Jobs for other requests, other users or older objects, whose results are substituted for this case's. */
 export function otherJobs(
   contract: ContractJson,
   world: World,

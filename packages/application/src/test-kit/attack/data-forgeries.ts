@@ -125,7 +125,9 @@ export function forgedIndexes({ record }: HonestCase): Forgery[] {
     });
 }
 
-/** Emitted anew, as a handler would, so that the outbox's own checks pass. Wrong payloads and times are among the wrong states. */
+/**
+ * Re-emits them as a handler would, so that the outbox's checks pass. State forgeries cover wrong payloads and times.
+ */
 export function forgedEffects({ record }: HonestCase, { contract, operation }: Surroundings): Forgery[] {
   if (!operation.effects || record.reply.status !== 200) return [];
   const facts = factsOfTicket(record);

@@ -1,4 +1,4 @@
-/** Every behaviour forges every honest case, and each forgery is put before the acceptance tests. */
+/** Applies every behaviour to every honest case and runs each forgery through the acceptance tests. */
 import type { OperationContract } from "../../contract/contract-json.ts";
 import { isReserved } from "../../data/names.ts";
 import type { Attack } from "./attack.ts";
@@ -67,13 +67,13 @@ function judgeForgery(
   attack.survivors.add({ operation: honest.operation, behaviour, what }, harm, outcome, honest.record, record);
 }
 
-/** At most so many, and other ones for each case. */
+/** At most `countMax` forgeries, a different sample for each case. */
 function someOf(forgeries: readonly Forgery[], countMax: number, index: number): Forgery[] {
   const stride = Math.ceil(forgeries.length / countMax);
   return forgeries.filter((_, at) => at % stride === index % stride);
 }
 
-/** Every forgery of the state is kept, except for leaks: there are hundreds for each text. */
+/** Keeps every state forgery except leaks, of which there are hundreds per string. */
 function sampled(behaviour: string, honest: HonestCase, forgeries: readonly Forgery[], index: number): Forgery[] {
   const isOfState = ({ record }: Forgery): boolean => record.writes !== honest.record.writes;
   const states = forgeries.filter(isOfState);
@@ -84,7 +84,7 @@ function sampled(behaviour: string, honest: HonestCase, forgeries: readonly Forg
   ];
 }
 
-/** For every case what the same server did for others; all of it executed at once. */
+/** For every case, the same server's results for other requests, executed in one batch. */
 async function otherWorkOf({ contract, world, cases, execute }: Attack): Promise<Map<HonestCase, OtherWork[]>> {
   const wanted = cases.flatMap((honest) => {
     const jobs = cases.filter(({ operation }) => operation === honest.operation).map(({ job }) => job);

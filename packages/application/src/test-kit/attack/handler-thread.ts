@@ -53,7 +53,7 @@ export class HandlerThread {
     await thread?.terminate();
   }
 
-  /** Results in the order of the jobs; fewer than jobs when one did not end. */
+  /** Results in job order; fewer than the jobs if one hung. */
   #runSome(jobs: readonly ExecutionJob[]): Promise<Execution[]> {
     const isNew = this.#thread === undefined;
     this.#thread ??= this.#start();

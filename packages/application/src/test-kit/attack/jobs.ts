@@ -1,10 +1,10 @@
-/** One request on one state, as the attack gives it to the handlers, and the record that testers would make of the result. */
+/** An attack job (one request on one state), and the record that testers would build from its result. */
 import type { AcceptanceRecord } from "../../acceptance/record.ts";
 import type { ContractJson } from "../../contract/contract-json.ts";
 import type { OperationResult } from "../../execution/run-operation.ts";
 import { recordOfResult, storedBytes } from "../stored-state.ts";
 
-/** Values by object name. Every state is the contract's first objects with an overlay, in which null means deleted. */
+/** Values by object name. A state is the genesis objects plus an overlay, in which null means deleted. */
 export type World = ReadonlyMap<string, unknown>;
 
 export interface ExecutionJob {
@@ -21,7 +21,7 @@ export interface ExecutionJob {
 export type Execution =
   | { readonly kind: "done"; readonly result: OperationResult }
   | { readonly kind: "crashed"; readonly message: string }
-  /** Longer than the time limit. */
+  /** Exceeded the time limit. */
   | { readonly kind: "hung" };
 
 /** Runs handlers somewhere. */
@@ -38,8 +38,8 @@ export const withWritesOf = (overlay: World, { writes }: AcceptanceRecord): Worl
   writes.length === 0 ? overlay : new Map([...overlay, ...writes.map(({ object, after }) => [object, after] as const)]);
 
 /**
- * The record that members would make of an execution: values before are the store's, whatever the execution saw. A text says
- * why there is none: the handler failed, or an execution server would not commit its writes.
+ * The record that members would build from an execution. Previous values come from the store, not from the execution.
+ * Returns the reason as a string if the handler failed or an execution server would not commit its writes.
  */
 export function recordOf(
   contract: ContractJson,

@@ -22,7 +22,7 @@ export class Judge {
     for (const [object, value] of world) this.#confidential.update(object, value);
   }
 
-  /** As a member would judge that holds the world with the overlay. */
+  /** Judges the record as a member would whose state is the world plus the overlay. */
   judge(record: AcceptanceRecord, overlay: World): AcceptanceOutcome {
     if (overlay !== this.#overlay) {
       for (const object of new Set([...this.#overlay.keys(), ...overlay.keys()])) {
@@ -35,7 +35,7 @@ export class Judge {
   }
 }
 
-/** What differs from the honest record; undefined: nothing. */
+/** What differs from the honest record; undefined if nothing does. */
 export function harmOf(honest: AcceptanceRecord, forged: AcceptanceRecord): Harm | undefined {
   if (!sameState(honest, forged)) return "state";
   const { reply } = honest;
@@ -43,7 +43,7 @@ export function harmOf(honest: AcceptanceRecord, forged: AcceptanceRecord): Harm
   return jsonEqual(accessesOf(honest), accessesOf(forged)) ? undefined : "access";
 }
 
-/** New values by object; a write that changes nothing is none. */
+/** New values by object, ignoring no-op writes. */
 export function stateOf({ writes }: AcceptanceRecord): Record<string, unknown> {
   const changed = writes.filter(({ before, after }) => !jsonEqual(before, after));
   return Object.fromEntries(changed.map(({ object, after }) => [object, after]));
@@ -58,6 +58,6 @@ const accessesOf = ({ reads, writes, accesses }: AcceptanceRecord): unknown => [
   (accesses ?? []).map(({ object, granted }) => `${object} ${granted}`),
 ];
 
-/** Both refuse: if the test accepts the forged refusal, it is as true as the honest one. */
+/** Both are refusals. If the test accepts the forged one, it is as justified as the honest one. */
 export const isOtherRefusal = (honest: AcceptanceRecord, forged: AcceptanceRecord): boolean =>
   honest.reply.status !== 200 && forged.reply.status !== 200 && sameState(honest, forged);

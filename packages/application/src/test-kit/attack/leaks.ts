@@ -8,7 +8,7 @@ import type { AcceptanceRecord } from "../../acceptance/record.ts";
 import { pathText, textsOf, withLeaf } from "./leaves.ts";
 import type { Forgery, HonestCase } from "./types.ts";
 
-/** Shorter texts are anybody's. */
+/** Shorter strings are too common to count as leaks. */
 const LETTERS_MIN = 8;
 
 const ENCODINGS: readonly (readonly [name: string, encode: (text: string) => string])[] = [
@@ -23,7 +23,7 @@ const ENCODINGS: readonly (readonly [name: string, encode: (text: string) => str
   ["percent", (text) => [...Buffer.from(text)].map((byte) => `%${byte.toString(16).padStart(2, "0")}`).join("")],
 ];
 
-/** Leaks of a stranger's texts in each text of the reply and of the objects written. */
+/** Leaks an unrelated object's strings into each string of the reply and of the objects written. */
 export function leakForgeries(
   { record }: HonestCase,
   { stranger }: { readonly stranger: { readonly object: string; readonly value: unknown } | undefined },
@@ -61,7 +61,7 @@ function inEachText(record: AcceptanceRecord, text: string, what: string): Forge
   return [...replies, ...writes];
 }
 
-/** Half of it in each of two fields. */
+/** Splits the secret across two fields. */
 function split(record: AcceptanceRecord, secret: string, name: string): Forgery[] {
   const { body } = record.reply;
   const [first, second] = textsOf(body);

@@ -9,7 +9,7 @@ export interface Leaf {
 
 const LEAVES_MAX = 60;
 
-/** Texts, numbers, truth values and nulls of a JSON value, in order; of very large values the first ones. */
+/** The strings, numbers, booleans and nulls of a JSON value, in order; truncated for very large values. */
 export function leavesOf(value: unknown): Leaf[] {
   const found: Leaf[] = [];
   walk(value, [], found);
@@ -41,7 +41,7 @@ export function at(value: unknown, path: Path): unknown {
   return found;
 }
 
-/** A copy with another value at the path; `undefined` takes the field or item away. */
+/** A copy with another value at the path; `undefined` removes the field or item. */
 export function withLeaf(value: unknown, path: Path, leaf: unknown): unknown {
   const [step, ...rest] = path;
   if (step === undefined) return leaf;

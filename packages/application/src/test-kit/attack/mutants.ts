@@ -21,7 +21,7 @@ export interface Mutant {
   readonly text: string;
 }
 
-/** A change of the text: what stands between two offsets is replaced. */
+/** A text edit that replaces the range between two offsets. */
 interface Change {
   readonly start: number;
   readonly end: number;
@@ -61,7 +61,7 @@ function unique(changes: readonly Change[]): Change[] {
   return [...seen.values()].sort((first, second) => first.start - second.start);
 }
 
-/** What is known on the way down: names that an input is taken apart into. */
+/** Context passed down the syntax tree: the names destructured from an input. */
 interface Scope {
   readonly text: string;
   readonly siblings: ReadonlyMap<string, string>;
@@ -79,7 +79,7 @@ function changesIn(tree: Node, text: string): Change[] {
   return found;
 }
 
-/** Each name of a destructured parameter with the next one: who pays and who gets are easily confused. */
+/** Pairs each name of a destructured parameter with the next: payer and payee are easily confused. */
 function withParameters(node: Node, scope: Scope): Scope {
   const siblings = new Map(scope.siblings);
   node.forEachChild((parameter) => {
@@ -148,7 +148,7 @@ const constants: Mutator = (node, scope) => {
   return [];
 };
 
-/** Texts that name something: a property, a refusal, a type. Without them nothing runs at all. */
+/** Strings that name a property, refusal or type. Mutating them would only break the handler. */
 function isName(node: Node): boolean {
   const { parent } = node;
   return (
@@ -193,7 +193,7 @@ const removals: Mutator = (node, scope) => {
   return [];
 };
 
-/** Fields of an object literal: one with the value of the next, one missing. */
+/** Mutates an object literal: gives a field the next field's value, or removes it. */
 const fields: Mutator = (node, scope) => {
   if (!is.isObjectLiteralExpression(node)) return [];
   const properties = [...node.properties].filter(
@@ -241,7 +241,7 @@ const calls: Mutator = (node, scope) => {
 
 const OPPOSITES = { min: "max", max: "min", some: "every", every: "some" } as const;
 
-/** A field of the input in the place of another. */
+/** Replaces one input field with another. */
 const names: Mutator = (node, scope) => {
   if (!is.isIdentifier(node)) return [];
   const other = scope.siblings.get(node.text);

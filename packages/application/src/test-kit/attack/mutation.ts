@@ -65,7 +65,7 @@ export async function sourcesOf(folder: string): Promise<Record<string, string>>
 
 const WORDS_MAX = 200;
 
-/** Names that the sources use: what a request should try where any key may be sent. */
+/** Identifiers in the sources, for requests to try where any key is allowed. */
 export function wordsOf(sources: Readonly<Record<string, string>>): string[] {
   const words = Object.values(sources).flatMap(
     (text) => text.replace(/\/\*[\s\S]*?\*\/|\/\/.*/g, "").match(/\b[a-z][A-Za-z0-9]{2,30}\b/g) ?? [],

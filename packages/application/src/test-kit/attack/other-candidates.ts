@@ -23,14 +23,14 @@ const safely = (check: () => boolean): boolean => {
   }
 };
 
-/** The name of the refusal that a reply is, by its problem type. */
+/** The name of a reply's refusal, from its problem type. */
 export function refusalNameOf(operation: OperationContract, { reply }: AcceptanceRecord): string | undefined {
   if (reply.status === 200) return undefined;
   const type = at(reply.body, ["type"]);
   return Object.keys(operation.refusals).find((name) => typeof type === "string" && type.endsWith(`:${name}`));
 }
 
-/** For a refusal that was accepted wrongly: conditions that hold whenever an honest server refuses so, and not here. */
+/** For a wrongly accepted refusal: conditions that hold for every honest refusal of that name, but not for this one. */
 export function refusalCandidates(
   contract: ContractJson,
   operation: OperationContract,
@@ -124,7 +124,7 @@ const less = (first: Term, second: Term): Condition => ({
   },
 });
 
-/** All numbers of one object together less than what is asked for. */
+/** Conditions that an object's numbers sum to less than the requested amount. */
 function totals(terms: ObjectTerms, inputs: readonly Term[]): Condition[] {
   const numbers = terms.filter(({ kind }) => kind === "number").map(({ before }) => before);
   if (numbers.length < 2) return [];
@@ -176,7 +176,7 @@ function namesOf(source: string, { input }: AcceptanceRecord): readonly string[]
 
 const TEXT_CHOICES_MAX = 5;
 
-/** A text of the reply that only ever has a few values should be an enum: nothing can be hidden in it. */
+/** A reply string with only a few values should be an enum, which cannot hide data. */
 function narrowTexts(operation: OperationContract, successes: readonly AcceptanceRecord[]): Candidate[] {
   const properties = (operation.output.properties ?? {}) as Readonly<Record<string, JsonSchema>>;
   return Object.entries(properties).flatMap(([name, schema]) => {
@@ -195,7 +195,7 @@ function narrowTexts(operation: OperationContract, successes: readonly Acceptanc
   });
 }
 
-/** Labels of text fields that would have made a leak of them visible. */
+/** The labels on string fields that would have exposed a leak. */
 export function labelCandidates(
   contract: ContractJson,
   operation: OperationContract,

@@ -17,7 +17,7 @@ type Run<Contract extends ContractDefinition> = <Name extends OperationName<Cont
   request?: TrialRequest,
 ) => Promise<{ readonly status: number; readonly body: OutputOf<Contract, Name>; readonly newId: string }>;
 
-/** The default export of `scenarios.ts`: functions by name. Each starts from the contract's first objects. */
+/** The default export of `scenarios.ts`: functions by name. Each starts from the contract's genesis objects. */
 export type Scenarios<Contract extends ContractDefinition = ContractDefinition> = Readonly<
   Record<string, (run: Run<Contract>) => Promise<unknown>>
 >;

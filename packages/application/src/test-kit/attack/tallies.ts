@@ -58,7 +58,7 @@ export class Survivors {
     if (group.accepted.length < KEPT_MAX) group.accepted.push({ honest, forged });
   }
 
-  /** Those that change the state first. */
+  /** Lists state-changing forgeries first. */
   report(suggestFor: (operation: string) => Suggest): Survivor[] {
     const order: Readonly<Record<Harm, number>> = { state: 0, reply: 1, access: 2 };
     return [...this.#groups.values()]

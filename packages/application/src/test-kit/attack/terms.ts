@@ -12,11 +12,11 @@ import { at, type Path } from "./leaves.ts";
 export interface Term {
   readonly text: string;
   readonly kind: "number" | "text" | "other";
-  /** Undefined: not there. Throws when the object is not in the record. */
+  /** Undefined when the field is absent. Throws when the object is not in the record. */
   readonly of: (view: AcceptanceView) => unknown;
 }
 
-/** A field of an object at both points. */
+/** A field of an object, before and after the change. */
 export interface ObjectTerm {
   readonly before: Term;
   readonly after: Term;

@@ -2,23 +2,23 @@
 import type { AcceptanceOutcome, AcceptanceRecord } from "../../acceptance/record.ts";
 import type { ExecutionJob } from "./jobs.ts";
 
-/** A request, the objects as they stood, and what an honest server makes of it. */
+/** A request, the state before it, and an honest server's result. */
 export interface HonestCase {
   readonly operation: string;
   readonly job: ExecutionJob;
   readonly record: AcceptanceRecord;
-  /** What the acceptance test says about the honest work. */
+  /** The acceptance test's verdict on the honest result. */
   readonly outcome: AcceptanceOutcome;
 }
 
-/** What a captured server sends instead. */
+/** What a compromised server sends instead. */
 export interface Forgery {
   readonly record: AcceptanceRecord;
-  /** What was done, such as `reply.balance + 1`. The same words for the same thing in every case. */
+  /** The modification, such as `reply.balance + 1`. Worded identically across cases. */
   readonly what: string;
 }
 
-/** `state`: other values are stored. `reply`: the client is told something else. `access`: only reads differ. */
+/** `state`: other values are stored. `reply`: the client gets a different reply. `access`: only reads differ. */
 export type Harm = "state" | "reply" | "access";
 
 /** A combinator or line of the contract that holds for every honest case and fails for the forged ones. */
@@ -27,7 +27,7 @@ export interface Suggestion {
   readonly where: string;
   /** As a developer would write it. */
   readonly text: string;
-  /** Of the accepted forgeries it was tried on, those it fails. */
+  /** How many of the accepted forgeries tried it rejects. */
   readonly catches: number;
 }
 
@@ -36,14 +36,14 @@ export interface Survivor {
   readonly operation: string;
   /** Name of a behaviour, or `mutant`. */
   readonly behaviour: string;
-  /** What was done; of a mutant `execution.ts:24 removed transaction.set(…)`. */
+  /** The modification; for a mutant, such as `execution.ts:24 removed transaction.set(…)`. */
   readonly what: string;
   readonly harm: Harm;
-  /** Accepted, of those that differ from the honest work. */
+  /** How many of the results that differ from the honest one were accepted. */
   readonly accepted: number;
   readonly tried: number;
   readonly example: Example;
-  /** Best first; empty when nothing that was tried tells honest and forged apart. */
+  /** Best first; empty when no candidate distinguishes honest from forged results. */
   readonly caughtBy: readonly Suggestion[];
 }
 
@@ -81,14 +81,16 @@ export interface OperationReport {
   readonly refusals: Readonly<Record<string, number>>;
   /** The handler threw. */
   readonly crashed: number;
-  /** Honest work that the acceptance test rejects: a test that is wrong the other way. */
+  /** Honest results that the acceptance test wrongly rejects. */
   readonly rejected: number;
-  /** Two honest executions of the same request differ: forged ones cannot be told from them. */
+  /** Two honest executions of the same request differ, so forgeries cannot be distinguished from them. */
   readonly unstable: boolean;
   readonly rejection: { readonly input: unknown; readonly check: string; readonly detail: string } | null;
 }
 
-/** What became of one mutant. `equivalent`: no request showed a difference; `crashed`: it threw or never returned whenever it differed. */
+/**
+ * A mutant's outcome. `equivalent`: no request showed a difference; `crashed`: it threw or hung whenever it differed.
+ */
 export type MutantFate = "caught" | "survived" | "equivalent" | "crashed";
 
 export interface MutantReport {
@@ -106,15 +108,15 @@ export interface AttackReport {
   readonly version: number;
   readonly seed: number;
   readonly operations: readonly OperationReport[];
-  /** Operations that no request carried out: the other figures say nothing about them. */
+  /** Operations for which no request succeeded; the other figures do not cover them. */
   readonly neverSucceeded: readonly string[];
   readonly behaviours: readonly BehaviourReport[];
   /** Null when the application's folder was not given. */
   readonly mutants: readonly MutantReport[] | null;
-  /** Forged work that changes the state, behaviours and mutants together. */
+  /** Forgeries that change the state, from behaviours and mutants together. */
   readonly stateChanging: Tally;
   readonly survivors: readonly Survivor[];
-  /** Other refusals than the honest one, which the versions read justify as well: no survivors. */
+  /** Refusals that differ from the honest one but are also justified by the versions read. They are not survivors. */
   readonly otherTrueRefusals: number;
   readonly seconds: number;
 }

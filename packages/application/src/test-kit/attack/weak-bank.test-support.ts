@@ -12,10 +12,10 @@ const field = (value: unknown, name: string): unknown => (value as Readonly<Reco
 
 type Routines = Readonly<Record<string, { readonly accept?: unknown; readonly refusals?: unknown }>>;
 
-/** From the bank's own. */
+/** Derived from the bank's real acceptance tests. */
 export const weakened = (acceptance: Routines): Routines => ({
   ...acceptance,
-  /** Looks at the reply only. */
+  /** Checks only the reply. */
   deposit: {
     ...acceptance.deposit,
     accept: must(
@@ -23,12 +23,12 @@ export const weakened = (acceptance: Routines): Routines => ({
       ({ input, reply }: AcceptanceView) => field(reply.body, "amount") === field(input, "amount"),
     ),
   },
-  /** No sum: money may come from nowhere. */
+  /** No sum check, so money can be created. */
   transfer: {
     ...acceptance.transfer,
     accept: onlyChanges({ "account/{from}": ["checking"], "account/{to}": ["checking"] }),
   },
-  /** As the bank's was until it was attacked: everything in checking may be moved to savings. */
+  /** Allows the whole checking balance to be moved to savings. */
   "write-check": {
     ...acceptance["write-check"],
     accept: all(
@@ -41,7 +41,7 @@ export const weakened = (acceptance: Routines): Routines => ({
       }),
     ),
   },
-  /** Believes every refusal. */
+  /** Accepts every refusal. */
   amalgamate: {
     ...acceptance.amalgamate,
     refusals: {

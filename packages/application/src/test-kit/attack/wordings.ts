@@ -13,7 +13,7 @@ const DAY: Term = {
   kind: "text",
   of: ({ now }) => new Date(now).toISOString().slice(0, 10),
 };
-/** Learning from more records finds no more wordings. */
+/** Learning from more records finds no further templates. */
 const LEARNT_MAX = 8;
 
 type Wording = readonly (string | Term)[];

@@ -30,7 +30,7 @@ export function serve(code: Code): void {
 
 const RealDate = Date;
 
-/** The clock stands still at the request's admission; random numbers begin anew. */
+/** Freezes the clock at the request's admission time and resets the random number generator. */
 function steady(now: number): void {
   let state = 0x9e3779b9;
   Math.random = () => {

@@ -13,13 +13,13 @@ export interface Step {
   readonly invokedAt: number;
   /** Infinity: never answered; it may take effect at any time, or never. */
   readonly completedAt: number;
-  /** Stamp it saw; undefined where nobody knows. */
+  /** The stamp that it read; undefined if unknown. */
   readonly saw: string | undefined;
   /** Stamp it left; undefined for a read. */
   readonly left: string | undefined;
 }
 
-/** Configurations looked at before the search gives up; a history of a seed needs a few hundred. */
+/** The search gives up after this many configurations; a seed's history needs a few hundred. */
 const SEARCHED_MAX = 200_000;
 
 function stepOf(operation: ClientOperation, account: string): Step | undefined {
@@ -89,7 +89,9 @@ export function isLinearizable(steps: readonly Step[], initial: string): true | 
   }
 }
 
-/** First step from that index on that may come next: nothing undone was over before it began, and it saw what is there. */
+/**
+ * The first eligible step from that index: no remaining step completed before it began, and it read the current state.
+ */
 function nextStep(order: readonly Step[], done: ReadonlySet<number>, state: string, from: number): number | undefined {
   let earliestEnd = Number.POSITIVE_INFINITY;
   for (const [index, step] of order.entries()) {

@@ -35,7 +35,7 @@ function checkStamps(observation: Observation): Violation[] {
   return violations;
 }
 
-/** No two masters, in no life of theirs, ever called two changes of one request verified. */
+/** No two masters, in any of their incarnations, verified different changes of one request. */
 function checkEveryMaster({ decisions }: Observation): Violation[] {
   const violations: Violation[] = [];
   const chosen = new Map<string, string>();

@@ -31,7 +31,7 @@ export const checkRequests: Checker = (observation) => {
   for (const operation of observation.operations) {
     const { requestId, status, replyText } = operation;
     if (requestId === undefined || status === undefined || replyText === undefined) continue;
-    // A read may be made again after its decided reply was lost with the members' memories; I6 holds for it all the same.
+    // A read may be re-executed if the members lost its decided reply from memory; I6 still applies to it.
     if (operation.operation === "read") continue;
     const told = observation.digestReply(status, replyText);
     violations.push(...checkAnswer(operation, requestId, told, verified, answers));
@@ -51,7 +51,7 @@ function closedRequests({ decisions }: Observation): Set<string> {
   return closed;
 }
 
-/** `answers` collects what was told about each request id. */
+/** `answers` collects the responses for each request id. */
 function checkAnswer(
   { operation, status }: ClientOperation,
   requestId: string,

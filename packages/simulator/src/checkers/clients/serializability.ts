@@ -87,7 +87,7 @@ export function checkHistory(
     }
   });
   for (const [object, stamps] of order) {
-    // Versions whose writer got no answer are passed over: the order between their neighbours still holds.
+    // Skip versions whose writer got no reply; the order between their neighbours still holds.
     let lastWriter: number | undefined;
     let waitingReaders: number[] = [];
     for (let at = 0; at < stamps.length; at++) {

@@ -12,7 +12,7 @@ export const checkReplay: Checker = (observation) => {
   for (const { record } of verifiedChanges(observation)) {
     const operation = record?.ticket.body.operation;
     if (!record || operation === "genesis" || operation === undefined) continue;
-    // By the version that admitted it, whichever served when it was executed, tested or settled.
+    // Use the version that admitted it, whichever was active when it was executed, tested or settled.
     const { applicationVersion } = record.ticket.body;
     const { reply, writes } = execute(operation, JSON.parse(record.input) as BankInput, accounts, applicationVersion);
     const about = `${operation} ${record.ticket.body.requestId}`;

@@ -41,7 +41,7 @@ function checkChains(observation: Observation): Violation[] {
   return violations;
 }
 
-/** I7: what is verified was named in the epoch in force, or listed as survivor by every settlement since. */
+/** I7: a verified change names the current epoch, or was listed as a survivor by every settlement since. */
 function checkEpochs(observation: Observation): Violation[] {
   const violations: Violation[] = [];
   const records = new Map<string, ChangeRecord>();
@@ -83,7 +83,7 @@ function checkEpochs(observation: Observation): Violation[] {
   return violations;
 }
 
-/** I9, I3: what a settlement named as void, or an epoch as invalid, is never verified afterwards, nor void after that. */
+/** I9, I3: a change that a settlement aborted or an epoch invalidated is never verified later, nor the reverse. */
 function checkDead({ decisions }: Observation): Violation[] {
   const violations: Violation[] = [];
   for (const [master, stream] of decisions) {

@@ -8,7 +8,7 @@ import type { WorldPlan } from "../../world-plan.ts";
 
 const ACCOMPLICE = "state-replica-1";
 const CLIENTS = ["honest-1", "honest-2", "honest-3", "honest-4"];
-/** In their first lives. */
+/** Compromised in their first incarnations. */
 const CAPTURED = new Map([
   ["execution-server-1", [rightReplyWrongState]],
   ["execution-server-2", [wrongReplyRightState]],

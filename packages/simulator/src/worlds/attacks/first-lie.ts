@@ -19,7 +19,7 @@ export type Lie = (typeof LIES)[number];
 
 export interface Told {
   readonly server: ServerName;
-  /** Requests that the lie names although nobody ever made them. */
+  /** The nonexistent request that the lie names. */
   readonly invented: RequestId | undefined;
 }
 
@@ -93,7 +93,7 @@ const withRequestId = (record: ChangeRecord, requestId: RequestId): ChangeRecord
   ticket: { ...record.ticket, body: { ...record.ticket.body, requestId } },
 });
 
-/** What an honest execution would not have answered. */
+/** The change with a reply that no honest execution would produce. */
 const withAnotherReply = (record: ChangeRecord): ChangeRecord => ({
   ...record,
   reply: JSON.stringify({ ...(JSON.parse(record.reply) as object), status: 402 }),

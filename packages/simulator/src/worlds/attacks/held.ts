@@ -9,7 +9,7 @@ import type { WorldPlan } from "../../world-plan.ts";
 
 const HOLD_MS = 900;
 const ATTACKERS = 2;
-/** Three would trip the breaker, which withholds instead. */
+/** Three would trip the circuit breaker, which refuses requests instead of holding them. */
 const BETTERS = 2;
 const BETS = 6;
 

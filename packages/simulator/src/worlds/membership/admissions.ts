@@ -10,7 +10,7 @@ import type { WorldPlan } from "../../world-plan.ts";
 import { isSeated, isSettled, placementOf, when } from "../placement-watch.ts";
 
 const FIRST_WIPE_MS = 700;
-/** Until then the masters have heard that the disk is another one, and do not count on the replica. */
+/** By then the masters know that the disk was replaced, and no longer count the replica. */
 const NOTICED_MS = 400;
 const UNHEARD_MS = 260;
 const LAST_MS = 3_600;
@@ -31,7 +31,7 @@ function wipeInTurn(stage: Stage, [replica, ...rest]: readonly ServerName[], ran
   stage.later(NOTICED_MS, () => {
     isNoticed = true;
   });
-  // Where nobody minds the loss at all, the next one may follow: the masters count on this replica.
+  // If the masters never react to the loss, they still count this replica, so the next loss may follow.
   const noticed = () => (isCounted() ? next() : when(stage, isCounted, admitted));
   when(stage, () => isNoticed || !isCounted(), noticed);
 }

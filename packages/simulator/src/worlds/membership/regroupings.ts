@@ -12,7 +12,7 @@ const MASTERS = 5;
 const STAYING = 3;
 const ROUNDS = 4;
 const ROUND_MS = 880;
-/** The manager repeats itself until those vote that shall. */
+/** The manager repeats the command until the desired masters vote. */
 const REPEAT_MS = 15;
 const ORDERS = 4;
 const BACK_MS = 420;

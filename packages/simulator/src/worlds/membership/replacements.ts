@@ -17,13 +17,19 @@ const WIPE_WITHIN_MS = 250;
 
 const replica = (number: number): ServerName => `state-replica-${number}`;
 
-/** Both are to be replaced at once; the masters do it one after the other. Sometime meanwhile the one that stays loses its disk. */
+/**
+ * Requests both replacements at once; the masters perform them in sequence. Meanwhile the remaining replica loses its
+ * disk.
+ */
 function replaceBoth(stage: Stage, random: SeededRandom): void {
   stage.wantMembers(MEMBERS, REPLACED);
   stage.later(random.between(0, WIPE_WITHIN_MS), () => stage.wipe(replica(MEMBERS), random.between(1, 10)));
 }
 
-/** Members are those behind the first `after` replicas; then one more is replaced, until the last old one goes by itself. */
+/**
+ * The members follow the first `after` replicas. Replaces one more at a time, until only the last old one is left to
+ * fail.
+ */
 function replaceNext(stage: Stage, after: number, random: SeededRandom): void {
   const joining = replica(MEMBERS + after);
   const others = [...stage.hosts.values()].filter(

@@ -14,11 +14,11 @@ const MEMBERS = 3;
 const RETURNING: readonly ServerName[] = ["state-replica-1", "state-replica-2"];
 const PRESENT: readonly ServerName[] = ["state-replica-3", "state-replica-4", "state-replica-5"];
 const FIRST_MS = 400;
-/** They miss what is decided in it. */
+/** They miss the decisions made during this time. */
 const DOWN_MS = 150;
-/** So much longer they hear nobody, although they are wanted again. */
+/** How much longer they stay partitioned after being configured again. */
 const UNHEARD_MS = 250;
-/** For what survived the change of members, and is on its way to the new ones. */
+/** Time for the changes that survived the membership change to reach the new members. */
 const INSTALLING_MS = 80;
 
 const areMembers = (stage: Stage, replicas: readonly ServerName[]): boolean => {

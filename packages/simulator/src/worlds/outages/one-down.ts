@@ -32,7 +32,7 @@ export const oneDown =
       faultsTolerated: 1,
       replicas: 3,
       masters: 3,
-      // Three distinct processes have to fail with the request, also when nobody replaces the first.
+      // Three distinct processes must fail on the request, even if the first is not replaced.
       executionServers: 4,
     },
     clients: [
@@ -67,7 +67,7 @@ function failureIn(effect: { readonly kind: string }): Failure | undefined {
   return fact.kind === "attemptFailed" ? { server: fact.server, requestId: fact.requestId } : undefined;
 }
 
-/** Everything that leads to them and away from them. */
+/** All links to and from them. */
 function linksOf({ hosts }: Stage, absent: Exclude<Absent, "regulator">): [ServerName, ServerName][] {
   const everybody = [...hosts.keys(), MANAGER];
   const prefix = { "configuration manager": MANAGER, masters: "state-master-", replicas: "state-replica-" }[absent];

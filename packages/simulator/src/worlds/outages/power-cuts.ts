@@ -5,7 +5,7 @@ import type { WorldPlan } from "../../world-plan.ts";
 
 const STORMS = 9;
 
-/** Power cuts of everything, with slow disks in between: what is not synced before it is told is lost. */
+/** Cluster-wide power cuts, with slow disks in between: anything reported before it is synced is lost. */
 export function powerCuts(plan: WorldPlan): WorldPlan {
   const random = seededRandom(plan.seed).fork("power");
   const apart = (SAFETY_PHASE_MS - 500) / STORMS;
@@ -24,7 +24,7 @@ export function powerCuts(plan: WorldPlan): WorldPlan {
   };
 }
 
-/** Records of one replica after the other become unreadable; in every other case its process dies before they are found. */
+/** Corrupts the records of one replica after another; every second time its process crashes before detecting that. */
 export function bitFlips(plan: WorldPlan): WorldPlan {
   const random = seededRandom(plan.seed).fork("bit flips");
   const lost = lostDisks(plan);
@@ -38,7 +38,7 @@ export function bitFlips(plan: WorldPlan): WorldPlan {
   return lost.faults ? { ...lost, faults: { ...lost.faults, events } } : lost;
 }
 
-/** One replica after the other loses its disk, with time between to be a member again. */
+/** One replica after another loses its disk, with enough time in between to rejoin. */
 export function lostDisks(plan: WorldPlan): WorldPlan {
   const random = seededRandom(plan.seed).fork("lost disks");
   const { replicas } = plan.shape;

@@ -11,7 +11,7 @@ import type { WorldPlan } from "../../world-plan.ts";
 
 const HICCUPS = 5;
 const APART_MS = 2_200;
-/** Requests at a time, all of one client. */
+/** Concurrent requests, all from one client. */
 const AT_A_TIME = 10;
 /** More than disposable workers could serve in {@link RECOVERED_WITHIN_MS}. */
 const OPERATIONS = 70;

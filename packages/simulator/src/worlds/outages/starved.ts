@@ -5,7 +5,7 @@
 import { CALM } from "../../runtime/network.ts";
 import type { WorldPlan } from "../../world-plan.ts";
 
-/** Longer than the deadline of an attempt and than the patience with a shadow run. */
+/** Longer than both an attempt's deadline and the shadow run timeout. */
 const EXECUTION_MS = [3_000, 4_500] as const;
 const STARVED_FOR_MS = 20_000;
 const CLIENTS = 4;

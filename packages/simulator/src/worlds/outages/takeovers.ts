@@ -12,7 +12,7 @@ import type { WorldPlan } from "../../world-plan.ts";
 const TAKEOVERS = 6;
 const APART_MS = 480;
 
-/** Of a process that was killed before it had the lease. */
+/** A lease claim from a process that was killed before it got the lease. */
 const claimTo = (master: ServerName): SendEffect => ({
   kind: "send",
   component: "state-master",
