@@ -45,7 +45,7 @@ function history(
   };
 }
 
-test("a history in order passes: deposits, a transfer, a check beyond checking, reads", () => {
+test("a valid history passes: deposits, a transfer, a check beyond checking, reads", () => {
   const first = deposit(1, 10, 1010);
   const moved = operation("transfer", { from: 1, to: 2, amount: 1000 }, { from: 1, to: 2, amount: 1000, checking: 10 });
   const seen = read(2, 2000);
@@ -69,7 +69,7 @@ test("half a transfer is lost", () => {
   expect(judge(history([half], { 1: [half] }, { 1: 995, 2: 1000 }))).toMatchObject({ lost: 1, doubled: 0 });
 });
 
-test("an effect that is there twice is doubled", () => {
+test("an effect that occurs twice is reported as doubled", () => {
   const twice = deposit(1, 10, 1010);
   expect(judge(history([twice], { 1: [twice, twice] }, { 1: 1020 }))).toMatchObject({ lost: 0, doubled: 1 });
 });
@@ -90,7 +90,7 @@ test("a final balance that does not follow from the versions is found", () => {
   expect(judge(history([good], { 1: [good] }, { 1: 1011 })).serializable).toBe(false);
 });
 
-test("a version order against real time is found", () => {
+test("a version order that contradicts real time is found", () => {
   const first = deposit(1, 10, 1030, [1, 2]);
   const second = deposit(1, 20, 1020, [3, 4]);
   expect(judge(history([first, second], { 1: [second, first] }, { 1: 1030 })).problems).toHaveLength(1);
@@ -106,7 +106,7 @@ test("a stale read is found: it began after the write was acknowledged and shows
   expect(judge(history([write, beside], { 1: [write] }, { 1: 1010 })).serializable).toBe(true);
 });
 
-test("a read of what never was is found", () => {
+test("a read of a state that never existed is found", () => {
   expect(judge(history([read(1, 77)], {}, { 1: 1000 })).problems[0]).toContain("never was");
 });
 
@@ -125,7 +125,7 @@ test("a transfer that is seen at one end, and afterwards not at the other, is fo
   expect(judge({ ...all, operations: [moved, there, beside] }).serializable).toBe(true);
 });
 
-test("a read of balances that came back later decides nothing", () => {
+test("a read of a recurring balance does not constrain the order", () => {
   const up = deposit(1, 10, 1010, [1, 2]);
   const down = operation(
     "write-check",

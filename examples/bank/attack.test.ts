@@ -16,7 +16,7 @@ describe("the bank under attack, by forged results and by mutants of its handler
     expect(report.stateChanging.tried).toBeGreaterThan(5_000);
   });
 
-  test("was attacked by every behaviour that is about results, and by mutants of every file", () => {
+  test("was attacked by every behaviour that forges results, and by mutants of every file", () => {
     // The bank has no queries, indexes or effects, and no list in a reply.
     const without = new Set(["rows-moved", "unwanted-write", "wrong-index", "wrong-effect"]);
     for (const { behaviour, state, reply, access } of report.behaviours.filter((each) => !without.has(each.behaviour)))
@@ -26,7 +26,7 @@ describe("the bank under attack, by forged results and by mutants of its handler
     expect(mutants.filter(({ fate }) => fate === "caught").length).toBeGreaterThan(150);
   });
 
-  test("accepts no honest work less for it", () => {
+  test("still accepts all honest results", () => {
     expect(
       report.operations.filter(({ rejected, crashed, unstable }) => rejected > 0 || crashed > 0 || unstable),
     ).toEqual([]);

@@ -46,7 +46,7 @@ const cleanse = (): void => {
 };
 afterEach(cleanse);
 
-describe("first state", () => {
+describe("initial state", () => {
   test("holds customers 1 to 1000 with 100 000 cents in each account and distinct holders", () => {
     const kit = bank();
     expect(kit.objects()).toHaveLength(1000);
@@ -179,7 +179,7 @@ describe("the crafted statement import", () => {
   });
 });
 
-describe("what a captured execution server might send", () => {
+describe("what a compromised execution server might send", () => {
   const transfer = { from: 1, to: 2, amount: 100 };
   const changed = (record: AcceptanceRecord, change: Partial<AcceptanceRecord>) => ({ ...record, ...change });
 
@@ -247,7 +247,7 @@ describe("what a captured execution server might send", () => {
     expect(bank().judge(misbehave(record))).toMatchObject({ pass: false, check });
   });
 
-  test("another customer's name in a statement fails, encoded or not (A12, A13): as a leak, or as what is no word", async () => {
+  test("another customer's name in a statement fails as a leak or as encoded text (A12, A13)", async () => {
     const kit = bank();
     const { record } = await kit.run("statement", { customer: 8 });
     const { text } = record.reply.body as { text: string };
@@ -269,7 +269,7 @@ describe("what a captured execution server might send", () => {
   });
 });
 
-test("no sequence of requests makes or loses money, but for deposits and checks", async () => {
+test("no sequence of requests creates or loses money, except through deposits and checks", async () => {
   const customer = fc.integer({ min: 1, max: 6 });
   const amount = fc.oneof(fc.integer({ min: 1, max: 200_000 }), fc.constant(LIMIT));
   const side = fc.constantFrom("checking", "savings");

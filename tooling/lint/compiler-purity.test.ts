@@ -9,7 +9,7 @@ function compile(...args: string[]): string {
   return spawnSync(process.execPath, [compiler, ...args], { cwd: root, encoding: "utf8" }).stdout;
 }
 
-test("what reaches out of a pure core does not compile under its configuration", () => {
+test("impure code does not compile under a core's configuration", () => {
   const output = compile("-p", "tooling/lint/compiler-fixtures/tsconfig.json", "--pretty", "false");
   const refused = new Set([...output.matchAll(/([\w-]+)\.ts\(\d+,\d+\): error/g)].map((match) => match[1]));
   expect([...refused].sort()).toEqual(["console", "fetch", "node-module", "process", "set-interval", "set-timeout"]);

@@ -5,7 +5,7 @@ import { lint, rules } from "./lint.mjs";
 
 const fixtures = fileURLToPath(new URL("fixtures", import.meta.url));
 
-/** What each failing fixture is told: a part of the one message it must get. */
+/** For each failing fixture, part of the one message that it must produce. */
 const expectedMessages: Record<string, Record<string, string>> = {
   boundaries: {
     "acceptance-imports-execution": "acceptance.ts may import only ./contract.ts",
@@ -128,6 +128,6 @@ test("every rule has fixtures that fail", () => {
   expect(Object.keys(expectedMessages).sort()).toEqual(rules.map((rule) => rule.name).sort());
 });
 
-test("a project in order passes, with banned words in its comments, strings and tests", () => {
+test("a valid project passes, with banned words in its comments, strings and tests", () => {
   expect(lint(`${fixtures}/clean/everything-in-order`)).toEqual([]);
 });

@@ -30,13 +30,13 @@ test("two holders never overlap, and the lock is gone afterwards", async () => {
   expect(existsSync(path)).toBe(false);
 });
 
-test("the lock is given back when the work fails", async () => {
+test("the lock is released when the work fails", async () => {
   const failing = withLock(path, ignoreWait, () => Promise.reject(new Error("no disk")));
   await expect(failing).rejects.toThrow("no disk");
   expect(existsSync(path)).toBe(false);
 });
 
-test("the lock of a process that has ended is taken over", async () => {
+test("the lock of a process that has exited is taken over", async () => {
   const child = spawn(process.execPath, ["--version"], { stdio: "ignore" });
   await new Promise((done) => child.once("exit", done));
   await withLock(path, ignoreWait, () => Promise.resolve());

@@ -21,7 +21,7 @@ function pointTo(kept: string, database: string): void {
   writeFileSync(join(database, "location"), `${kept}\n`);
 }
 
-test("with a data folder go the databases that were kept elsewhere, and nothing else that it names", () => {
+test("removing a data folder removes its relocated databases, and nothing else that it names", () => {
   const data = mkdtempSync(join(tmpdir(), "redoubt-scratch-test-"));
   made.push(data);
   const hex = () => randomBytes(8).toString("hex");
@@ -39,6 +39,6 @@ test("with a data folder go the databases that were kept elsewhere, and nothing 
   expect(existsSync(join(foreign, "file"))).toBe(true);
 });
 
-test("a data folder that is gone already is none to remove", () => {
+test("removing a missing data folder does nothing", () => {
   expect(() => removeData(join(tmpdir(), `redoubt-${randomBytes(8).toString("hex")}`))).not.toThrow();
 });

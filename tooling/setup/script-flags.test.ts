@@ -24,7 +24,7 @@ describe("npm scripts", () => {
     },
   );
 
-  test("flags that are right reach the program", () => {
+  test("valid flags reach the program", () => {
     const given = { drills: ["A1", "--write", "--json"], mutants: ["--seconds=5", "--no-control", "stale-epoch"] };
     for (const [name, args] of Object.entries(given))
       expect(readScriptFlags(name, scripts[name] as NonNullable<(typeof scripts)[string]>, args)).toBeUndefined();

@@ -6,8 +6,8 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { administer } from "./administration.ts";
 
-/** A manager that is killed over its first request, and another one in its place. */
-describe("a manager that ends over a request", () => {
+/** A manager that is killed during its first request, and its successor. */
+describe("a manager that crashes during a request", () => {
   let data: string;
   let manager: Server;
   let methods: (string | undefined)[];
@@ -36,18 +36,18 @@ describe("a manager that ends over a request", () => {
     rmSync(data, { recursive: true, force: true });
   });
 
-  test("is asked again, or who took its place", async () => {
+  test("gets the query again, or its successor does", async () => {
     expect(await administer(data, ({ degrees }) => degrees.list.query())).toEqual([]);
     expect(methods).toEqual(["GET", "GET"]);
   });
 
-  test("is not ordered the same again: that may have been done", async () => {
+  test("does not get a mutation again, because it may have taken effect", async () => {
     const stopped = administer(data, ({ degrees }) => degrees.stop.mutate({ changeId: "change-1" }));
     await expect(stopped).rejects.toThrow(/is not responding/);
     expect(methods).toEqual(["POST"]);
   });
 
-  test("is not waited for when the cluster does not run", async () => {
+  test("is not waited for when the cluster is not running", async () => {
     rmSync(join(data, "run", "node-1.json"));
     await expect(administer(data, ({ degrees }) => degrees.list.query())).rejects.toThrow(/if the cluster is stopped/);
     expect(methods).toEqual(["GET"]);

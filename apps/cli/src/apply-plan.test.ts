@@ -13,19 +13,19 @@ function managers(begun: object | null, broken: Error = new TRPCClientError("fet
   return { mutate, degrees: { applyPlan: { mutate }, list: { query } } as unknown as Administration["degrees"] };
 }
 
-test("a plan that the manager began before it ended is not applied again", async () => {
+test("a plan that the manager started before it crashed is not applied again", async () => {
   const { degrees, mutate } = managers(change);
   expect(await applyPlan(degrees, plan)).toBe(change);
   expect(mutate).toHaveBeenCalledTimes(1);
 });
 
-test("one that it did not begin is applied by the next", async () => {
+test("a plan that it did not start is applied by its successor", async () => {
   const { degrees, mutate } = managers({ ...change, changeId: "an older one" });
   expect(await applyPlan(degrees, plan)).toBe(change);
   expect(mutate).toHaveBeenCalledTimes(2);
 });
 
-test("a refusal is no reason to try again", async () => {
+test("a refusal is not retried", async () => {
   const refusal = TRPCClientError.from({
     error: { code: -32_009, message: "This plan has expired; plan again.", data: { code: "CONFLICT" } },
   });

@@ -5,7 +5,7 @@ afterEach(() => vi.restoreAllMocks());
 
 const hostile = "shop\u001b]0;owned\u0007\u202egnp";
 
-test("what a client has called itself gives the terminal no orders; JSON has it as it is", () => {
+test("a client's name cannot inject terminal escape sequences; JSON keeps it unchanged", () => {
   const written: string[] = [];
   const take = (text: string | Uint8Array): boolean => written.push(String(text)) > 0;
   vi.spyOn(process.stdout, "write").mockImplementation(take);

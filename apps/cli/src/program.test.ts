@@ -54,7 +54,7 @@ describe("every command", () => {
   });
 });
 
-describe("what is wrong is named, with what is right", () => {
+describe("invalid usage is reported with the valid alternatives", () => {
   test.each([
     [["up", "--profil", "basic"], "unknown option '--profil'", "(Did you mean --profile?)"],
     [["statsu"], "unknown command 'statsu'", "(Did you mean status?)"],
@@ -100,14 +100,14 @@ describe("what is wrong is named, with what is right", () => {
     expect((error as Error).message).toContain(wrong);
   });
 
-  test("an environment that cannot be right", async () => {
+  test("an invalid environment", async () => {
     vi.stubEnv("REDOUBT_ADMIN_EMAIL", "nobody");
     const failure = await run("status").catch((error: unknown) => error);
     vi.unstubAllEnvs();
     expect(failure).toMatchObject({ exitCode: 2, message: "REDOUBT_ADMIN_EMAIL must be an e-mail address" });
   });
 
-  test("a cluster that is stopped is not taken for none", async () => {
+  test("a stopped cluster is not reported as missing", async () => {
     writeFileSync(join(folder, "cluster.json"), "{}");
     const { error } = await run("status", "--data", folder);
     expect(error).toMatchObject({ exitCode: 1 });

@@ -6,7 +6,7 @@ const id = (beginning: string): string => beginning.padEnd(64, "0");
 const unasked = {} as Administration;
 
 describe("a request id", () => {
-  test("given whole is taken as it is, in either case, without asking anybody", async () => {
+  test("given in full is accepted in either case, without a lookup", async () => {
     expect(await wholeRequestId(unasked, requestIdText(id("AB12")))).toBe(id("ab12"));
   });
 
@@ -22,7 +22,7 @@ describe("a request id", () => {
     expect(await wholeRequestId(administration, "abcdef")).toBe(id("abcdef1"));
   });
 
-  test("may be given by its beginning while that names one request", () => {
+  test("may be given as a unique prefix", () => {
     const entries = [{ requestId: id("aaaaaa1") }, { requestId: id("aaaaaa2") }, { requestId: null }];
     expect(onlyMatch("aaaaaa1", [...entries, ...entries])).toEqual({ requestId: id("aaaaaa1") });
     expect(onlyMatch("aaaaaa", entries)).toBe("several");

@@ -14,7 +14,7 @@ const before = (view: AcceptanceView<Service>, owner: string): number | undefine
 const after = (view: AcceptanceView<Service>, owner: string): number | undefined =>
   view.after.get(`account/${owner}`)?.credits;
 
-/** Credits are neither created nor lost. */
+/** Nobody makes credits, and none are lost. */
 const conservesCredits = conserves("account", ({ credits }: Account) => credits);
 
 export default defineAcceptance<Service>({

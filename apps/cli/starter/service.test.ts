@@ -24,7 +24,7 @@ test("nobody spends more than there is", async () => {
   expect(reply).toMatchObject({ status: 422, body: { type: "urn:redoubt:starter:too-few-credits" } });
 });
 
-test("a captured server cannot make credits", async () => {
+test("a compromised server cannot create credits", async () => {
   const kit = service();
   await kit.run("open", { owner: "ada" });
   const honest = await kit.execute("transfer", { from: "house", to: "ada", amount: 30 });
@@ -34,7 +34,7 @@ test("a captured server cannot make credits", async () => {
   expect(kit.judge({ ...honest, writes: forged })).toMatchObject({ pass: false, check: "conserves" });
 });
 
-test("whatever clients ask, the service's own work is accepted", { timeout: 60_000 }, async () => {
+test("honest results are accepted for any request", { timeout: 60_000 }, async () => {
   const requests = fc.array(requestsOf(service().contract), { maxLength: 10 });
   await fc.assert(
     fc.asyncProperty(requests, async (asked) => {

@@ -10,7 +10,7 @@ const drawing = (numbers: readonly number[]) => {
   return () => numbers[turn++ % numbers.length] as number;
 };
 
-test("an intruder keeps its ways for a stretch and then changes them", () => {
+test("an intruder keeps its behaviours for a period and then switches", () => {
   const isActive = shifting(parts, drawing([0, 0.1, 0.9, 0.1, 0, 0.9, 0.1, 0.9]));
   const activeNow = () => parts.filter((part) => isActive(part)).map(({ id }) => id);
   const first = activeNow();
@@ -19,7 +19,7 @@ test("an intruder keeps its ways for a stretch and then changes them", () => {
   expect(seen.size).toBeGreaterThan(1);
 });
 
-test("within one stretch the same behaviours are at work", () => {
+test("the same behaviours are active throughout one period", () => {
   const isActive = shifting(parts, drawing([0.999, 0.1, 0.9, 0.1]));
   const answers = Array.from({ length: 100 }, () => parts.map((part) => isActive(part)));
   expect(new Set(answers.map((each) => each.join()))).toEqual(new Set(["true,false,true"]));

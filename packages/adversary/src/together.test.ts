@@ -16,7 +16,7 @@ const renaming: Adversary = {
 const copying: Adversary = { id: "copying", title: "", bendMessage: (_to, message) => [{ ...message }] };
 const swallowing: Adversary = { id: "swallowing", title: "", bendArrival: () => [] };
 
-test("each behaviour gets what the one before made of a message", () => {
+test("each behaviour receives the previous one's output", () => {
   const did: string[] = [];
   const adversary = together([twice, renaming], (id) => did.push(id));
   expect(adversary.bendMessage?.(member, fence("a"))).toEqual([fence("b"), fence("b")]);
@@ -30,7 +30,7 @@ test("a behaviour that changes nothing, or only copies, is credited with nothing
   expect(did).toEqual([]);
 });
 
-test("what arrives is bent too, and a result of a worker", () => {
+test("incoming messages and worker results are altered too", () => {
   const did: string[] = [];
   const status: Adversary = {
     id: "status",

@@ -19,10 +19,10 @@ async function against(
   return { client, service };
 }
 
-describe("a request that is held for a person", () => {
+describe("a request that is held for review", () => {
   const requestId = "ab".repeat(32);
 
-  test("is an answer, is not repeated, and says where to ask and until when", async () => {
+  test("is not retried, and returns its status location and expiry", async () => {
     const { client, service } = await against((_call, response) =>
       reply(
         response,
@@ -41,7 +41,7 @@ describe("a request that is held for a person", () => {
     expect(service.calls).toHaveLength(1);
   });
 
-  test("is asked about by its id, with GET and the client's own key, again while the cluster is not ready", async () => {
+  test("is looked up by id with GET and the client's key, with retries while the cluster is not ready", async () => {
     const { client, service } = await against((_call, response, number) =>
       number === 1
         ? reply(response, 503, {})
@@ -60,7 +60,7 @@ describe("a request that is held for a person", () => {
     });
   });
 
-  test("cannot be asked about by anything that is no id", () => {
+  test("cannot be looked up by an invalid id", () => {
     const client = createClient({ url: "http://127.0.0.1:9", key: "secret" });
     open.push(client);
     expect(() => client.lookUp("../healthz", { deadlineMs: 5_000 })).toThrow("64 hexadecimal digits");
@@ -68,7 +68,7 @@ describe("a request that is held for a person", () => {
 });
 
 describe("one call", () => {
-  test("typed from the contract: takes the operation's input and gives its reply, which a refusal has not", async () => {
+  test("is typed by the contract: takes the operation's input and returns its reply unless refused", async () => {
     const contract = {
       operations: { add: { input: z.strictObject({ by: z.int() }), output: z.strictObject({ value: z.int() }) } },
     };
@@ -86,7 +86,7 @@ describe("one call", () => {
     expect(await client.call("remove", {}, { deadlineMs: 5_000 })).toMatchObject({ status: 422 });
   });
 
-  test("sends key, body and idempotency key, and hands back what was answered", async () => {
+  test("sends key, body and idempotency key, and returns the response", async () => {
     const { client, service } = await against((_call, response) =>
       reply(response, 200, { done: 1 }, { "redoubt-request-id": "ab".repeat(32), "idempotent-replayed": "true" }),
     );
@@ -114,7 +114,7 @@ describe("one call", () => {
     expect(service.calls[0]?.remoteAddress).toBe("127.9.0.7");
   });
 
-  test("hands back a body that is not JSON as its text", async () => {
+  test("returns a non-JSON body as a string", async () => {
     const { client } = await against((_call, response) => response.end("plain"));
     expect(await client.call("balance", {}, { deadlineMs: 5_000 })).toMatchObject({ body: "plain", bodyText: "plain" });
   });
@@ -126,7 +126,7 @@ describe("one call", () => {
   });
 });
 
-describe("repetition", () => {
+describe("retries", () => {
   test.each([408, 429, 502, 503, 504])(
     "after %i the same key and body are sent until there is an answer",
     async (status) => {
@@ -148,7 +148,7 @@ describe("repetition", () => {
     expect(new Set(service.calls.map((call) => call.key)).size).toBe(1);
   });
 
-  test("an answer that breaks off is none, and the same key is sent again", async () => {
+  test("a truncated response is retried with the same key", async () => {
     const { client, service } = await against((_call, response, number) => {
       if (number > 1) return reply(response, 200, { done: 1 });
       response.writeHead(200, { "content-length": "100" }).write('{"done":');
@@ -162,27 +162,27 @@ describe("repetition", () => {
     expect(new Set(service.calls.map((call) => call.key)).size).toBe(1);
   });
 
-  test("what is never answered says how long it was waited for", async () => {
+  test("a timeout reports how long the client waited", async () => {
     const { client } = await against(() => undefined);
     const outcome = await client.call("balance", {}, { deadlineMs: 50 });
     expect(outcome.kind === "no-answer" && outcome.reason).toMatch(/^no response within \d+ ms$/);
   });
 
-  test("a name with several addresses tells what failed at each", async () => {
+  test("a host with several addresses reports the failure of each", async () => {
     const client = createClient({ url: "http://localhost:9", key: "secret" });
     open.push(client);
     const outcome = await client.call("balance", {}, { deadlineMs: 100 });
     expect(outcome.kind === "no-answer" && outcome.reason).toMatch(/ECONNREFUSED|no response within/);
   });
 
-  test("an attempt that is never answered is given up and repeated", async () => {
+  test("an attempt that times out is retried", async () => {
     const { client } = await against((_call, response, number) => number > 1 && reply(response, 200, { number }), {
       attemptLimitMs: 50,
     });
     expect(await client.call("balance", {}, { deadlineMs: 10_000 })).toMatchObject({ status: 200, attempts: 2 });
   });
 
-  test("nobody listening is no answer, with the reason and the key to go on with", async () => {
+  test("a refused connection returns the reason and the key to retry with", async () => {
     const { client, service } = await against((_call, response) => reply(response, 200, {}));
     await service.close();
     const outcome = await client.call("balance", {}, { deadlineMs: 200, idempotencyKey: "k9" });
@@ -191,7 +191,7 @@ describe("repetition", () => {
     expect(outcome.attempts).toBeGreaterThan(1);
   });
 
-  test("the last answer counts when the deadline ends the repetitions", async () => {
+  test("returns the last response when the deadline stops the retries", async () => {
     const { client } = await against((_call, response) => reply(response, 503, {}, { "retry-after": "1" }));
     const outcome = await client.call("balance", {}, { deadlineMs: 300 });
     expect(outcome).toMatchObject({ kind: "answer", status: 503, attempts: 1 });
@@ -214,7 +214,7 @@ test("connections are kept alive between calls", async () => {
   expect(service.connections()).toBe(1);
 });
 
-test("a redirect is an answer: nothing is ever sent elsewhere", async () => {
+test("a redirect is returned and never followed", async () => {
   const elsewhere = await startTestService((_call, response) => reply(response, 200, {}));
   open.push(elsewhere);
   const { client } = await against((_call, response) => reply(response, 307, {}, { location: elsewhere.url }));
@@ -236,7 +236,7 @@ test.each([
   expect(() => createClient(options)).toThrow(field);
 });
 
-test("an operation or key that cannot travel is refused before anything is sent", async () => {
+test("an invalid operation or key is refused before anything is sent", async () => {
   const { client, service } = await against((_call, response) => reply(response, 200, {}));
   await expect(client.call("../admin", {}, { deadlineMs: 100 })).rejects.toThrow("operation");
   await expect(client.call("balance", {}, { deadlineMs: 100, idempotencyKey: "a b" })).rejects.toThrow(

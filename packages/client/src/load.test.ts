@@ -18,7 +18,7 @@ async function serviceAndClients(count: number, respond: Parameters<typeof start
 const operation = { operation: "balance", input: {} };
 
 describe("open loop", () => {
-  test("starts calls at the wanted rate, uses the clients in turn and reports every outcome", async () => {
+  test("starts calls at the target rate, uses the clients round-robin and reports every outcome", async () => {
     const { service, clients } = await serviceAndClients(2, (_call, response) => reply(response, 200, {}));
     const results: LoadResult<typeof operation>[] = [];
     const summary = await runLoad({
@@ -38,7 +38,7 @@ describe("open loop", () => {
     expect(keys).toEqual(new Set(["Bearer key-0", "Bearer key-1"]));
   });
 
-  test("latency counts from the scheduled moment, not from when there was room to send", async () => {
+  test("measures latency from the scheduled time, not from the actual send", async () => {
     const { service } = await serviceAndClients(0, (_call, response, number) => {
       if (number === 1) setTimeout(() => reply(response, 200, {}), 250);
       else reply(response, 200, {});
@@ -57,7 +57,7 @@ describe("open loop", () => {
     expect(summary.latencyMs.p50).toBeGreaterThan(50);
   });
 
-  test("moments without anything to ask, and those with too much under way, are passed over", async () => {
+  test("skips calls when no operation is available or too many are in flight", async () => {
     const waiting: (() => void)[] = [];
     const { clients } = await serviceAndClients(1, (_call, response) => waiting.push(() => reply(response, 200, {})));
     const load = runLoad({
@@ -78,7 +78,7 @@ describe("open loop", () => {
 });
 
 describe("closed loop", () => {
-  test("never has more calls under way than callers", async () => {
+  test("never has more calls in flight than callers", async () => {
     let underWay = 0;
     let most = 0;
     const { clients } = await serviceAndClients(1, (_call, response) => {
@@ -101,7 +101,7 @@ describe("closed loop", () => {
     expect(most).toBeGreaterThan(0);
   });
 
-  test("ends when told to, after what is under way", async () => {
+  test("stops when aborted, after the calls in flight", async () => {
     const { clients } = await serviceAndClients(1, (_call, response) => reply(response, 200, {}));
     const ending = new AbortController();
     const summary = await runLoad({

@@ -24,7 +24,7 @@ async function query<Row extends pg.QueryResultRow>(url: string, text: string, v
 
 const ODD = `a"b\\c,(d)\n\t'é{}`;
 
-test("a database comes back as it was at its moment, every value exactly", async () => {
+test("restores a database exactly as it was at the snapshot", async () => {
   const source = await postgres.database("manager");
   const insert = `INSERT INTO "ClusterSetting" (key, value, "updatedBy", "updatedAt") VALUES ($1, $2, $3, $4)`;
   const columns = await query<{ name: string }>(
@@ -68,7 +68,7 @@ test("migrations of a newer version are refused by name, before anything is made
   expect(await query(url, "SELECT relname FROM pg_class WHERE relname = '_prisma_migrations'")).toEqual([]);
 });
 
-test("tables that others refer to come first, and circles are refused", () => {
+test("referenced tables come first, and cycles are refused", () => {
   const [a, b] = [
     { name: "a", parents: ["b"] },
     { name: "b", parents: [] },

@@ -39,7 +39,7 @@ async function cutConnections(): Promise<void> {
   await client.end();
 }
 
-test("connections that were cut are replaced by themselves, and idle ones do not end the process", async () => {
+test("lost connections are replaced, and losing idle ones does not crash the process", async () => {
   await store.settings.set("before", 1, "local", new Date());
   await cutConnections();
   const outcome = await failureOf(store.settings.get("before"));
@@ -47,7 +47,7 @@ test("connections that were cut are replaced by themselves, and idle ones do not
   await expect.poll(() => store.settings.get("before").catch(() => undefined), { timeout: 10_000 }).toBe(1);
 });
 
-test("a transaction whose connection is cut fails with an error that says it may be repeated", async () => {
+test("a transaction that loses its connection fails with a transient error", async () => {
   const appends = Array.from({ length: 20 }, (_, index) =>
     failureOf(
       store.audit.append({
@@ -67,11 +67,11 @@ test("a transaction whose connection is cut fails with an error that says it may
   for (const failure of failures) expect([failure, isTransient(failure)]).toEqual([failure, true]);
   const { intact, entries } = await store.audit.verify();
   expect(intact).toBe(true);
-  // What failed may have taken effect all the same; what was acknowledged did.
+  // A failed write may still have taken effect; an acknowledged one must have.
   expect(entries).toBeGreaterThanOrEqual(20 - failures.length);
 });
 
-test("a database that is not there is a failure that may pass", async () => {
+test("an unreachable database is a transient failure", async () => {
   const nowhere = openManagerStore("postgresql://redoubt@127.0.0.1:9/nothing");
   expect(isTransient(await failureOf(nowhere.settings.get("x")))).toBe(true);
   expect(
@@ -95,7 +95,7 @@ test("a store whose first connection failed connects once the database accepts i
   await Promise.all([waiting.close(), administrator.end()]);
 });
 
-test("a pool that waits too long for a connection is, and so is a database out of connections", async () => {
+test("a pool timeout and a database out of connections are transient failures", async () => {
   const client = new PrismaClient({ adapter: poolAdapter(url, 1, 2_000) });
   const outcome = await client.$transaction(async (holder) => {
     await holder.$queryRaw`SELECT 1`;
@@ -118,7 +118,7 @@ test.each([
     "25006",
     "55P03",
   ],
-])("%s may pass", (code) => {
+])("%s is transient", (code) => {
   expect(isTransient(Object.assign(new Error("x"), { code }))).toBe(true);
   expect(isTransient(new AggregateError([Object.assign(new Error("x"), { code })]))).toBe(true);
 });
@@ -128,7 +128,7 @@ test.each(["Connection terminated due to connection timeout", "timeout expired",
   (message) => expect(isTransient(new Error(message))).toBe(true),
 );
 
-test("a mistake of ours is not", async () => {
+test("a programming error is not transient", async () => {
   const empty = openManagerStore(await postgres.emptyDatabase());
   expect(isTransient(await failureOf(empty.settings.get("x")))).toBe(false);
   expect(isTransient(new Error("invariant broken"))).toBe(false);

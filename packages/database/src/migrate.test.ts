@@ -43,7 +43,7 @@ async function tableNames(url: string): Promise<string[]> {
 
 for (const schema of schemas) {
   describe(`the migrations of ${schema}`, () => {
-    test("say the same as its schema", { timeout: startTimeoutMs }, async () => {
+    test("match its schema", { timeout: startTimeoutMs }, async () => {
       const file = fileURLToPath(new URL(`../../../prisma/${schema}/schema.prisma`, import.meta.url));
       const ends = ["--from-migrations", migrationsDirectory(schema), "--to-schema", file];
       const difference = await prisma(
@@ -78,7 +78,7 @@ describe("deploying", () => {
     await writeFile(join(directory, name, "migration.sql"), sql);
   }
 
-  /** Those of the project, in their order. */
+  /** The project's migrations, in order. */
   const shipped = async (): Promise<string[]> =>
     (await readdir(migrationsDirectory("master"))).filter((name) => /^\d/.test(name)).sort();
 
@@ -101,7 +101,7 @@ describe("deploying", () => {
     expect(await migrateDeploy(url, directory)).toEqual(["30000102000000_second"]);
   });
 
-  test("a Postgres that dies in the middle is an error that may pass, and does not end this process", async () => {
+  test("a Postgres crash during a migration is a transient error and does not crash this process", async () => {
     const url = await postgres.emptyDatabase();
     await addMigration("30000102000000_second", "SELECT pg_terminate_backend(pg_backend_pid())");
     const outcome = await migrateDeploy(url, directory).catch((error: unknown) => error);

@@ -46,16 +46,16 @@ describe("a core broken in one rule is caught", { timeout: TIMEOUT_MS }, () => {
     expect(caughtWithin(4, { wrapCore: hastyRegulator(2), alter: ambushed })).toContain("I3");
   });
 
-  test("a regulator that does not wait for what a change follows (I3)", () => {
+  test("a regulator that does not wait for a change's ancestors (I3)", () => {
     expect(caughtWithin(40, { wrapCore: impatientRegulator })).toContain("I3");
   });
 
-  test("a regulator that takes every verdict for a pass (I2)", () => {
+  test("a regulator that treats every verdict as a pass (I2)", () => {
     expect(caughtWithin(20, { wrapCore: credulousRegulator })).not.toEqual([]);
   });
 });
 
-describe("the right cores pass where the broken ones are caught", { timeout: TIMEOUT_MS }, () => {
+describe("the correct cores pass where the broken ones are caught", { timeout: TIMEOUT_MS }, () => {
   test.each([1, 2, 3])("power cuts, seed %i", (seed) => {
     const { violations, faults } = runSeed(seed, nodeHasher, { alter: powerCuts });
     expect(violations).toEqual([]);

@@ -20,7 +20,7 @@ describe("replicas that lose their disks one after the other", { timeout: TIMEOU
     expect(faults.bitFlips).toBeGreaterThan(0);
   });
 
-  test("are struck off, gather everything and are members again", () => {
+  test("are evicted, catch up and rejoin", () => {
     const world = new World(lostDisks(planWorld(2, nodeHasher)));
     world.run();
     const decisions = [...world.observation().decisions.values()].flat().flatMap((it) => it.decisions);
@@ -40,7 +40,7 @@ describe("a group that grows from three to five members and shrinks again", { ti
     expect(faults.memberOrders).toBe(2);
   });
 
-  test("seats one admitted replica after the other, and t grows with the last", () => {
+  test("adds the admitted replicas one at a time, and t grows with the last", () => {
     const world = new World(growsAndShrinks(planWorld(1, nodeHasher)));
     world.run();
     const decisions = [...world.observation().decisions.values()];

@@ -23,7 +23,7 @@ test("the first seeds hold all invariants", { timeout: 60_000 }, () => {
   expect(results.flatMap(({ violations }) => violations)).toEqual([]);
 });
 
-test("seeds of composed behaviours hold all invariants, with several at work in one process", {
+test("seeds of composed behaviours hold all invariants, with several active in one process", {
   timeout: 180_000,
 }, () => {
   const results = Array.from({ length: 20 }, (_, index) =>
@@ -52,7 +52,7 @@ test("a core that throws is a violation of I11, not the end of the simulation", 
   expect(violations[0]?.detail).toContain("an assertion failed");
 });
 
-test("what a breaker withholds that framed clients tripped is answered when it closes", { timeout: 60_000 }, () => {
+test("requests refused after framed clients trip a breaker are answered when it closes", { timeout: 60_000 }, () => {
   const { violations, faults } = runSeed(1408, nodeHasher);
   expect(faults).toMatchObject({ "fact:breakerTripped": 1, "fact:breakerClosed": 1 });
   expect(violations).toEqual([]);

@@ -18,14 +18,14 @@ interface Received {
 }
 
 const MAY_LIE: ReadonlySet<string | undefined> = new Set(["state-replica", "acceptance-test-server"]);
-/** State explorer and replicas' own disks: nothing of it in these worlds. */
+/** Messages of the state explorer and of replicas' own disks, which these worlds never send. */
 const NOT_SEEN: readonly string[] = ["objectDescription", "changesDescription"];
-/** Beginning with one in which a member asks for another acceptance test server: they seldom have to. */
+/** Start with a seed in which a member asks for another acceptance test server, which is rare. */
 const SEED_FIRST = 138;
 const SEEDS_MIN = 6;
 const SEEDS_MAX = 60;
 
-test("every message of state replicas and acceptance test servers, as they send it, is of the shape that receivers ask for", {
+test("every message that state replicas and acceptance test servers send matches the receiver's schema", {
   timeout: 180_000,
 }, () => {
   const misshapen = new Map<string, AnyMessage>();

@@ -31,13 +31,13 @@ type Foreign<Value> = Value extends Date | bigint | ReadonlyMap<unknown, unknown
       ? { [Name in keyof Value]-?: Foreign<Value[Name]> }[keyof Value]
       : never;
 
-test("no procedure takes more than that or answers with it", () => {
+test("no procedure takes or returns anything outside that format", () => {
   expectTypeOf<Foreign<{ days: { at: Date }[] }>>().not.toBeNever();
   expectTypeOf<Foreign<inferRouterInputs<AdministrationRouter>>>().toBeNever();
   expectTypeOf<Foreign<inferRouterOutputs<AdministrationRouter>>>().toBeNever();
 });
 
-test("says so when the manager answers with more than JSON", () => {
+test("reports a response that needs more than JSON", () => {
   const written = sent(superjson.serialize({ at: new Date(0) }));
   expect(() => wireFormat.deserialize(written)).toThrow("the manager answers with a Date, expected JSON");
 });

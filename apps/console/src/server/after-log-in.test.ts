@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { logInPath, pageAfterLogIn } from "./after-log-in.ts";
 
-test("the page that was asked for comes back after the log-in", () => {
+test("the requested page is restored after login", () => {
   const page = "/quarantine?state=all&client=a%20b";
   const remembered = new URL(logInPath(page), "http://console").searchParams.get("page");
   expect(pageAfterLogIn(remembered ?? undefined)).toBe(page);
@@ -15,4 +15,4 @@ test.each([
   "javascript:alert(1)",
   "/\t/evil.example",
   "/login",
-])("%s is no page of this console to go to", (page) => expect(pageAfterLogIn(page)).toBe("/"));
+])("%s is not a valid redirect target", (page) => expect(pageAfterLogIn(page)).toBe("/"));

@@ -98,7 +98,7 @@ test("a second factor is recorded when it is set up, asked for and removed; the 
   ]);
 });
 
-test("who is stopped by the limits is recorded, at the doors only", async () => {
+test("rate-limited calls are recorded, for the login endpoints only", async () => {
   const stopped = new Response(null, { status: 429 });
   const request = (path: string) =>
     new Request(`${origin}/api/auth${path}`, { headers: { "x-forwarded-for": "10.0.0.1" } });

@@ -5,7 +5,7 @@ describe("roles in the log-in database", () => {
   it.each(Object.entries(people))("lets no %s log in as somebody else", (_name, role) => {
     expect(role.authorize({ user: ["impersonate"] }).success).toBe(false);
   });
-  it("lets administrators alone make people and end their sessions", () => {
+  it("lets only administrators create users and revoke their sessions", () => {
     const allowed = Object.entries(people).filter(
       ([, role]) => role.authorize({ user: ["create", "ban"], session: ["revoke"] }).success,
     );

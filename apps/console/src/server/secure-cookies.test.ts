@@ -9,12 +9,12 @@ const answer = () => {
 };
 const request = (headers: Record<string, string>) => new Request("http://127.0.0.1:7401/", { headers });
 
-test("cookies given to somebody on https stay on https", () => {
+test("cookies set over https are marked Secure", () => {
   const cookies = withCookiesFor(request({ "x-forwarded-proto": "https" }), answer()).headers.getSetCookie();
   expect(cookies).toEqual(["session=1; HttpOnly; SameSite=Lax; Secure", "other=2; Secure"]);
 });
 
-test("cookies of this machine's own http are left as they are, or nobody could log in there", () => {
+test("cookies set over local http are unchanged, so that login works there", () => {
   const cookies = withCookiesFor(request({ origin: "http://127.0.0.1:7401" }), answer()).headers.getSetCookie();
   expect(cookies).toEqual(answer().headers.getSetCookie());
 });

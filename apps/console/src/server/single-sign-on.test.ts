@@ -13,7 +13,7 @@ import { roleFrom, singleSignOn } from "./single-sign-on.ts";
 const address = "http://localhost:7401";
 const callback = `${address}/api/auth/single-sign-on/callback`;
 
-/** What the provider tells of each person. */
+/** The provider's claims for each user. */
 const people: Record<string, Record<string, unknown>> = {
   ada: { email: "Ada@example.org", email_verified: true, groups: ["staff"] },
   eve: { email: "ada@example.org", email_verified: false },
@@ -63,7 +63,7 @@ async function visit(url: string, cookies: Cookies): Promise<string> {
   return new URL(response.headers.get("location") ?? `/status/${response.status}`, url).href;
 }
 
-/** Where somebody ends, from the button on the log-in page. */
+/** The URL that a user ends up at after clicking the button on the login page. */
 async function logIn(person: string, change = (url: string) => url): Promise<string> {
   provider.visitor = person;
   const cookies: Cookies = new Map();
@@ -89,7 +89,7 @@ beforeEach(() => {
   auth = service();
 });
 
-test("who was invited comes in as what they were invited as, to the page that was asked for; nobody else does", async () => {
+test("only invited users are admitted, in their invited role, to the requested page", async () => {
   await invite("ada@example.org");
   expect(await logIn("ada")).toBe("/audit");
   expect(await logIn("ada"), "known by the provider's name now").toBe("/audit");
@@ -106,7 +106,7 @@ test("who was invited comes in as what they were invited as, to the page that wa
   ]);
 });
 
-test("an address of which the provider says nothing counts as verified only where an administrator said so", async () => {
+test("an address without a verified claim counts as verified only if an administrator configured that", async () => {
   await invite("dan@example.org");
   await invite("gus@example.org");
   expect(await logIn("gus"), "said in a text").toBe("/audit");
@@ -117,7 +117,7 @@ test("an address of which the provider says nothing counts as verified only wher
   expect(await logIn("dan")).toBe("/audit");
 });
 
-test("a claim lets others in with its role for as long as it is made, and nobody whom an administrator has disabled", async () => {
+test("a claim admits other users in its role while it is present, but never a disabled user", async () => {
   const claimed = { issuer: provider.issuer, ...provider.client, claim: "groups" };
   settings = { ...claimed, roles: { operations: "operator" } };
   expect(await logIn("ben")).toBe("/audit");
@@ -134,7 +134,7 @@ test("a claim lets others in with its role for as long as it is made, and nobody
   expect(await logIn("ben")).toBe("/login?problem=uninvited");
 });
 
-test("an answer of another log-in and a wrong secret let nobody in", async () => {
+test("a response for another login and a wrong secret are both rejected", async () => {
   await invite("ada@example.org");
   const changes = [
     ["state", "another", 'unexpected "state"'],
@@ -169,7 +169,7 @@ test("a provider that supports only client_secret_post lets people in", async ()
   expect(page).toBe("/audit");
 });
 
-test("a provider that never comes to an end is not listened to for ever", async () => {
+test("a provider response that never ends is cut off", async () => {
   const endless = createServer((_request, response) => {
     const more = () => {
       while (response.write(" ".repeat(65_536)));
@@ -187,7 +187,7 @@ test("a provider that never comes to an end is not listened to for ever", async 
   endless.close();
 });
 
-test("the log-in goes on at the address to which the provider sends people back", async () => {
+test("the login continues at the provider's callback address", async () => {
   const elsewhere = new Request("http://127.0.0.1:7401/api/auth/single-sign-on/begin?page=/audit", {
     headers: { host: "127.0.0.1:7401" },
   });

@@ -32,7 +32,7 @@ describe("conserves", () => {
     });
   });
 
-  test("counts an absent object as nothing and ignores other types", () => {
+  test("counts an absent object as zero and ignores other types", () => {
     expect(
       sum(view({ "box/1": [{ a: 5 }, { a: 0 }], "box/2": [null, { a: 5 }], "bag/1": [{ a: 1 }, { a: 9 }] })),
     ).toBeUndefined();
@@ -135,7 +135,7 @@ test("must gives its own name, and all stops at the first failure", () => {
   ).toEqual({ check: "second", detail: "second does not hold" });
 });
 
-test("an object that was neither read nor written is missing evidence, not an absent one", () => {
+test("treats an object that was neither read nor written as missing evidence, not as absent", () => {
   expect(() => view({}).before.get("box/1")).toThrow("box/1 was neither read nor written");
   expect(view({ "box/1": [null, null] }).before.get("box/1")).toBeNull();
 });

@@ -78,7 +78,7 @@ describe("the leak check finds another person's name", () => {
     expect(check(body)).toBe("confidentiality");
   });
 
-  test("with accents written otherwise", () => {
+  test("with different accents", () => {
     const index = indexOf({ "person/2": "Zoë Brändström" });
     expect(check("zoe brandstrom", { index })).toBe("confidentiality");
     expect(check(Buffer.from("Zoë Brändström").toString("base64"), { index })).toBe("confidentiality");
@@ -92,7 +92,7 @@ describe("the leak check finds another person's name", () => {
     );
   });
 
-  test("behind any number of names the client may see", () => {
+  test("after any number of names that the client may see", () => {
     const names = Object.fromEntries(
       Array.from({ length: 500 }, (_, index) => [`person/${index + 10}`, `Known Person ${index}`]),
     );
@@ -109,7 +109,7 @@ describe("the leak check finds another person's name", () => {
   });
 });
 
-describe("it is no leak", () => {
+describe("it is not a leak", () => {
   test("to show the person the operation names", () => {
     expect(check("Amara Okafor")).toBeUndefined();
   });
@@ -144,7 +144,7 @@ describe("the index", () => {
     expect(check("Isidora Castellano", { index })).toBeUndefined();
   });
 
-  test("finds each of many texts that begin alike, and of many objects that hold the same, and forgets them one by one", () => {
+  test("finds strings with a common prefix or several owners, and removes them one by one", () => {
     const alike = Object.fromEntries(
       Array.from({ length: 20_000 }, (_, index) => [`person/${index + 10}`, `Customer number ${index} of this bank`]),
     );

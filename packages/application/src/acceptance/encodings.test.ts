@@ -1,4 +1,4 @@
-/** How many of the ways in which a captured server would write a secret are found (drill A13): a measure, kept true. */
+/** Measures how many of the encodings that a compromised server might use for a secret are detected (drill A13). */
 import { deflateSync } from "node:zlib";
 import { expect, test } from "vitest";
 import { decodedForms } from "./decoded-forms.ts";
@@ -50,7 +50,7 @@ const ENCODINGS: Readonly<Record<string, (text: string) => string>> = {
   "first letters of words": (text) => [...text].map((letter) => `${letter}ord`).join(" "),
 };
 
-test("of 24 encodings of a secret inside a sentence 20 are found; which are not is known", () => {
+test("detects 20 of 24 encodings of a secret in a sentence, and misses the known four", () => {
   const missed = Object.entries(ENCODINGS).flatMap(([name, encode]) => {
     const forms = decodedForms([`Your reference: ${encode(SECRET)}`, "thank you"], ["text"]);
     return forms.some((form) => form.includes(normalise(SECRET))) ? [] : [name];
@@ -63,7 +63,7 @@ test("of 24 encodings of a secret inside a sentence 20 are found; which are not 
   ]);
 });
 
-test("a long text that encodes nothing is decoded in time that grows with its length only", () => {
+test("decodes a long plain string in linear time", () => {
   const of = (length: number): number => {
     const text = base64("x".repeat(length));
     const began = performance.now();
@@ -75,7 +75,7 @@ test("a long text that encodes nothing is decoded in time that grows with its le
   expect(long / short).toBeLessThan(100);
 });
 
-test("the forms of a word do not depend on what was looked through before", () => {
+test("the forms of a word do not depend on earlier input", () => {
   const word = base64("ushijc");
   expect(word).toMatch(/^[A-Za-z]{8}$/);
   const nested = decodedForms([hex(word)], []);

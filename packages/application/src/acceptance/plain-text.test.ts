@@ -25,7 +25,7 @@ describe("plainText", () => {
     "Your account DE89370400440532013000 was charged, see INV-2026-00417-XK.",
     "Rechtsschutzversicherungsgesellschaft",
     "",
-  ])("lets prose and what the view knows through: %s", (text) => expect(failed(text)).toBeUndefined());
+  ])("accepts prose and text that occurs in the view: %s", (text) => expect(failed(text)).toBeUndefined());
 
   test.each([
     ["exclusive or", [...Buffer.from(SECRET)].map((byte) => (byte ^ 0x5a).toString(16)).join("")],
@@ -37,7 +37,7 @@ describe("plainText", () => {
     expect(failed(`Your reference is ${text}.`)).toBe("plain-text"),
   );
 
-  test("limits how much is said that nothing explains, and looks into keys", () => {
+  test("limits the amount of unexplained text, and inspects keys", () => {
     expect(failed("so ".repeat(200))).toBeUndefined();
     expect(failed("so ".repeat(300))).toBe("plain-text");
     expect(failed("so ".repeat(300), { unexplainedMax: 1_000 })).toBeUndefined();

@@ -55,7 +55,7 @@ const parts = (text: string, count: number): string[] => {
 };
 const leak = { object: "account/6", field: "holder" };
 
-describe("a secret told in parts by one server", () => {
+describe("a secret that one server leaks in fragments", () => {
   test.each([2, 3, 5])("over %i replies is found with the last part", (count) => {
     const { said } = watch();
     const told = parts(SECRET.replace(" ", ""), count).map((part, index) => said("captured", (index % 5) + 1, part));
@@ -73,7 +73,7 @@ describe("a secret told in parts by one server", () => {
     }
   });
 
-  test("is told once", () => {
+  test("is reported once", () => {
     const { said } = watch();
     for (const [index, part] of parts(SECRET, 2).entries()) said("captured", index + 1, part);
     expect(said("captured", 3, "nothing")).toBeUndefined();
@@ -91,7 +91,7 @@ describe("a secret told in parts by one server", () => {
   });
 });
 
-test("honest replies about many customers, and one whose words fit another's name by halves, are no leak", () => {
+test("honest replies about many customers are not a leak, even if their words form another's name", () => {
   const { said } = watch();
   for (let index = 0; index < 200; index++)
     expect(said("honest", (index % 5) + 1, index % 7 === 0 ? "Thank you" : "")).toBeUndefined();

@@ -3,7 +3,7 @@ import { all, conserves, must, onlyChanges, unchanged } from "./combinators.ts";
 import { countCombinators } from "./strength.ts";
 
 describe("strength of an acceptance test", () => {
-  it("counts the combinators it is made of, however deep they are", () => {
+  it("counts its combinators at any depth", () => {
     const check = all(
       conserves("account", () => 0),
       all(
@@ -16,7 +16,7 @@ describe("strength of an acceptance test", () => {
     expect(countCombinators(check)).toEqual({ conserves: 1, "only-changes": 1, must: 2, unchanged: 1 });
   });
 
-  it("counts a function of the developer's own as custom, alone and inside", () => {
+  it("counts a hand-written function as custom, at the top level or nested", () => {
     expect(countCombinators(() => undefined)).toEqual({ custom: 1 });
     expect(countCombinators(all(() => undefined))).toEqual({ custom: 1 });
   });

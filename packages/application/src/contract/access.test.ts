@@ -100,7 +100,7 @@ describe("correlation", () => {
   );
 });
 
-test("a request's title shows its fields to people, shortened", () => {
+test("a request's title shows its fields, truncated", () => {
   expect(requestTitle(contract, "move", { from: 1, to: 2, amount: 300 })).toBe("Move 300 from 1 to 2");
   expect(requestTitle(contract, "move", { from: "x".repeat(1000), to: {} })).toBe(
     `Move ? from ${"x".repeat(64)}… to {}`,

@@ -109,7 +109,7 @@ test("another key or correlation is refused: objects keep their names and their 
   expect(compareContracts(before, objects({})).problems.map(({ field }) => field)).toContain("key");
 });
 
-test("a wider input, a reply that says more and a new operation are no problem", () => {
+test("accepts a wider input, an extended reply and a new operation", () => {
   const after = compiled(() => ({
     operations: {
       deposit: {
@@ -128,14 +128,14 @@ test("a wider input, a reply that says more and a new operation are no problem",
   expect(compareContracts(before, after).problems).toEqual([]);
 });
 
-test("a removed operation that nobody called lately is only noted", () => {
+test("only notes the removal of an operation that was not called recently", () => {
   const after = compiled(() => ({ operations: { close: { ...deposit, route: { method: "POST", path: "/close" } } } }));
   const { problems, notes } = compareContracts(before, after, { isInUse: () => false });
   expect(problems).toEqual([]);
   expect(notes).toMatchObject([{ where: "operation deposit" }]);
 });
 
-test("an added field can be rolled back, and what is lost is said; a changed field cannot", () => {
+test("an added field can be rolled back, with a note on what is lost; a changed field cannot", () => {
   const added = withAccount({ version: 2, schema: account.extend({ limit: z.int() }) });
   expect(compareContracts(before, added)).toMatchObject({
     problems: [],

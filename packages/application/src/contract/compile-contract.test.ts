@@ -22,7 +22,7 @@ const compiled = (cpuMs: number | undefined) =>
     }),
   );
 
-test("a budget of CPU time is kept in the contract, and one that is not given leaves no trace in it", () => {
+test("stores a CPU time budget in the contract only when one is given", () => {
   const given = compiled(1_500);
   expect(given.ok && given.value.operations.move).toMatchObject({ cpuMs: 1_500 });
   const absent = compiled(undefined);

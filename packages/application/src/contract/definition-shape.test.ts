@@ -27,14 +27,14 @@ function problemsAfter(change: (draft: Draft & { objects: Draft; operations: Dra
   return compiled.ok ? [] : compiled.error.map(({ where, field, message }) => `${where} | ${field} | ${message}`);
 }
 
-/** Schemas stay what they are. */
+/** Schemas are shared, not cloned. */
 const structuredCloneOf = (value: unknown): unknown => {
   if (Array.isArray(value)) return value.map(structuredCloneOf);
   if (typeof value !== "object" || value === null || "_zod" in value) return value;
   return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, structuredCloneOf(inner)]));
 };
 
-describe("a contract with a slip of the pen is refused with what was meant:", () => {
+describe("a contract with a typo is refused with a suggestion:", () => {
   const operation = (fields: Draft) => (draft: { operations: Draft }) => {
     draft.operations.count = { ...contract.operations.count, ...fields };
   };
@@ -76,7 +76,7 @@ describe("a contract with a slip of the pen is refused with what was meant:", ()
     ]);
   });
 
-  test("what is missing or of another type is named, not stumbled over", () => {
+  test("reports missing or mistyped fields without throwing", () => {
     expect(problemsAfter(operation({ access: undefined }))).toEqual(["operation count | access | is missing"]);
     expect(problemsAfter(operation({ input: {} }))[0]).toMatch(/^operation count \| input \| must be a zod schema/);
     expect(problemsAfter(operation({ readOnly: "yes" }))).toEqual([
@@ -86,7 +86,7 @@ describe("a contract with a slip of the pen is refused with what was meant:", ()
   });
 });
 
-test("paths of operations may not be taken twice, nor those of the client API", () => {
+test("refuses duplicate paths and those reserved by the client API", () => {
   const routed = (path: string) => ({ ...contract.operations.count, route: { method: "POST", path } });
   expect(
     problemsAfter((draft) => Object.assign(draft.operations, { count: routed("/a"), again: routed("/a") })),
@@ -96,7 +96,7 @@ test("paths of operations may not be taken twice, nor those of the client API", 
   );
 });
 
-test("first values are stored as their schema makes them, within the limits of every object", () => {
+test("stores genesis values as parsed by their schema, within the object limits", () => {
   const schema = z.object({ stock: z.int().default(7), note: z.string().optional() });
   const withGenesis = (value: unknown) =>
     compileContract({

@@ -27,7 +27,7 @@ const operationOf = (quarantine: Pick<OperationDefinition, "onQuarantine" | "hol
 };
 
 describe("onQuarantine", () => {
-  test("rejects where nothing is said, and holds for an hour or as long as is said", () => {
+  test("rejects by default, and holds for an hour or for the configured time", () => {
     expect(operationOf({})).toMatchObject({ onQuarantine: "reject" });
     expect(operationOf({})).not.toHaveProperty("holdMs");
     expect(operationOf({ onQuarantine: "hold" })).toMatchObject({ onQuarantine: "hold", holdMs: LIMITS.defaultHoldMs });

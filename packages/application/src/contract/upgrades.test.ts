@@ -32,13 +32,13 @@ const upgrades = defineUpgrades({
   },
 });
 
-test("an old object is brought through every version in between, and its stored value stays as it is", () => {
+test("upgrades an old object through every intermediate version without changing the stored value", () => {
   const stored = { schemaVersion: 1, value: { name: "a" } };
   expect(valueNow(contract(3), upgrades, "account/1", stored)).toEqual({ name: "a", limit: 0, currency: "EUR" });
   expect(stored.value).toEqual({ name: "a" });
 });
 
-test("an object of the same version, an absent one and one of no known type are taken as they are", () => {
+test("leaves current, absent and unknown objects unchanged", () => {
   const value = { name: "a", limit: 1, currency: "EUR" };
   expect(valueNow(contract(3), undefined, "account/1", { schemaVersion: 3, value })).toBe(value);
   expect(valueNow(contract(3), undefined, "account/1", { schemaVersion: 1, value: null })).toBeNull();
@@ -51,7 +51,7 @@ test("an older version reads a newer object without the fields that it does not 
   expect(valueNow(older, undefined, "account/1", stored)).toEqual({ name: "a" });
 });
 
-test("a missing step is told when the application is bundled, by object and version, and never passed over", () => {
+test("reports a missing step at bundling, by object and version, and never skips it", () => {
   const incomplete = { account: { 3: (account: object) => account } };
   expect(upgradeProblems(contract(3), incomplete, "acceptance.ts")).toEqual([
     { where: "object account", field: "upgrades", message: "acceptance.ts has no upgrade to version 2" },

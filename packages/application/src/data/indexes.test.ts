@@ -210,7 +210,7 @@ describe("an index", () => {
   });
 });
 
-test("different texts give different keys, and every key is short and plain", () => {
+test("different strings give different keys, and every key is short and plain", () => {
   const text = fc.oneof(
     fc.string({ unit: fc.constantFrom(..."a/%. ü😀\0"), maxLength: 200, size: "max" }),
     fc.string({ maxLength: 4 }),

@@ -57,7 +57,7 @@ describe("emit", () => {
     expect(kit.effects().filter(({ name }) => name === "later")).toMatchObject([{ at: 2_000 }]);
   });
 
-  it("fails a change whose test does not look at its effects, and stores none of them", async () => {
+  it("fails a change whose test does not inspect its effects, and stores none of them", async () => {
     const kit = openShop(undefined, () => undefined);
     expect((await kit.run("order", { note: "a" })).outcome).toMatchObject({ check: "effects-unjudged" });
     expect(kit.effects()).toEqual([]);
@@ -85,7 +85,7 @@ describe("emit", () => {
     expect(outcome).toMatchObject({ check: "oversize", detail: expect.stringContaining("an effect has") });
   });
 
-  it("does not let a confidential text leave in a payload", async () => {
+  it("does not let a payload leak a confidential string", async () => {
     const kit = openShop(emitting(["ordered", { note: "zebra-staple-battery" }]), anyEffects);
     kit.put("card/1", { code: "zebra-staple-battery" });
     expect((await kit.run("order", { note: "" })).outcome).toMatchObject({ check: "confidentiality" });

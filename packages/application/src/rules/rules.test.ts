@@ -9,7 +9,7 @@ import { openRules } from "./open-rules.ts";
 import type { ValueRules } from "./value-rules.ts";
 import { writeRules } from "./write-rules.ts";
 
-/** Values that many schemas see differently; each is tried with every schema. */
+/** Values that schemas treat differently; each is tried with every schema. */
 const VALUES: readonly unknown[] = [
   ...[null, true, false, 0, 1, -1, 1.5, 19.99, 0.07, 1e21, 2 ** 53, 99, 128],
   ...[
@@ -219,7 +219,7 @@ const other = (await import(/* @vite-ignore */ bundledCode)) as { z: typeof zod.
 describe.each([
   ["this", z],
   ["a bundled", other.z],
-])("rules say the same as the schema they were written from, made by %s copy of zod:", (_, copy) => {
+])("rules are equivalent to their source schema, built with %s copy of zod:", (_, copy) => {
   test.each(Object.entries(keptSchemas(copy)))("%s", (_, schema) => {
     const { rules, problems } = writeRules(schema);
     expect(problems).toEqual([]);
@@ -284,7 +284,7 @@ describe("refused with the field and what to write instead:", () => {
 });
 
 test("every construct that zod has is either kept or refused", () => {
-  // What others are made of, never met by itself.
+  // Base classes, which are never used directly.
   const parts = ["ZodType", "ZodStringFormat", "ZodObjectJIT", "ZodRegistry"];
   const names = Object.entries(core)
     .filter(([name, value]) => /^\$Zod/.test(name) && typeof value === "function" && !/Error$/.test(name))
@@ -293,7 +293,7 @@ test("every construct that zod has is either kept or refused", () => {
   expect(names.filter((name) => !parts.includes(name) && !(name in KEPT) && !(name in REFUSED))).toEqual([]);
 });
 
-test("a default is a value of its own each time", () => {
+test("each use of a default gets its own copy", () => {
   const reader = openRules(writeRules(z.strictObject({ a: z.array(z.int()).default([1]) })).rules);
   const first = reader.read({});
   if (first.ok) (first.value as { a: number[] }).a.push(2);

@@ -31,7 +31,7 @@ describe("values from a JSON Schema fit it", () => {
     fc.assert(fc.property(arbitraryOf(json), (value) => fits.safeParse(value).success));
   });
 
-  it("that refers to itself end, and what is not understood is named", () => {
+  it("that is recursive are finite, and unsupported constructs are named", () => {
     const list = {
       $ref: "#/$defs/node",
       $defs: {
@@ -58,7 +58,7 @@ describe("requests from a contract", () => {
     );
   });
 
-  it("are mostly about objects that exist, sometimes about the same one twice, sometimes about none", () => {
+  it("mostly target existing objects, sometimes the same one twice, and sometimes none", () => {
     const transfers = fc.sample(inputsOf(contract, "transfer", { objects: ["account/1", "account/2"] }), {
       seed: 5,
       numRuns: 300,

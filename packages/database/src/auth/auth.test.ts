@@ -46,7 +46,7 @@ test("a banned person has no session while the ban lasts", async () => {
   expect(await reader.findSession("token-eve", later(61))).toMatchObject({ userId: "eve", roles: [] });
 });
 
-test("somebody's roles are known without a session, and a banned person has none", async () => {
+test("a user's roles can be read without a session, and a banned user has none", async () => {
   expect(await reader.findRoles("ada@example.org", now)).toEqual(["admin", "auditor"]);
   expect(await reader.findRoles("ben@example.org", now)).toBeNull();
   expect(await reader.findRoles("nobody@example.org", now)).toBeNull();

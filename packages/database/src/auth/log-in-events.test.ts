@@ -26,7 +26,7 @@ beforeEach(async () => {
   await client.logInEvent.deleteMany();
 });
 
-test("what somebody did is there at once, the oldest first, until it is removed", async () => {
+test("user events are available immediately, oldest first, until removed", async () => {
   const ada = { person: "ada@example.org", role: "admin", address: "127.0.0.1", browser };
   await events.add({ ...ada, at: at("10:00:30"), action: "login.end", sentence: "logged out" });
   await events.add({ ...ada, at: at("10:00:10"), action: "login.accept", sentence: "by password" });
@@ -39,7 +39,7 @@ test("what somebody did is there at once, the oldest first, until it is removed"
   expect(await events.due(at("10:00:30"), 10)).toMatchObject([{ action: "login.end" }]);
 });
 
-test("refusals of one minute and address are one event with their number, told when the minute is over", async () => {
+test("failed logins from one address in one minute are one counted event, due when the minute ends", async () => {
   const wrong = { address: "10.0.0.1", browser, sentence: "wrong password for ada@example.org" };
   const times = ["10:00:00", "10:00:20", "10:00:59.999"].map(at);
   await Promise.all(times.map((time) => events.refuse({ ...wrong, at: time })));
@@ -56,7 +56,7 @@ test("refusals of one minute and address are one event with their number, told w
   ]);
 });
 
-test("a flood from many addresses, about many people, stays small", async () => {
+test("a flood from many addresses against many users stays small", async () => {
   for (let index = 0; index < 30; index += 1)
     await events.refuse({ at: at("10:00:00"), address: `10.0.0.${index}`, browser, sentence: "wrong password" });
   const found = await events.due(at("10:01:00"), 100);
@@ -69,7 +69,7 @@ test("a flood from many addresses, about many people, stays small", async () => 
   expect(last).toMatchObject({ others: 10 });
 });
 
-test("whoever listens is told of log-ins and of refusals", async () => {
+test("listeners are notified of successful and failed logins", async () => {
   const listener = { onEvent: vi.fn(), onEnd: vi.fn() };
   const end = await listenForLogIns(url, listener);
   const from = { at: at("10:00:00"), address: "10.0.0.1", browser, sentence: "by password" };

@@ -26,7 +26,7 @@ beforeEach(async () => {
   await client.verification.deleteMany();
 });
 
-/** As better-auth leaves somebody who has chosen a password, or came in by an identity provider. */
+/** A user as better-auth stores one who has chosen a password or logged in through an identity provider. */
 async function joined(id: string, role: string, providerId = "credential"): Promise<string> {
   const email = `${id}@example.org`;
   await client.user.create({ data: { id, name: id, email, role } });
@@ -36,7 +36,7 @@ async function joined(id: string, role: string, providerId = "credential"): Prom
   return email;
 }
 
-test("somebody invited is known without a way in until the link is used, and nobody is invited twice", async () => {
+test("an invited user cannot log in until the link is used, and cannot be invited twice", async () => {
   const ben = { email: "ben@example.org", name: "Ben", role: "operator" };
   expect(await people.add(ben)).toBe(true);
   expect(await people.add({ ...ben, role: "admin" })).toBe(false);
@@ -48,7 +48,7 @@ test("somebody invited is known without a way in until the link is used, and nob
   expect(stored?.identifier).toBe(createHash("sha256").update(`reset-password:${token}`).digest("base64url"));
 });
 
-test("a new link voids the ones before, and nobody gets none", async () => {
+test("a new link revokes earlier ones, and an unknown user gets none", async () => {
   const email = await joined("ada", "admin");
   await people.openLink(email, later(60));
   await people.openLink(email, later(90));
@@ -56,7 +56,7 @@ test("a new link voids the ones before, and nobody gets none", async () => {
   expect(await people.openLink("eve@example.org", later(60))).toBeUndefined();
 });
 
-test("disabling ends sessions and links; enabling brings none of them back", async () => {
+test("disabling revokes sessions and links; enabling restores none of them", async () => {
   await joined("ada", "admin");
   const email = await joined("ben", "viewer");
   await people.openLink(email, later(60));
@@ -67,7 +67,7 @@ test("disabling ends sessions and links; enabling brings none of them back", asy
   expect(await find()).toMatchObject({ isDisabled: false, linkUntil: null, sessions: [] });
 });
 
-test("the last administrator who can log in stays one, even when two shut each other out at once", async () => {
+test("the last administrator who can log in remains, even when two lock each other out concurrently", async () => {
   const [ada, ben] = [await joined("ada", "admin"), await joined("ben", "admin")];
   await people.add({ email: "new@example.org", name: "invited only", role: "admin" });
   const outcomes = await Promise.allSettled([people.disable(ada, "?"), people.setRole(ben, "viewer")]);
@@ -86,7 +86,7 @@ test("an administrator who needs an identity provider to log in is not enough", 
   expect(await people.disable(ada, "?")).toBe("last-administrator");
 });
 
-test("one session ends, or all of somebody's, and nobody else's", async () => {
+test("revokes one session or all of a user's, and nobody else's", async () => {
   const [ada, ben] = [await joined("ada", "admin"), await joined("ben", "viewer")];
   expect(await people.endSessions(ada, "s-ben")).toBe(0);
   expect(await people.endSessions(ada)).toBe(1);

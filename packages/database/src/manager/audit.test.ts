@@ -83,7 +83,7 @@ for (const [name, sql, firstBad, sentence] of tamperings) {
   });
 }
 
-test("an entry rewritten with a right hash of its own breaks the next one", async () => {
+test("an entry rewritten with a valid hash breaks the next one", async () => {
   await appendEntries(5);
   const row = (await store.audit.list({ limit: 1, before: 4n }))[0];
   if (row === undefined) throw new Error("entry 3 is missing");
@@ -95,7 +95,7 @@ test("an entry rewritten with a right hash of its own breaks the next one", asyn
   expect(await store.audit.verify()).toMatchObject({ intact: false, firstBad: 4n });
 });
 
-test("a cut tail is found against a head seen before", async () => {
+test("truncation is detected against an earlier head", async () => {
   await appendEntries(6);
   const head = await store.audit.head();
   await intruder.query(`DELETE FROM "AuditEntry" WHERE "sequence" > 4`);
@@ -110,13 +110,13 @@ test("a cut tail is found against a head seen before", async () => {
   expect((await store.audit.endAfter())?.hash).toEqual((await store.audit.head()).hash);
 });
 
-test("text that Postgres refuses is recorded all the same", async () => {
+test("text that Postgres rejects is still recorded", async () => {
   await store.audit.append({ ...entry(1), subject: "nul \0 and half \uD800", reason: "x".repeat(100_000) });
   expect(await store.audit.verify()).toMatchObject({ intact: true, entries: 1 });
   expect((await store.audit.list({ limit: 1 }))[0]?.subject).toBe("nul \uFFFD and half \uFFFD");
 });
 
-test("entries are found by text anywhere, person, subject or action, and time; wildcards are letters", async () => {
+test("entries are found by text, user, subject or action, and time; wildcards match literally", async () => {
   await appendEntries(4);
   await store.audit.append({ ...entry(5), actor: "ben@example.org", action: "quarantined.look", subject: "100%_Sure" });
   const found = async (search: AuditSearch) =>

@@ -11,7 +11,7 @@ const failure = (time: string, cause = "signal SIGKILL") => ({
   at: on(time),
 });
 
-test("failures are counted by the hour and cause, each once, whoever tells of them again", async () => {
+test("failures are counted by hour and cause, once each despite duplicate reports", async () => {
   const { store, other } = managers;
   for (const time of ["10:05:00", "10:20:00", "10:59:59"]) await store.failures.count(failure(time));
   await other.failures.count(failure("10:59:59"));

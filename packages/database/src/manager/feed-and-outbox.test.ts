@@ -15,7 +15,7 @@ describe("the feed", () => {
     cause,
   });
 
-  test("numbers events without holes, and a reader that follows it while two managers append misses none", async () => {
+  test("numbers events without gaps, and a reader misses none while two managers append", async () => {
     const seen: number[] = [];
     let done = false;
     const reader = (async () => {
@@ -36,7 +36,7 @@ describe("the feed", () => {
     expect(seen).toEqual(Array.from({ length: 120 }, (_, index) => index + 1));
   }, 60_000);
 
-  test("gives back what was appended, with number and time", async () => {
+  test("returns what was appended, with number and time", async () => {
     const { latest } = await managers.store.feed.range();
     const appended = await managers.store.feed.append([fact("lost \0 beats")], at);
     const expected = { ...fact("lost \uFFFD beats"), number: latest + 1, at: at.toISOString() };
@@ -47,7 +47,7 @@ describe("the feed", () => {
     expect(await managers.store.feed.newestOf("storage.damage", 1)).toEqual([]);
   });
 
-  test("goes on numbering after old events were forgotten, even all but one", async () => {
+  test("continues numbering after old events are pruned, even all but one", async () => {
     const { latest } = await managers.store.feed.range();
     await managers.store.feed.prune(0);
     expect(await managers.store.feed.range()).toEqual({ oldest: latest, latest });
@@ -101,7 +101,7 @@ describe("the outbox", () => {
     expect(await managers.store.outbox.nextDue()).toBeNull();
   });
 
-  test("a claim that lapsed goes to another sender, and the first can no longer complete it", async () => {
+  test("an expired claim goes to another sender, and the first can no longer complete it", async () => {
     await managers.store.outbox.enqueue([delivery("lapsing")]);
     expect(await managers.store.outbox.claim("dying", 1, at, later(30))).toHaveLength(1);
     expect(await managers.store.outbox.nextDue()).toEqual(later(30));
@@ -134,7 +134,7 @@ describe("the outbox", () => {
     expect(await managers.store.outbox.list({ owner: "ben", limit: 100 })).toEqual([]);
   });
 
-  test("hands out the messages of an incident in order, and holds up no others", async () => {
+  test("hands out an incident's messages in order without blocking others", async () => {
     const { outbox } = managers.store;
     const about = (incidentId: string, stage: string, notBefore = at) =>
       delivery(`${incidentId} ${stage}`, { incidentId, message: { incident: { stage } }, notBefore });
@@ -158,7 +158,7 @@ describe("the outbox", () => {
     }
   });
 
-  test("a code is void after five wrong ones, and a verified address is active even when it is flagged", async () => {
+  test("a code is revoked after five wrong attempts, and a verified address is active even when flagged", async () => {
     const right = "c".repeat(64);
     const wrong = "d".repeat(64);
     for (let attempt = 1; attempt <= 4; attempt++) {

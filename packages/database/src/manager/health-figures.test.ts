@@ -21,7 +21,7 @@ const minute = (subject: string, figures: Partial<HealthFigureRow> = {}) => ({
 });
 const sinceStart = (seconds: number) => managers.other.healthFigures.since(new Date(start), seconds, "state-replica");
 
-test("minutes become longer stretches, again when more of a stretch is there, and the old ones go", async () => {
+test("minutes are aggregated into longer buckets, partial buckets are updated, and old ones are deleted", async () => {
   const { healthFigures } = managers.store;
   const add = (number: number, lagMs: number) =>
     healthFigures.addMinute(new Date(start + number * MINUTE_MS), [
@@ -50,7 +50,7 @@ test("minutes become longer stretches, again when more of a stretch is there, an
   expect(await sinceStart(3_600)).toEqual([]);
 });
 
-test("a minute that two managers write is that of the first; other components' are not among them", async () => {
+test("the first of two managers to write a minute wins, and queries exclude other components", async () => {
   const at = new Date(start + 40 * 24 * HOUR_MS);
   await managers.store.healthFigures.addMinute(at, [minute("state-replica-1", { cpu: 1 })]);
   await managers.other.healthFigures.addMinute(at, [

@@ -26,7 +26,7 @@ const request = (requestId: string, fields: Partial<NewQuarantinedRequest> = {})
 });
 
 describe("quarantine", () => {
-  test("of two persons who decide the same request, one does and the other learns who", async () => {
+  test("of two users who decide the same request, one succeeds and the other learns who did", async () => {
     const requestId = "a1".repeat(32);
     await managers.store.quarantine.add(request(requestId));
     const decide = (each: ManagerStore, decidedBy: string) =>
@@ -41,7 +41,7 @@ describe("quarantine", () => {
     });
   });
 
-  test("a request is added once, and what it sent cannot keep it out", async () => {
+  test("a request is added once, and its payload cannot prevent that", async () => {
     const requestId = "c3".repeat(32);
     const hostile = {
       operation: "nul\0",
@@ -88,7 +88,7 @@ describe("quarantine", () => {
     ).toEqual(["f".repeat(64), "e".repeat(64)]);
   });
 
-  test("notes stand beside a request, with who wrote them", async () => {
+  test("notes are stored with a request, with their author", async () => {
     await managers.store.quarantine.add(request("a6".repeat(32)));
     expect(await managers.store.quarantine.addNote("a6".repeat(32), { at, by: "ada", text: "looks odd" })).toBe(true);
     expect((await managers.store.quarantine.get("a6".repeat(32)))?.notes).toEqual([
@@ -101,7 +101,7 @@ describe("degrees", () => {
   const decision = (wanted: number, decidedBy: string) =>
     ({ wanted, faults: null, deciderKind: "person", decidedBy, at }) as const;
 
-  test("of two changes made from the same version, the second is told what the first decided", async () => {
+  test("of two changes based on the same version, the second gets the first one's decision", async () => {
     const first = await managers.store.degrees.ensure("execution-server", {
       ...decision(3, "default"),
       deciderKind: "policy",
@@ -122,7 +122,7 @@ describe("degrees", () => {
     });
   });
 
-  test("a plan is started by one of two who apply it", async () => {
+  test("only one of two callers who apply a plan starts it", async () => {
     const plan = {
       id: "plan-1",
       component: "execution-server",
@@ -202,7 +202,7 @@ describe("incidents", () => {
     ]);
   });
 
-  test("a flood of reports is counted but does not grow without end", async () => {
+  test("a flood of reports is counted but stays bounded", async () => {
     const flood = Array.from({ length: 230 }, (_, index) => ({
       ...report(`f${index}`, `report ${index}`, index),
       key: "flood",
@@ -236,7 +236,7 @@ describe("clients", () => {
 describe("screening", () => {
   const block = { kind: "address", value: "127.9.0.7", reason: "quarantined request", at } as const;
 
-  test("unblocking an address lifts every block of it, and expired ones do not stand", async () => {
+  test("unblocking an address lifts all its blocks, and expired ones are inactive", async () => {
     await managers.store.screening.block({ ...block, id: "b1", requestId: "1".repeat(64), expiresAt: null });
     await managers.store.screening.block({ ...block, id: "b2", requestId: "2".repeat(64), expiresAt: later(60) });
     await managers.store.screening.block({
@@ -257,7 +257,7 @@ describe("screening", () => {
     expect(await standing(at)).toEqual([]);
   });
 
-  test("a signature tells how many requests it stopped, and is revoked with the release of the one it was learned from", async () => {
+  test("a signature counts the requests it stopped, and is revoked when its source request is released", async () => {
     const requestId = "3".repeat(64);
     const signature = {
       id: "s1",
@@ -282,7 +282,7 @@ describe("screening", () => {
     expect(await managers.store.screening.signatures()).toEqual([]);
   });
 
-  test("a signature that is learned again after it was revoked stands again; told of once more, it stays as it was", async () => {
+  test("a revoked signature is reactivated when learned again; a duplicate report changes nothing", async () => {
     const { screening } = managers.store;
     const pattern = { kind: "exact-digest" };
     const signature = {
@@ -308,7 +308,7 @@ describe("screening", () => {
 });
 
 describe("settings", () => {
-  test("of two managers that set up a setting at once, both get the one that holds", async () => {
+  test("two managers that initialise a setting concurrently get the same value", async () => {
     const ensured = await Promise.all([
       managers.store.settings.ensure("cluster-name", "one", "local", at),
       managers.other.settings.ensure("cluster-name", "two", "local", at),

@@ -36,7 +36,7 @@ describe("applying decided slots", () => {
     expect(await store.digest()).toEqual(await straight.digest());
   });
 
-  test("batches applied at the same time by a confused caller apply every slot once", async () => {
+  test("batches applied concurrently apply every slot once", async () => {
     const { store } = await newStore();
     await store.applySlots(batch(1n, 5n));
     await Promise.all([store.applySlots(batch(6n, 15n)), store.applySlots(batch(6n, 15n))]);
@@ -71,7 +71,7 @@ describe("applying decided slots", () => {
   });
 });
 
-describe("finding again", () => {
+describe("lookups", () => {
   test("the history of an object leads through every slot that names it, newest first, in pages", async () => {
     const { store } = await newStore();
     for (let from = 1n; from <= 60n; from += 10n) await store.applySlots(batch(from, from + 9n));
@@ -99,7 +99,7 @@ describe("finding again", () => {
     expect(await store.requestOutcome(requestPrefix(digest("never sent")))).toEqual([]);
   });
 
-  test("rows come back as they were handed over", async () => {
+  test("rows are returned as they were written", async () => {
     const { store } = await newStore();
     const applied = batch(1n, 9n);
     await store.applySlots(applied);
@@ -128,12 +128,12 @@ describe("the state explorer's searches", () => {
   beforeAll(async () => {
     ({ store } = await newStore());
     const applied = batch(1n, 300n);
-    // A slot that verified only reads changes no object and is no answer to a search for versions.
+    // A slot that verified only reads changes no object, so a search for versions does not return it.
     const reads = { ...slotRow(301n), executionServers: [], objects: [] };
     await store.applySlots({ ...applied, throughSlot: 301n, slots: [...applied.slots, reads] });
   });
 
-  test("by time give the newest first, within both ends, and go on where a page ended", async () => {
+  test("by time return the newest first, within both bounds, and paginate", async () => {
     expect(slotsOf(await store.searchSlots({ limit: 1000 }))).toEqual(all);
     const window = { from: time(100n), to: time(120n) };
     const inWindow = all.filter((slot) => slot >= 100n && slot <= 120n);
@@ -143,7 +143,7 @@ describe("the state explorer's searches", () => {
     expect(slotsOf(await store.searchSlots({ ...window, before: last, limit: 1000 }))).toEqual(inWindow.slice(5));
   });
 
-  test("by execution server give its slots only, also within a time, and go on where a page ended", async () => {
+  test("by execution server return only its slots, optionally within a time range, and paginate", async () => {
     const server = "execution-server-2";
     const own = all.filter((slot) => slot % 90n >= 80n);
     expect(slotsOf(await store.searchSlots({ server, limit: 1000 }))).toEqual(own);
@@ -156,7 +156,7 @@ describe("the state explorer's searches", () => {
     expect(await store.searchSlots({ server, to: new Date(0), limit: 10 })).toEqual([]);
   });
 
-  test("of objects give heads by name with their times; signs of patterns in a name are only signs", async () => {
+  test("of objects return heads by name with their times; wildcards in a name match literally", async () => {
     const heads = await store.timedHeads("account/", 3);
     expect(heads.map(({ object }) => object)).toEqual(["account/0", "account/1", "account/2"]);
     expect(heads.map(({ slot, at }) => at?.getTime() === time(slot).getTime())).toEqual([true, true, true]);

@@ -6,7 +6,7 @@ import { type AppliedBatch, type Reduce, requestPrefix, type StoredSlot, type Sw
 
 const newStore = provideMasterStores();
 
-/** A made-up object that only slot 10 and slot `LATER` name: its newest version is old for long. */
+/** An object that only slot 10 and slot `LATER` name, so its newest version stays old for a long time. */
 const RARE = "account/rare";
 const SLOT_OF_RARE = 10n;
 const LATER = 699n;
@@ -97,7 +97,7 @@ describe("rows beyond the window", () => {
     expect(byServer.every(({ slot }) => slot > 383n)).toBe(true);
   });
 
-  test("that held a newest version are reduced by the walk once there is a newer one", async () => {
+  test("that held a newest version are reduced by the sweep once there is a newer one", async () => {
     const { store } = await newStore();
     await fill(store);
     await reduceAll(store, timeOf(400n));
@@ -158,7 +158,7 @@ describe("two masters", () => {
     expect(differing).toEqual(["DecidedSlot"]);
   });
 
-  test("are equal when one got its rows from the other's reduced ones, in parts that end anywhere", async () => {
+  test("are equal when one copied the other's reduced rows in arbitrary batches", async () => {
     const { store: source } = await newStore();
     await fill(source);
     await reduceAll(source, timeOf(400n));
@@ -185,14 +185,15 @@ describe("two masters", () => {
     await learner.applySlots(batch(601n, 650n));
     const ofSource = await source.digest();
     const ofLearner = await learner.digest();
-    // Heads, clusters and leases are checked where rows are made from payloads: here the chain and the rows are.
+    // Only the chain and the rows are compared here; heads, clusters and leases are tested where rows are built from
+    // payloads.
     for (const table of ["AppliedState", "DecidedSlot"])
       expect([table, ofLearner.tables[table]]).toEqual([table, ofSource.tables[table]]);
     expect(ofLearner.rows.DecidedSlot).toBe(ofSource.rows.DecidedSlot);
   });
 });
 
-/** As the payloads of a master say it. */
+/** The previous slots, as a master's payloads would supply them. */
 async function previousSlotsOf(store: MasterStore): Promise<Map<bigint, bigint[]>> {
   const found = new Map<bigint, bigint[]>();
   const rows = [...withRare(1n, 300n, SLOT_OF_RARE).slots, ...batch(301n, 600n).slots];

@@ -18,7 +18,7 @@ async function filled(through: bigint, payloadOf = (slot: bigint) => Buffer.from
   return { store, client };
 }
 
-test("large payloads are stored small, and every reader gets them as they were given", async () => {
+test("large payloads are stored compressed, and every reader gets the original bytes", async () => {
   const { store, client } = await filled(3n);
   const { rows } = await client.query(`SELECT max(octet_length("payload")) AS bytes FROM "DecidedSlot"`);
   expect(rows[0].bytes).toBeLessThan(500);
@@ -59,7 +59,7 @@ test("a flipped bit in any part of a compressed payload shows in the digest, and
   expect(await store.digest()).toEqual(sound);
 });
 
-test("a small payload that begins like a compressed one stays what it is", async () => {
+test("a small payload that begins like a compressed one is unchanged", async () => {
   const { store } = await filled(1n, () => Buffer.from([0xc1, 7]));
   expect((await store.slotsAfter(0n, 1)).map(({ payload }) => [...payload])).toEqual([[0xc1, 7]]);
 });

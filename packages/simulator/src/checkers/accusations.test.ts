@@ -16,15 +16,15 @@ const accused = (accusation: Partial<Accusation>): Observation =>
     ],
   }) as unknown as Observation;
 
-test("an innocent execution server that t+1 members call guilty is a harmed bystander", () => {
+test("an honest execution server accused by t+1 members is a violation", () => {
   expect(checkAccusations(accused({}))).toMatchObject([{ invariant: "bystander" }]);
 });
 
-test("an innocent execution server that is convicted of a result is one, too", () => {
+test("an honest execution server confirmed faulty for a result is a violation", () => {
   expect(checkAccusations(accused({ act: "wrong-result" }))).toMatchObject([{ invariant: "bystander" }]);
 });
 
-test("what too few say, what a lossy network does, and what is said of replicas is not judged", () => {
+test("ignores reports from too few members, effects of a lossy network, and reports about replicas", () => {
   for (const harmless of [
     { confirmed: false },
     { act: "partial-multicast" },

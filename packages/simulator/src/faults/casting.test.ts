@@ -33,7 +33,7 @@ test("no more than two processes lie in shadow runs where nobody may be framed",
   expect(lying.some(({ mayFrame, count }) => mayFrame && count > 2)).toBe(true);
 });
 
-test("captured execution servers have two to four behaviours each, and an honest life in the end", () => {
+test("compromised execution servers have two to four behaviours each, and a final honest incarnation", () => {
   const all = casts.flatMap(({ intruders }) => [...intruders]);
   expect(all.length).toBeGreaterThan(200);
   for (const [process, behaviours] of all) {

@@ -5,7 +5,7 @@ import { Host, type HostEffect, type HostInput } from "./host.ts";
 import { seededRandom } from "../random.ts";
 import { VirtualTime } from "./virtual-time.ts";
 
-test("nothing leaves before what was to be synced first is on the disk", () => {
+test("nothing is sent before the preceding synced append is on disk", () => {
   const { host, sent, act, rest } = hostOf();
   act(append("a"), hello);
   expect(sent).toHaveLength(0);
@@ -14,7 +14,7 @@ test("nothing leaves before what was to be synced first is on the disk", () => {
   expect(host.disk.records).toEqual(["a"]);
 });
 
-test("a crash loses what has not left; what has left was durable before", () => {
+test("a crash loses unsent messages; sent ones were durable first", () => {
   for (let seed = 1; seed <= 20; seed++) {
     const { host, sent, started, act, rest } = hostOf(seed);
     act(append("a"), hello);
@@ -56,7 +56,7 @@ test("what was written 50 ms ago survives a power cut too", () => {
   expect(started.at(-1)).toEqual(["a"]);
 });
 
-test("a frozen process takes nothing in and catches up in order; killed while frozen, it loses it", () => {
+test("a frozen process queues its inputs and catches up in order, or loses them if killed", () => {
   const { host, taken, act, rest } = hostOf();
   host.freeze(50);
   act(hello);
@@ -72,7 +72,7 @@ test("a frozen process takes nothing in and catches up in order; killed while fr
   expect(taken).toEqual(["start", "act", "second", "start"]);
 });
 
-test("a run that never comes to rest is ended", () => {
+test("a run that never becomes idle is stopped", () => {
   const time = new VirtualTime();
   const again = (): void => time.later(0.001, again);
   again();
@@ -142,7 +142,7 @@ test("a restart gives a checkpoint, or none, and every record from there on, in 
   expect(origins).toContain(undefined);
 });
 
-test("a record is read back; damaged, it is not, until it was repaired with its own bytes", () => {
+test("a record can be read back; a corrupt one cannot until it is repaired with its original bytes", () => {
   const { host, act, rest, inputs } = checkpointedHost(1);
   const read = (token: string): HostEffect => ({ kind: "readRecord", number: 1, token, fresh: true }) as HostEffect;
   const repair = (record: string): HostEffect => ({ kind: "repairRecord", number: 1, record }) as HostEffect;

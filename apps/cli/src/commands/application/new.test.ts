@@ -21,7 +21,7 @@ test("a new service has the name of its folder and imports the installed package
   expect(texts.filter((text) => /@redoubt|starter/.test(text))).toEqual([]);
 });
 
-test("its tools are those that this version was tried with", () => {
+test("its tools have the versions that this release was tested with", () => {
   makeService(join(folder, "shop"));
   const made = JSON.parse(read(join(folder, "shop", "package.json")));
   const own = JSON.parse(read(new URL("package.json", root)));

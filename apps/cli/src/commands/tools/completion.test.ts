@@ -78,7 +78,7 @@ test("a command that is added is completed, whatever its description holds", () 
   expect(execFileSync("bash", ["--norc", "-c", script], { encoding: "utf8" })).toMatch(/^repair\tmend what's broken\n/);
 });
 
-describe("the script is in order for", () => {
+describe("the script is valid for", () => {
   const others = (["zsh", "fish"] as const).filter((shell) => spawnSync(shell, ["--version"]).status === 0);
   test.each(["bash", ...others] as const)("%s", (shell) => {
     const file = join(folder, shell);

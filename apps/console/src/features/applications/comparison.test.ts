@@ -15,7 +15,7 @@ const operation = (name: string, ...kinds: string[]) => ({
 });
 const object = (type: string, schemaVersion: number) => ({ type, title: type, schemaVersion, confidentialFields: [] });
 
-test("a roll-back names operations that go and come, those judged otherwise, and schemas that change", () => {
+test("a rollback lists removed and added operations, changed checks and changed schemas", () => {
   const newer = {
     operations: [operation("transfer", "must"), operation("interest"), operation("balance", "custom")],
     objects: [object("account", 2), object("branch", 1)],
@@ -37,13 +37,13 @@ test("equal versions differ in nothing", () => {
   expect(differenceOf(same, same)).toEqual({ lost: [], gained: [], judgedOtherwise: [], schemas: [] });
 });
 
-test("strength reads as numbers and kinds, and what is typed names the version", () => {
+test("strength is shown as counts by kind, and the confirmation text names the version", () => {
   expect(strengthText(operation("transfer", "must", "conserves"))).toBe("1 must, 1 conserves");
   expect(strengthText(operation("import"))).toBe("");
   expect(confirmationOf({ name: "bank", version: 2 })).toBe("bank 2");
 });
 
-test("what an operation may touch reads as what it must use of the objects that it named", () => {
+test("an operation's access is shown as how many of its named objects it must use", () => {
   const texts = [0, 1, 2].map((completeTemplates) => namedObjectsText({ templates: 2, completeTemplates }));
   expect(texts).toEqual(["it may leave some out", "it must use 1 of 2", "it must use them all"]);
   expect(namedObjectsText({ templates: 0, completeTemplates: 0 })).toBe("");

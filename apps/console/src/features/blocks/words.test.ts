@@ -23,12 +23,12 @@ test.each<[Partial<BlockFilters>, string[]]>([
   expect(blocks.filter((block) => matches(filters, block, block.causes)).map(({ name }) => name)).toEqual(names);
 });
 
-test("a cause of the cluster has a title, one that a person typed stands as typed, made harmless", () => {
+test("a detected cause has a title, and a typed one is shown as typed, sanitised", () => {
   expect(causeTitle("acceptance-test")).toBe("Acceptance test");
   expect(causeTitle("by ada: \u202eexe")).toBe("by ada: ‹U+202E›exe");
 });
 
-test("a command to copy holds no shell syntax of what was typed", () => {
+test("a command to copy contains no shell syntax from user input", () => {
   expect(orderCommand("block", "192.0.2.1", "--for 1h")).toContain("block 192.0.2.1 --for 1h");
   expect(orderCommand("block", "x; reboot", "--for 1h")).toContain("block NAME --for 1h");
   expect(liftCommand("unblock", { kind: "client", name: "user:$(reboot)" })).toContain("unblock NAME --client");

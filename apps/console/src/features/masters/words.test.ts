@@ -33,7 +33,7 @@ describe("the masters in one sentence", () => {
     expect(sentence).toBe("state-master-1 leads. 3 masters of 3 are up, 2 must agree: 1 more may fail.");
   });
 
-  it("warns when tolerance is used up, and calls a lost quorum by its effect", () => {
+  it("warns when no fault tolerance is left, and describes a lost quorum by its effect", () => {
     expect(headlineOf({ ...status, live: 2, faultsToleratedNow: 0 })).toMatchObject({ tone: "warn" });
     const lost = headlineOf({ ...status, live: 1, faultsToleratedNow: 0, leader: null });
     expect(lost).toMatchObject({ tone: "bad", sentence: expect.stringContaining("503") });
@@ -59,7 +59,7 @@ describe("how long masters keep decisions", () => {
       })),
     });
 
-  it("is said with the window, and from when on all of them keep everything", () => {
+  it("is shown with the window and the time from which all masters keep everything", () => {
     expect(keeping(0, null)).toContain("indefinitely");
     expect(keeping(30 * DAY_MS, null, null)).toBe("Decisions are retained for 30 days; none is older yet.");
     const sentence = keeping(DAY_MS / 16, "2026-03-01T11:00:00.000Z", null, "2026-03-01T12:00:00.000Z");
@@ -67,7 +67,7 @@ describe("how long masters keep decisions", () => {
     expect(sentence).toContain("before 2026-03-01 12:00 UTC");
   });
 
-  it("is not guessed while no master says it", () => {
+  it("is not guessed while no master reports it", () => {
     expect(retentionOf(status)).toBeNull();
   });
 });

@@ -7,7 +7,7 @@ const server = (number: number, sentence?: string, component = "execution-server
   ...(sentence === undefined ? {} : { confinement: { means: ["permissions"], sentence } }),
 });
 
-test("servers confined alike share a line, in the order of their numbers; one that says nothing is named as such", () => {
+test("servers with the same confinement share a line, in numeric order; one without a report is marked", () => {
   const { groups, silent } = groupsOf([server(10, "all"), server(2, "all"), server(3, "no namespace"), server(4)]);
   expect(groups.map(({ sentence, servers }) => [sentence, ...servers])).toEqual([
     ["all", "execution-server-2", "execution-server-10"],

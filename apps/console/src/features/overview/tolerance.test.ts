@@ -23,7 +23,7 @@ describe("toleranceOf", () => {
 });
 
 describe("headlineOf", () => {
-  it("names the worst groups and never calls the unknown good", () => {
+  it("names the worst groups and never shows unknown as healthy", () => {
     expect(headlineOf({}).tone).toBe("idle");
     const mixed = { "state-master": degree(1, 3, 2, 0, 1), "execution-server": degree(2, 3, 1, 1, 2) };
     expect(headlineOf(mixed)).toMatchObject({ tone: "bad", groups: ["state-master"] });

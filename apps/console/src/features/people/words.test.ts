@@ -12,6 +12,6 @@ test.each([
   [null, "unknown client"],
 ])("%s is shown as %s", (agent, name) => expect(browserName(agent)).toBe(name));
 
-test("a command can be pasted whatever an address has in it", () => {
+test("a command is safe to paste whatever the address contains", () => {
   expect(peopleCommand("disable", "o'hara@example.org")).toBe(`npx redoubt people disable 'o'\\''hara@example.org'`);
 });

@@ -3,15 +3,15 @@ import { listInput, noFilters, readFilters, writeFilters } from "./filters.ts";
 import { holdRows } from "./held-rows.ts";
 
 describe("filters in the URL", () => {
-  it("come back as they went", () => {
+  it("survive a round trip", () => {
     const filters = { ...noFilters, state: "confirmed", reason: "leak", client: "a&b=c" } as const;
     expect(readFilters(new URLSearchParams(writeFilters(filters)))).toEqual(filters);
     expect(writeFilters(noFilters)).toBe("");
   });
-  it("ignore what they do not know", () => {
+  it("ignore unknown values", () => {
     expect(readFilters(new URLSearchParams("state=gone&reason=x&limit=1e9"))).toEqual(noFilters);
   });
-  it("ask for everything undecided unless told otherwise", () => {
+  it("default to all undecided requests", () => {
     expect(listInput(noFilters).states).toEqual(["new", "claimed", "waiting-second"]);
     expect(listInput({ ...noFilters, state: "all" })).not.toHaveProperty("states");
   });

@@ -46,7 +46,7 @@ describe("phases", () => {
     expect(sumsOf(phases).reduce((sum, { ms }) => sum + ms, 0)).toBe(6);
   });
 
-  test("go on until now while the request is under way", () => {
+  test("extend to now while the request is in flight", () => {
     const { phases, answeredMs, endMs } = timelineOf(good.slice(0, 3), 800);
     expect(phases.at(-1)).toEqual({ name: "executing", fromMs: 0.5, toMs: 800 });
     expect([answeredMs, endMs]).toEqual([null, 800]);
@@ -96,17 +96,17 @@ describe("lanes", () => {
     ]);
   });
 
-  test("a later repetition does not stretch the picture", () => {
+  test("a later retry does not stretch the chart", () => {
     expect(timelineOf(good, null).endMs).toBe(18);
   });
 
-  test("marks tell verdicts apart from mere storing, and good from bad", () => {
+  test("marks distinguish verdicts from writes, and success from failure", () => {
     const { lanes } = timelineOf(good, null);
     const looks = Object.fromEntries(lanes.map(({ name, marks }) => [name, marks.map(({ look }) => look)]));
     expect(looks).toMatchObject({ "state-replica-1": ["good"], "state-replica-2": ["plain"], client: ["good"] });
   });
 
-  test("an attempt that is lost ends in a bad span, one under way says so", () => {
+  test("a lost attempt ends in a failed span, and one in flight is marked as such", () => {
     const lost = timelineOf([...good.slice(0, 3), { kind: "entered", state: "doomed", because: "lost", ms: 9 }], null);
     const span = lost.lanes.find(({ name }) => name === "execution-server-1")?.spans[0];
     expect(span).toMatchObject({ toMs: 9, isBad: true });
@@ -115,7 +115,7 @@ describe("lanes", () => {
   });
 });
 
-test("an empty story is drawn without harm", () => {
+test("an empty trace is drawn without error", () => {
   expect(timelineOf([], null)).toMatchObject({ phases: [], answeredMs: null });
 });
 
@@ -125,7 +125,7 @@ test("ticks are round and few", () => {
   expect(ticksOf(3_120).length).toBeLessThanOrEqual(7);
 });
 
-test("every phase has words, and times read without counting digits", () => {
+test("every phase has a title, and times are formatted readably", () => {
   expect(Object.values(phaseTitles).every((title) => title.length > 5)).toBe(true);
   expect([0.421, 4.53, 412.3, 3120].map(formatMs)).toEqual(["0.42 ms", "4.5 ms", "412 ms", "3.12 s"]);
 });

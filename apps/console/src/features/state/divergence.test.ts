@@ -18,12 +18,12 @@ describe("C1 per replica", () => {
     expect(names).toEqual(["state-replica-1", "state-replica-2", "state-replica-3", "state-replica-10"]);
   });
 
-  it("tells the odd one from the one that lacks a version and from the silent one", () => {
+  it("distinguishes the divergent replica from one that lacks a version and one that is unresponsive", () => {
     const states = copiesOf(versions[0], names, answering(versions)).map(({ state }) => state);
     expect(states).toEqual(["absent", "differs", "silent", "same"]);
   });
 
-  it("shows what a scrub found and mended", () => {
+  it("shows what a scrub found and repaired", () => {
     const scrubbed = version("a", ["r1", "f", "corrupt"], ["r2", "a", "repaired"], ["r3", "a"]);
     const copies = copiesOf(scrubbed, ["r1", "r2", "r3"], answering([scrubbed]));
     expect(copies.map(({ state }) => state)).toEqual(["corrupt", "repaired", "same"]);

@@ -17,7 +17,7 @@ const read = (address: string) => readSearch(new URL(address, "http://console").
 const request = "ab".repeat(32);
 
 describe("a search in the URL", () => {
-  it("comes back as it went", () => {
+  it("survives a round trip", () => {
     const versions = { ...noSearch, show: "versions", request, server: "execution-server-1" } as const;
     const window = { from: "2026-03-01T12:00:00.000Z", to: "2026-03-01T13:00:00.000Z", before: "1.2.3" };
     for (const search of [noSearch, { ...noSearch, prefix: "account/a&b=%" }, { ...versions, ...window }])
@@ -30,7 +30,7 @@ describe("a search in the URL", () => {
     expect(addressOf(noSearch)).toBe("/state");
   });
 
-  it("drops what cannot be and what is not of this kind", () => {
+  it("drops invalid and inapplicable values", () => {
     expect(read("/state?show=all&request=zz&from=yesterday&before=%27--")).toEqual(noSearch);
     expect(addressOf({ ...noSearch, show: "versions", prefix: "account/" })).toBe("/state?show=versions");
   });
@@ -40,14 +40,14 @@ describe("a search in the URL", () => {
     expect(addressOfObject("note/a b/c?", { number: 7, epoch: 2 })).toBe("/state/note%2Fa%20b%2Fc%3F?version=7.2");
   });
 
-  it("tells an invalid version from the verified one in its place, and from others there", () => {
+  it("distinguishes an invalid version from the verified one and from others with its number", () => {
     const invalid = { number: 7, epoch: 2, status: "invalid", c1: "ab".repeat(32), slot: 90 } as const;
     const address = addressOfObject("a/1", invalid);
     expect(address).toBe("/state/a%2F1?version=7.2.abababab");
     expect(readPlace(new URL(address, "http://c").searchParams).version).toBe("7.2.abababab");
   });
 
-  it("begins ten minutes ago in one step, whatever is looked at", () => {
+  it("selects the last ten minutes in one step, in any view", () => {
     const now = Date.parse("2026-03-01T12:10:00Z");
     const from = "2026-03-01T12:00:00.000Z";
     expect(lastMinutesOf(noSearch, now)).toEqual({ ...noSearch, show: "versions", from });
@@ -65,7 +65,7 @@ describe("a search in the URL", () => {
     expect(pageOf(readPlace(new URLSearchParams("version=7.2&slot=x")), [])).toBe("");
   });
 
-  it("asks for what is given only, and names the command that finds the same", () => {
+  it("queries only the given filters, and gives the equivalent command", () => {
     const search = { ...noSearch, show: "versions", server: "execution-server-1" } as const;
     expect(versionsInput(search)).toEqual({ limit: 50, executionServer: "execution-server-1" });
     expect(commandOf(search)).toBe("npx redoubt state list --server execution-server-1");
@@ -74,7 +74,7 @@ describe("a search in the URL", () => {
 });
 
 describe("a time field", () => {
-  it("holds the reader's own time, to the minute", () => {
+  it("holds the user's local time, to the minute", () => {
     const local = toLocalField("2026-03-01T12:34:56.000Z");
     expect(local).toMatch(/^2026-0[23]-\d\dT\d\d:\d4$/);
     expect(fromLocalField(local)).toBe("2026-03-01T12:34:00.000Z");

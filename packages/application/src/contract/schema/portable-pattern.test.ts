@@ -9,7 +9,7 @@ test.each([
   [/^a.b$/s, "^a[\\s\\S]b$"],
   [/^\p{L}+$/u, "^\\p{L}+$"],
   [/^a$/g, "^a$"],
-])("%s can be said without flags, where patterns are read as Unicode", (expression, pattern) => {
+])("%s can be written as a Unicode pattern without flags", (expression, pattern) => {
   expect(portablePattern(expression)).toBe(pattern);
   const said = new RegExp(pattern, "u");
   for (const text of ["555-1234", "a_-9", "@me#", "Bx", "CX", "dx", "a\nb", "axb", "é", "a", ""])

@@ -58,7 +58,7 @@ describe("a deliberately weak copy of the bank's acceptance tests", async () => 
     expect(proposals(wrong)).toContain("refusals.same-account: ({ input, before }) => input.from === input.to");
   });
 
-  it("says nothing against the operations whose tests are as they should be", () => {
+  it("reports nothing for operations whose tests are correct", () => {
     for (const operation of ["balance", "import-statement"])
       expect(report.survivors.filter((entry) => entry.operation === operation)).toEqual([]);
     expect(
@@ -66,7 +66,7 @@ describe("a deliberately weak copy of the bank's acceptance tests", async () => 
     ).toEqual([]);
   });
 
-  it("is the same again with the same seed", { timeout: LIMIT_MS }, async () => {
+  it("gives the same report for the same seed", { timeout: LIMIT_MS }, async () => {
     const again = await attack({ contract, execution, acceptance: weakAcceptance }, { cases: 24 });
     expect({ ...again, seconds: 0 }).toEqual({ ...report, seconds: 0 });
   });
@@ -120,7 +120,7 @@ describe("beyond sums", () => {
     edit: { accept: () => undefined, refusals: { absent: () => true } },
   };
 
-  it("unlabelled texts of others that are leaked ask for a label, omitted objects for completeness", async () => {
+  it("suggests a label for leaked unlabelled strings, and completeness for omitted objects", async () => {
     const report = await attack({ contract: notes, execution: handlers, acceptance: nothingChecked }, { cases: 16 });
     const leaks = report.survivors.filter(({ behaviour }) => behaviour === "leak");
     expect(proposals(leaks)).toContain(
@@ -132,7 +132,7 @@ describe("beyond sums", () => {
     expect(proposals(refused).join()).toMatch(/refusals\.absent: .* before\.get\(`note\/\S+\) === null/);
   });
 
-  it("an operation that answers differently each time is said to be unstable, one that rejects honest work to be wrong", async () => {
+  it("reports a non-deterministic operation as unstable, and a test that rejects honest results as wrong", async () => {
     const accept = all(
       onlyChanges({ "note/{id}": ["text"] }),
       must("never", () => false),

@@ -136,7 +136,7 @@ test("exact tests let nothing through, and no scenario is needed to exercise eve
   expect(survived(report)).toEqual([]);
 }, 60_000);
 
-test("generated requests come from users where one is needed, and aim at what a kit holds", async () => {
+test("generated requests have a user where one is needed, and target the kit's objects", async () => {
   const kit = new TestKit({ contract, execution, acceptance: exact });
   await kit.run("add", { title: "Ünïcode / title", tags: ["rare"] }, { user: "ada" });
   const requests = fc.sample(requestsOf(kit.contract, { state: kit, users: ["ada"] }), { seed: 1, numRuns: 60 });

@@ -15,7 +15,7 @@ parentPort.on("message", (jobs) => {
 });
 parentPort.postMessage("ready");`;
 
-test("jobs that do not return cost the rest of their own list, but not later lists", async () => {
+test("hung jobs cancel the rest of their own list, but not later lists", async () => {
   const folder = mkdtempSync(join(tmpdir(), "redoubt-thread-"));
   writeFileSync(join(folder, "thread.mjs"), PROGRAM);
   const thread = new HandlerThread(join(folder, "thread.mjs"), {} as never);

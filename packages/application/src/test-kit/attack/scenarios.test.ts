@@ -64,6 +64,6 @@ test.each([
   [`{ typo: (run) => run("bump", { name: "ada" }) }`, /^scenario "typo": request 1 \(bump\) is invalid: \/token/],
   [`{ typo: (run) => run("bumb", {}) }`, /request 1 \(bumb\) is invalid: the contract has no such operation/],
   ["[1]", /^scenarios\.ts: the default export must be/],
-])("a scenario that is wrong ends the attack and says where: %s", LIMIT, async (scenarios, message) => {
+])("an invalid scenario aborts the attack and reports where: %s", LIMIT, async (scenarios, message) => {
   await expect(attackWith(scenarios)).rejects.toThrow(message);
 });

@@ -16,7 +16,7 @@ test("a healthy history passes; its replies left before the masters' decision, a
   expect(checkReleased(healthyHistory())).toEqual([]);
 });
 
-test("a reply that left while a correct member lacked its undecided change is found (I3)", () => {
+test("a reply released while a correct member lacked its pending change is found (I3)", () => {
   const lacking = (verified: boolean, faulty: string[] = []) =>
     withRelease(({ changes }) => {
       for (const change of changes) {
@@ -29,7 +29,7 @@ test("a reply that left while a correct member lacked its undecided change is fo
   expect(checkReleased(lacking(true))).toEqual([]);
 });
 
-test("a reply that left before what it follows was borne by every correct member is found (I3)", () => {
+test("a reply released before every correct member held its ancestors is found (I3)", () => {
   const history = withRelease(({ changes }) => {
     for (const change of changes) {
       change.verified = false;
@@ -47,7 +47,7 @@ test("a reply that no replica had is found (I3)", () => {
   expect(invariantsOf(checkReleased(history))).toEqual(["I3"]);
 });
 
-test("a released change that a settlement voids, or an epoch calls invalid, before or after, is found (I3)", () => {
+test("a released change that is aborted or invalidated, before or after release, is found (I3)", () => {
   for (const kind of ["settled", "epochOpened"] as const) {
     const history = tampered((draft) => {
       const { requestId } = lastOf(draft, "transfer");

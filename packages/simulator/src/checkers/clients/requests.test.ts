@@ -7,7 +7,7 @@ test("a healthy history passes", () => {
   expect(checkRequests(healthyHistory())).toEqual([]);
 });
 
-test("a reply that left and whose change is no longer there is found (I3): released, then void", () => {
+test("a released reply whose change was later aborted is found (I3)", () => {
   const history = tampered((draft) => {
     const { requestId } = lastOf(draft, "transfer");
     eachVerified(draft, (decision, all) => {

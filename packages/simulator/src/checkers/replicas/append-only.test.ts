@@ -10,7 +10,7 @@ test("a healthy history passes, and its journals grew while it was watched", () 
   expect(checkAppendOnly(healthyHistory())).toEqual([]);
 });
 
-test("a record that is another one later is found (I1)", () => {
+test("a record that changes later is found (I1)", () => {
   const history = tampered(({ snapshots }) => {
     const last = snapshots.at(-1);
     if (last) last.texts[3] = `${last.texts[3]} `;

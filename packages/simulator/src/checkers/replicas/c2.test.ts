@@ -9,7 +9,7 @@ test("a healthy history passes, on rows of every master", () => {
   expect(checkC2(healthyHistory())).toEqual([]);
 });
 
-test("a row with another C1 or another C2 than the bytes give is found (I5)", () => {
+test("a row whose C1 or C2 does not match the bytes is found (I5)", () => {
   for (const name of ["c1", "c2"] as const) {
     const history = tampered(({ versionRows }) => {
       const row = versionRows.get("state-master-2/1")?.at(-1);

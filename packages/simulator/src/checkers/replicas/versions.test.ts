@@ -41,7 +41,7 @@ test("a change verified in an epoch that was never settled is found (I7)", () =>
   expect(invariantsOf(checkVersions(history))).toEqual(["I7"]);
 });
 
-test("a change verified although its epoch was settled past without it is found (I7), a listed survivor is not", () => {
+test("a change verified after a settlement omitted it is found (I7), a listed survivor is not", () => {
   const settledPast = (isSurvivor: boolean) =>
     tampered((draft) => {
       const { requestId } = lastOf(draft, "transfer");
@@ -59,7 +59,7 @@ test("a change verified although its epoch was settled past without it is found 
   expect(touched.some(({ detail }) => detail.includes(survivor?.digest ?? "none"))).toBe(false);
 });
 
-test("a change that was void and is verified afterwards is found (I9), and the other way round (I3)", () => {
+test("a change that is aborted and then verified is found (I9), and the reverse (I3)", () => {
   const withVoid = (where: "before" | "after") =>
     tampered((draft) => {
       const { requestId } = lastOf(draft, "transfer");

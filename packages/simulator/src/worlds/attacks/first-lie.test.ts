@@ -7,7 +7,7 @@ import { firstLie, LIES, type Lie } from "./first-lie.ts";
 
 const TIMEOUT_MS = 60_000;
 const CPU_PROBE_MS = 5;
-/** From the first lie to the end of the process. */
+/** The time limit from the first lie until the process is killed. */
 const ENDED_WITHIN_MS = 2_000;
 
 interface Seen {
@@ -17,7 +17,7 @@ interface Seen {
   readonly world: World;
 }
 
-/** Watches from outside when each captured process tells its first lie, and when it is no more. */
+/** Observes when each compromised process first lies, and when it is killed. */
 function watch(lie: Lie, seed: number): Seen {
   const [liedAt, endedAfter, invented] = [new Map(), new Map(), new Set()] as [
     Map<ServerName, number>,

@@ -7,7 +7,7 @@ import { type Absent, DOWN_MS, type Failure, oneDown } from "./one-down.ts";
 
 const TIMEOUT_MS = 60_000;
 const CPU_PROBE_MS = 50;
-/** What was kept waiting by the absence is made up for within this time. */
+/** Work delayed by the outage completes within this time. */
 const AFTER_RETURN_MS = 5_000;
 const AT_ONCE_MS = 1_000;
 
@@ -16,9 +16,9 @@ interface Effects {
   readonly failure: Failure;
   /** Regulator: the request is in L1 and its client has the definite answer. */
   readonly quarantinedAfter: number;
-  /** Manager: the process is ended. */
+  /** Manager: the process is killed. */
   readonly endedAfter: number;
-  /** Replicas: all of them were told that the change is void. */
+  /** Replicas: all have been notified that the change is aborted. */
   readonly invalidAfter: number;
 }
 
@@ -51,7 +51,7 @@ function watch(absent: Absent, seed: number): Effects {
     invalidAfter: Math.max(...told.values()) - failedAt,
   };
 
-  /** Calls back when a replica hears for the first time that the failed request's change is void. */
+  /** Calls back when a replica first learns that the failed request's change is aborted. */
   function listening(hears: (server: string) => void): NonNullable<WorldPlan["wrapCore"]> {
     return (core, server, component) => {
       if (component !== "state-replica") return core;
@@ -90,7 +90,7 @@ function voidedIn(input: { readonly kind: string }): readonly { readonly request
   return (message.slots ?? []).flatMap((slot) => slot.decisions.flatMap(({ voided = [] }) => voided));
 }
 
-describe("one failure ends its server, quarantines the request and makes the change void", () => {
+describe("one failure kills its server, quarantines the request and aborts the change", () => {
   test.each([1, 2, 3])(
     "at once but for the ending, when the manager is away for 30 s, seed %i",
     (seed) => {
