@@ -10,14 +10,14 @@ import type { ChangeRecord } from "@redoubt/shared";
 const MEAN_SHARE = 1 / 8;
 const DEVIATION_SHARE = 1 / 4;
 const DEVIATIONS = 4;
-/** An answer is waited for at most this many times as long as by an idle cluster. */
+/** The timeout is at most this multiple of the idle timeout. */
 const STRETCH_MAX = 10;
-/** With fewer questions under way than these, an answer that is late is no matter of a queue: something was lost, or somebody is away. */
+/** With fewer requests in flight, queueing does not explain a late response: a message was lost or a peer is down. */
 const QUEUE_MIN = 10;
-/** Reads and writes of a usual change. */
+/** Number of reads and writes in a typical change. */
 const USUAL_ACCESSES = 4;
 
-/** As how many usual changes this one counts. */
+/** The size of this change, in typical changes. */
 export const changeWeight = ({ reads, writes }: Pick<ChangeRecord, "reads" | "writes">): number =>
   Math.max(1, (reads.length + writes.length) / USUAL_ACCESSES);
 
@@ -26,19 +26,19 @@ export class AdaptiveTimeout {
   #meanMs = 0;
   #deviationMs = 0;
 
-  /** `idleMs`: after how long one asks again in a cluster that has nothing to do. */
+  /** `idleMs` is the retry timeout in an idle cluster. */
   constructor(idleMs: number) {
     this.#idleMs = idleMs;
   }
 
-  /** An answer came after so many milliseconds. */
+  /** Records a response time. */
   took(ms: number): void {
     const error = ms - this.#meanMs;
     this.#meanMs += error * MEAN_SHARE;
     this.#deviationMs += (Math.abs(error) - this.#deviationMs) * DEVIATION_SHARE;
   }
 
-  /** How many times as long as in an idle cluster one should wait while so many answers are awaited: 1 … 10. */
+  /** The multiplier of the idle timeout, 1 to 10, while `underWay` responses are outstanding. */
   stretch(underWay: number): number {
     const timeoutMs = this.#meanMs + DEVIATIONS * this.#deviationMs;
     return Math.max(1, Math.min(STRETCH_MAX, underWay / QUEUE_MIN, timeoutMs / this.#idleMs));

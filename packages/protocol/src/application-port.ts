@@ -20,13 +20,13 @@ export interface DeclaredAccess {
   readonly object: string;
   readonly mode: AccessMode;
   /**
-   * `object` is only the beginning of names, and stored data decides which of them the request touches. `query`: those that
-   * {@link DataPort.resolve} gives. `index`: any, because index maintenance depends on what the handler writes.
+   * `object` is only a name prefix, and stored data decides which objects the request touches. `query`: those returned
+   * by {@link DataPort.resolve}. `index`: any, because index maintenance depends on what the handler writes.
    */
   readonly prefix?: "query" | "index";
 }
 
-/** What a ticket says about a request, from which `$user`, `$new` and `$now` follow. */
+/** The ticket fields from which `$user`, `$new` and `$now` are derived. */
 export type TicketFacts = Pick<TicketBody, "principal" | "now"> & { readonly seed: string };
 
 /** An object's bytes; null: it does not exist; undefined: the caller does not have it. */
@@ -88,7 +88,7 @@ export interface ApplicationPort {
   genesisValue(object: string): string | undefined;
 }
 
-/** The internal request that creates the first objects, one per object cluster. */
+/** The internal request that creates the initial objects, one request per object cluster. */
 export const GENESIS_OPERATION = "genesis";
 
 /** Canonical input text of {@link GENESIS_OPERATION} for these objects (ascending, plain names). */
@@ -115,9 +115,9 @@ export interface TestedWrite {
 /** Run the acceptance test on this record outside the core; answered exactly once by an {@link AcceptanceTestedInput}. */
 export interface AcceptanceTestEffect {
   readonly kind: "test";
-  /** Names the test; unique among those not answered yet. */
+  /** Identifies the test; unique among outstanding tests. */
   readonly test: string;
-  /** Whose work it is, for what only many of its replies together show. */
+  /** The server that produced the change, for detecting patterns across many of its replies. */
   readonly executionServer: ServerName;
   readonly requestId: RequestId;
   readonly attempt: number;
@@ -136,7 +136,7 @@ export interface AcceptanceTestEffect {
   readonly reply: string;
 }
 
-/** A further version of the application is at hand: requests it admitted can be served from now on. */
+/** Another application version has been loaded, so the requests that it admitted can be served. */
 export interface ApplicationLoadedInput<Version extends ApplicationPort = ApplicationPort> {
   readonly kind: "loaded";
   readonly application: Version;

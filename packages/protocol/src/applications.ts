@@ -8,7 +8,7 @@ import type { ApplicationPort } from "./application-port.ts";
 export class Applications<Version extends ApplicationPort = ApplicationPort> {
   readonly #byVersion = new Map<string, Version>();
 
-  /** The one the state began with. */
+  /** The initial version. */
   readonly first: Version;
 
   constructor(first: Version, others: readonly Version[] = []) {
@@ -16,19 +16,19 @@ export class Applications<Version extends ApplicationPort = ApplicationPort> {
     for (const application of [first, ...others]) this.add(application);
   }
 
-  /** False when it was known. */
+  /** Returns false if the version was already loaded. */
   add(application: Version): boolean {
     if (this.#byVersion.has(application.version)) return false;
     this.#byVersion.set(application.version, application);
     return true;
   }
 
-  /** Undefined: not known here (yet). Total for whatever a ticket names. */
+  /** Undefined if the version is not loaded (yet). Accepts any string from a ticket. */
   of(version: string): Version | undefined {
     return this.#byVersion.get(version);
   }
 
-  /** By any version that has the operation. */
+  /** True if any loaded version declares the operation read-only. */
   isReadOnly(operation: string): boolean {
     return [...this.#byVersion.values()].some((application) => application.isReadOnly(operation));
   }

@@ -4,9 +4,9 @@
  */
 import type { Instant } from "./core.ts";
 
-/** So near a beat it is that beat: the two clocks are not read at the same time. */
+/** Within this margin a beat counts as reached, because the two clocks are not read at the same instant. */
 const EARLY_MS = 5;
 
-/** On the monotonic clock; a period from now at most, and a few milliseconds. */
+/** Monotonic time of the next beat, at most one period and a few milliseconds from now. */
 export const nextBeat = ({ now, wall }: Instant, periodMs: number): number =>
   now + EARLY_MS + periodMs - (Math.abs(wall + EARLY_MS) % periodMs);

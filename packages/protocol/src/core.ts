@@ -32,13 +32,13 @@ export interface Sender {
   readonly server: ServerName;
 }
 
-/** Both clocks in milliseconds. `now` is monotonic and for timeouts; `wall` is since 1970 and for people and tickets. */
+/** Both clocks in milliseconds. `now` is monotonic, for timeouts; `wall` is since 1970, for display and tickets. */
 export interface Instant {
   readonly now: number;
   readonly wall: number;
 }
 
-/** The step of a core that is under way: its clocks, and what it puts out, in order. */
+/** A core's current step: its clocks and its output effects, in order. */
 export interface Step<Effect> extends Instant {
   readonly effects: Effect[];
 }
@@ -47,7 +47,7 @@ export const put = <Effect>(step: Step<Effect>, effect: NoInfer<Effect>): void =
   step.effects.push(effect);
 };
 
-/** Who the state masters are now: administrators add and remove them while servers run. */
+/** The current set of state masters, which administrators can change at run time. */
 export interface MastersInput {
   readonly kind: "masters";
   readonly masters: readonly ServerName[];
@@ -82,7 +82,7 @@ export interface Core<Input, Effect> {
 /** Ordinal of a record in its journal, from 0. */
 export type RecordNumber = number;
 
-/** What replaying finds in the place of a record whose bytes on disk are not those that were written. */
+/** Replayed in place of a record that is corrupt on disk. */
 export interface DamagedRecord {
   readonly kind: "damaged";
 }
@@ -91,7 +91,7 @@ export const DAMAGED: DamagedRecord = { kind: "damaged" };
 
 /** Inputs of a {@link CheckpointedCore} besides the common ones. */
 export type CheckpointedInput<Durable> =
-  /** First of all, if at all: what `checkpoint()` gave once, unchanged (the file's checksum was right). */
+  /** Optional first input: an earlier result of `checkpoint()`, with its file checksum verified. */
   | (Instant & { readonly kind: "restore"; readonly checkpoint: readonly Uint8Array[]; readonly through: RecordNumber })
   /** A batch of records, the first of which has the number `first`. */
   | (Instant & {
@@ -117,15 +117,15 @@ export type CheckpointedEffect<Durable> =
   | { readonly kind: "repairRecord"; readonly number: RecordNumber; readonly record: Durable };
 
 export interface Checkpoint {
-  /** The state is that after exactly the records below this number. */
+  /** The checkpoint covers exactly the records below this number. */
   readonly through: RecordNumber;
-  /** Plain bytes, not to be interpreted by whoever keeps them. */
+  /** Opaque to the driver. */
   readonly parts: readonly Uint8Array[];
 }
 
-/** A core that opts in to checkpoints and to reading its journal back; told from others by having `checkpoint`. */
+/** A core that supports checkpoints and reads its journal back. Recognised by its `checkpoint` method. */
 export interface CheckpointedCore<Input, Effect> extends Core<Input, Effect> {
-  /** Cheap enough for every 100 000 records and at a clean stop. Undefined: not now (not started, or records damaged). */
+  /** Cheap enough to call every 100 000 records and at shutdown. Undefined before start or with damaged records. */
   checkpoint(): Checkpoint | undefined;
 }
 

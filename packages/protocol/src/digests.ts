@@ -18,7 +18,7 @@ import {
 } from "@redoubt/shared";
 import type { Hasher } from "./core.ts";
 
-/** Of what was written, which is of no use afterwards: a request costs every server dozens of digests. */
+/** Hashes the writer's bytes and releases its buffer, because every server computes dozens of digests per request. */
 function hashWritten(hasher: Hasher, writer: ByteWriter): Digest {
   const digest = hasher.sha256(writer.finish());
   writer.giveBack();
@@ -81,9 +81,9 @@ export const ticketEntry = (hasher: Hasher, keyHex: string, ticketDigest: Digest
   hasher.hmac(keyHex, ticketDigest);
 
 /**
- * Authenticates the ticket *and* the masters' entry to one member. Members cannot check the masters' entry themselves;
- * were it not bound here, an execution server could send a right ticket with a wrong masters' entry, have the change
- * accepted and released, and see it void in the next settlement (I3).
+ * Authenticates the ticket *and* the masters' entry to one member. Members cannot check the masters' entry themselves.
+ * Without this binding, an execution server could send a valid ticket with a wrong masters' entry, and the change would
+ * be accepted and released, then aborted in the next settlement (I3).
  */
 export const memberEntry = (hasher: Hasher, keyHex: string, ticketDigest: Digest, mastersEntry: Digest): Digest =>
   hasher.hmac(
@@ -133,7 +133,7 @@ export function extendC2(hasher: Hasher, previous: Digest, c1: Digest, verdictDi
 export const passDigest = (hasher: Hasher, changeDigest: Digest): Digest =>
   hashWritten(hasher, new ByteWriter().text("pass").digest(changeDigest));
 
-/** Everything of a change but its bytes. The C1 of every write is computed from its bytes here. */
+/** The change without its bytes. The C1 of every write is computed from its bytes here. */
 export function summarize(hasher: Hasher, record: ChangeRecord): ChangeSummary {
   const { ticket } = record;
   return {
@@ -153,7 +153,7 @@ export function summarize(hasher: Hasher, record: ChangeRecord): ChangeSummary {
   };
 }
 
-/** The change digest everybody votes on (docs/PROTOCOL.md §2). Whoever has the ticket's digest already saves its second computation. */
+/** The digest that all votes refer to (docs/PROTOCOL.md §2). Pass `ticketDigest` to avoid recomputing it. */
 export function digestChange(
   hasher: Hasher,
   summary: ChangeSummary,

@@ -9,5 +9,5 @@ export const faultsToleratedBy = (servers: number): number => Math.max(0, Math.f
 /** Crash-fault majority of a group of `servers` masters. */
 export const majority = (servers: number): number => Math.floor(servers / 2) + 1;
 
-/** Matching answers of an object cluster that contain at least one of a correct member: t+1. */
+/** The number of matching answers that includes at least one from a correct member: t+1. */
 export const weakQuorum = (faultsTolerated: number): number => faultsTolerated + 1;

@@ -4,18 +4,14 @@
  * counted from 0; the owner stores the entries and resolves key collisions.
  */
 
-/**
- * Finds the newest entries of a sequence by a number that stands for their key. It is three typed arrays: tens of thousands of
- * entries in a map, each of which lives for a minute, are what a collector of garbage is slowest at. Entries have positions, from 0;
- * what belongs to one is kept by the owner, who also tells keys apart that share a number.
- */
+/** Initial number of entries. Must be a power of two, because positions are masked. */
 const FIRST_CAPACITY = 64;
 const NONE = -1;
 
 export class RecentIndex {
   #first = 0;
   #next = 0;
-  /** By position modulo the capacity: its number, and the position before it in its bucket. */
+  /** Indexed by position modulo the capacity: the entry's number, and the previous position in its bucket. */
   #numbers = new Float64Array(FIRST_CAPACITY);
   #earlier = new Float64Array(FIRST_CAPACITY);
   /** By number modulo the capacity: the newest position. */
@@ -41,7 +37,7 @@ export class RecentIndex {
     if (this.size > 0) this.#first++;
   }
 
-  /** The first thing that `found` makes of a position under this number, newest first. */
+  /** Calls `found` on the positions under this number, newest first, and returns the first defined result. */
   find<Found>(number: number, found: (position: number) => Found | undefined): Found | undefined {
     const mask = this.#numbers.length - 1;
     for (let at = this.#buckets[number & mask] as number; at >= this.#first; at = this.#earlier[at & mask] as number) {

@@ -1,6 +1,9 @@
 import { Queue } from "./queue.ts";
 
-/** A set that remembers the last so many keys. Their order is kept beside it: a Set finds its oldest key slowly after many deletions. */
+/**
+ * A bounded set of the newest keys. A queue keeps their order, because a Set finds its oldest key slowly after many
+ * deletions.
+ */
 export class RecentKeys<Key> {
   readonly #keys = new Set<Key>();
   readonly #order = new Queue<Key>();

@@ -1,5 +1,5 @@
 import type { TicketBody } from "@redoubt/shared";
 
-/** Name of the shadow run a ticket is for; nobody can invent another one for it. */
+/** A shadow run's name is derived from its ticket, so a server cannot invent another. */
 export const shadowRunName = ({ requestId, attempt }: Pick<TicketBody, "requestId" | "attempt">): string =>
   `${requestId}/${attempt}`;

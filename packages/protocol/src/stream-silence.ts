@@ -2,7 +2,7 @@
 import type { StreamMessage } from "@redoubt/shared";
 
 export const STREAM_SILENCE_MS = 300;
-/** A primary that has nothing to decide says so, and then shows only every second that it is there. */
+/** An idle primary announces that it is idle, then sends a heartbeat only once a second. */
 const RESTING_SILENCE_MS = 1_200;
 
 export const silenceAfter = ({ isResting }: StreamMessage): number =>

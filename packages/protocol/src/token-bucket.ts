@@ -1,8 +1,8 @@
 /** A token bucket with a burst capacity, a refill rate per second, and optional extra grants. */
 
-/** A token bucket: so much at once, so much per second, and what is granted besides. */
+/** The burst capacity and refill rate of a bucket. */
 export interface BucketRules {
-  /** Tokens a full one holds, and has at first. */
+  /** The maximum and initial number of tokens. */
   readonly capacity: number;
   readonly perSecond: number;
 }
@@ -18,10 +18,10 @@ export class TokenBucket {
     this.#at = now;
   }
 
-  /** False when there is none left. */
+  /** Takes a token. Returns false if there is none. */
   take(now: number): boolean {
     const { capacity, perSecond } = this.#rules;
-    // What was granted beyond the capacity stays until it is used.
+    // Tokens granted beyond the capacity remain until used.
     if (this.#level < capacity) this.#level = Math.min(capacity, this.#level + ((now - this.#at) * perSecond) / 1_000);
     this.#at = now;
     if (this.#level < 1) return false;

@@ -113,7 +113,7 @@ export function findSummaryFlaw(summary: ChangeSummary): string | undefined {
   return writes.every((write) => isReference(write) && isParent(write.parent)) ? undefined : "writes";
 }
 
-/** The bytes have the C1 claimed: the version is what somebody once stored under that name. */
+/** True if the version is well formed and its bytes match the claimed C1. */
 export function hasRightC1(hasher: Hasher, version: StoredVersion): boolean {
   const { parent, requestId, c1 } = version;
   const isWellFormed = isReference(version) && isParent(parent) && isRequestId(requestId);

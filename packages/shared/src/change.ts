@@ -19,7 +19,7 @@ export interface TicketBody {
   /** 1 for the first attempt. */
   readonly attempt: number;
   readonly operation: string;
-  /** Content address of the application bundle, or "genesis" for the internal request that creates the first objects. */
+  /** Content address of the application bundle, or "genesis" for the internal request that creates initial objects. */
   readonly applicationVersion: string;
   readonly inputDigest: Digest;
   readonly principal: string;
@@ -103,7 +103,7 @@ export interface ChangeRecord {
   readonly links: readonly ChainLink[];
 }
 
-/** All of a change but the bytes; enough to recompute its digest. What members report and list (docs/PROTOCOL.md §3, §4). */
+/** A change without its bytes, enough to recompute its digest. Members report these (docs/PROTOCOL.md §3, §4). */
 export interface ChangeSummary {
   readonly ticket: TicketBody;
   readonly mastersEntry: Digest;
@@ -127,7 +127,7 @@ export interface LoggedAccess {
 export type Verdict =
   | { readonly kind: "pass" }
   | { readonly kind: "fail"; readonly check: string; readonly detail: string }
-  /** The test died or ran out of time: says nothing about the change (docs/PROTOCOL.md §3). */
+  /** The test crashed or timed out, so the change is neither valid nor invalid (docs/PROTOCOL.md §3). */
   | { readonly kind: "unable"; readonly detail: string };
 
 /** A version as a member stores it. */

@@ -10,7 +10,7 @@ export const SERVER_COMPONENTS = [
 
 export type ServerComponent = (typeof SERVER_COMPONENTS)[number];
 
-/** All that hold certificates: the paper's seven components. Spelled the same in every folder, certificate and page. */
+/** The paper's seven components, all of which hold certificates. Folders, certificates and pages use these names. */
 export const COMPONENTS = [...SERVER_COMPONENTS, "node-agent"] as const;
 
 export type Component = (typeof COMPONENTS)[number];

@@ -26,14 +26,14 @@ export type Decision =
       readonly members: readonly ServerName[];
       readonly faultsTolerated: number;
       /**
-       * Whom the configuration manager wants as members, where that differs: those of them that are not `members` gather
-       * the state and become members by a later epoch (docs/PROTOCOL.md §10).
+       * The members that the configuration manager wants, if they differ. Those not in `members` catch up by state
+       * transfer and join in a later epoch (docs/PROTOCOL.md §10).
        */
       readonly wanted?: readonly ServerName[];
-      /** Changes found wrong by t+1 acceptance tests; they and what follows them are void. */
+      /** Changes that failed t+1 acceptance tests. They and their successors are aborted. */
       readonly invalid: readonly ChangeName[];
     }
-  /** Undecided changes of earlier epochs of these clusters that are not listed are dead for ever (docs/PROTOCOL.md §4). */
+  /** Unlisted pending changes from earlier epochs of these clusters are aborted for good (docs/PROTOCOL.md §4). */
   | {
       readonly kind: "settled";
       readonly clusters: readonly ClusterRange[];
@@ -57,7 +57,7 @@ export type Decision =
       readonly requestId: RequestId;
       readonly home: ObjectClusterNumber;
     }
-  /** `nonce` tells the asker that this grant is its own. */
+  /** `nonce` lets the claimant recognise its own grant. */
   | {
       readonly kind: "primary";
       readonly component: "traffic-regulator" | "configuration-manager";
@@ -68,7 +68,7 @@ export type Decision =
 
 export interface SlotDecisions {
   readonly slot: Slot;
-  /** Milliseconds since 1970 by the proposing master's clock; for people, no rule uses it. */
+  /** Milliseconds since 1970 by the proposing master's clock. For display only. */
   readonly at: number;
   readonly decisions: readonly Decision[];
 }

@@ -13,11 +13,11 @@ export type Brand<Base, Name extends string> = Base & {
 export type Digest = Brand<string, "Digest">;
 /** SHA-256(client id ‖ key ‖ operation ‖ input digest) (docs/PROTOCOL.md §7), 64 lower-case hexadecimal digits. */
 export type RequestId = Brand<string, "RequestId">;
-/** Name of one server process's place in the cluster: `<component>-<n>`. */
+/** Name of a server, stable across restarts: `<component>-<n>`. */
 export type ServerName = string;
 /** Number of an object cluster, 0 … {@link OBJECT_CLUSTERS} − 1. */
 export type ObjectClusterNumber = number;
-/** Paxos slot of the command that opened the epoch; nothing of an older one is accepted any more. */
+/** Paxos slot of the command that opened the epoch. Messages from older epochs are rejected. */
 export type Epoch = number;
 /** Paxos slot number, 1 for the first. */
 export type Slot = number;

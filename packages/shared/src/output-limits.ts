@@ -6,7 +6,7 @@ import { utf8 } from "./encoding/bytes.ts";
 import { isNestedWithin } from "./encoding/json-nesting.ts";
 import { LIMITS } from "./limits.ts";
 
-/** Texts as they are sent: canonical JSON, or stored bytes. */
+/** The strings as they are sent: canonical JSON, or stored bytes. */
 export interface GivenOutput {
   readonly input: string;
   readonly reply: string;
@@ -21,7 +21,7 @@ const limitOf = (object: string): { readonly what: string; readonly bytesMax: nu
     ? { what: "an effect", bytesMax: LIMITS.effectBytesMax }
     : { what: object, bytesMax: LIMITS.objectBytesMax };
 
-/** Why it is too much, as a sentence for the developer; undefined when it is not. */
+/** Describes the exceeded limit for the developer; undefined if the output fits. */
 export function excessOf({ input, reply, writes }: GivenOutput): string | undefined {
   const { changeBytesMax, replyBytesMax, valueDepthMax } = LIMITS;
   let sum = utf8(input).length;
@@ -47,7 +47,7 @@ export interface LimitWarning {
 }
 
 const WARNING_SHARE = 0.75;
-/** Of one UTF-16 code unit. */
+/** Maximum UTF-8 bytes per UTF-16 code unit. */
 const UTF8_BYTES_MAX = 3;
 
 /** Undefined for a result that is far from every limit, and for one that exceeds a limit: that one fails. */

@@ -13,7 +13,7 @@ export const fail = <Failure>(error: Failure): Result<never, Failure> => ({
   error,
 });
 
-/** Ends the process on a broken invariant of our own. Never call it on anything a client or an execution server sent. */
+/** Crashes the process on a broken internal invariant. Never use it on input from a client or execution server. */
 export function assert(condition: unknown, message: string): asserts condition {
   if (!condition) throw new Error(`invariant broken: ${message}`);
 }
@@ -23,5 +23,8 @@ export function unreachable(value: never): never {
   throw new Error(`unreachable case: ${JSON.stringify(value)}`);
 }
 
-/** A value whose optional fields are still being set: on the way of every request, where spreading them costs ten times as much. */
+/**
+ * A mutable value whose optional fields are still being set. Used on the hot path, where spreading costs ten times as
+ * much.
+ */
 export type Draft<Value> = { -readonly [Field in keyof Value]: Value[Field] };

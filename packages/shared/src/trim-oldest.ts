@@ -1,9 +1,9 @@
-/** From this size on there may be an eighth more, to be forgotten together. */
+/** From this size on, a collection may exceed its limit by an eighth, which is then evicted in one batch. */
 const LARGE = 1_024;
 
 /**
- * Forgets the oldest entries of a map or a set beyond this number: those that were put in first. To find the oldest is slow where
- * many were deleted before it, whose places are passed one by one: of a large one an eighth goes at a time.
+ * Evicts the oldest entries of a map or set beyond `countMax`, in insertion order. Finding the oldest entry is slow
+ * after many deletions, because iteration skips each deleted slot, so large collections evict an eighth at a time.
  */
 export function trimOldest<Key>(
   kept: { readonly size: number; keys(): Iterable<Key>; delete(key: Key): boolean },

@@ -17,7 +17,7 @@ import type {
   VersionReference,
 } from "@redoubt/shared";
 
-/** All of a change that masters need for good: its summary without the reads and the memberships. */
+/** The part of a change that masters keep permanently: its summary without the reads and the memberships. */
 export interface MasterChange {
   readonly digest: Digest;
   readonly requestId: RequestId;
@@ -25,7 +25,7 @@ export interface MasterChange {
   readonly replyDigest: Digest;
   readonly readOnly: boolean;
   readonly executionServer: ServerName;
-  /** Admission of the request, by its ticket: what the window of exactly once is counted by. */
+  /** The admission time from the ticket. The exactly-once window runs from here. */
   readonly admittedAt: number;
   readonly home: ObjectClusterNumber;
   readonly links: readonly ChainLink[];
@@ -38,11 +38,11 @@ export type OpenEpochCommand = {
   /** No effect when any of the clusters has a newer epoch than this. */
   readonly epochMax: Epoch;
   readonly holder: ServerName;
-  /** Whom the asker wants; who is seated is decided when the command is applied (`membership.ts`). */
+  /** The requested members. The actual ones are chosen when the command is applied (`membership.ts`). */
   readonly members: readonly ServerName[];
   readonly faultsTolerated: number;
   readonly invalid: readonly ChangeName[];
-  /** For these clusters alone: part of a domain goes to a holder of its own. */
+  /** Applies to these clusters only, splitting part of a domain off to its own holder. */
   readonly part?: boolean;
 };
 
@@ -74,18 +74,18 @@ export type ClaimPrimaryCommand = {
   readonly server: ServerName;
   readonly nonce: string;
   readonly mastersKey: string;
-  /** Epoch of another server's lease that ends with this one; absent: the claimant's own. */
+  /** Epoch of another server's lease that this claim replaces; absent if the lease is the claimant's own. */
   readonly replaces?: Epoch;
 };
 
-/** A state replica's journal has this name (docs/PROTOCOL.md §10). */
+/** Records the identity of a state replica's journal (docs/PROTOCOL.md §10). */
 export type IdentifyCommand = {
   readonly kind: "identify";
   readonly server: ServerName;
   readonly identity: string;
 };
 
-/** This replica, with this journal, holds everything that was decided. */
+/** Records that this replica, with this journal, has caught up with all decisions. */
 export type AdmitCommand = {
   readonly kind: "admit";
   readonly server: ServerName;

@@ -10,7 +10,7 @@ import type { MetadataState } from "./metadata/metadata-state.ts";
 export class MasterContext {
   /** Replaced as a whole by a checkpoint or a snapshot, never while this master is the primary. */
   state: MetadataState;
-  /** The databases of a majority are too far behind: nothing more is verified until they have caught up. */
+  /** Backpressure: a majority of databases lags too far, so nothing more is verified until they catch up. */
   isHeldBack = false;
   now = 0;
   wall = 0;
@@ -29,7 +29,7 @@ export class MasterContext {
     return { now: this.now, wall: this.wall };
   }
 
-  /** Asks the other masters whether this one still leads; the number comes back confirmed, or never. */
+  /** Asks the other masters to confirm this one's leadership. The returned number is confirmed later, or never. */
   askForConfirmation(): number {
     return this.#confirm();
   }
@@ -38,7 +38,7 @@ export class MasterContext {
     this.#sends.push(send(component, to, message));
   }
 
-  /** Proposed at the end of the step; lost when this master stops being the primary, so whoever needs it asks again. */
+  /** Proposes at the end of the step. The command is lost if leadership is, so the requester must retry. */
   propose(command: MasterCommand): void {
     this.#commands.push(command);
   }
@@ -56,11 +56,11 @@ export class MasterContext {
   }
 }
 
-/** Times of the primary's duties, milliseconds. */
+/** Timeouts, intervals and limits of the primary. Times are in milliseconds. */
 export const MASTER_TIMES = {
-  /** Nothing that waits is looked at more often. */
+  /** Minimum interval between checks of pending work. */
   dutyMs: 20,
-  /** Duties when nothing waits: signs of life to followers. */
+  /** Interval when no work is pending and only heartbeats to followers are due. */
   idleDutyMs: 100,
   /** Verified changes gathered into one command for at most this long. */
   verifyBatchMs: 10,
@@ -69,25 +69,25 @@ export const MASTER_TIMES = {
   /** A command without effect after this long is proposed again. */
   commandResendMs: 500,
   followerHeartbeatMs: 200,
-  /** The same, and duties, once nothing has been decided for a while. */
+  /** Heartbeat and work interval once nothing has been decided for a while. */
   restingHeartbeatMs: 1_000,
-  /** A member's undecided record of a request that is to be closed: after this long a new epoch decides it. */
+  /** How long a member's pending record may block a closing before a new epoch decides it. */
   closingStuckMs: 1000,
   /** The regulator asks again every 300 ms; a closing nobody asks for is dropped. */
   closingForgottenMs: 10_000,
   /** Members report again every 500 ms; a reported change nobody repeats is dropped. */
   candidateForgottenMs: 10_000,
-  /** Decided slots that a majority of the masters' databases has not taken in: beyond, the primary waits for them. */
+  /** Decided slots that a majority of databases may lag before the primary waits for them. */
   lagSlotsMax: 8192,
-  /** Rows of the database that one question about old decisions is answered with, and when it is asked again. */
+  /** Database rows per lookup of old decisions, and the lookup's retry interval. */
   lookupSlots: 256,
   lookupResendMs: 1000,
-  /** Questions about unknown outcomes that wait for a confirmation of leadership, and for how long. */
+  /** Limit and timeout for queries about unknown outcomes that wait for a confirmation of leadership. */
   unconfirmedMax: 256,
   unconfirmedMs: 1000,
-  /** Epochs that one member may cause by gaps and restarts: first pause, doubled each time, and the longest. */
+  /** Back-off between epochs caused by one member's gaps and restarts: initial (then doubled) and maximum. */
   epochPauseMs: 250,
   epochPauseMsMax: 8_000,
-  /** A replica this far behind is not admitted yet: it would hold up its first epoch. */
+  /** A replica that lags further is not admitted yet, because it would delay its first epoch. */
   joinerLagSlotsMax: 1_024,
 } as const;

@@ -12,7 +12,7 @@ export const STREAM_BYTES_MAX = 512 * 1024;
 /** Slots with decisions, and their bytes, kept in memory. */
 const KEPT_SLOTS_MAX = 4096;
 const KEPT_BYTES_MAX = 2 * 1024 * 1024;
-/** Newest of them in a checkpoint where a database has the others: they are most of its bytes and of the time to read it. */
+/** Limit on slot bytes in a checkpoint when a database has the rest. They dominate its size and load time. */
 export const PACKED_BYTES_MAX = 256 * 1024;
 
 export interface PackedStream {
@@ -25,9 +25,9 @@ export class DecisionStream {
   #slots: SlotDecisions[] = [];
   #bytes = 0;
   readonly #slotsMax: number;
-  /** Everything after this slot is in … */
+  /** Start of the slots in memory, exclusive. */
   keptAfter: Slot = 0;
-  /** … up to this one. */
+  /** End of the slots in memory, inclusive. */
   through: Slot = 0;
 
   constructor(slotsMax: number = KEPT_SLOTS_MAX) {
@@ -41,7 +41,7 @@ export class DecisionStream {
     const added = { slot, at, decisions };
     this.#slots.push(added);
     this.#bytes += slotBytes(added);
-    // A quarter goes at once, so that the array is not moved for every slot.
+    // Drop in batches, so that the array is not shifted for every slot.
     if (this.#slots.length > this.#slotsMax * 1.25) this.#drop(this.#slots.length - this.#slotsMax);
     while (this.#bytes > KEPT_BYTES_MAX && this.#slots.length > 1) this.#drop(Math.ceil(this.#slots.length / 4));
   }
@@ -53,7 +53,7 @@ export class DecisionStream {
     }
   }
 
-  /** The newest slots, as many as have no more than so many bytes. */
+  /** The newest slots that fit in `bytesMax`. */
   pack(bytesMax: number = Number.POSITIVE_INFINITY): PackedStream {
     let left = 0;
     for (let bytes = this.#bytes; bytes > bytesMax; left++) bytes -= slotBytes(this.#slots[left] as SlotDecisions);
@@ -128,10 +128,10 @@ type FollowingComponent = (typeof FOLLOWING)[number];
 interface Follower {
   readonly component: FollowingComponent;
   readonly server: ServerName;
-  /** Sent up to here; a follower that missed something says so by `follow`. */
+  /** The last slot sent. A follower that missed something resubscribes with `follow`. */
   position: Slot;
   sentAt: number;
-  /** When its last question was answered. */
+  /** When its last `follow` was answered. */
   answeredAt: number;
   /** When the database was asked for it. */
   lookedUpAt: number;
@@ -146,7 +146,7 @@ interface SlotsFound extends StreamPart {
   readonly prunedThrough: Slot;
 }
 
-/** A follower's questions are answered at most this often, so that one that lies about its place costs little. */
+/** Minimum interval between responses to a follower, so that one that lies about its position costs little. */
 const ANSWER_PAUSE_MS = 10;
 
 /** Senders are certified servers, so their number is bounded by the cluster's size. */
@@ -190,7 +190,7 @@ export class Followers {
     if (mayAnswer) this.#send(follower, primary);
   }
 
-  /** What the database holds for a follower that was away for long. */
+  /** Handles the result of a database lookup for a follower that lags far behind. */
   found(to: Sender, after: Slot, found: SlotsFound | undefined, primary: ServerName): void {
     const follower = this.#followers.get(`${to.component}/${to.server}`);
     if (follower?.position !== after) return;
@@ -202,13 +202,13 @@ export class Followers {
     } else if (through > after) this.#tell(follower, this.#messageOf(after, { through, slots }, primary));
   }
 
-  /** Somebody has yet to be sent what was decided. */
+  /** True if some follower has not been sent all decisions. */
   get isAnyBehind(): boolean {
     for (const { position } of this.#followers.values()) if (position < this.#stream.through) return true;
     return false;
   }
 
-  /** On the primary, after slots were applied: to everybody who is up to date. */
+  /** On the primary, after slots were applied: sends them to every follower that is up to date. */
   push(primary: ServerName, before: Slot): void {
     const shared = this.#stream.chunk(before);
     const message = shared && this.#messageOf(before, shared, primary);
@@ -219,7 +219,7 @@ export class Followers {
     }
   }
 
-  /** On the primary, with its duties: the next part to those behind, a sign of life to the others. */
+  /** On the primary, periodically: sends the next chunk to lagging followers and a heartbeat to the others. */
   run(primary: ServerName): void {
     const { now } = this.#context;
     for (const follower of this.#followers.values()) {
@@ -229,8 +229,8 @@ export class Followers {
   }
 
   /**
-   * A new primary takes everybody for up to date and says where it is: whoever is not sees the hole and asks. What it
-   * remembers from its time as a backup is old.
+   * A new primary assumes that all followers are up to date and announces its position; any that is not sees the gap
+   * and resubscribes. The positions that it recorded as a backup are stale.
    */
   takeOver(primary: ServerName): void {
     for (const follower of this.#followers.values()) {

@@ -18,17 +18,17 @@ export interface PackedRows {
 const weightOf = ({ decisions, rows }: ApplyEffect): number => decisions.length + rows.versions.length;
 
 export class RowBacklog {
-  /** Rows up to this slot are not here: the database has them, or has to get them from a peer. */
+  /** Rows up to this slot are not buffered. The database has them, or must copy them from a peer. */
   after: Slot = 0;
   /** Slot of the newest row, confirmed or not. */
   last: Slot = 0;
-  /** What the database said last; undefined while it is away, or there is none. */
+  /** The last slot that the database confirmed; undefined while it is down or if there is none. */
   confirmed: Slot | undefined;
   readonly #isKept: boolean;
   #rows: ApplyEffect[] = [];
   #weight = 0;
 
-  /** `isKept`: there is a database that confirms. */
+  /** `isKept` is true if there is a database to confirm rows. */
   constructor(isKept: boolean) {
     this.#isKept = isKept;
   }
@@ -68,7 +68,7 @@ export class RowBacklog {
     return { after: this.after, last: this.last, rows: this.#rows };
   }
 
-  /** Returns the rows to put out again. */
+  /** Returns the rows to emit again. */
   load({ after, last, rows }: PackedRows): readonly ApplyEffect[] {
     this.after = after;
     this.last = last;
@@ -77,7 +77,7 @@ export class RowBacklog {
     return rows;
   }
 
-  /** The state came from a peer: its rows do too. */
+  /** Skips to `last` after a snapshot from a peer. The skipped rows must come from a peer too. */
   jump(last: Slot): void {
     this.#rows = [];
     this.#weight = 0;

@@ -3,10 +3,10 @@
  * /64 prefix, because a client can use any address in it.
  */
 
-/** 127.0.0.0/16: the cluster's own loopback nodes and whoever shares the machine's address with them. */
+/** 127.0.0.0/16: the cluster's own loopback nodes, and local clients that share those addresses. */
 const ALWAYS_EXEMPT = "127.0.0.0/16";
 
-/** One spelling: `::ffff:1.2.3.4` → `1.2.3.4`; IPv6 → its first four groups with `::/64`; anything else as it is. */
+/** Canonical form: `::ffff:1.2.3.4` → `1.2.3.4`; IPv6 → its first four groups with `::/64`; otherwise unchanged. */
 export function normaliseAddress(address: string): string {
   const plain = address.trim().toLowerCase().slice(0, 64);
   const mapped = /^::ffff:(\d{1,3}(?:\.\d{1,3}){3})$/.exec(plain);
@@ -26,7 +26,7 @@ function ipv4Number(address: string): number | undefined {
   return parts.reduce((number, part) => number * 256 + Number(part), 0);
 }
 
-/** The first 64 bits in groups of 16; what follows them counts for nothing. */
+/** The first 64 bits in groups of 16. The rest is ignored. */
 const ipv6Groups = (normalised: string): number[] =>
   normalised
     .split("::")[0]
@@ -56,11 +56,11 @@ function isWithin(address: string, range: string): boolean {
   return Math.floor(number / size) === Math.floor(network / size);
 }
 
-/** True for addresses whose block is withheld; `exempt` lists nodes, trusted proxies and what the administrator adds. */
+/** True for addresses that are never blocked. `exempt` lists nodes, trusted proxies and administrators' additions. */
 export const isExempt = (address: string, exempt: readonly string[]): boolean =>
   isWithin(address, ALWAYS_EXEMPT) || exempt.some((range) => isWithin(address, range));
 
-/** The network of `bits` bits around a normalised address, in its one spelling; undefined where there is none of that size. */
+/** The canonical `bits`-bit network that contains a normalised address; undefined if there is none of that size. */
 export function networkOf(address: string, bits: number): string | undefined {
   if (address.includes(":")) {
     if (bits > 64) return undefined;
@@ -82,7 +82,7 @@ export function prefixLengthOf(name: string): number | undefined {
   return bits < (name.includes(":") ? 64 : 32) ? bits : undefined;
 }
 
-/** One spelling of an address or a network in CIDR notation: `192.0.2.7/24` → `192.0.2.0/24`, `192.0.2.7/32` → `192.0.2.7`. */
+/** Canonical form of an address or CIDR network: `192.0.2.7/24` → `192.0.2.0/24`, `192.0.2.7/32` → `192.0.2.7`. */
 export function normaliseRange(range: string): string {
   const address = normaliseAddress(range.split("/")[0] ?? "");
   const bits = prefixLengthOf(range);

@@ -19,7 +19,7 @@ import type { RegulatorState } from "./state.ts";
 import type { AdmittedRecord, RegulatorRecord } from "./types.ts";
 
 const FORMAT = "redoubt traffic regulator checkpoint 1";
-/** Entries of a log in one text. */
+/** Log entries per serialised string. */
 const ENTRIES_PER_TEXT = 500;
 const LIST_MAX = 10_000_000;
 
@@ -31,11 +31,13 @@ interface SmallState {
   readonly quarantine: ReturnType<RegulatorState["attribution"]["quarantine"]["export"]>;
   readonly facts: ReturnType<RegulatorState["logs"]["facts"]["export"]>;
   readonly unqualified: ReturnType<RegulatorState["logs"]["exportInvalid"]>;
-  /** Absent in checkpoints of before requests could be held. */
+  /** Absent in checkpoints that predate held requests. */
   readonly held?: readonly HeldEntry[];
 }
 
-/** Grows also by what is not journalled, so a replay may know less of it; all of it only makes the regulator more careful. */
+/**
+ * State that also grows without journal records, so a replay may recover less. It only makes the regulator stricter.
+ */
 interface CarefulState {
   readonly orders: readonly string[];
   readonly discarded: readonly string[];
@@ -72,7 +74,7 @@ export function takeCheckpoint(regulator: RegulatorState): Checkpoint {
     .text(FORMAT)
     .integer(regulator.records)
     .text(JSON.stringify(small));
-  // The first attempt is not journalled by itself: it may have been dispatched.
+  // The first attempt has no journal record, so assume that it was dispatched.
   const pending = [...logs.allPending()].map(({ record, attempt }) => ({ record, attempt: Math.max(1, attempt) }));
   writeEntries<Pending>(writer, pending);
   logs.saveVerified(writer);
@@ -91,7 +93,7 @@ export function takeCheckpoint(regulator: RegulatorState): Checkpoint {
   return { through: regulator.records, parts: [writer.finish(), memory.finish(), ...logs.evictedKeys.save()] };
 }
 
-/** Into a regulator that has taken nothing in yet. Throws on bytes that are no checkpoint of this version. */
+/** Restores into a fresh regulator. Throws if the bytes are not a checkpoint of this version. */
 export function restoreCheckpoint(
   regulator: RegulatorState,
   parts: readonly Uint8Array[],
@@ -136,7 +138,7 @@ export function restoreCheckpoint(
   regulator.records = through;
 }
 
-/** Whether two checkpoints stand for the same state, but for what only makes the regulator more careful. */
+/** Whether two checkpoints hold the same state, ignoring {@link CarefulState} and the key tables. */
 export function isSameState(one: Checkpoint, other: Checkpoint): boolean {
   const [left, right] = [one.parts[0], other.parts[0]];
   assert(left && right, "a checkpoint has two parts");

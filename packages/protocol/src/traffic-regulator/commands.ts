@@ -37,7 +37,7 @@ const PAYLOAD_SHOWN_MAX = 16_384;
 
 export function onConfiguration(regulator: RegulatorState, configuration: RegulatorConfigurationMessage): void {
   if (regulator.wanted && configuration.version < regulator.wanted.version) return;
-  // The manager repeats itself: only what says something new is journalled.
+  // The manager resends its configuration, so only changes are journalled.
   const isNews = !regulator.wanted || contentOf(regulator.wanted) !== contentOf(configuration);
   applyConfiguration(regulator, configuration);
   if (isNews) append(regulator, { kind: "configuration", configuration });
@@ -46,7 +46,7 @@ export function onConfiguration(regulator: RegulatorState, configuration: Regula
 const contentOf = (configuration: RegulatorConfigurationMessage): string =>
   JSON.stringify({ ...configuration, version: 0 });
 
-/** Of the journal: what it says, without what follows from it. */
+/** Restores a journalled configuration without its side effects. */
 export function restoreConfiguration(regulator: RegulatorState, configuration: RegulatorConfigurationMessage): void {
   regulator.wanted = configuration;
   regulator.leases.link.masters = configuration.masters;
@@ -65,7 +65,7 @@ export function applyConfiguration(regulator: RegulatorState, configuration: Reg
   applyVersionChoice(regulator, configuration.application);
   const gone = regulator.leases.servers.configure(configuration.executionServers, regulator.step.wall);
   for (const process of gone) {
-    // Another process of its name: it has ended, and nobody has said how. Without one the manager has taken it out itself.
+    // A replaced process exited for an unknown reason. One without a successor was removed by the manager.
     const isReplaced = configuration.executionServers.some(({ server }) => server === process.server);
     if (isReplaced) onProcessGone(regulator, process, "replaced by the configuration manager");
     else loseAttempts(regulator, process);
@@ -76,7 +76,7 @@ export function applyConfiguration(regulator: RegulatorState, configuration: Reg
   startRuns(regulator);
 }
 
-/** Of messages and journals of before there was an allow list. */
+/** The default for messages and journals that predate the allow list. */
 const NOBODY = { principals: [], addresses: [] } as const;
 
 const takeAllowed = (
@@ -135,7 +135,7 @@ function carryOut(regulator: RegulatorState, { kind }: ReviewDecision, plan: Rev
     if (kind === "release") reportEvent(regulator, { kind: "requestExonerated", requestId, clientId, signatures });
     review(regulator, requestId, STATE_AFTER[kind], order);
   }
-  // A released request runs under its own ID, hence at most once however often that is ordered.
+  // A released request runs under its own ID, so it runs at most once even if the command is repeated.
   for (const held of plan.readmitted) readmit(regulator, held);
   for (const held of plan.rejected) endHold(regulator, held);
   for (const { entry, runsAs } of plan.reruns) rerun(regulator, entry, runsAs);
@@ -146,7 +146,7 @@ export function rememberCommand(regulator: RegulatorState, order: string): void 
   trimOldest(regulator.orders, ORDERS_KEPT_MAX);
 }
 
-/** A new request with an id derived from the old: it too takes effect at most once; the old key keeps its rejection. */
+/** Reruns under an ID derived from the old one, so it too takes effect at most once. The old key stays rejected. */
 function rerun(regulator: RegulatorState, entry: MalformedEntry, requestId: RequestId): void {
   const { dependencies, logs } = regulator;
   const { clientId, operation, inputText, inputDigest, address } = entry;
@@ -193,7 +193,7 @@ function entriesOf(
   limit: number,
 ): Readonly<Record<string, unknown>>[] {
   const { logs } = regulator;
-  // About one request everything is told that is remembered of it.
+  // A query for one request also returns its trace.
   const trace = requestId === undefined ? undefined : traceOf(regulator, requestId);
   if (log === "L2") {
     const entries = requestId === undefined ? logs.newestVerified(limit, clientId) : [logs.verified(requestId)];

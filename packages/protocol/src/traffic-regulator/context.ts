@@ -27,21 +27,21 @@ export interface Settings {
 }
 
 export interface BaseContext {
-  /** The step under way: its clocks and what it puts out. */
+  /** The current step: its clocks and output effects. */
   readonly step: { now: number; wall: number; effects: TrafficRegulatorEffect[] };
   readonly dependencies: TrafficRegulatorDependencies;
   readonly settings: Settings;
-  /** The version that admits requests now. Everything about a request is asked of its own version (`applicationOf`). */
+  /** The version that admits new requests. For an existing request, use its own version (`applicationOf`). */
   application: RegulatedApplication;
   readonly applications: Applications<RegulatedApplication>;
-  /** What the manager wants; undefined until it is known. */
+  /** The manager's configuration; undefined until it is known. */
   wanted: RegulatorConfigurationMessage | undefined;
-  /** Epoch of this regulator's primacy; 0 before. */
+  /** The epoch in which this regulator became primary; 0 until then. */
   epoch: Epoch;
   /** Another regulator took over: this one admits and dispatches nothing any more. */
   demoted: boolean;
   readonly traffic: TrafficCounters;
-  /** Records of the journal, those put out included. */
+  /** Number of journal records, including those just appended. */
   records: number;
 }
 

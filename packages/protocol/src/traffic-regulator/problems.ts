@@ -77,7 +77,7 @@ export const describeProblems = (problems: readonly FieldProblem[]): string =>
     .map(({ field, expected, got }) => `${field || "(body)"}: expected ${expected}${got ? `, got ${got}` : ""}`)
     .join("; ");
 
-/** A refusal at the door. `counted` names it for traffic counters and L1. */
+/** A refusal at admission. `counted` is its name in traffic counters and L1. */
 export interface Refusal {
   readonly problem: ProblemName;
   readonly counted: string;

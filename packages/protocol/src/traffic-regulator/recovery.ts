@@ -17,20 +17,20 @@ import { RERUN_KEY_PREFIX } from "./review-plan.ts";
 import type { RegulatorState } from "./state.ts";
 import type { AdmittedRecord, QuarantinedRecord, RegulatorRecord } from "./types.ts";
 
-/** Among so many replies there is one that was written, which every member must hold. */
+/** Number of recent replies searched for a write, which every member must hold. */
 const RECENT = 64;
 
-/** Takes in records in their order; nothing is done about them before {@link begin}. */
+/** Applies records in order. Nothing acts on them until {@link begin}. */
 export function replay(regulator: RegulatorState, records: readonly (RegulatorRecord | DamagedRecord)[]): void {
   for (const record of records) {
-    // There is nobody to ask what was there, and what follows would mean something else without it.
+    // No peer can supply the record, and later records would be misread without it.
     if (record.kind === "damaged") throw new Error(`record ${regulator.records} of the journal is damaged`);
     applyRecord(regulator, record);
     regulator.records += 1;
   }
 }
 
-/** The journal is taken in. */
+/** Starts the regulator once the journal has been replayed. */
 export function begin(regulator: RegulatorState): void {
   regulator.started = true;
   regulator.leases.link.hasLedBefore = regulator.records > 0;
@@ -139,7 +139,7 @@ function takeAdmitted(regulator: RegulatorState, record: AdmittedRecord): void {
   const request = recoverRequest(regulator, record);
   logs.admit(request);
   assign(regulator, request, request.attempt);
-  // A released one was counted when it came.
+  // A released request was counted when it first arrived.
   if (record.operation !== GENESIS_OPERATION && !record.released)
     regulator.lifecycle.quota.add(record.clientId, record.admittedAt);
 }
@@ -158,11 +158,11 @@ function takeQuarantine(
 
 export function recoverRequest(regulator: RegulatorState, record: AdmittedRecord): PendingRequest {
   const access = findAccess(applicationOf(regulator, record), record.operation, record.inputText, record.clientId);
-  // An operation that a new contract no longer has: members will refuse it, and it ends by the ordinary rules.
+  // If the contract no longer has the operation, members refuse the request and the usual rules apply.
   const known = "problem" in access ? { clusters: [0], home: 0 } : access;
   const internal = internalKind(record);
   const request = makePending(regulator, record, known, internal, noteRecovered(regulator, record));
-  // The first attempt is not journalled by itself: it may have been dispatched.
+  // The first attempt has no journal record, so assume that it was dispatched.
   request.attempt = 1;
   return request;
 }

@@ -134,7 +134,7 @@ function isNews(input: TrafficRegulatorInput): boolean {
   return input.message.kind !== "stream" || input.message.slots.length > 0;
 }
 
-/** Whatever came in before is taken in; nothing leaves before the start. */
+/** Applies the checkpoint and journal. Nothing is sent before the start. */
 function loadJournal(
   regulator: RegulatorState,
   { initial }: TrafficRegulatorConfiguration,
@@ -153,7 +153,7 @@ function loadJournal(
   }
 }
 
-/** What it has taken in is whole although it has not started: a backup keeps it before it takes over. */
+/** A backup that is taking over has complete state before it starts, and checkpoints it first. */
 const succeeds = ({ leases }: RegulatorState): boolean => leases.link.replaces !== undefined;
 
 function succeed(
@@ -211,7 +211,7 @@ function abandon(regulator: RegulatorState, exchange: string): void {
   if (index >= 0) request.exchanges.splice(index, 1);
 }
 
-/** The sender's component is authenticated by the link, and so checked again here: one table, two places. */
+/** Routes by the sender's component, which the link authenticates. This checks the sender table a second time. */
 function routeMessage(
   regulator: RegulatorState,
   refusals: RefusalTally,
@@ -260,7 +260,7 @@ function routeMessage(
   }
 }
 
-/** Judging one request may settle what others wait for: until nobody gains anything any more. */
+/** Judging one request may unblock others, so this repeats until none is left. */
 function judgeAll(regulator: RegulatorState): void {
   for (const request of regulator.lifecycle.toJudge) {
     regulator.lifecycle.toJudge.delete(request);
@@ -268,7 +268,7 @@ function judgeAll(regulator: RegulatorState): void {
   }
 }
 
-/** What the step collected leaves together. */
+/** Sends the messages batched during the step. */
 function flush(regulator: RegulatorState): void {
   sendEpochChanges(regulator, chooseHolder);
   sendOutcomeQuestions(regulator);

@@ -1,13 +1,13 @@
 /** A request as the driver hands it to the traffic regulator's core. Types only. */
 
-/** One field of an input that is not as the contract wants it. `field` is a JSON pointer ("" = the whole body). */
+/** An input field that violates the contract. `field` is a JSON pointer ("" = the whole body). */
 export interface FieldProblem {
   readonly field: string;
   readonly expected: string;
   readonly got?: string;
 }
 
-/** Something is wrong with the text of the request itself: not JSON, too large, not as the contract wants it. */
+/** The request body is invalid: not JSON, too large, or in violation of the contract. */
 export interface InputProblem {
   readonly status: 400 | 413 | 415;
   /** Sentence for the client; names the field and what was expected. */
@@ -21,7 +21,7 @@ export interface EndUser {
   readonly id: string | null;
 }
 
-/** A request of a client at the door. */
+/** A client's request, before admission. */
 export interface AdmitRequest {
   /** Names the HTTP exchange (or the simulator's) that waits for the answer; unique while it waits. */
   readonly exchange: string;

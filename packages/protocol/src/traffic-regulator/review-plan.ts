@@ -117,7 +117,7 @@ function planRelease(regulator: RegulatorState, plan: ReviewPlan, rerun: boolean
   if (rerun) for (const entry of plan.entries) planRerun(regulator, plan, entry);
 }
 
-/** The new request's ID derives from the old one's, so it takes effect at most once however often it is ordered. */
+/** The new request's ID derives from the old one's, so it takes effect at most once even if the command is repeated. */
 function planRerun({ dependencies, logs, application }: RegulatorState, plan: ReviewPlan, entry: MalformedEntry): void {
   const { requestId, clientId, operation, inputText, inputDigest } = entry;
   // A held request that is being rejected is not rerun: the masters may not have closed its ID yet.

@@ -25,9 +25,9 @@ export interface RegulatorState extends BaseContext {
   readonly attribution: AttributionState;
   readonly leases: LeasesState;
   readonly logs: RequestLogs;
-  /** Orders of the manager carried out already, newest last. */
+  /** The manager's commands that have already been executed, newest last. */
   readonly orders: Set<string>;
-  /** The journal is taken in; before that nothing is done. */
+  /** True once the journal has been replayed. Nothing is done before that. */
   started: boolean;
 }
 

@@ -2,7 +2,7 @@
 import type { Epoch } from "@redoubt/shared";
 
 export interface RegulatorStatus {
-  /** True while requests are admitted: primary, everything settled, first objects verified. */
+  /** True while requests are admitted: primary, all domains settled, and genesis verified. */
   readonly ready: boolean;
   /** True while too few replicas or masters are reachable to decide requests: clients get 503. */
   readonly isBelowQuorum: boolean;
@@ -12,7 +12,7 @@ export interface RegulatorStatus {
   readonly requestTotals: Readonly<Record<string, number>>;
   /** The version of the application under which requests are admitted. */
   readonly applicationVersion: string;
-  /** Of the latest configuration from the manager. */
+  /** Version of the latest configuration from the manager. */
   readonly configurationVersion: number;
   /** Epoch of this regulator's primacy; 0 while it is not the primary. */
   readonly epoch: Epoch;

@@ -17,14 +17,14 @@ export class TrafficCounters {
     this.#changed = true;
   }
 
-  /** One message along an edge of the topology. Talk with masters and managers goes on in idle hours: it is no change. */
+  /** Counts a message on a topology edge. Traffic with masters and managers continues when idle, so it is no change. */
   countEdge(from: string, to: string): void {
     const name = this.#nameOfEdge(from, to);
     this.#totals.set(name, (this.#totals.get(name) ?? 0) + 1);
     if (!IDLE_ENDS.has(from) && !IDLE_ENDS.has(to)) this.#changed = true;
   }
 
-  /** Made once: every message is counted. */
+  /** Cached, because every message is counted. */
   #nameOfEdge(from: string, to: string): string {
     const known = this.#edges.find((edge) => edge.from === from && edge.to === to);
     if (known) return known.name;

@@ -46,11 +46,11 @@ export type TrafficRegulatorInput =
       readonly reading: ProcessorReading;
     })
   /**
-   * Is to take the place of the regulator whose lease has this epoch. What was taken in so far may be a copy of its logs: the own journal
-   * has so many records of it.
+   * Take over from the regulator whose lease has this epoch. The state so far may be a copy of its logs; `records` is
+   * the length of the local journal.
    */
   | (Instant & { readonly kind: "succeed"; readonly epoch: Epoch; readonly records: RecordNumber })
-  /** The client has gone away; the request goes on. */
+  /** The client has disconnected. The request continues. */
   | (Instant & { readonly kind: "abandoned"; readonly exchange: string })
   /** `GET /v1/requests/{id}`: answered with `respond`, to the owner only. */
   | (Instant & {
@@ -63,7 +63,7 @@ export type TrafficRegulatorInput =
       readonly requestId: string;
     });
 
-/** Answer of an exchange; an outward effect like `send`: it leaves after every earlier `append`. */
+/** The response to an exchange. Like `send`, it is held back until every earlier `append` is durable. */
 export interface RespondEffect {
   readonly kind: "respond";
   readonly exchange: string;
@@ -104,9 +104,9 @@ export type PublishedFact =
 export type TrafficRegulatorEffect =
   | CommonEffect<RegulatorRecord>
   | RespondEffect
-  /** What could this process do lately? Its node agent is to say; no answer is one too. */
+  /** Asks the node agent for the process's CPU use. The absence of an answer is also informative. */
   | { readonly kind: "lookAt"; readonly server: ServerName; readonly incarnation: string }
-  /** The masters' lease is another regulator's: this one can do nothing unless it may take that one's place (`succeed`). */
+  /** Another regulator holds the lease. This one can do nothing unless it takes over (`succeed`). */
   | { readonly kind: "passedOver"; readonly server: ServerName; readonly epoch: Epoch }
   | { readonly kind: "publish"; readonly fact: PublishedFact };
 
@@ -118,20 +118,20 @@ export interface AdmittedRecord {
   readonly key: string;
   readonly address: string;
   readonly operation: string;
-  /** The version that admitted it, on which it is served to its end. */
+  /** The version that admitted it, which serves it to completion. */
   readonly applicationVersion: string;
   readonly inputText: string;
   readonly inputDigest: Digest;
   /** Milliseconds since 1970; `now` of every ticket of this request. */
   readonly admittedAt: number;
   readonly seed: Digest;
-  /** It was held in L1, and an administrator let it out: L1 → L3. */
+  /** It was held in L1 and released by an administrator: L1 → L3. */
   readonly released?: true;
 }
 
-/** Of a request that is held in L1: until when, and what is needed to admit it once more under the same id. */
+/** The expiry of a hold in L1, and what is needed to readmit the request under the same ID. */
 export interface Hold {
-  /** Milliseconds since 1970; then it is rejected. */
+  /** When it is rejected, in milliseconds since 1970. */
   readonly until: number;
   readonly home: ObjectClusterNumber;
   readonly admittedAt: number;
@@ -140,7 +140,7 @@ export interface Hold {
   readonly attempts: number;
 }
 
-/** L3 → L2: the reply that left, word for word. */
+/** L3 → L2: the exact reply that was sent. */
 export interface VerifiedRecord {
   readonly kind: "verified";
   readonly requestId: RequestId;
@@ -169,18 +169,18 @@ export interface QuarantinedRecord {
   readonly executionServer: string;
   /** Signature that matched, where one did. */
   readonly signature?: string;
-  /** False: nobody is blamed or blocked (breaker, acceptance test that dies). */
+  /** False if nobody is blamed or blocked (circuit breaker, crashing acceptance test). */
   readonly blamed: boolean;
-  /** Rejected, and its sender neither blocked nor its input learned: nothing but time speaks against it. */
+  /** Rejected without a block or signature, because timeouts are the only evidence against it. */
   readonly spared?: true;
   /** Confirmed on distinct processes: it exceeded a limit, or its handler threw. No signature is learned from it. */
   readonly failure?: "oversize" | "thrown";
   readonly at: number;
-  /** Held for a person: the masters have not closed its id. */
+  /** Held for review. The masters have not closed its ID. */
   readonly hold?: Hold;
 }
 
-/** L1, class `unqualified`: never got as far as a request id worth keeping; never blocks, never teaches. */
+/** L1, class `unqualified`: an invalid or unauthorised request without an ID. It causes no block or signature. */
 export interface InvalidRequestRecord {
   readonly kind: "unqualified";
   readonly clientId: string;
@@ -201,12 +201,12 @@ export interface DomainRecord {
   readonly holder: ServerName;
   readonly members: readonly ServerName[];
   readonly faultsTolerated: number;
-  /** Where they differ from the members. */
+  /** The wanted members, if they differ from the current ones. */
   readonly wanted?: readonly ServerName[];
   readonly settled: boolean;
 }
 
-/** What a circuit is for. */
+/** The check that a circuit covers. */
 export interface CircuitName {
   readonly applicationVersion: string;
   readonly operation: string;
@@ -220,7 +220,7 @@ export interface Circuit extends CircuitName {
   readonly withheld: number;
 }
 
-/** Journal records; the regulator's state is rebuilt by taking them in again in their order. */
+/** Journal records. Replaying them in order rebuilds the regulator's state. */
 export type RegulatorRecord =
   | AdmittedRecord
   /** Second and later attempts, before they are dispatched: attempt numbers never repeat. */
@@ -232,13 +232,13 @@ export type RegulatorRecord =
   | { readonly kind: "holdEnding"; readonly requestId: RequestId }
   /** The masters have closed the id of a held request. */
   | { readonly kind: "holdEnded"; readonly requestId: RequestId }
-  /** L3 → nowhere: nothing was dispatched, the id had its outcome before the window. */
+  /** Dropped from L3 without a dispatch, because the ID had its outcome before the window. */
   | { readonly kind: "withdrawn"; readonly requestId: RequestId }
   | {
       readonly kind: "blocked";
       readonly principal?: string;
       readonly address?: string;
-      /** Absent where a person ordered it. */
+      /** Absent if an administrator created the block. */
       readonly requestId?: RequestId;
       readonly reason: string;
       readonly at: number;
@@ -272,10 +272,12 @@ export type RegulatorRecord =
   | { readonly kind: "genesisDone"; readonly applicationVersion: string }
   /** The version that admitted a withheld request was replaced: it is served by this one. */
   | { readonly kind: "passedOn"; readonly requestId: RequestId; readonly applicationVersion: string }
-  /** How many requests the version of this order of the manager has admitted. */
+  /** Number of requests admitted by the version that the manager's command `order` selected. */
   | { readonly kind: "trial"; readonly order: number; readonly admitted: number }
   | { readonly kind: "breaker"; readonly circuit: Circuit }
-  /** Decisions up to `through` are taken in; `domains` is the placement then, `heads` each cluster's last change beyond doubt. */
+  /**
+   * Decisions through `through` are applied. `domains` is the placement then, `heads` each cluster's last final change.
+   */
   | {
       readonly kind: "placement";
       readonly through: Slot;
@@ -286,7 +288,7 @@ export type RegulatorRecord =
 export interface RegulatedOperation {
   /** Roles of the principal that may call it; empty: everybody with a key. */
   readonly allow: readonly string[];
-  /** How long a quarantined request is held for a person, milliseconds; absent: it is rejected at once. */
+  /** How long a quarantined request is held for review, in milliseconds. If absent, it is rejected immediately. */
   readonly holdMs?: number;
   /** CPU time it may use; absent: what its deadline allows. */
   readonly cpuMs?: number;
@@ -298,11 +300,11 @@ export interface RegulatedOperation {
 export interface RegulatedApplication extends ApplicationPort {
   /** The operation of that name, or undefined; total for names that a client chose. */
   operationOf(name: string): RegulatedOperation | undefined;
-  /** What is wrong with an input (canonical JSON text); empty when it is as the contract wants it. */
+  /** The contract violations in an input (canonical JSON text); empty if it is valid. */
   validate(operation: string, inputText: string): readonly FieldProblem[];
   /** The roles "user" and "anonymous" are those of end users. */
   readonly hasUsers?: boolean;
-  /** Names of the contract's first objects. */
+  /** Names of the contract's initial objects. */
   readonly genesisObjects: readonly string[];
 }
 
@@ -317,30 +319,30 @@ export interface TrafficRegulatorDependencies {
 
 /** When a domain is overloaded, and how much must be known to split it. */
 export interface OverloadRules {
-  /** Requests at its holder at a time. */
+  /** Number of concurrent requests at its holder. */
   readonly running: number;
-  /** For so long without a break, milliseconds. */
+  /** How long that load must be sustained, in milliseconds. */
   readonly sustainedMs: number;
-  /** Requests looked at. */
+  /** Minimum number of recent requests needed to plan a split. */
   readonly requestsMin: number;
 }
 
 export interface TrafficRegulatorConfiguration {
   readonly self: ServerName;
   readonly masters: readonly ServerName[];
-  /** The version the cluster was made with: it admits requests until the manager has chosen another. */
+  /** The cluster's initial version. It admits requests until the manager chooses another. */
   readonly application: RegulatedApplication;
-  /** Further versions that are at hand from the start. */
+  /** Other versions that are loaded from the start. */
   readonly otherVersions?: readonly RegulatedApplication[];
-  /** Who gets facts and traffic counters; default `configuration-manager-1`. */
+  /** Recipients of events and traffic counters; default `configuration-manager-1`. */
   readonly managers?: readonly ServerName[];
-  /** Taken until the manager sends one (or the journal holds one). */
+  /** Used until the manager sends a configuration, unless the journal holds one. */
   readonly initial?: RegulatorConfigurationMessage;
   /** How long a client waits before it gets 504, milliseconds; default 10 000. */
   readonly clientDeadlineMs?: number;
-  /** Undecided requests before 503; default `LIMITS.pendingRequestsMax`. */
+  /** Pending requests before 503; default `LIMITS.pendingRequestsMax`. */
   readonly pendingRequestsMax?: number;
-  /** Undecided requests of one client before 429; default `LIMITS.pendingRequestsPerClientMax`. */
+  /** Pending requests of one client before 429; default `LIMITS.pendingRequestsPerClientMax`. */
   readonly pendingRequestsPerClientMax?: number;
   /** How long replies are remembered, milliseconds since admission; default `LIMITS.idempotencyWindowMs`. */
   readonly windowMs?: number;

@@ -5,23 +5,23 @@
 import { DIGEST_BYTES, digestAt, putDigest } from "./hexadecimal.ts";
 
 const textEncoder = new TextEncoder();
-/** A byte order mark is a character like any other: were it dropped, a text would become another each time it is written and read. */
+/** Keeps a byte order mark. Dropping it would change a string on every round trip. */
 const textDecoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /**
- * Small writers take their room from a common block, because an array of its own costs more than what is written into it. Bytes that
- * {@link ByteWriter.finish} gave stay what they are, unless they are given back.
+ * Small writers allocate from a shared block, because allocating an array costs more than filling it. Bytes returned by
+ * {@link ByteWriter.finish} stay unchanged until `giveBack` is called.
  */
 const BLOCK_BYTES = 65_536;
 const SMALL_BYTES_MAX = 4_096;
-/** Texts up to this many characters are written one by one, which for them is faster than the encoder. */
+/** Strings up to this length are written character by character, which is faster than the encoder. */
 const SHORT_TEXT = 80;
 
 interface Block {
   readonly bytes: Uint8Array;
   readonly buffer: ArrayBuffer;
   readonly view: DataView;
-  /** Everything from here on is free. */
+  /** Offset of the first free byte. */
   used: number;
 }
 
@@ -32,7 +32,7 @@ function newBlock(size: number): Block {
 
 let common = newBlock(BLOCK_BYTES);
 
-/** One with so much room. */
+/** Returns a block with at least `capacity` free bytes. */
 function blockFor(capacity: number): Block {
   if (capacity > SMALL_BYTES_MAX) return newBlock(capacity);
   if (common.used + capacity > BLOCK_BYTES) common = newBlock(BLOCK_BYTES);
@@ -43,7 +43,7 @@ export class ByteWriter {
   #block: Block;
   #bytes: Uint8Array;
   #view: DataView;
-  /** Where in the block this writer's room starts, the next byte goes, and its room ends. */
+  /** Offsets in the block: start of this writer's region, next byte, and end of the region. */
   #start: number;
   #at: number;
   #end: number;
@@ -58,7 +58,7 @@ export class ByteWriter {
     this.#block.used = this.#end;
   }
 
-  /** Takes room for `bytes` more and says where it is. */
+  /** Reserves `bytes` more bytes and returns their offset. */
   #room(bytes: number): number {
     if (this.#at + bytes > this.#end) this.#grow(bytes);
     const at = this.#at;
@@ -66,7 +66,7 @@ export class ByteWriter {
     return at;
   }
 
-  /** Into the room behind it where that is free; else it moves. */
+  /** Extends the region in place if the space after it is free; otherwise moves it. */
   #grow(bytes: number): void {
     const length = this.#at - this.#start;
     const capacity = Math.max((this.#end - this.#start) * 2, length + bytes);
@@ -112,7 +112,7 @@ export class ByteWriter {
     return this;
   }
 
-  /** Undefined for a text that is long or has characters beyond ASCII; what is written then counts for nothing. */
+  /** Returns undefined for a long or non-ASCII string; the caller must then ignore the bytes written. */
   #writeShort(value: string, at: number): number | undefined {
     const { length } = value;
     if (length > SHORT_TEXT) return undefined;
@@ -133,7 +133,7 @@ export class ByteWriter {
     return this.u32(value.length).raw(value);
   }
 
-  /** Without a length: what another writer has written. */
+  /** Appends already encoded bytes, without a length prefix. */
   raw(value: Uint8Array): this {
     const at = this.#room(value.length);
     this.#bytes.set(value, at);
@@ -155,21 +155,21 @@ export class ByteWriter {
 
   /** What was written. Nothing may be written after it. */
   finish(): Uint8Array {
-    // The rest of the room goes back, if nobody has taken any behind it.
+    // Release the unused part of the region, unless another writer has allocated after it.
     if (this.#block.used === this.#end) this.#block.used = this.#at;
     this.#end = this.#at;
     return new Uint8Array(this.#block.buffer, this.#start, this.#at - this.#start);
   }
 
-  /** After {@link finish}: nobody needs those bytes any more, and the next writer may have their room. */
+  /** Call after {@link finish}, once the bytes are no longer needed, so that the next writer can reuse the space. */
   giveBack(): void {
     if (this.#block.used === this.#at) this.#block.used = this.#start;
   }
 }
 
 /**
- * The newest short texts that were read, by a hash of their bytes: names of servers, operations and versions come again in every
- * message, dozens of times a request. Only texts within ASCII, whose characters are their bytes.
+ * Size of the cache of recently decoded short strings, indexed by a hash of their bytes. Server, operation and version
+ * names recur dozens of times per request. Only ASCII is cached, because its characters equal its bytes.
  */
 const KNOWN_TEXTS = 4_096;
 const knownTexts: string[] = new Array(KNOWN_TEXTS).fill("");
@@ -179,7 +179,7 @@ function isTextAt(text: string, bytes: Uint8Array, at: number): boolean {
   return true;
 }
 
-/** Throws a TypeError on bytes that are no UTF-8. */
+/** Throws a TypeError on invalid UTF-8. */
 function textAt(bytes: Uint8Array, at: number, length: number): string {
   if (length > SHORT_TEXT) return textDecoder.decode(bytes.subarray(at, at + length));
   let hash = length;
@@ -228,7 +228,7 @@ export class ByteReader {
   integer(): number {
     const high = this.u32();
     const low = this.u32();
-    // Apart, so that a small number is not kept as a floating-point one, in memory of its own.
+    // A separate path keeps small integers from becoming heap-allocated doubles.
     if (high === 0) return low;
     const value = high * 0x1_0000_0000 + low;
     if (!Number.isSafeInteger(value)) throw new RangeError("integer out of range");
@@ -259,7 +259,7 @@ export class ByteReader {
     const count = this.u32();
     if (count > countMax) throw new RangeError(`list of ${count}, at most ${countMax} expected`);
     if (count > this.#buffer.length - this.#at) throw new RangeError("truncated");
-    // One that grows has room for seventeen, and most have two items.
+    // Preallocated: a growing array reserves 17 slots, and most lists have two items.
     const items = new Array<Item>(count);
     for (let index = 0; index < count; index++) items[index] = read();
     return items;
@@ -270,8 +270,8 @@ export class ByteReader {
   }
 }
 
-/** UTF-8 bytes of a text. */
+/** Encodes a string as UTF-8. */
 export const utf8 = (text: string): Uint8Array => textEncoder.encode(text);
 
-/** Text of UTF-8 bytes. Throws a TypeError on bytes that are none. */
+/** Decodes UTF-8. Throws a TypeError on invalid input. */
 export const fromUtf8 = (bytes: Uint8Array): string => textDecoder.decode(bytes);

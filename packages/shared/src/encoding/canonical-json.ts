@@ -15,5 +15,5 @@ export function canonicalJson(value: unknown): string {
   return `{${fields.join(",")}}`;
 }
 
-/** The value as everybody reads it who has only its text: with its keys in their one order. */
+/** The value as a reader of its canonical JSON sees it, with sorted keys. */
 export const inCanonicalOrder = (value: unknown): unknown => JSON.parse(canonicalJson(value)) as unknown;

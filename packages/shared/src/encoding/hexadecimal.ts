@@ -1,12 +1,12 @@
-/** Digests between their two forms: 64 lower-case hexadecimal digits in the cores, 32 bytes in frames, journals and tables. */
+/** Converts digests between 64 lower-case hexadecimal digits (cores) and 32 bytes (frames, journals, tables). */
 export const DIGEST_BYTES = 32;
 
 const CODE_OF = Array.from("0123456789abcdef", (digit) => digit.charCodeAt(0));
 const NO_DIGIT = 0xff;
-/** By code of the character. A table, because a processor cannot guess whether the next digit of a digest is a letter. */
+/** Indexed by character code. A lookup table avoids an unpredictable branch between digits and letters. */
 const DIGIT_OF = new Uint8Array(0x1_0000).fill(NO_DIGIT);
 for (const [digit, code] of CODE_OF.entries()) DIGIT_OF[code] = digit;
-/** Used again for every digest that is read. */
+/** Scratch buffer, reused for every digest read. */
 const DIGEST_CODES: number[] = Array.from({ length: 2 * DIGEST_BYTES }, () => 0);
 
 const digitAt = (text: string, index: number): number => DIGIT_OF[text.charCodeAt(index)] as number;
@@ -18,7 +18,7 @@ export function isDigestText(text: string): boolean {
   return digits < 16;
 }
 
-/** Writes its 32 bytes from `at` on. False for a text that is no digest: what was written then means nothing. */
+/** Writes the digest's 32 bytes at `at`. Returns false for an invalid digest, leaving garbage there. */
 export function putDigest(bytes: Uint8Array, at: number, digest: string): boolean {
   if (digest.length !== 2 * DIGEST_BYTES) return false;
   let digits = 0;
@@ -38,11 +38,11 @@ export function digestAt(bytes: Uint8Array, at: number): string {
     DIGEST_CODES[index * 2] = CODE_OF[byte >>> 4] as number;
     DIGEST_CODES[index * 2 + 1] = CODE_OF[byte & 15] as number;
   }
-  // In one piece: a text put together bit by bit stays a tree of its pieces until somebody reads it.
+  // Built in one call: concatenation would leave a rope that must be flattened on first use.
   return String.fromCharCode.apply(undefined, DIGEST_CODES);
 }
 
-/** The number that so many digits of a digest make, from one on; 13 at most. */
+/** Parses `digits` hexadecimal digits (at most 13) of a digest, starting at `from`. */
 export function numberInDigest(digest: string, from: number, digits: number): number {
   let number = 0;
   for (let index = from; index < from + digits; index++) number = number * 16 + (digitAt(digest, index) & 15);

@@ -16,7 +16,7 @@ export interface StoredValue {
 export const composeStored = (schemaVersion: number, text: string): string =>
   schemaVersion === FIRST_SCHEMA_VERSION ? text : `${schemaVersion}:${text}`;
 
-/** Total: what is no JSON is for the reader of `text` to find out. */
+/** Never throws. The caller validates the JSON in `text`. */
 export function parseStored(bytes: string): StoredValue {
   const found = PREFIX.exec(bytes);
   if (!found) return { schemaVersion: FIRST_SCHEMA_VERSION, text: bytes };

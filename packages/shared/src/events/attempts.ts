@@ -5,11 +5,11 @@
 export const attemptActs = [
   "read-file",
   "write-file",
-  /** A connection, a listening socket, a datagram or a name looked up. */
+  /** A connection, a listening socket, a datagram or a DNS lookup. */
   "network",
   /** A connection to one of the cluster's own databases. */
   "database",
-  /** Another program. */
+  /** Starting another program. */
   "process",
   /** A signal to a process that is not its own. */
   "signal",
@@ -17,33 +17,33 @@ export const attemptActs = [
   /** A thread beyond the limit, or one that would not be confined. */
   "thread",
   "native-code",
-  /** The kernel's filter ended the process. */
+  /** The kernel's system call filter killed the process. */
   "system-call",
-  /** Computation while no request was inside. */
+  /** CPU use while no request was running. */
   "computation",
 ] as const;
 
 export type AttemptAct = (typeof attemptActs)[number];
 
-/** Who saw an attempt: the watch inside the worker, the execution server's shell, or the kernel. */
+/** What detected an attempt: the monitor inside the worker, the execution server's driver, or the kernel. */
 export const attemptWitnesses = ["worker", "shell", "kernel"] as const;
 export type AttemptWitness = (typeof attemptWitnesses)[number];
 
-/** What an execution server tells of an attempt in one of its workers. */
+/** An execution server's report of an attempt in one of its workers. */
 export interface AttemptReport {
   /** Milliseconds since 1970, on the server's clock. */
   readonly at: number;
   readonly act: AttemptAct;
-  /** What it was aimed at: a path, an address, a name. At most {@link ATTEMPT_TARGET_LENGTH_MAX} characters. */
+  /** A path, an address or a name. At most {@link ATTEMPT_TARGET_LENGTH_MAX} characters. */
   readonly target: string;
   readonly witness: AttemptWitness;
   /** Operation and request in which it happened, where that is known. */
   readonly operation: string | null;
   readonly requestId: string | null;
-  /** Equal attempts in one report. */
+  /** Number of identical attempts in this report. */
   readonly count: number;
 }
 
 export const ATTEMPT_TARGET_LENGTH_MAX = 200;
-/** Different attempts in one report. */
+/** Maximum number of distinct attempts in one report. */
 export const ATTEMPTS_PER_REPORT_MAX = 32;

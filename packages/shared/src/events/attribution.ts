@@ -10,16 +10,16 @@ export const guiltyParties = [
   "execution-server",
   "state-replica",
   "acceptance-test-server",
-  /** The routine itself ends, or seems to be wrong: nobody is blamed. */
+  /** The test routine itself crashes or appears faulty. Nobody is blamed. */
   "acceptance-test",
-  /** Messages were late or lost, or nobody can be told guilty: nobody is blamed. */
+  /** Messages were late or lost, or the culprit cannot be identified. Nobody is blamed. */
   "network",
 ] as const;
 export type GuiltyParty = (typeof guiltyParties)[number];
 
 export interface AttributionVoice {
   readonly server: ServerName;
-  /** Of the change, which covers the C1 of every version (docs/PROTOCOL.md §2); of the result in a shadow run. */
+  /** Digest of the change, which covers every version's C1 (docs/PROTOCOL.md §2), or of a shadow run's result. */
   readonly digest: Digest;
   /** pass, fail or unable; null when it did not test. */
   readonly verdict: string | null;
@@ -34,15 +34,15 @@ export interface AttributionRun {
   readonly epoch: number;
   /** Milliseconds since 1970. */
   readonly at: number;
-  /** From its dispatch until then, on the regulator's monotonic clock. */
+  /** Time since its dispatch, on the regulator's monotonic clock. */
   readonly lastedMs: number;
-  /** `inside`: it ran in a process that ended, and may have nothing to do with it. */
+  /** `inside`: it was running in a process that crashed, and may not be the cause. */
   readonly outcome: "failed" | "inside" | "passed" | "inconclusive";
   readonly check: string;
   readonly detail: string;
   readonly members: readonly AttributionVoice[];
   readonly acceptance: readonly AttributionVoice[];
-  /** Changes for which a right signature of the server was shown; two for one ticket are proof. */
+  /** Changes shown to carry the server's valid signature. Two for one ticket prove equivocation. */
   readonly signed: readonly Digest[];
 }
 

@@ -3,7 +3,7 @@
  * unverified, so it marks the node as suspect but stops nothing.
  */
 
-/** Tools whose reports are understood. */
+/** Tools whose report format is supported. */
 export const DETECTORS = ["aide", "auditd", "falco", "suricata", "wazuh"] as const;
 export type Detector = (typeof DETECTORS)[number];
 
@@ -16,10 +16,10 @@ export interface DetectorFeed {
   readonly file: string;
 }
 
-/** What a tool found, as often as it said so since the last report. */
+/** One finding of a tool, with its number of occurrences since the last report. */
 export interface DetectorFinding {
   readonly severity: "notice" | "warning";
-  /** One line for people: the rule, and what it is about. */
+  /** A human-readable line: the rule and its subject. */
   readonly text: string;
   readonly count: number;
 }
@@ -27,18 +27,18 @@ export interface DetectorFinding {
 export const FINDINGS_PER_REPORT_MAX = 20;
 export const FINDING_LENGTH_MAX = 300;
 
-/** Findings that the manager has not confirmed yet; the same ones under the same number until it has. */
+/** Findings that the manager has not acknowledged yet. They are resent under the same number until it does. */
 export interface DetectorFindings {
   readonly number: number;
   readonly findings: readonly DetectorFinding[];
-  /** Findings beyond those that are kept. */
+  /** Number of findings dropped beyond the limit. */
   readonly more: number;
 }
 
-/** How a file is being followed. */
+/** Status of a followed file. */
 export interface DetectorReport {
   readonly feedId: string;
-  /** Why nothing can be read; null: all is well. */
+  /** Why the file cannot be read; null if it can. */
   readonly problem: string | null;
   /** When something was last written there, as far as this agent has seen (ms since 1970). */
   readonly lastLineAt: number | null;
@@ -47,7 +47,7 @@ export interface DetectorReport {
   readonly unreadable: number;
   /** The start of the last of them, with long tokens masked. */
   readonly lastUnreadable?: string | undefined;
-  /** Bytes that were passed over, because too much came at once. */
+  /** Bytes skipped because too much was written at once. */
   readonly skippedBytes: number;
   readonly found?: DetectorFindings | undefined;
 }

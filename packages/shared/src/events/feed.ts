@@ -9,7 +9,7 @@ import { ATTEMPT_TARGET_LENGTH_MAX, attemptActs, attemptWitnesses } from "./atte
 import { SERVER_COMPONENTS } from "../components.ts";
 import { misbehaviourActs } from "./misbehaviour.ts";
 
-/** How urgent an event is. "critical" means that tolerance is used up or something wrong may have got out. */
+/** How urgent an event is. "critical" means that no fault tolerance is left or a wrong reply may have been released. */
 export const feedSeverities = ["info", "notice", "warning", "critical"] as const;
 export const feedSeveritySchema = z.enum(feedSeverities);
 export type FeedSeverity = z.infer<typeof feedSeveritySchema>;
@@ -27,7 +27,7 @@ export const serverStates = ["starting", "up", "suspect", "down", "stopping", "d
 export const serverStateSchema = z.enum(serverStates);
 export type ServerState = z.infer<typeof serverStateSchema>;
 
-/** Why a request was quarantined: the kind of evidence, not the sentence. */
+/** Why a request was quarantined, as a category of evidence. */
 export const quarantineReasons = [
   "signature",
   "rule",
@@ -62,7 +62,7 @@ const count = z.int().nonnegative();
 const envelope = {
   /** Position in the feed, from 1, without holes. */
   number: z.int().positive(),
-  /** When the manager recorded the fact, ISO 8601 UTC. */
+  /** When the manager recorded the event, ISO 8601 UTC. */
   at: time,
   severity: feedSeveritySchema,
 };
@@ -71,7 +71,7 @@ function event<Kind extends string, Payload extends z.core.$ZodLooseShape>(kind:
   return z.object({ ...envelope, kind: z.literal(kind), ...payload });
 }
 
-/** The catalogue. A new kind of fact is one more line here, and the compiler then finds every place that must know it. */
+/** The catalogue. After a new kind is added here, the compiler finds every place that must handle it. */
 export const feedEventSchema = z.discriminatedUnion("kind", [
   event("node.state", {
     node: name,
@@ -95,7 +95,7 @@ export const feedEventSchema = z.discriminatedUnion("kind", [
     verdict: z.enum(["suspected", "convicted", "exonerated"]),
     cause: sentence,
   }),
-  /** Refused, and logged with what proves it. */
+  /** The action was refused and logged with its evidence. */
   event("server.misbehaved", {
     server: name,
     component: feedComponentSchema,
@@ -109,7 +109,7 @@ export const feedEventSchema = z.discriminatedUnion("kind", [
     count,
     cause: sentence,
   }),
-  /** The application's code tried, in a worker of an execution server, what it may not; it got nothing (ADR 0015). */
+  /** Application code in a worker attempted a forbidden action, which was blocked (ADR 0015). */
   event("worker.attempt", {
     server: name,
     node: name,
@@ -118,10 +118,10 @@ export const feedEventSchema = z.discriminatedUnion("kind", [
     witness: z.enum(attemptWitnesses),
     operation: name.nullable(),
     requestId: hash.nullable(),
-    /** Equal attempts since the last event about them. */
+    /** Number of identical attempts since the last event about them. */
     count,
   }),
-  /** A replica's scrub found bytes on its disk that are not those that were written, or has written them again. */
+  /** A replica's scrub found or repaired corrupt bytes on its disk. */
   event("storage.damage", {
     server: name,
     node: name,
@@ -183,9 +183,9 @@ export const feedEventSchema = z.discriminatedUnion("kind", [
     incidentId: name,
     title: sentence,
     subject: name,
-    /** What kind of thing went wrong, such as `disk-full`. */
+    /** The kind of problem, such as `disk-full`. */
     about: name.optional(),
-    /** The node of the server that it is about. */
+    /** The node of the affected server. */
     node: name.optional(),
     detail: sentence.optional(),
   }),
@@ -217,7 +217,7 @@ export const feedEventSchema = z.discriminatedUnion("kind", [
     requestId: hash,
     summary: sentence,
   }),
-  /** Requests are admitted under another version of the application from now on, or one has proved itself. */
+  /** Another application version now admits requests, or a version has passed its canary period. */
   event("application.changed", {
     hash,
     version: count,
@@ -226,7 +226,7 @@ export const feedEventSchema = z.discriminatedUnion("kind", [
     by: name,
     cause: sentence,
   }),
-  /** Open: failures of this check are withheld, because the acceptance test is the suspect. */
+  /** While open, failures of this check are not blamed on clients, because the acceptance test is suspected. */
   event("breaker.changed", {
     applicationVersion: hash,
     operation: name,
@@ -252,7 +252,7 @@ export type FeedEvent = z.infer<typeof feedEventSchema>;
 export type FeedEventKind = FeedEvent["kind"];
 export type FeedEventOf<Kind extends FeedEventKind> = Extract<FeedEvent, { kind: Kind }>;
 
-/** What a producer hands to the feed, which gives it number and time. */
+/** An event as a producer submits it. The feed assigns its number and time. */
 export type FeedFact = FeedEvent extends infer Each
   ? Each extends FeedEvent
     ? Omit<Each, "number" | "at">
@@ -283,7 +283,7 @@ export const trafficCountersSchema = z.object({
 });
 export type TrafficCounters = z.infer<typeof trafficCountersSchema>;
 
-/** First message on a new socket: where the feed stands. `oldest` > the reader's cursor + 1 means "load everything again". */
+/** First message on a new socket: the feed's range. If `oldest` > the reader's cursor + 1, the reader must reload. */
 export const feedGreetingSchema = z.object({
   latest: count,
   oldest: count,
@@ -291,7 +291,7 @@ export const feedGreetingSchema = z.object({
 });
 export type FeedGreeting = z.infer<typeof feedGreetingSchema>;
 
-/** Handshake of the console feed: everything after this number is wanted; absent means "only what is new". */
+/** Handshake of the console feed: requests all events after this number, or only new ones if it is absent. */
 export const feedHandshakeSchema = z.object({ after: count.optional() });
 
 /** Socket.IO event names from the manager to a reader, for both ends. */

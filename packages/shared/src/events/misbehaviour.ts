@@ -5,7 +5,7 @@
 export const misbehaviourActs = [
   /** Two different changes for one ticket. */
   "equivocation",
-  /** A change that reached some members only, although the others were in hearing. */
+  /** A change that reached only some members, although the others were reachable. */
   "partial-multicast",
   /** A version that does not continue the newest one, or names one that nobody has. */
   "version-jump",
@@ -17,34 +17,34 @@ export const misbehaviourActs = [
   "foreign-lease",
   /** The ticket of another server. */
   "foreign-ticket",
-  /** No genuine ticket at all; told in multiples of {@link FORGED_TICKETS_ALARM}. */
+  /** No valid ticket; reported in multiples of {@link FORGED_TICKETS_ALARM}. */
   "forged-ticket",
   "read-outside-scope",
   "write-outside-scope",
-  /** A request that is recorded already, again and again. */
+  /** Repeated submission of a request that is already recorded. */
   "replayed-request",
   "malformed",
   /** Far more messages than its tickets explain. */
   "flood",
   /** A reply or result nobody asked this server for. */
   "fabricated-reply",
-  /** Another client's confidential text, told in parts by several replies. */
+  /** Another client's confidential data, leaked in parts over several replies. */
   "leak-in-parts",
   /** A verdict from an acceptance test server that was not designated for the request. */
   "duplicate-reply",
-  /** A tester's verdict on a change, against those of t+1 others; an acceptance test server's, against a majority of them. */
+  /** A verdict that contradicts t+1 other testers, or a majority of the acceptance test servers. */
   "false-verdict",
   /** A tester that passes what t+1 others fail for an access they logged. */
   "omitted-log",
-  /** A tester that holds the change, answers, and gives no verdict while others do; told only when it goes on. */
+  /** A tester that holds the change and answers, but gives no verdict while others do. Reported only if persistent. */
   "withheld-verdict",
-  /** A member's text of a reply that is not the one whose digest it names, or not the one that t+1 members name. */
+  /** A member's reply text that does not match its own digest, or the digest reported by t+1 members. */
   "forged-reply",
   /** A member's answer that is not what the execution server signed. */
   "contradicts-signature",
   /** A member's checksum of what it stores is not the masters': its copy is damaged, or it lies. */
   "corrupt-copy",
-  /** A member's list of undecided changes that no right member can have. */
+  /** A list of pending changes that no correct member could have. */
   "impossible-list",
 ] as const;
 

@@ -7,9 +7,9 @@ import type { Epoch, ServerName } from "../ids.ts";
 
 /** Something that happened to a request. */
 export type RequestEventSeen =
-  /** Read again from the journal after a restart: what was before is not known. */
+  /** Restored from the journal after a restart. Earlier hops are unknown. */
   | { readonly kind: "restored" }
-  /** The state it came into, and the event that brought it there. */
+  /** The state it entered, and the event that caused the transition. */
   | { readonly kind: "entered"; readonly state: string; readonly because: string }
   | {
       readonly kind: "dispatched";
@@ -21,12 +21,12 @@ export type RequestEventSeen =
       /** In a worker process of its own (suspect lane). */
       readonly alone: boolean;
     }
-  /** A member says that it holds the change; with its verdict when it tested it. */
+  /** A member reports that it holds the change, with its verdict if it tested it. */
   | {
       readonly kind: "acknowledged";
       readonly attempt: number;
       readonly server: ServerName;
-      /** First digits of the change's digest: members that hold the same change say the same. */
+      /** Prefix of the change digest, equal among members that hold the same change. */
       readonly change: string;
       /** False: it was only confirmed (read-only requests). */
       readonly durable: boolean;
@@ -59,14 +59,14 @@ export type RequestEventSeen =
   | { readonly kind: "convicted"; readonly server: ServerName; readonly evidence: string }
   /** The masters' decision arrived. */
   | { readonly kind: "decided"; readonly decision: "verified" | "closed"; readonly attempt: number | null }
-  /** The same request came again with its key: it waits with the first, or gets the logged reply. */
+  /** A retry with the same key arrived. It waits with the original, or gets the logged reply. */
   | { readonly kind: "repeated" }
   /** Clients were answered. */
   | {
       readonly kind: "answered";
       readonly status: number;
       readonly exchanges: number;
-      /** Of them repetitions, which are told so by a header. */
+      /** How many of the exchanges were retries, which a response header marks. */
       readonly repeated: number;
       readonly because: "all-members" | "masters" | "closed" | "expired" | "patience" | "logged" | "withheld" | "held";
     };
@@ -82,6 +82,6 @@ export interface RequestTraceSeen {
   /** Where the request came from; empty for one that the regulator made itself. */
   readonly host: string;
   readonly hops: readonly RequestHop[];
-  /** How many more there were than are kept. */
+  /** Number of hops dropped beyond the limit. */
   readonly omitted: number;
 }

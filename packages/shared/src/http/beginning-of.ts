@@ -1,6 +1,6 @@
 /** Reads only the first bytes of a response, because an untrusted server may send any amount. */
 
-/** As text; closes what is left of it. */
+/** Returns the first bytes as a string and cancels the rest of the body. */
 export async function beginningOf({ body }: Response, bytesMax: number): Promise<string> {
   const reader = body?.getReader();
   const chunks: Uint8Array[] = [];

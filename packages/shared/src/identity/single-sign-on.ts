@@ -1,4 +1,4 @@
-/** The identity provider by which people log in, as the manager keeps it and the console uses it. */
+/** Single sign-on provider settings, stored by the manager and used by the console. */
 import { z } from "zod";
 import { roles } from "./roles.ts";
 
@@ -13,9 +13,9 @@ const provider = z.strictObject({
     .refine((url) => url.startsWith("https:") || LOOPBACK.test(new URL(url).hostname), "expected https://"),
   clientId: word(300),
   secret: word(2_000),
-  /** Addresses count as verified of which the provider does not say whether they are. */
+  /** Treats an email address as verified when the provider does not state whether it is. */
   trustsAddresses: z.boolean().optional(),
-  /** What the provider tells of a person and decides the role of who was not invited; without it nobody else comes in. */
+  /** The claim that determines the role of an uninvited user. Without it, only invited users can log in. */
   claim: word(100).optional(),
   /** Role by value of the claim. */
   roles: z.record(z.string().max(300), z.enum(roles, `expected one of ${roles.join(", ")}`)).optional(),
@@ -33,12 +33,12 @@ const wholeMapping = {
 };
 
 export const singleSignOnSchema = provider.refine(isWhole, wholeMapping);
-/** As somebody sets it up again: the secret may be the one before. */
+/** Settings as submitted. The secret may be omitted to keep the current one. */
 export const newSingleSignOnSchema = provider.partial({ secret: true }).refine(isWhole, wholeMapping);
 
 export type SingleSignOnSettings = z.infer<typeof singleSignOnSchema>;
 
-/** Where the provider sends people back to, below the console's address. */
+/** The redirect path, relative to the console's address. */
 export const SINGLE_SIGN_ON_CALLBACK = "/api/auth/single-sign-on/callback";
-/** In the data folder's secrets. */
+/** File name in the data folder's secrets directory. */
 export const SINGLE_SIGN_ON_FILE = "single-sign-on.json";

@@ -8,9 +8,9 @@ export type MemberAnswerMessage = {
   readonly kind: "memberAnswer";
   readonly summary: ChangeSummary;
   readonly changeDigest: Digest;
-  /** What was fetched from this member under the ticket, where anything was. Counts where t+1 members say it. */
+  /** Objects fetched from this member under the ticket, if any. An access counts once t+1 members report it. */
   readonly accesses?: readonly LoggedAccess[];
-  /** Ordered by the regulator after the reply was released: tested whatever the masters have decided. */
+  /** An audit requested by the regulator after release. The test runs regardless of the masters' decision. */
   readonly audit?: boolean;
 };
 export type RecordMessage = {

@@ -7,7 +7,7 @@ import type { ReviewEffects } from "./review.ts";
 import type { DamageEvent } from "./state-master.ts";
 import type { StreamMessage } from "./state-replica.ts";
 
-/** Regulator → manager: a numbered fact, repeated until acknowledged. */
+/** Regulator → manager: numbered events, resent until acknowledged. */
 export type RegulatorFactsMessage = {
   readonly kind: "regulatorFacts";
   readonly facts: readonly NumberedFact[];
@@ -31,7 +31,7 @@ export type RegulatorFact =
       readonly executionServer: string;
       readonly payload: string;
       readonly state: "rejected" | "held";
-      /** Milliseconds since 1970: when what is held will be rejected. */
+      /** When the held request will be rejected, in milliseconds since 1970. */
       readonly heldUntil?: number;
       readonly evidence: Readonly<Record<string, unknown>>;
     }
@@ -46,12 +46,12 @@ export type RegulatorFact =
       readonly kind: "hostBlocked";
       readonly principal?: string;
       readonly address?: string;
-      /** Absent where a person ordered it. */
+      /** Absent if an administrator created the block. */
       readonly requestId?: RequestId;
       readonly reason: string;
       /** Milliseconds since 1970; absent: until it is lifted. */
       readonly until?: number;
-      /** The order, whose name says who gave it. */
+      /** Name of the command, which identifies who issued it. */
       readonly by?: string;
     }
   | {
@@ -93,12 +93,12 @@ export type RegulatorFact =
       readonly incarnation: string;
       readonly requestId: RequestId;
       readonly evidence: string;
-      /** What found the failure, where a shadow run confirmed it. */
+      /** The detector that found the failure, if a shadow run confirmed it. */
       readonly detector?: string;
     }
-  /** Where a failure's attribution ended, with everything that led there. */
+  /** The result of fault attribution, with its evidence. */
   | ({ readonly kind: "attributed" } & Attribution)
-  /** Something no right server does was refused, and by whom it was seen; told again when much more of it has come. */
+  /** An action that no correct server takes was refused. Reported again when the count has grown substantially. */
   | {
       readonly kind: "misbehaviour";
       readonly server: ServerName;
@@ -111,7 +111,7 @@ export type RegulatorFact =
       /** Changes in question; two that bear the server's signature are proof. */
       readonly changeDigests: readonly Digest[];
       readonly reporters: readonly ServerName[];
-      /** t+1 members say so, or signatures prove it. */
+      /** Reported by t+1 members, or proved by signatures. */
       readonly confirmed: boolean;
       /** How often it was seen so far. */
       readonly count: number;
@@ -129,11 +129,11 @@ export type RegulatorFact =
       readonly applicationVersion: string;
       readonly operation: string;
       readonly check: string;
-      /** The version to go back to; absent where this one replaced none. */
+      /** The rollback target; absent if this version replaced none. */
       readonly previousVersion?: string;
-      /** Requests that had been condemned by the same check before; taken back. */
+      /** Number of earlier requests whose classification as malformed by this check was revoked. */
       readonly retracted: number;
-      /** The operation is on trial: one request was enough. */
+      /** Set if the operation is in its canary period, when one failed request opens the circuit. */
       readonly fault?: { readonly requestId: RequestId; readonly detail: string };
     }
   | {
@@ -143,9 +143,9 @@ export type RegulatorFact =
       readonly check: string;
       readonly cause: string;
     }
-  /** Requests in turn were late and nobody was at fault: no server is replaced for it, and fewer requests are admitted at a time. */
+  /** Consecutive requests were late and nobody was at fault. No server is replaced, and fewer requests are admitted. */
   | { readonly kind: "machineSlow"; readonly operations: readonly string[] }
-  /** They are in time again. */
+  /** Requests meet their deadlines again. */
   | { readonly kind: "machineSlowOver"; readonly operations: readonly string[] }
   | {
       readonly kind: "epochOpened";
@@ -158,9 +158,9 @@ export type RegulatorFact =
 
 /** Why a change will never be verified. */
 export const changeEndCauses = [
-  /** Acceptance tests found it wrong. */
+  /** It failed the acceptance tests. */
   "failed",
-  /** It continues a change that ended. */
+  /** It follows an aborted change. */
   "follows",
   /** Its epoch was settled without it: too few members held it. */
   "unsettled",
@@ -169,7 +169,7 @@ export const changeEndCauses = [
 ] as const;
 export type ChangeEndCause = (typeof changeEndCauses)[number];
 
-/** The decision by which a change was ended. */
+/** The decision that aborted a change. */
 export interface ChangeEnd {
   readonly cause: ChangeEndCause;
   readonly slot: Slot;
@@ -188,7 +188,7 @@ export interface ChangeDescription {
   readonly status: "pending" | "verified" | "invalid" | "read";
   /** Admission of its request, milliseconds since 1970. */
   readonly admittedAt: number;
-  /** Of an invalid one. */
+  /** Set only for an invalid change. */
   readonly end?: ChangeEnd;
   readonly writes: readonly VersionReference[];
   /** Empty where reads were not asked for. */
@@ -200,7 +200,7 @@ export type ToConfigurationManager =
   | {
       readonly kind: "logPage";
       readonly query: string;
-      /** Of a previewed or ordered decision. */
+      /** Set for a previewed or applied decision. */
       readonly effects?: ReviewEffects;
       readonly entries: readonly Readonly<Record<string, unknown>>[];
       readonly counts: {
@@ -209,15 +209,15 @@ export type ToConfigurationManager =
         readonly L3: number;
       };
     }
-  /** How the versions of the application stand at the regulator. */
+  /** The regulator's view of the application versions. */
   | {
       readonly kind: "applicationStatus";
-      /** Version under which requests are admitted, and the order of the manager that chose it; 0: the first one. */
+      /** The version that admits requests, and the number of the manager's command that selected it (0 at first). */
       readonly current: string;
       readonly order: number;
-      /** Null: it replaced no other. */
+      /** Null if the version replaced no other. */
       readonly trial: { readonly requests: number; readonly of: number } | null;
-      /** Undecided requests by the version that admitted them. */
+      /** Number of pending requests, by the version that admitted them. */
       readonly inProgress: Readonly<Record<string, number>>;
       /** When each operation was admitted last, milliseconds since 1970. */
       readonly lastUsed: Readonly<Record<string, number>>;
@@ -250,9 +250,9 @@ export type ToConfigurationManager =
         readonly executionServer: ServerName;
         /** Number of its record in the replica's journal; absent for versions that are not verified. */
         readonly record?: number;
-        /** Of an invalid version. */
+        /** Set only for an invalid version. */
         readonly end?: ChangeEnd;
-        /** Only of the version that `bytesOf` named. */
+        /** Set only for the version named by `bytesOf`. */
         readonly bytes?: string;
       }[];
     }
@@ -261,7 +261,7 @@ export type ToConfigurationManager =
       readonly query: string;
       readonly changes: readonly ChangeDescription[];
     }
-  /** Primary master → manager: what members found on their disks, for the administrator. */
+  /** Primary master → manager: disk corruption that members found, for the administrator. */
   | {
       readonly kind: "storageEvents";
       readonly server: ServerName;

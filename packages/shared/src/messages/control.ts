@@ -18,21 +18,21 @@ export interface PeerAddress {
 
 /** Versions of the application by content address. Which of them admits requests only the regulator needs to know. */
 export type ApplicationDirectory = {
-  /** All that were ever chosen: requests and versions of objects may name any of them. */
+  /** Every version ever deployed. Requests and stored objects may refer to any of them. */
   readonly known: readonly string[];
-  /** Those for which workers are to be ready: the current one, the one to go back to, the one that is coming. */
+  /** Versions that need ready workers: the current one, the rollback target and the next one. */
   readonly ready: readonly string[];
 };
 
-/** Manager → everybody: who is where, and whose certificates no longer count. Kept on disk by agents for cold starts. */
+/** Manager → all: peer addresses and revoked certificates. Agents store it on disk for cold starts. */
 export type DirectoryMessage = {
   readonly kind: "directory";
   readonly version: number;
   readonly peers: readonly PeerAddress[];
   readonly revokedSerials: readonly string[];
-  /** Which of the configuration managers manages; absent before one has. */
+  /** The active configuration manager; absent until there is one. */
   readonly manager?: ServerName;
-  /** Absent before the first order: the version the cluster was made with. */
+  /** Absent until the first deployment, meaning the cluster's initial version. */
   readonly applications?: ApplicationDirectory;
 };
 
@@ -41,15 +41,15 @@ export interface ServerOrder {
   readonly server: ServerName;
   readonly component: Component;
   readonly port: number;
-  /** `killed` is `stopped` by SIGKILL, for rehearsals of a crash; neither is started again before it is `running` once more. */
+  /** `killed` is `stopped` by SIGKILL, for crash drills. Neither is restarted until set to `running`. */
   readonly desired: "running" | "stopped" | "killed";
-  /** Changes when the process must be replaced: an agent ends a process of an older incarnation first. */
+  /** Changes when the process must be replaced. The agent stops the older incarnation first. */
   readonly incarnation: string;
   /** Further settings for the process's environment, e.g. the Postgres port of a master. */
   readonly settings: Readonly<Record<string, string>>;
 }
 
-/** A process that is no server of the cluster: it has no certificate and no links. */
+/** A process that is not a cluster server: it has no certificate and no links. */
 export interface CompanionOrder {
   readonly name: "console";
   readonly incarnation: string;
@@ -71,7 +71,7 @@ export type MembershipMessage = {
   readonly signature: string;
 };
 
-/** Agent → manager: make a certificate for this key. */
+/** Agent → manager: requests a certificate for this key. */
 export type CertifyMessage = {
   readonly kind: "certify";
   readonly server: ServerName;
@@ -88,7 +88,7 @@ export type CertificateMessage = {
   readonly serial: string;
 };
 
-/** What is signed of a membership. */
+/** The signed part of a membership. */
 export const membershipText = (membership: Omit<MembershipMessage, "signature">): string =>
   canonicalJson({
     version: membership.version,
@@ -111,26 +111,29 @@ export interface ServerReport {
   readonly evidenceKeyPem: string;
   /** Milliseconds since 1970. */
   readonly since: number;
-  /** How the process before this one ended, when one did. */
+  /** How the previous process exited, if there was one. */
   readonly lastExit?: {
     readonly incarnation: string;
     readonly at: number;
     readonly cause: string;
-    /** Somebody decided that it ends: it did not fail. */
+    /** The process was stopped on purpose and did not fail. */
     readonly isOrdered?: boolean;
   };
 }
 
-/** What a node and its servers use, as its agent reads it a few times a minute. Times only grow: two readings say what was used between them. */
+/**
+ * Resource use of a node and its servers, sampled by its agent a few times a minute. Times are cumulative, so the
+ * difference of two readings is the use between them.
+ */
 export interface NodeFigures {
-  /** Of all processors together, milliseconds. */
+  /** Summed over all CPUs, in milliseconds. */
   readonly busyMs: number;
   readonly idleMs: number;
   /** Of the file system that holds the data folder. */
   readonly diskUsedBytes: number;
-  /** By which a beat of the agent was late, at most, since the reading before. */
+  /** The agent's largest timer lag since the previous reading. */
   readonly lagMs: number;
-  /** With the processes that they started, but for Postgres. */
+  /** Includes their child processes, except Postgres. */
   readonly servers: readonly {
     readonly server: ServerName;
     /** On the host's monotonic clock. */
@@ -153,18 +156,18 @@ export type HealthReportMessage = {
   readonly processes: readonly { readonly name: string; readonly pid: number }[];
   readonly host: { readonly load: number; readonly memoryFreeBytes: number; readonly memoryTotalBytes: number };
   readonly figures?: NodeFigures | undefined;
-  /** Of every file that it follows. */
+  /** One report per followed file. */
   readonly detectors?: readonly DetectorReport[] | undefined;
 };
 
-/** Manager → agent: what was found under this number is recorded. */
+/** Manager → agent: acknowledges the findings with this number. */
 export type FindingsTakenMessage = {
   readonly kind: "findingsTaken";
   readonly feedId: string;
   readonly number: number;
 };
 
-/** `disk-full`: nothing is acknowledged until there is room again. */
+/** `disk-full`: nothing is acknowledged until disk space is free again. */
 export const SERVER_CONDITIONS = ["disk-full"] as const;
 export type ServerCondition = (typeof SERVER_CONDITIONS)[number];
 
@@ -176,7 +179,7 @@ export interface Confinement {
   readonly sentence: string;
 }
 
-/** Server → manager: I am ready / this is what I see; every second (process detector, "who sees whom"). */
+/** Server → manager, every second: readiness and observations, for the failure detector and the connectivity view. */
 export type ServerHealthMessage = {
   readonly kind: "serverHealth";
   readonly server: ServerName;
@@ -184,52 +187,52 @@ export type ServerHealthMessage = {
   readonly pid: number;
   readonly ready: boolean;
   readonly role: string;
-  /** `lagMs`: by which a beat was late, at most, since the report before. */
+  /** `lagMs` is the largest timer lag since the previous report. */
   readonly counters: Readonly<Record<string, number>>;
   /** Postgres and worker processes this server started. */
   readonly processes: readonly { readonly name: string; readonly pid: number }[];
-  /** Messages outside the table of who may send what, links refused and the like. */
+  /** Protocol violations, such as messages that the sender may not send and refused links. */
   readonly violations: readonly { readonly at: number; readonly peer: string; readonly reason: string }[];
-  /** Versions of the application it can serve at once. */
+  /** Application versions that it can serve immediately. */
   readonly applications?: readonly string[] | undefined;
-  /** Something that keeps it from serving although it runs; absent when all is well. */
+  /** A problem that keeps the running server from serving; absent if there is none. */
   readonly condition?: ServerCondition | undefined;
-  /** Of an execution server, as it says itself. */
+  /** Execution servers only; self-reported. */
   readonly confinement?: Confinement | undefined;
-  /** What was tried in its workers since the last report; bounded. */
+  /** Sandbox violations in its workers since the last report; bounded. */
   readonly attempts?: readonly AttemptReport[] | undefined;
   /** Of an execution server: results that came close to a limit since the last report. */
   readonly limitWarnings?: readonly LimitWarning[] | undefined;
 };
 
-/** Manager → agent: freeze (isolate for forensics) or end a process; its own, too, when that is to be replaced. */
+/** Manager → agent: freeze a process for forensics or stop it. Also stops the agent itself for replacement. */
 export type ProcessOrderMessage = {
   readonly kind: "processOrder";
   readonly server: ServerName;
   readonly incarnation: string;
   readonly action: "shutDown" | "isolate";
-  /** Of what is kept of an isolated one. */
+  /** Describes the forensic archive of an isolated process. */
   readonly archive?: { readonly archiveId: string; readonly reason: string; readonly by: string };
 };
 
 /**
- * What the kernel has counted so far of a server's process and everything it started. Two readings say what it could have done
- * between them. Milliseconds.
+ * Cumulative kernel counters for a server's process and its descendants, in milliseconds. Two readings show how much
+ * CPU was available to it between them.
  */
 export interface ProcessorReading {
   /** On the host's monotonic clock. */
   readonly atMs: number;
-  /** CPU time, that of ended children included. */
+  /** CPU time, including that of exited children. */
   readonly usedMs: number;
-  /** Threads that were ready to run and had no processor, added up. */
+  /** Total time that runnable threads waited for a CPU. */
   readonly waitedMs: number;
-  /** Another number whenever the server's own first thread has run since, or is ready to; the same while the process is stopped. */
+  /** Changes whenever the server's main thread has run or is runnable. Constant while the process is stopped. */
   readonly pulse: number;
-  /** Time in which somebody on this host waited for a processor. */
+  /** Time during which any task on this host waited for a CPU. */
   readonly crowdedMs: number;
 }
 
-/** Regulator → agents, about a server that is late: what could it do? Only the agent that runs it answers. */
+/** Regulator → agents: requests a CPU reading for a late server. Only the agent that runs it answers. */
 export type AskProcessorMessage = {
   readonly kind: "askProcessor";
   readonly server: ServerName;
@@ -243,22 +246,22 @@ export type ProcessorMessage = {
   readonly reading: ProcessorReading;
 };
 
-/** Backup → primary regulator: what it lacks of the primary's logs (ADR 0026). */
+/** Backup → primary regulator: the backup's position in the primary's logs (ADR 0026). */
 export type FollowLogsMessage = {
   readonly kind: "followLogs";
-  /** Of the lease under which the logs are written; 0: nothing is known of them yet. */
+  /** Epoch of the lease under which the logs are written; 0 if the backup has none yet. */
   readonly epoch: Epoch;
-  /** So many records of the primary's journal are in what it has … */
+  /** Number of the primary's journal records that the backup's copy covers. */
   readonly through: number;
-  /** … and it has so many bytes of the state after them; null: all, and records are to follow. */
+  /** Bytes received of the snapshot at `through`; null once it is complete and records should follow. */
   readonly offset: number | null;
 };
-/** Primary → backup: a piece of the state after the records below `through`. */
+/** Primary → backup: a chunk of the snapshot that covers the records below `through`. */
 export type LogStateMessage = {
   readonly kind: "logState";
   readonly epoch: Epoch;
   readonly through: number;
-  /** Lengths of the parts that the state has. */
+  /** Lengths of the snapshot's parts. */
   readonly sizes: readonly number[];
   readonly offset: number;
   readonly bytes: Uint8Array;
@@ -269,7 +272,7 @@ export type LogRecordsMessage = {
   readonly epoch: Epoch;
   readonly first: number;
   readonly records: readonly Uint8Array[];
-  /** So many there are by now. */
+  /** Current number of records in the primary's journal. */
   readonly count: number;
   /** The primary is about to stop: a backup should take the client address as soon as it is free. */
   readonly isLeaving?: boolean;

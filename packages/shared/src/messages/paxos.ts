@@ -1,15 +1,15 @@
 /** Messages of the masters among themselves: Multi-Paxos with a stable leader (docs/PROTOCOL.md §3, §8, ADR 0011). */
 import type { ServerName, Slot } from "../ids.ts";
 
-/** Ballots are ordered by round, then by the proposing master's seat. */
+/** Ballots are ordered by round, then by the proposing master's voter ID. */
 export interface Ballot {
   readonly round: number;
   readonly master: number;
 }
 
 /**
- * A master that votes. `identity` names its journal: a server whose journal was lost has another one and is not the
- * master it was. A seat is given once and never again, so that no two journals ever propose under one ballot.
+ * A voting master. `identity` identifies its journal: a server that lost its journal has a new identity and counts as a
+ * different master. A voter ID (`seat`) is never reused, so two journals never propose under one ballot.
  */
 export interface MasterSeat {
   readonly server: ServerName;
@@ -17,16 +17,16 @@ export interface MasterSeat {
   readonly seat: number;
 }
 
-/** Who votes. Counts for the slots after the one that decided it; the first membership is that of the settings. */
+/** The voters. Applies to the slots after the one that decided it; the first membership comes from the settings. */
 export interface MasterMembership {
   readonly seats: readonly MasterSeat[];
   readonly nextSeat: number;
 }
 
-/** Identity of a journal begun at the very first start of its cluster. */
+/** Identity of a journal created when the cluster first started. */
 export const FIRST_IDENTITY = "first";
 
-/** Said in place of an identity by a master that gives no votes for the time being. */
+/** Sent instead of an identity by a master that is not voting at present. */
 export const NO_VOTE = "";
 
 /** Value of a slot: commands as the state master's command type, opaque to Paxos. An empty list fills a gap. */
@@ -34,16 +34,16 @@ export interface PaxosEntry<Command = unknown> {
   readonly slot: Slot;
   readonly ballot: Ballot;
   readonly commands: readonly Command[];
-  /** Milliseconds since 1970 by the leader's clock, for people only. */
+  /** Milliseconds since 1970 by the leader's clock. For display only. */
   readonly at: number;
-  /** A new membership; such an entry is a barrier: nothing is proposed behind it before it is decided. */
+  /** A new membership. The entry is a barrier: no later slot is proposed until it is decided. */
   readonly masters?: MasterMembership;
   /** Slot of the membership it was proposed under; absent: the first. */
   readonly under?: Slot;
 }
 
 export type PaxosMessage =
-  /** Would you vote for me? Asked before a ballot is raised, so that a partitioned master does not depose a working leader. */
+  /** Pre-vote, sent before raising a ballot so that a partitioned master does not depose a working leader. */
   | {
       readonly kind: "preVote";
       readonly ballot: Ballot;
@@ -54,7 +54,7 @@ export type PaxosMessage =
       readonly ballot: Ballot;
       readonly granted: boolean;
       readonly promised: Ballot;
-      /** Whose journal this is said from; absent: {@link FIRST_IDENTITY}. A vote counts for this identity only. */
+      /** Identity of the sender's journal, {@link FIRST_IDENTITY} by default. A vote counts for this identity only. */
       readonly identity?: string;
     }
   | {
@@ -102,16 +102,16 @@ export type PaxosMessage =
       readonly forgetThrough?: Slot;
       /** A majority has everything up to here durably, in their databases too: journals may be cut below. */
       readonly truncateThrough?: Slot;
-      /** Asks for a sign that this ballot still leads; answers carry the number. */
+      /** Requests confirmation that this ballot still leads. Responses echo the number. */
       readonly question?: number;
-      /** There is nothing to decide, and heartbeats get rarer. */
+      /** The leader is idle and sends heartbeats less often. */
       readonly isResting?: boolean;
     }
   | { readonly kind: "catchUp"; readonly fromSlot: Slot }
   | { readonly kind: "decided"; readonly entries: readonly PaxosEntry[] }
-  /** From a master whose state is lost or was cut off below `fromSlot`. */
+  /** Sent by a master whose state is lost or ends below `fromSlot`. */
   | { readonly kind: "wantSnapshot"; readonly fromSlot: Slot }
-  /** Slots through `through` are decided and no longer here one by one: this is what they led to. */
+  /** Slots through `through` are decided and compacted. Offers the resulting state instead. */
   | {
       readonly kind: "snapshotOffer";
       readonly through: Slot;
@@ -121,5 +121,5 @@ export type PaxosMessage =
     }
   | { readonly kind: "fetchSnapshot"; readonly through: Slot; readonly part: number }
   | { readonly kind: "snapshotPart"; readonly through: Slot; readonly part: number; readonly bytes: Uint8Array }
-  /** A leader that ends asks the most advanced peer to lead, without waiting for its silence. */
+  /** Leadership transfer: a stopping leader asks the most advanced peer to lead without waiting for a timeout. */
   | { readonly kind: "takeOver"; readonly ballot: Ballot };

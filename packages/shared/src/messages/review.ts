@@ -33,7 +33,7 @@ export interface SignatureEffect {
 }
 
 export interface ReviewEffects {
-  /** Digest of the effects. An order that carries it is refused when they would be different. */
+  /** Digest of the effects. A command that carries it is refused if the effects would differ. */
   readonly previewId: string;
   /** The requests whose review state changes. */
   readonly requestIds: readonly RequestId[];

@@ -15,7 +15,7 @@ export type ReportMessage = {
   }[];
 };
 export interface PromisedPage {
-  /** Digest of the whole list and of what had been taken in when it was made. */
+  /** Digest of the whole list and of the decisions applied when it was made. */
   readonly listing: Digest;
   /** 0 … count − 1. */
   readonly index: number;
@@ -25,11 +25,11 @@ export type PromisedMessage = {
   readonly kind: "promised";
   readonly epoch: Epoch;
   readonly clusters: readonly ClusterRange[];
-  /** The undecided changes this member holds in those clusters, in the order it accepted them. */
+  /** The pending changes this member holds in those clusters, in the order it accepted them. */
   readonly undecided: readonly ChangeSummary[];
-  /** Of a list that fills more than one message: all pages of one listing together are the list. */
+  /** Set if the list spans several messages. All pages of one listing make up the list. */
   readonly page?: PromisedPage;
-  /** Decisions it has taken in. */
+  /** The last slot whose decisions it has applied. */
   readonly appliedThrough: Slot;
   /** Names the journal the list was made from. */
   readonly identity?: string;
@@ -40,12 +40,15 @@ export type FencedMessage = {
   readonly home: ObjectClusterNumber;
   readonly hasRecord: boolean;
 };
-/** Anybody who follows the decisions → masters. `restarted` once after a start: this process lost its memory of read confirmations. */
+/**
+ * Follower → masters: subscribes to decisions. `restarted` is set once after a start, because the process has lost its
+ * read confirmations.
+ */
 export type FollowMessage = {
   readonly kind: "follow";
   readonly after: Slot;
   readonly restarted: boolean;
-  /** State replicas only: names the sender's journal. Another one than before means that its disk was lost. */
+  /** State replicas only: identifies the sender's journal. A new identity means that its disk was lost. */
   readonly identity?: string;
 };
 /**
@@ -56,19 +59,19 @@ export type ChecksumsMessage = {
   readonly kind: "checksums";
   readonly identity: string;
   readonly pass: number;
-  /** Decisions the sender had taken in when the pass began: the pass covers every object there was then. */
+  /** The sender's last applied slot when the pass began. The pass covers every object that existed then. */
   readonly since: Slot;
   readonly entries: readonly { readonly object: string; readonly number: number; readonly c2: Digest }[];
-  /** With the last message of a pass: how many objects it covered, and the decisions taken in by then. */
+  /** Set in the last message of a pass: the number of objects covered, and the last slot applied by then. */
   readonly end?: { readonly objects: number; readonly appliedThrough: Slot };
 };
-/** State replica → masters, for the administrator: stored bytes that are not what was written. Repeated until acknowledged by `damageNoted`. */
+/** State replica → masters: disk corruption, for the administrator. Resent until acknowledged by `damageNoted`. */
 export type DamageMessage = {
   readonly kind: "damage";
   readonly events: readonly DamageEvent[];
 };
 export type DamageEvent = {
-  /** Counts the sender's events; with `identity` names the event. */
+  /** The sender's sequence number. Together with `identity` it identifies the event. */
   readonly number: number;
   readonly identity: string;
   readonly state: "found" | "repaired";
@@ -98,8 +101,8 @@ export type RequestEpochMessage = {
   readonly faultsTolerated: number;
   readonly invalid: readonly ChangeName[];
   /**
-   * For these clusters alone, not for the whole domains they are in. The asker answers for it that no ticket names the epoch
-   * they have, which must be `epochMax` and settled; the holder must hold nothing else.
+   * Applies to these clusters only, not to their whole domains. The sender guarantees that no ticket names their
+   * current epoch, which must be `epochMax` and settled. The holder must hold nothing else.
    */
   readonly part?: boolean;
 };
@@ -118,14 +121,14 @@ export type ClaimPrimaryMessage = {
   readonly nonce: string;
   /** Key of the masters' ticket entry in the regulator's new epoch, 64 hexadecimal digits; empty for the manager. */
   readonly mastersKey: string;
-  /** Epoch of the lease whose logs the claimant has, when another server holds it: only the newest one can be taken over. */
+  /** On failover, the epoch of the lease whose logs the claimant has. Only the newest lease can be taken over. */
   readonly replaces?: Epoch;
 };
 /** Regulator → masters: who holds the lease? */
 export type AskPrimaryMessage = {
   readonly kind: "askPrimary";
 };
-/** A place among verified versions, newest first: `index` versions of this slot are still to come. */
+/** A position among verified versions, newest first. `index` versions of this slot remain. */
 export type VersionCursor = {
   /** Milliseconds since 1970, of the slot. */
   readonly at: number;
@@ -155,17 +158,17 @@ export type MetadataQueryMessage = {
     /** Newest versions of objects whose names start with `prefix`, by name, at most `limit`, after the name `after`. */
     | { readonly kind: "objects"; readonly prefix: string; readonly limit: number; readonly after?: string }
     | { readonly kind: "versions"; readonly search: VersionSearch }
-    /** Over what is newer than this slot where nothing older is kept by another master (ADR 0022). */
+    /** `from` limits the digest to newer slots, for comparison with a master that pruned older ones (ADR 0022). */
     | { readonly kind: "digest"; readonly from?: Slot }
     | { readonly kind: "placement" };
 };
 
-/** Manager → masters: these are to vote from now on; repeated until they do. Servers come and go one at a time (docs/PROTOCOL.md §8). */
+/** Manager → masters: the desired voters, resent until in effect. They change one at a time (docs/PROTOCOL.md §8). */
 export type ChangeMastersMessage = {
   readonly kind: "changeMasters";
   readonly masters: readonly ServerName[];
 };
-/** Master → master, between the processes: rows of the other's database after a slot, for a database that lost some. */
+/** Master → master, outside the cores: requests database rows after a slot, to repair a database that lost some. */
 export type FetchRowsMessage = {
   readonly kind: "fetchRows";
   readonly after: Slot;
@@ -176,7 +179,7 @@ export type RowsMessage = {
   readonly after: Slot;
   readonly through: Slot;
   readonly rows: readonly { readonly slot: Slot; readonly at: number; readonly payload: Uint8Array }[];
-  /** Of rows up to `reducedThrough` the database that answers keeps only what rebuilding needs (ADR 0022); absent: it keeps all. */
+  /** Rows up to `reducedThrough` are compacted to what a rebuild needs (ADR 0022). Absent if none are. */
   readonly base?: {
     readonly reducedThrough: Slot;
     /** Milliseconds since 1970: the newest time at which one of them was decided. */

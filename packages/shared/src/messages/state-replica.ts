@@ -4,8 +4,8 @@ import type { ClusterRange, SlotDecisions } from "../decisions.ts";
 import type { Digest, Epoch, ObjectClusterNumber, RequestId, ServerName, Slot } from "../ids.ts";
 
 /**
- * Execution server → member. `at` asks for those very versions (shadow run) instead of the newest. The input must be the
- * ticket's: the member works out from it which objects the operation may touch, and denies all others.
+ * Execution server → member. `at` requests specific versions (shadow run) instead of the newest. The input must match
+ * the ticket: the member derives from it which objects the operation may touch, and denies all others.
  */
 export type FetchMessage = {
   readonly kind: "fetch";
@@ -43,12 +43,12 @@ export type AnswerAgainMessage = {
   readonly requests: readonly {
     readonly requestId: RequestId;
     readonly attempt: number;
-    /** When the request was admitted: a regulator that lost its log in a power cut admits it again, and counts its attempts anew. */
+    /** The admission time. A regulator that lost its log in a power cut readmits a request and renumbers attempts. */
     readonly admittedAt?: number;
     readonly test: boolean;
     readonly reply: boolean;
     readonly escalate: boolean;
-    /** Nobody doubts who made the change: the answer needs no signature beside it. */
+    /** The change's origin is not disputed, so the answer needs no signature. */
     readonly undisputed?: true;
   }[];
 };
@@ -58,22 +58,22 @@ export type RedesignateMessage = {
   readonly requestId: RequestId;
   readonly attempt: number;
   readonly acceptanceTestServer: ServerName;
-  /** It tests what was released already, to see whether the others tested right. */
+  /** Retests an already released change to check the other testers. */
   readonly audit?: boolean;
 };
 
 /** Master → member. */
 export type StreamMessage = {
   readonly kind: "stream";
-  /** Everything after this slot … */
+  /** Start of the range of slots, exclusive. */
   readonly after: Slot;
-  /** … up to and with this one is in `slots` (slots without decisions are left out). */
+  /** End of the range, inclusive. `slots` omits slots without decisions. */
   readonly through: Slot;
   readonly slots: readonly SlotDecisions[];
   readonly primary: ServerName;
-  /** Decisions up to this slot are kept nowhere any more: a follower that lacks them needs a state transfer. */
+  /** Decisions up to this slot have been pruned. A follower that lacks them needs a state transfer. */
   readonly prunedThrough?: Slot;
-  /** There is nothing to decide, and signs of life get rarer. */
+  /** The primary is idle and sends heartbeats less often. */
   readonly isResting?: boolean;
 };
 export type PromiseMessage = {
@@ -91,14 +91,14 @@ export type ReportedMessage = {
   readonly digests: readonly Digest[];
 };
 
-/** The primary's answer to `checksums`: these are other versions than the masters verified. */
+/** The primary's response to `checksums`: these versions differ from those that the masters verified. */
 export type ChecksumsDifferMessage = {
   readonly kind: "checksumsDiffer";
   readonly pass: number;
   /** What the masters have at that number. */
   readonly entries: readonly { readonly object: string; readonly number: number; readonly c2: Digest }[];
 };
-/** The primary has told the administrator of the damage up to this event. */
+/** The primary has reported the damage up to this event to the administrator. */
 export type DamageNotedMessage = {
   readonly kind: "damageNoted";
   readonly through: number;
@@ -108,7 +108,7 @@ export type DamageNotedMessage = {
 export type FetchChangesMessage = {
   readonly kind: "fetchChanges";
   readonly digests: readonly Digest[];
-  /** Of the same changes, in the same order: verified ones are found by them. */
+  /** Request IDs of the same changes, in the same order. Verified changes are looked up by them. */
   readonly requestIds: readonly RequestId[];
 };
 export type ChangesMessage = {
@@ -135,24 +135,21 @@ export type DescribeObjectMessage = {
   readonly bytesOf?: Digest;
 };
 
-/**
- * Manager → member: which changes that are not verified it knows, newest first: undecided ones and those that never will
- * be verified. For the state explorer.
- */
+/** Manager → member: lists its pending and aborted changes, newest first, for the state explorer. */
 export type DescribeChangesMessage = {
   readonly kind: "describeChanges";
   readonly query: string;
   readonly executionServer?: ServerName;
   readonly requestId?: RequestId;
-  /** Milliseconds since 1970, inclusive: when they were ended; for undecided ones, when their request was admitted. */
+  /** Inclusive range in milliseconds since 1970, over the abort time or, for pending changes, the admission time. */
   readonly from?: number;
   readonly to?: number;
-  /** Only those ended by this slot or an older one, and no undecided ones. */
+  /** Only changes aborted at or before this slot; excludes pending ones. */
   readonly throughSlot?: Slot;
   readonly limit: number;
-  /** With what they read, and with requests that only read, as far as this member remembers them. */
+  /** Includes read sets and read-only requests, as far as this member remembers them. */
   readonly reads: boolean;
-  /** Verified changes wanted besides, by their requests: what these read and wrote is on the disk. */
+  /** Requests whose verified changes are also wanted. Their reads and writes are loaded from disk. */
   readonly verified: readonly RequestId[];
 };
 

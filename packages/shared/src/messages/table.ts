@@ -1,7 +1,4 @@
-/**
- * All edges together: the message catalogue, and the table of who may send what. A message outside the table
- * closes the link and is reported.
- */
+/** The message catalogue, and the table of who may send what. Any other message closes the link and is reported. */
 import type { Component } from "../components.ts";
 import type { ToAcceptanceTestServer } from "./acceptance-test-server.ts";
 import type { ToConfigurationManager } from "./configuration-manager.ts";

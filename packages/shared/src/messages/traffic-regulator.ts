@@ -25,19 +25,19 @@ export type AnswerMessage = {
   /** This member knew the request id from another attempt: the answer is a hint about that one. */
   readonly known: boolean;
   /**
-   * The change was made when the request was admitted before: a regulator that lost all of that in a power cut counts its attempts anew,
-   * and must blame no server of today for it.
+   * The change stems from an earlier admission of the request. A regulator that lost that admission in a power cut
+   * renumbers its attempts, and must not blame a current server for the change.
    */
   readonly isEarlier?: true;
 };
-/** Member → regulator: it lacks its key of this regulator epoch, and can check no ticket. */
+/** Member → regulator: requests its key for this regulator epoch, without which it cannot check tickets. */
 export type AskTicketKeyMessage = {
   readonly kind: "askTicketKey";
   readonly regulatorEpoch: Epoch;
 };
 /**
- * Member → regulator (basic): the masters have not decided this change for long enough that its acceptance test server may
- * keep its verdict from them; another one should test it.
+ * Member → regulator (basic): requests another tester. The change has been pending so long that its acceptance test
+ * server may be withholding the verdict from the masters.
  */
 export type AskTesterMessage = {
   readonly kind: "askTester";
@@ -122,7 +122,7 @@ export type OutcomesMessage = {
   }[];
 };
 
-/** Master → regulator: who holds the lease; the answer to a question, and to a claim that replaces an older one. */
+/** Master → regulator: the lease holder. Answers `askPrimary`, and a claim that tries to replace an outdated lease. */
 export type PrimaryIsMessage = {
   readonly kind: "primaryIs";
   /** Empty while nobody has ever held it. */
@@ -130,14 +130,17 @@ export type PrimaryIsMessage = {
   readonly epoch: Epoch;
 };
 
-/** Master → regulator: a member's list in a settlement is no possible state of a right one (docs/PROTOCOL.md §4), or its checksums are not the masters'. */
+/**
+ * Master → regulator: a member's list in a settlement is impossible for a correct member (docs/PROTOCOL.md §4), or its
+ * checksums differ from the masters'.
+ */
 export type MemberMisbehavedMessage = {
   readonly kind: "memberMisbehaved";
   readonly member: ServerName;
-  /** Of the settlement; 0 where it is about none. */
+  /** Epoch of the settlement; 0 if none is involved. */
   readonly epoch: Epoch;
   readonly reason: string;
-  /** An impossible list unless it says otherwise. */
+  /** Defaults to `impossible-list`. */
   readonly act?: MisbehaviourAct;
 };
 
@@ -164,36 +167,36 @@ export type RegulatorConfigurationMessage = {
   readonly profile: Profile;
   /** Basic: a of 2a+1 designated acceptance test servers may be faulty. Default 0. */
   readonly acceptanceFaultsTolerated?: number;
-  /** Basic: of the replies released so many percent are tested again by another acceptance test server. Default 2. */
+  /** Basic: percentage of released replies that another acceptance test server retests. Default 2. */
   readonly auditPercent?: number;
   readonly strictPaper: boolean;
   /** Addresses that are never blocked. */
   readonly exemptAddresses: readonly string[];
-  /** Whom no block keeps out: ids of clients, addresses and networks. */
+  /** The allow list: client IDs, addresses and networks that blocks do not apply to. */
   readonly allowed?: { readonly principals: readonly string[]; readonly addresses: readonly string[] };
   /** How long the sender of a quarantined request is blocked, milliseconds; 0: until somebody lifts it. */
   readonly blockMs?: number;
-  /** Absent: the version the cluster was made with. */
+  /** Defaults to the cluster's initial version. */
   readonly application?: ApplicationChoice;
-  /** Absent: whoever fails an operation is at fault from the first request on. */
+  /** If absent, there is no canary period: senders are blamed for failures from the first request on. */
   readonly trial?: TrialRules;
 };
-/** How long failures of a new version of the application are its own fault. */
+/** The canary period, during which failures are attributed to a new application version. */
 export type TrialRules = {
-  /** So many requests of an operation carried out end its trial. */
+  /** Number of completed requests that ends an operation's canary period. */
   readonly answers: number;
-  /** The first version is on trial too, and clients are told what the application did wrong. */
+  /** The first version has a canary period too, and clients receive the details of application errors. */
   readonly isDevelopment: boolean;
 };
-/** Which version of the application admits requests, as the manager recorded it before it said so (I12). */
+/** The application version that admits requests. The manager records the choice before announcing it (I12). */
 export type ApplicationChoice = {
-  /** Names the order: the same version chosen twice is on trial twice. */
+  /** Identifies the command. A version that is selected twice has two canary periods. */
   readonly order: number;
   /** Content address of its bundle. */
   readonly current: string;
-  /** The version it replaced; absent for the first one, which has nothing to go back to. */
+  /** The version it replaced; absent for the first version, which cannot be rolled back. */
   readonly replaces?: string;
-  /** Its first requests, in which the breaker looks at all failures together (docs/PROTOCOL.md §6). */
+  /** Number of initial requests over which the circuit breaker counts all failures together (docs/PROTOCOL.md §6). */
   readonly trialRequests: number;
 };
 /** Manager → regulator: this execution server's process is gone. */
@@ -202,7 +205,7 @@ export type ServerGoneMessage = {
   readonly server: ServerName;
   readonly incarnation: string;
   readonly cause: string;
-  /** The manager had it ended: nothing inside has done that. */
+  /** The manager stopped the process, so no request in it is the cause. */
   readonly isOrdered?: boolean;
 };
 /** Manager → regulator: an administrator's decision on a quarantined request or a block; answered with `regulatorFact`s. */
@@ -216,10 +219,10 @@ export type QuarantineOrderMessage = {
         readonly rerun: boolean;
       }
     | { readonly kind: "confirm"; readonly requestId: RequestId }
-    /** Answered with a `logPage` whose query is the order's name. */
+    /** Answered with a `logPage` whose query is the command's name. */
     | { readonly kind: "decide"; readonly decision: ReviewDecision; readonly previewId?: string }
     | {
-        /** Every block of these names; nothing else. */
+        /** Lifts every block of these names and changes nothing else. */
         readonly kind: "unblock";
         readonly principal?: string;
         readonly address?: string;

@@ -3,7 +3,7 @@
  * title. An application's own checks keep the names that their developers gave them.
  */
 
-/** What each built-in check asks for: it holds, or the request is quarantined. */
+/** The condition that each built-in check requires. A request that violates it is quarantined. */
 const titles: Readonly<Record<string, string>> = {
   // Combinators of acceptance tests.
   conserves: "the total stays the same",
@@ -30,7 +30,7 @@ const titles: Readonly<Record<string, string>> = {
   effects: "effects are within the contract",
   "effects-unjudged": "the acceptance test judges the effects",
   outbox: "deliveries are recorded as asked",
-  // Of the regulator and the replicas.
+  // Checks made by the regulator and the replicas.
   "equal-changes": "all replicas got the same change",
   "incomplete-change": "every replica got the change",
   deadline: "the request meets its deadline",

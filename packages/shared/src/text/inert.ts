@@ -3,7 +3,7 @@
  * Escaping markup is left to whoever renders it. Pure.
  */
 
-/** Code points nobody can see or that change how others are shown; tab and line feed are not among them. */
+/** Code points that are invisible or change how others are displayed, except tab and line feed. */
 const unseen: readonly (readonly [from: number, to: number])[] = [
   [0x00, 0x08], // C0
   [0x0b, 0x1f],

@@ -1,3 +1,3 @@
-/** Commands that messages tell people to type: a name with blanks or quotes stays one word there. */
+/** Quotes a string as one shell word, for commands that messages ask users to type. */
 export const shellWord = (text: string): string =>
   /^[\w./:@%+,=-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;

@@ -140,7 +140,7 @@ const dispatch: Layout<DispatchMessage> = {
   }),
 };
 
-/** In the place of `known`. */
+/** Wire value that takes the place of `known` to encode `isEarlier`. */
 const EARLIER = 2;
 
 const answer: Layout<AnswerMessage> = {
@@ -196,7 +196,7 @@ const report: Layout<ReportMessage> = {
 
 const LAYOUTS = { change, shadowResult, fetch, evidence, executionFailed, dispatch, answer, report } as const;
 
-/** Tag of frames in the general codec of the process around. */
+/** Tag of frames in the driver's general codec. */
 export const GENERAL_TAG = 0;
 
 const byTag = new Map<number, Layout<never>>(Object.values(LAYOUTS).map((layout) => [layout.tag, layout as never]));

@@ -137,7 +137,7 @@ const damage = object({
   at: finite,
 });
 
-/** By kind: everything either of them may send that has no layout of its own. */
+/** Shapes by kind, for every message that either may send and that has no binary layout. */
 const SHAPES: Readonly<Record<string, Shape>> = {
   // To execution servers.
   fetched: object({
@@ -218,6 +218,6 @@ const SHAPES: Readonly<Record<string, Shape>> = {
 
 export const hasShape = (kind: string): boolean => Object.hasOwn(SHAPES, kind);
 
-/** True when every field of the message has the type that its kind says. */
+/** True if every field of the message has the type that its kind requires. */
 export const isOfItsShape = (message: { readonly kind: string }): boolean =>
   hasShape(message.kind) && SHAPES[message.kind]?.(message) === true;

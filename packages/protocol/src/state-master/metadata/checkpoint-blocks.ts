@@ -7,7 +7,7 @@ import { fromUtf8, utf8 } from "@redoubt/shared";
 export const PART_BYTES_MAX = 256 * 1024;
 const FORMAT = 1;
 
-/** Parts of at most {@link PART_BYTES_MAX}; the first says how to put them together again. */
+/** Splits blocks into parts of at most {@link PART_BYTES_MAX}. The first part describes how to reassemble them. */
 export function packBlocks(blocks: readonly Uint8Array[]): Uint8Array[] {
   const parts: Uint8Array[] = [utf8(JSON.stringify([FORMAT, ...blocks.map((block) => block.length)]))];
   for (const block of blocks) {
@@ -33,7 +33,7 @@ export function unpackBlocks(parts: readonly Uint8Array[]): Uint8Array[] {
   });
 }
 
-/** Objects, arrays, texts, numbers, Maps and Sets of them. */
+/** Serialises objects, arrays, strings, numbers, Maps and Sets. */
 export const packJson = (value: unknown): Uint8Array =>
   utf8(
     JSON.stringify(value, (_key, item: unknown) => {
@@ -43,8 +43,8 @@ export const packJson = (value: unknown): Uint8Array =>
   );
 
 /**
- * The same without Maps and Sets, several times as fast: a master makes its checkpoint in one step, and the newest entries of its log
- * are megabytes where requests name hundreds of objects.
+ * Like {@link packJson} without Maps and Sets, and several times faster. A master checkpoints in one step, and its
+ * newest log entries run to megabytes when requests name hundreds of objects.
  */
 export const packPlainJson = (value: unknown): Uint8Array => utf8(JSON.stringify(value));
 
@@ -58,5 +58,5 @@ export const unpackJson = (block: Uint8Array): unknown =>
 export const bytesOf = (numbers: Float64Array): Uint8Array =>
   new Uint8Array(numbers.buffer, numbers.byteOffset, numbers.byteLength);
 
-/** Of bytes that {@link bytesOf} gave on a machine of the same byte order. */
+/** The inverse of {@link bytesOf}, on a machine with the same byte order. */
 export const numbersOf = (bytes: Uint8Array): Float64Array => new Float64Array(bytes.slice().buffer);

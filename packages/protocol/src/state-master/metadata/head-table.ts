@@ -30,7 +30,7 @@ export class HeadTable {
     return row === undefined ? undefined : this.#read(row);
   }
 
-  /** A number that is this object's alone, for ever. */
+  /** The object's row number, which is unique and permanent. */
   rowOf(object: string): number | undefined {
     return this.#rows.get(object);
   }

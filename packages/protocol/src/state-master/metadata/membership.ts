@@ -12,32 +12,32 @@ import type { AdmitCommand, IdentifyCommand } from "../commands.ts";
 import { clusterRecord, type EpochTerms, type MetadataState } from "./metadata-state.ts";
 
 /**
- * What the masters know of one state replica: the name of its journal, and whether that holds everything (`whole`: a
- * member, or admitted to be one), has only fallen behind (`away`), or is another one than it was as a member (`lost`).
+ * The masters' record of one state replica: its journal's identity and state. `whole`: in sync (a member, or admitted
+ * to become one). `away`: lagging. `lost`: its journal is not the one that it had as a member.
  */
 export interface Standing {
   readonly identity: string;
   readonly state: "whole" | "away" | "lost";
 }
 
-/** Names of journals are short; a longer one is nobody's. */
+/** Maximum length of a journal identity. Longer ones are invalid. */
 export const IDENTITY_MAX = 64;
 
-/** Whom the configuration manager wants, 2t+1 servers for `faultsTolerated`. */
+/** The members that the configuration manager wants: 2t+1 servers for `faultsTolerated`. */
 export interface WantedMembers {
   readonly members: readonly ServerName[];
   readonly faultsTolerated: number;
 }
 
-/** Members of a new epoch as the masters seat them. */
+/** The members that the masters choose for a new epoch. */
 export interface Seats {
   readonly members: readonly ServerName[];
   readonly faultsTolerated: number;
-  /** Seats not filled because their members lost their journals, before the first epoch or since: among the t faulty ones. */
+  /** Member slots left empty because their replicas lost their journals. They count among the t faulty members. */
   readonly vacant: number;
 }
 
-/** The different terms in which these clusters are now, the never opened ones left out. */
+/** The distinct current epoch terms of these clusters, excluding clusters that were never opened. */
 function termsOf(state: MetadataState, clusters: Iterable<ObjectClusterNumber>): EpochTerms[] {
   const terms = new Set<EpochTerms>();
   for (const cluster of clusters) {
@@ -48,11 +48,11 @@ function termsOf(state: MetadataState, clusters: Iterable<ObjectClusterNumber>):
 }
 
 /**
- * Seats for a new epoch of these clusters. Undefined when fewer than t+1 could be seated: striking off must not leave a
- * group in which nobody vouches for anything.
+ * Chooses the members of a new epoch for these clusters. Undefined if there would be fewer than t+1, because eviction
+ * must not leave a group without a weak quorum.
  *
- * A member that leaves keeps its seat while the one that replaces it is still gathering the state; t grows only when all
- * 2t+1 of the larger group are seated.
+ * A leaving member stays while its replacement is catching up. t grows only when all 2t+1 of the larger group are
+ * members.
  */
 export function seatMembers(
   state: MetadataState,
@@ -84,15 +84,15 @@ export function seatMembers(
 
 const isLost = (state: MetadataState, server: ServerName): boolean => state.standings.get(server)?.state === "lost";
 
-/** False for what comes from a journal that is not the one the member's standing rests on. */
+/** False for a message from a journal other than the one on record for the member. */
 export function isOfMember(state: MetadataState, server: ServerName, identity: string | undefined): boolean {
   const known = state.standings.get(server);
   return !known || (known.state !== "lost" && (identity === undefined || known.identity === identity));
 }
 
 /**
- * True when a silent member of the ending epoch counts among its faulty ones: its journal is lost, or it is being replaced
- * in a group that is not made smaller. Whoever leaves because fewer are wanted is as good as before.
+ * True if a silent member of the ending epoch counts as faulty: its journal is lost, or it is being replaced in a group
+ * that is not shrinking. A member that leaves because of a scale-down still counts as correct.
  */
 export function isEvicted(
   state: MetadataState,
@@ -104,7 +104,7 @@ export function isEvicted(
   return opening.wanted.faultsTolerated >= ending.faultsTolerated && !opening.wanted.members.includes(member);
 }
 
-/** After an epoch was opened: whoever has no seat anywhere falls behind from here on. */
+/** After an epoch opens, marks replicas that are no longer a member anywhere as lagging. */
 export function forgetUnseated(state: MetadataState): void {
   const terms = new Set(state.clusters.map(({ opened }) => opened));
   const seated = new Set([...terms].flatMap(({ members }) => members));
@@ -113,8 +113,8 @@ export function forgetUnseated(state: MetadataState): void {
 }
 
 /**
- * A replica's journal has this name. The first name heard of a member is believed: before it has been heard, nothing was
- * decided with it. Another name than before ends whatever the server counted for.
+ * Records a replica's journal identity. A member's first identity is trusted, because nothing was decided with it
+ * before. A changed identity means that the journal was lost, and the server no longer counts.
  */
 export function applyIdentify(state: MetadataState, { server, identity }: IdentifyCommand): void {
   const known = state.standings.get(server);
@@ -124,7 +124,7 @@ export function applyIdentify(state: MetadataState, { server, identity }: Identi
   state.standings.set(server, { identity, state: isTrusted ? "whole" : known ? "lost" : "away" });
 }
 
-/** The server holds everything: the next epoch that wants it seats it. */
+/** Marks the server as in sync, so that the next epoch that wants it makes it a member. */
 export function applyAdmit(state: MetadataState, { server, identity }: AdmitCommand): void {
   const known = state.standings.get(server);
   if (known?.identity === identity) state.standings.set(server, { identity, state: "whole" });

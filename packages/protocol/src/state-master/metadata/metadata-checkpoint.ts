@@ -22,7 +22,7 @@ type Small = Omit<MetadataState, "hasher" | "heads" | "outcomes" | "clusters"> &
 
 interface PackedClusters {
   readonly terms: readonly EpochTerms[];
-  /** Epoch opened, epoch settled, head: of each cluster in turn. */
+  /** Per cluster: the opened epoch, the settled epoch and the head. */
   readonly records: readonly (readonly [Epoch, Epoch, Digest])[];
 }
 

@@ -12,7 +12,7 @@ import {
   type OpenEpoch,
 } from "./metadata-state.ts";
 
-/** What every proposal for an epoch must fulfil, whoever asks for it. */
+/** The preconditions of any epoch proposal, whoever requests it. */
 export function isValidOpening(command: Omit<OpenEpochCommand, "kind">): boolean {
   const { clusters, holder, members, faultsTolerated } = command;
   if (!areValidRanges(clusters) || holder === "") return false;
@@ -46,8 +46,8 @@ function extendToDomains(state: MetadataState, command: OpenEpochCommand): Objec
 }
 
 /**
- * May part of a domain get an epoch and a holder of its own? Its epoch is the one named, settled, and by the regulator's word
- * no ticket names it; so an undecided change that touches both sides of the cut could only be a survivor of earlier epochs.
+ * Whether part of a domain may get its own epoch and holder. Its epoch must be the named one and settled, and the
+ * regulator guarantees that no ticket names it. So only a survivor of earlier epochs could span the split.
  */
 function isSeparable(state: MetadataState, { clusters, epochMax, holder }: OpenEpochCommand): boolean {
   for (const cluster of eachCluster(clusters)) {
@@ -66,7 +66,7 @@ export function applyOpenEpoch(state: MetadataState, command: OpenEpochCommand, 
   if (!isValidOpening(command) || isOpeningOutdated(state, command)) return;
   if (command.part && !isSeparable(state, command)) return;
   const clusters = command.part ? [...eachCluster(command.clusters)] : extendToDomains(state, command);
-  // A slot names one epoch, with one holder: a second opening in one slot waits for the asker to ask again.
+  // A slot identifies one epoch with one holder. A second opening in the same slot is dropped and must be retried.
   if (state.openEpochs.has(slot)) return;
   const wanted = { members: command.members, faultsTolerated: command.faultsTolerated };
   const seats = seatMembers(state, clusters, wanted);
@@ -107,8 +107,8 @@ const isVerified = (state: MetadataState, requestId: RequestId, digest: Digest):
 };
 
 /**
- * Ends the undecided changes of the epoch's clusters but the survivors. The proposer classified them as of a slot; if
- * something was verified here since, its result may contradict that and is ignored: the primary classifies again.
+ * Aborts the pending changes of the epoch's clusters, except the survivors. The proposer classified them as of a slot.
+ * If something was verified here since, the result may be stale and is ignored, and the primary classifies again.
  */
 export function applySettle(state: MetadataState, command: SettleCommand, slot: Slot, applied: Applied): void {
   const open = state.openEpochs.get(command.epoch);
@@ -148,7 +148,7 @@ export function applySettle(state: MetadataState, command: SettleCommand, slot: 
 const touches = (open: OpenEpoch, change: MasterChange): boolean =>
   change.links.some(({ cluster }) => inRanges(open.clusters, cluster));
 
-/** Of the proposed survivors those that may still be verified, one after the other, on the verified heads. */
+/** The proposed survivors that can still be verified in sequence on top of the verified heads. */
 function keepContinuing(state: MetadataState, open: OpenEpoch, proposed: readonly MasterChange[]): MasterChange[] {
   const tips = new Map<ObjectClusterNumber, Digest>();
   const requestIds = new Set<RequestId>();

@@ -22,8 +22,8 @@ import {
 } from "./metadata-state.ts";
 
 /**
- * Whether a change may become verified where the verified chains end as `headOf` says. The reporters' votes have been
- * counted by the proposer; this is what must hold whoever proposes (I4, I5, I7).
+ * Whether a change may be verified, given the chain heads from `headOf`. The proposer has counted the votes; these
+ * conditions must hold whoever proposes (I4, I5, I7).
  */
 export function isVerifiable(
   state: MetadataState,
@@ -101,8 +101,8 @@ export function applyClose(state: MetadataState, command: CloseCommand, applied:
 }
 
 /**
- * Whether a server may take the lease: its own, or the newest one of another server whose epoch it names (ADR 0026). Of two that take
- * over at a time one comes too late then, and so does a claim that was on its way for long.
+ * Whether a server may take the lease: its own, or another server's newest one whose epoch it names (ADR 0026). Of two
+ * concurrent takeovers one therefore fails, and so does a long-delayed claim.
  */
 export const mayTake = (
   lease: { readonly server: ServerName; readonly epoch: Epoch } | undefined,

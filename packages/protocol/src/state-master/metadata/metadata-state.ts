@@ -31,7 +31,7 @@ export interface EpochTerms {
   readonly holder: ServerName;
   readonly members: readonly ServerName[];
   readonly faultsTolerated: number;
-  /** Seats lost to members without their journal, among the t faulty ones. */
+  /** Member slots left empty by lost journals. They count among the t faulty members. */
   readonly vacant: number;
   readonly wanted: WantedMembers;
 }
@@ -65,16 +65,16 @@ export interface MetadataState {
   readonly clusters: readonly ClusterRecord[];
   readonly openEpochs: Map<Epoch, OpenEpoch>;
   /**
-   * Undecided changes that the last settlement of their clusters listed. A change touches clusters of one domain only,
-   * and domains are settled whole, so one settlement decides for all clusters of a change at once.
+   * Pending changes listed by the last settlement of their clusters. A change touches only one domain, and a domain is
+   * settled atomically, so one settlement decides for all of a change's clusters.
    */
   readonly survivors: Map<Digest, MasterChange>;
   readonly heads: HeadTable;
   readonly outcomes: OutcomeTable;
-  /** Newest admission among verified requests: the time by which outcomes grow old. */
+  /** The newest admission time among verified requests. It is the clock by which outcomes expire. */
   newestAdmission: number;
   readonly leases: Map<PrimaryComponent, PrimaryLease>;
-  /** State replicas by the names of their journals. */
+  /** The journal identity and state of each state replica. */
   readonly standings: Map<ServerName, Standing>;
   /** Nonces granted before, the newest {@link NONCES_MAX}: a claim that arrives late must not take the lease back. */
   readonly nonces: Set<string>;

@@ -134,7 +134,7 @@ export class OutcomeTable {
     this.#limits = limits;
   }
 
-  /** Of requests admitted before. */
+  /** Drops the generations whose requests were all admitted before this time. */
   forget(admittedBefore: number): void {
     while (this.#generations[0] !== undefined && this.#generations[0].newestAt < admittedBefore)
       this.#generations.shift();
@@ -163,12 +163,12 @@ export class OutcomeTable {
     return undefined;
   }
 
-  /** The id has no outcome yet. */
+  /** The ID must not have an outcome yet. */
   set(requestId: RequestId, outcome: DecidedOutcome): void {
     const { generationMs, generationMax, generationsMax } = this.#limits;
     const admittedAt = outcome.admittedAt ?? 0;
     let newest = this.#generations.at(-1);
-    // Closed before anything was verified: of no known age, so as old as what comes next.
+    // IDs closed before anything was verified have no known age, so they take that of the next outcome.
     if (newest?.newestAt === 0) newest.startedAt = admittedAt;
     if (!newest || newest.count >= generationMax || admittedAt > newest.startedAt + generationMs) {
       newest = new Generation(admittedAt);

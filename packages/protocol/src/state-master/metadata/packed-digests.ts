@@ -8,7 +8,7 @@ export function isDigestAt(bytes: Uint8Array, at: number, other: Uint8Array, oth
   return true;
 }
 
-/** Twice as large, with the same content. */
+/** A copy with twice the capacity. */
 export function grown(bytes: Uint8Array): Uint8Array {
   const larger = new Uint8Array(bytes.length * 2);
   larger.set(bytes);

@@ -28,7 +28,7 @@ export class AcceptorLog<Command> {
   durableThrough: Slot = 0;
   /** Slots up to this one may be cut from the journal: a majority has applied them durably. */
   truncatedThrough: Slot = 0;
-  /** As of {@link decidedThrough}. */
+  /** The voters as of {@link decidedThrough}. */
   masters: MasterMembership;
   mastersSlot: Slot = 0;
   readonly #entries = new Map<Slot, PaxosEntry<Command>>();
@@ -45,17 +45,17 @@ export class AcceptorLog<Command> {
     this.#sizeOf = sizeOf;
   }
 
-  /** Decided entries taken so far. */
+  /** The last decided slot handed to the state machine. */
   get taken(): Slot {
     return this.#taken;
   }
 
-  /** Slots up to this one are decided and no longer here. */
+  /** Slots up to this one are decided and no longer in memory. */
   get forgottenThrough(): Slot {
     return this.#forgotten;
   }
 
-  /** True when what the forgotten slots led to is lost: only a snapshot helps. */
+  /** True if the state produced by the dropped slots is lost, so that only a snapshot can restore it. */
   get isHollow(): boolean {
     return this.#taken < this.#forgotten;
   }
@@ -64,7 +64,7 @@ export class AcceptorLog<Command> {
     return [...this.#entries.values()];
   }
 
-  /** Everything but what `promise`d is; before anything else happens. */
+  /** Loads all state except the promised ballot. Call before anything else. */
   load(state: {
     readonly decidedThrough: Slot;
     readonly forgottenThrough: Slot;
@@ -112,7 +112,7 @@ export class AcceptorLog<Command> {
     return Math.max(this.#highest, this.decidedThrough);
   }
 
-  /** The next slot is decided with the entry held for it. */
+  /** Marks the next slot as decided, with the entry held for it. */
   markDecided(): void {
     const entry = this.#entries.get(this.decidedThrough + 1);
     assert(entry, `slot ${this.decidedThrough + 1} has no entry to decide`);
@@ -159,7 +159,7 @@ export class AcceptorLog<Command> {
     return entries;
   }
 
-  /** Frees entries that every master has durably: nobody is likely to ask for them again. */
+  /** Frees entries that every master has stored durably, which are unlikely to be requested again. */
   forget(through: Slot): void {
     this.#forgetThrough(Math.min(through, this.#taken, this.durableThrough));
   }
@@ -171,7 +171,7 @@ export class AcceptorLog<Command> {
     }
   }
 
-  /** Keeps memory bounded while a master is away, however long. */
+  /** Keeps memory bounded however long a master is down. */
   #trim(): void {
     const { keptBytesMax } = PAXOS_LIMITS;
     while (
@@ -182,7 +182,7 @@ export class AcceptorLog<Command> {
     }
   }
 
-  /** From the journal: below are no records any more, or there need not be. */
+  /** Replays a truncation: records through this slot are gone or no longer needed. */
   truncated(state: SlotState): void {
     this.truncatedThrough = Math.max(this.truncatedThrough, state.through);
     this.markDecidedThrough(state.through);
@@ -190,7 +190,7 @@ export class AcceptorLog<Command> {
     this.#jump(state);
   }
 
-  /** The state above is now that after `through`, whatever it was; entries behind stay. */
+  /** Replaces the applied state with that after `through`. Later entries stay. */
   install(state: SlotState): void {
     this.markDecidedThrough(state.through);
     this.#jump(state);
@@ -198,7 +198,7 @@ export class AcceptorLog<Command> {
     this.durableThrough = this.decidedThrough;
   }
 
-  /** Everything through a slot is decided, and not here. Entries behind it may be known as decided already. */
+  /** Marks everything through a slot as decided and dropped. Later entries may already be known as decided. */
   #jump({ through, masters, mastersSlot }: SlotState): void {
     this.#forgetThrough(through);
     if (this.decidedThrough < through) {

@@ -21,7 +21,7 @@ export class CutMarks {
     this.#marks = [...marks];
   }
 
-  /** Of a journal whose beginning was cut. */
+  /** Sets the first record number of a truncated journal. */
   startAt(first: RecordNumber): void {
     assert(this.records === 0 || this.records === first, `record ${first} follows record ${this.records - 1}`);
     this.records = first;
@@ -31,13 +31,13 @@ export class CutMarks {
     return this.#marks;
   }
 
-  /** Another record; `highest` is the highest slot of any record so far. */
+  /** Counts a record. `highest` is the highest slot of any record so far. */
   count(highest: Slot): void {
     this.records += 1;
     if (this.records % this.#markRecords === 0) this.#marks.push({ record: this.records, highest });
   }
 
-  /** The first record that is needed when all slots through `truncated` are not; undefined when nothing can go. */
+  /** The first record still needed once slots through `truncated` are gone; undefined if none can be deleted. */
   takeCut(truncated: Slot): RecordNumber | undefined {
     let before: RecordNumber | undefined;
     while (this.#marks[0] !== undefined && this.#marks[0].highest <= truncated) {

@@ -10,7 +10,7 @@ export class ElectionBackoff {
   #since = 0;
   #givenUp: ServerName | undefined;
 
-  /** At least 1. */
+  /** The current timeout multiplier, at least 1. */
   at(now: number): number {
     return Math.max(1, this.#times * 0.5 ** ((now - this.#since) / PAXOS_LIMITS.backoffHalfLifeMs));
   }

@@ -30,7 +30,7 @@ const nextBallot = <Command>(machine: Machine<Command>, seat: number): Ballot =>
   master: seat,
 });
 
-/** Without asking first: the leader itself handed over, or led and now has other members. */
+/** Skips the pre-vote: the leader transferred leadership, or this master led and the membership has changed. */
 export function startCandidacyAtOnce<Command>(machine: Machine<Command>): void {
   const { seat } = machine;
   if (seat === undefined || !machine.isVoter) machine.follow(undefined);
@@ -60,7 +60,7 @@ function startCandidacy<Command>(machine: Machine<Command>, ballot: Ballot): voi
   else askForVotes(machine);
 }
 
-/** Sends the question of the current phase to everybody who has not granted it. */
+/** Sends the current phase's request to every peer that has not granted it. */
 export function askForVotes<Command>(machine: Machine<Command>): void {
   const { role } = machine;
   if (role.kind !== "preVote" && role.kind !== "candidate") return;
@@ -89,7 +89,7 @@ function questionTo<Command>(
   }
 }
 
-/** A candidate that is behind is refused and helped: its election would move old entries around for nothing. */
+/** A lagging candidate is refused and sent what it lacks. Electing it would only move old entries around. */
 export function onPreVote<Command>(machine: Machine<Command>, from: ServerName, message: MessageOf<"preVote">): void {
   const { promised, decidedThrough } = machine.log;
   const isBehind = message.decidedThrough < decidedThrough;
@@ -108,8 +108,8 @@ export function onPreVoted<Command>(machine: Machine<Command>, from: ServerName,
 }
 
 /**
- * A prepare that asks for forgotten slots gets no promise: they are decided, and whoever would lead needs what they led
- * to first. Nor does one to an acceptor that lost its state: it would be a promise without the entries behind it.
+ * A prepare for compacted slots gets no promise: they are decided, and the candidate needs their state first. An
+ * acceptor that lost its state does not promise either, because it lacks the entries to back the promise.
  */
 export function onPrepare<Command>(machine: Machine<Command>, from: ServerName, message: MessageOf<"prepare">): void {
   const { ballot, fromSlot } = message;
@@ -185,7 +185,7 @@ function startLeading<Command>(machine: Machine<Command>, candidacy: Candidacy<C
   if (countVotes(machine, proposer) && fillSlots(machine, proposer) === "ballotEnded") reconfigured(machine);
 }
 
-/** Other members than before: a leader or candidate starts over among them. */
+/** After a membership change, a leader or candidate starts over among the new members. */
 export function reconfigured<Command>(machine: Machine<Command>): void {
   if (machine.role.kind === "leader") startCandidacyAtOnce(machine);
   else if (machine.role.kind !== "follower") machine.follow(undefined);

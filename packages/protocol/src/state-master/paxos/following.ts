@@ -9,7 +9,7 @@ import { senderIdentity } from "./membership.ts";
 import { sendDecided } from "./snapshots.ts";
 import { PAXOS_LIMITS } from "./timing.ts";
 
-/** Takes a message for a leader's; false, and the sender told, when its ballot is outdated. */
+/** Accepts the sender as leader. If its ballot is outdated, rejects it and returns false. */
 function acknowledgeLeader<Command>(
   machine: Machine<Command>,
   from: ServerName,
@@ -82,7 +82,7 @@ function storeEntry<Command>(machine: Machine<Command>, entry: PaxosEntry<Comman
   machine.append({ kind: "accepted", entry });
 }
 
-/** A leader proposes one value per slot: what was accepted from it in a slot it calls decided is what was decided. */
+/** A leader proposes one value per slot, so an entry accepted from it in a slot that it reports as decided is final. */
 function learn<Command>(machine: Machine<Command>, from: ServerName, ballot: Ballot, decidedThrough: Slot): void {
   while (machine.log.decidedThrough < decidedThrough) {
     const entry = machine.log.get(machine.log.decidedThrough + 1);
@@ -95,7 +95,7 @@ function learn<Command>(machine: Machine<Command>, from: ServerName, ballot: Bal
   }
 }
 
-/** From somebody who learns: a server that the membership does not know is sent to from now on. */
+/** Serves a learner. A server outside the membership is sent to from now on. */
 export function onCatchUp<Command>(machine: Machine<Command>, from: ServerName, fromSlot: Slot): void {
   const { strangers, role } = machine;
   if (!machine.otherMembers.includes(from) && strangers.size < PAXOS_LIMITS.strangersMax) strangers.add(from);
@@ -103,7 +103,7 @@ export function onCatchUp<Command>(machine: Machine<Command>, from: ServerName, 
   sendDecided(machine, from, fromSlot);
 }
 
-/** A leader learns from its own votes only. Others take what continues their log, and ask on until nothing comes. */
+/** A leader learns only from its own votes. Others take what extends their log, and keep asking until nothing comes. */
 export function onDecided<Command>(
   machine: Machine<Command>,
   from: ServerName,
@@ -120,7 +120,7 @@ export function onDecided<Command>(
   if (machine.log.decidedThrough > before) machine.askToCatchUp(from);
 }
 
-/** The leader that this master follows ends and wants it to lead. */
+/** The current leader is stopping and transfers leadership to this master. */
 export function onTakeOver<Command>(machine: Machine<Command>, from: ServerName, ballot: Ballot): void {
   const isOfLeader = machine.role.kind === "follower" && machine.leader === from;
   if (isOfLeader && compareBallots(ballot, machine.log.promised) >= 0) startCandidacyAtOnce(machine);

@@ -17,7 +17,7 @@ export function pump<Command>(machine: Machine<Command>, proposer: Proposer<Comm
   if (fillSlots(machine, proposer) === "ballotEnded") reconfigured(machine);
 }
 
-/** On ticks: stands down without a majority in contact, else repeats what is overdue and shows that it is there. */
+/** On each tick: steps down without a reachable majority, otherwise retransmits and sends heartbeats. */
 export function lead<Command>(machine: Machine<Command>, proposer: Proposer<Command>): void {
   if (!proposer.isInContact(machine.now) || !machine.isVoter) {
     machine.follow(undefined);
@@ -35,7 +35,7 @@ export function lead<Command>(machine: Machine<Command>, proposer: Proposer<Comm
   admit(machine, proposer);
 }
 
-/** A member whose journal was lost gets a seat for its new one as soon as it has learned everything. */
+/** A member that lost its journal gets a voter ID for the new one as soon as it has caught up. */
 function admit<Command>(machine: Machine<Command>, proposer: Proposer<Command>): void {
   if (isChanging(machine, proposer)) return;
   for (const [server, { identity, durableThrough, heardAt }] of proposer.peers) {
@@ -57,7 +57,7 @@ const isCaughtUp = <Command>(
   heardAt: number,
 ): boolean => durableThrough + PAXOS_LIMITS.admissionSlots >= log.decidedThrough && now < heardAt + heartbeatMs * 4;
 
-/** One step towards these servers: a learner that has caught up is added, or else a server that is not wanted removed. */
+/** Takes one step towards these voters: adds a learner that has caught up, or else removes an unwanted server. */
 export function changeMasters<Command>(machine: Machine<Command>, servers: readonly ServerName[]): void {
   if (machine.role.kind !== "leader" || servers.length === 0) return;
   const { proposer } = machine.role;
@@ -95,7 +95,7 @@ export function onAccepted<Command>(machine: Machine<Command>, from: ServerName,
   if (message.granted) {
     proposer.heard(from, machine.now, message);
     for (const slot of message.slots) proposer.vote(slot, from, message.identity);
-    // Every decided slot makes room in the window.
+    // Every decided slot frees space in the window.
     if (countVotes(machine, proposer)) pump(machine, proposer);
   } else if (compareBallots(message.promised, proposer.ballot) > 0) {
     machine.follow(undefined);

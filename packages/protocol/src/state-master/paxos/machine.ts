@@ -44,10 +44,10 @@ export class Machine<Command> {
   leader: ServerName | undefined;
   /** When a leader was last heard from. */
   leaderAt = Number.NEGATIVE_INFINITY;
-  /** So many times longer than from a busy leader nothing may be heard from this one. */
+  /** Multiplier of the election timeout, above 1 while the leader is idle. */
   #patience = 1;
   readonly #backoff = new ElectionBackoff();
-  /** The connection to the leader has ended: it is no busy one. */
+  /** The connection to the leader has closed, so its silence is not due to load. */
   #isLeaderCutOff = false;
   /** Highest round seen anywhere: the next ballot is above it. */
   roundSeen = 0;
@@ -59,11 +59,11 @@ export class Machine<Command> {
   term = 0;
   question = 0;
   isAbstaining = false;
-  /** Undefined: there is no database, the journal alone counts. */
+  /** Undefined if there is no database and only the journal counts. */
   databaseThrough: Slot | undefined;
-  /** A majority has applied everything up to here durably, says the leader. */
+  /** According to the leader, a majority has durably applied everything up to here. */
   truncatable: Slot = 0;
-  /** Servers that are no members and want to learn. */
+  /** Learners outside the membership. */
   readonly strangers = new Set<ServerName>();
   #asked = 0;
   #effects: PaxosEffect<Command>[] = [];
@@ -103,7 +103,7 @@ export class Machine<Command> {
     return this.log.masters;
   }
 
-  /** Its seat, where this journal has one. */
+  /** This journal's voter ID, if it has one. */
   get seat(): number | undefined {
     return seatOf(this.masters, this.self, this.identity)?.seat;
   }
@@ -112,12 +112,12 @@ export class Machine<Command> {
     return this.seat !== undefined && !this.isAbstaining && !this.log.isHollow;
   }
 
-  /** What its answers are signed with: votes of a master that abstains count for nobody. */
+  /** The identity sent with its responses. An abstaining master sends none, so its votes do not count. */
   get said(): string {
     return this.isAbstaining || this.log.isHollow ? NO_VOTE : this.identity;
   }
 
-  /** Everybody it may have to do with, but itself. */
+  /** All other servers that it may communicate with. */
   get others(): ServerName[] {
     const seated = this.masters.seats.map(({ server }) => server);
     const all = new Set([...seated, ...this.configuration.members, ...this.strangers]);
@@ -133,7 +133,7 @@ export class Machine<Command> {
     return isSeated(this.masters, server) || this.configuration.members.includes(server);
   }
 
-  /** Servers in `granted` answered under the identities that have seats. */
+  /** `granted` must hold only servers that answered under a voting identity. */
   isMajority(granted: ReadonlySet<ServerName>): boolean {
     return granted.size >= quorumOf(this.masters);
   }
@@ -162,13 +162,13 @@ export class Machine<Command> {
     return PAXOS_LIMITS.electionTimeoutMs * (this.#isLeaderCutOff ? 1 : this.#backoff.at(this.now));
   }
 
-  /** Nothing was heard from the leader for too long. */
+  /** Called when the leader has been silent for too long. */
   giveUpLeader(): void {
     if (this.leader !== undefined && !this.#isLeaderCutOff) this.#backoff.gaveUp(this.leader);
     this.leader = undefined;
   }
 
-  /** A message that only a leader sends, be it one still or not. */
+  /** Records a message that only a leader sends, even if that leader has been deposed. */
   heardLeader(server: ServerName): void {
     this.#backoff.heard(server, this.now);
   }
@@ -182,7 +182,7 @@ export class Machine<Command> {
     this.role = { kind: "follower", electionAt: this.now + this.#patience * this.electionDelay() };
   }
 
-  /** The connection to this server has ended: a leader's rare heartbeats are not waited for. */
+  /** The connection to this server has closed. If it is the leader, stop waiting for its idle heartbeats. */
   lostContact(server: ServerName): void {
     if (server !== this.leader || this.role.kind !== "follower") return;
     this.#patience = 1;
@@ -196,7 +196,7 @@ export class Machine<Command> {
     return this.leader !== undefined && this.now < this.leaderAt + this.#patience * this.#electionTimeoutMs;
   }
 
-  /** Asks for what is missing; without somebody named, one after the other. */
+  /** Requests missing slots from `of`, or from each peer in turn. */
   askToCatchUp(of?: ServerName): void {
     const { others } = this;
     const to = of ?? others[this.#asked++ % Math.max(1, others.length)];
@@ -208,7 +208,7 @@ export class Machine<Command> {
   }
 
   #checkpoint(): void {
-    // That new members are decided is written down at once: without the old ones nobody could decide it again.
+    // Journal a decided membership change at once: without the old members, nobody could decide it again.
     const areMastersNew = this.log.mastersSlot > this.log.durableThrough;
     if (this.now < this.checkpointAt && !areMastersNew) return;
     this.checkpointAt = nextBeat(this, PAXOS_LIMITS.checkpointMs);
@@ -222,12 +222,12 @@ export class Machine<Command> {
     this.append({ kind: "decidedThrough", slot: this.log.decidedThrough });
   }
 
-  /** `truncatedThrough` is durable before anything is cut; this master's own database comes first, too. */
+  /** `truncatedThrough` is made durable before anything is deleted, and never passes this master's own database. */
   #truncate(): void {
     const { log, identity } = this;
     const through = Math.min(this.truncatable, this.appliedThrough, log.taken);
     if (through < log.truncatedThrough + this.#truncateSlots) return;
-    // The membership as of the slot: one decided behind it is in the records that stay.
+    // The record must hold the membership as of `through`, so wait while a later one is in effect.
     if (log.mastersSlot > through) return;
     const { promised, masters, mastersSlot } = log;
     log.truncatedThrough = through;

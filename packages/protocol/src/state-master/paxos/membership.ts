@@ -33,7 +33,7 @@ export const isSeated = ({ seats }: MasterMembership, server: ServerName): boole
 
 export const quorumOf = ({ seats }: MasterMembership): number => majority(seats.length);
 
-/** The same members but this server under another journal, with a seat nobody ever had. */
+/** The same membership with a new journal for this server, under a voter ID that was never used. */
 export function withSeat(masters: MasterMembership, server: ServerName, identity: string): MasterMembership {
   const seat = { server, identity, seat: masters.nextSeat };
   const others = masters.seats.filter((other) => other.server !== server);
@@ -49,9 +49,9 @@ export const isIdentity = (identity: string | undefined): identity is string =>
   identity !== undefined && identity !== NO_VOTE;
 
 /**
- * How far entries collected by a candidate may be proposed again under the membership it knows: through the first new
- * membership among them, since what follows is for the new members to decide. An entry behind it that was proposed
- * under the old membership by a later ballot proves that this new membership was never decided: its slot is empty then.
+ * How far a candidate may repropose recovered entries under the membership it knows: through the first membership
+ * change among them, because the new members decide the rest. A later entry proposed under the old membership by a
+ * higher ballot proves that the change was never decided, and its slot is then left empty.
  */
 export function cutAtMembership<Command>(
   recovered: Map<Slot, PaxosEntry<Command>>,
@@ -70,7 +70,7 @@ export function cutAtMembership<Command>(
   return { through: barrier, refuted };
 }
 
-/** Left out where it is the first identity, as nearly always. */
+/** Omitted for the first identity, which is the usual case. */
 export function senderIdentity<Command>({ said }: Machine<Command>): { readonly identity?: string } {
   return said === FIRST_IDENTITY ? {} : { identity: said };
 }

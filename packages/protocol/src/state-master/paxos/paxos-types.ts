@@ -6,8 +6,8 @@ import type { Ballot, MasterMembership, PaxosEntry, PaxosMessage, ServerName, Sl
 import type { Instant, Random, RecordNumber } from "../../core.ts";
 
 /**
- * Acceptor state. All but `decidedThrough` are synced before anything that depends on them leaves. A `truncated` record
- * repeats what it must not lose (promise, identity, membership), so that records before it may be cut.
+ * Acceptor state. All but `decidedThrough` are synced before any dependent message is sent. A `truncated` record
+ * repeats the promise, identity and membership, so that earlier records may be deleted.
  */
 export type PaxosRecord<Command> =
   /** First record of a journal: who this acceptor is. Journals of the first version have none. */
@@ -22,10 +22,10 @@ export type PaxosRecord<Command> =
   | { readonly kind: "decidedThrough"; readonly slot: Slot }
   | ({ readonly kind: "truncated"; readonly identity: string; readonly promised: Ballot } & SlotState)
   | { readonly kind: "snapshotPart"; readonly part: number; readonly bytes: Uint8Array }
-  /** The parts in front of it are the state after slot `through`. */
+  /** The preceding parts are the state after slot `through`. */
   | ({ readonly kind: "installed"; readonly parts: number } & SlotState);
 
-/** A slot and who voted as of it. */
+/** A slot and the voters as of that slot. */
 export interface SlotState {
   readonly through: Slot;
   readonly masters: MasterMembership;
@@ -40,29 +40,29 @@ export type PaxosEffect<Command> =
 
 export interface PaxosConfiguration<Command> {
   readonly self: ServerName;
-  /** The first membership, in the order every master was configured with (a ballot names its proposer by seat). */
+  /** The first membership, in the order configured on every master. The order assigns the voter IDs used in ballots. */
   readonly members: readonly ServerName[];
-  /** Identity for an empty journal; without one nothing is recorded and it is that of the first start. */
+  /** Identity for an empty journal. If absent, none is recorded and the first identity is used. */
   readonly identity?: string;
   readonly random: Random;
   /** Rough encoded size of a command in bytes; bounds batches and messages. */
   readonly sizeOf: (command: Command) => number;
-  /** The state that the entries taken so far led to, for a master that cannot get them one by one. */
+  /** Snapshots the applied state, for a master that cannot catch up entry by entry. */
   readonly snapshot?: () => Uint8Array[];
-  /** Smaller ones make tests reach the bounds soon. */
+  /** Tests use smaller windows to reach the limits quickly. */
   readonly window?: PaxosWindow;
 }
 
 export interface PaxosWindow {
   /** Decided entries kept for a peer that missed some. */
   readonly keptSlotsMax: number;
-  /** Journals are cut this many slots at a time. */
+  /** Journals are truncated this many slots at a time. */
   readonly truncateSlots: number;
-  /** Cuts fall on multiples of this many records. */
+  /** Truncation points fall on multiples of this many records. */
   readonly markRecords: number;
 }
 
-/** The machine as plain data; with the state of the same slot above it, all a restart needs but the later records. */
+/** The machine as plain data. A restart needs this, the applied state of the same slot, and the later records. */
 export interface PaxosCheckpoint<Command> {
   readonly identity: string;
   readonly records: RecordNumber;
@@ -93,36 +93,36 @@ export interface InstalledSnapshot {
  * appends in front of it are durable.
  */
 export interface Paxos<Command> {
-  /** Before `replay` and `start`, if at all: what `checkpoint` gave once. */
+  /** Restores an earlier result of `checkpoint`. Optional; call before `replay` and `start`. */
   restore(checkpoint: PaxosCheckpoint<Command>): void;
   /** Records that follow the checkpoint (or begin a journal whose beginning was cut), in order; `first` is the first one's number. */
   replay(records: readonly PaxosRecord<Command>[], first: RecordNumber): void;
   start(durable: readonly PaxosRecord<Command>[], instant: Instant): PaxosEffect<Command>[];
   receive(from: ServerName, message: PaxosMessage, instant: Instant): PaxosEffect<Command>[];
   tick(instant: Instant): PaxosEffect<Command>[];
-  /** Queues commands for the next slots. Dropped when this master is not the leader: whoever asked asks again. */
+  /** Queues commands for the next slots. They are dropped if this master is not the leader; requesters retry. */
   propose(commands: readonly Command[], instant: Instant): PaxosEffect<Command>[];
-  /** On the leader: who votes from now on, one server more or less at a time; anything else is ignored. */
+  /** On the leader: moves towards these voters, one server at a time. Ignored elsewhere. */
   changeMasters(servers: readonly ServerName[], instant: Instant): PaxosEffect<Command>[];
   /** A leader asks the most advanced peer to take over. */
   handOver(instant: Instant): PaxosEffect<Command>[];
-  /** The connection from another master has ended: if it led, its rare signs of life are not waited for. */
+  /** The connection from another master has closed. If it was the leader, its idle heartbeats are not waited for. */
   lostContact(server: ServerName, instant: Instant): void;
   /** Asks the others whether this ballot still leads; the number is confirmed once {@link confirmed} reaches it. */
   confirm(instant: Instant): { readonly number: number; readonly effects: PaxosEffect<Command>[] };
   /** Everything up to this slot is in this master's database too. Until it is called, the journal alone counts. */
   databaseApplied(slot: Slot): void;
-  /** No votes and no leading while it holds: the database lacks what the journal no longer has. */
+  /** While `holds` is set, this master neither votes nor leads, because its database lacks truncated slots. */
   abstain(holds: boolean, instant: Instant): PaxosEffect<Command>[];
-  /** A snapshot got from a peer: replaces the state above. To be asked before `takeDecided`. */
+  /** A snapshot received from a peer, which replaces the applied state. Call before `takeDecided`. */
   takeInstalled(): InstalledSnapshot | undefined;
   /** Entries decided since the last call, in slot order without holes. */
   takeDecided(): PaxosEntry<Command>[];
-  /** As of the entries taken. */
+  /** A checkpoint as of the last entry taken. */
   checkpoint(): PaxosCheckpoint<Command>;
   /** True from the moment everything that could have been decided under earlier leaders is decided here. */
   readonly isLeader: boolean;
-  /** Leads, and has had nothing to decide for a while. */
+  /** True for a leader that has been idle for a while. */
   readonly isResting: boolean;
   /** Changes whenever this master starts to lead. */
   readonly term: number;
@@ -135,9 +135,9 @@ export interface Paxos<Command> {
   readonly identity: string;
   /** Whether its votes count as far as it knows: member under this identity, state and database complete. */
   readonly isVoter: boolean;
-  /** Bytes of the last snapshot got from a peer; 0 without one. */
+  /** Size of the last snapshot received from a peer; 0 if there was none. */
   readonly snapshotBytes: number;
-  /** Of the snapshot that is on its way: parts here, and of how many. */
+  /** Progress of the current snapshot transfer: parts received and total parts. */
   readonly snapshotProgress: { readonly done: number; readonly parts: number } | undefined;
   /** Commands queued or in flight. */
   readonly backlog: number;

@@ -222,7 +222,7 @@ class PaxosMachine<Command> implements Paxos<Command> {
   }
 }
 
-/** What a server outside the membership may say: it learns, and answers what it is sent. */
+/** The messages that a server outside the membership may send as a learner. */
 const isLearning = ({ kind }: PaxosMessage): boolean =>
   kind === "catchUp" || kind === "wantSnapshot" || kind === "fetchSnapshot" || kind === "accepted";
 

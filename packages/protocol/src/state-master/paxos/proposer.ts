@@ -20,14 +20,14 @@ import { PAXOS_LIMITS } from "./timing.ts";
 interface PeerContact {
   heardAt: number;
   heartbeatAt: number;
-  /** When the next one is due at rest. */
+  /** When the next idle heartbeat is due. */
   restsUntil: number;
   resentAt: number;
   durableThrough: Slot;
   appliedThrough: Slot;
-  /** The newest question it answered. */
+  /** The newest leadership confirmation that it answered. */
   answered: number;
-  /** Its journal, as last said; undefined before the first answer. */
+  /** Its last reported journal identity; undefined before its first response. */
   identity: string | undefined;
 }
 
@@ -42,7 +42,7 @@ export class Proposer<Command> {
   readonly barrier: Slot;
   readonly masters: MasterMembership;
   nextSlot: Slot;
-  /** Slot of a proposed membership: nothing is proposed behind it. */
+  /** Slot of a proposed membership. No later slot is proposed until it is decided. */
   blockedAt: Slot | undefined;
   /** A membership that waits for its slot. */
   wanted: MasterMembership | undefined;
@@ -50,7 +50,7 @@ export class Proposer<Command> {
   readonly #now: number;
   /** When something was last proposed. */
   #busyAt: number;
-  /** Between two heartbeats. */
+  /** The current heartbeat interval. */
   heartbeatMs: number = PAXOS_LIMITS.heartbeatMs;
   readonly #votes = new Map<Slot, Vote>();
   #queue: Command[] = [];
@@ -120,7 +120,7 @@ export class Proposer<Command> {
     this.#votes.set(slot, { seats: new Set([this.ballot.master]), sentAt: now });
   }
 
-  /** Counts for a seat, not for a server: a journal that was lost takes its vote with it. */
+  /** Votes count per voter ID, not per server, so a lost journal's vote does not pass to its successor. */
   vote(slot: Slot, server: ServerName, identity: string | undefined): void {
     const seat = seatOf(this.masters, server, identity);
     if (seat) this.#votes.get(slot)?.seats.add(seat.seat);
@@ -150,7 +150,7 @@ export class Proposer<Command> {
     return slots;
   }
 
-  /** Nothing has been proposed for long, and nothing waits: heartbeats say that they get rarer. */
+  /** True if nothing is queued and nothing has been proposed for a while. Heartbeats then announce a lower rate. */
   isResting(now: number): boolean {
     return this.#votes.size === 0 && this.queued === 0 && now >= this.#busyAt + PAXOS_LIMITS.restAfterMs;
   }
@@ -162,7 +162,7 @@ export class Proposer<Command> {
       peer.heartbeatAt = now;
       peer.restsUntil = nextBeat(instant, PAXOS_LIMITS.restingHeartbeatMs);
     }
-    // Several have said it before the first pause, so that one that is lost costs no election.
+    // Several heartbeats announce the lower rate first, so that a lost one does not cause an election.
     const isSaid = this.isResting(now - PAXOS_LIMITS.restingHeartbeatMs);
     this.heartbeatMs = isSaid ? PAXOS_LIMITS.restingHeartbeatMs : PAXOS_LIMITS.heartbeatMs;
   }
@@ -197,7 +197,7 @@ export class Proposer<Command> {
     );
   }
 
-  /** Whether a majority, this leader included, has answered lately. Before its first answer a peer is given the time for it. */
+  /** Whether a majority, including this leader, has responded recently. A new peer gets a grace period. */
   isInContact(now: number): boolean {
     let count = 1;
     for (const [server, peer] of this.peers) {
@@ -215,24 +215,26 @@ export class Proposer<Command> {
     return values[quorumOf(this.masters) - 1];
   }
 
-  /** Slot through which a majority has everything durably, databases included; undefined before a majority has said. */
+  /** The slot through which a majority has everything durably, databases included; undefined until one has reported. */
   appliedByMajority(own: Slot): Slot | undefined {
     return this.#byMajority(own, (peer) => peer.appliedThrough);
   }
 
-  /** The newest question that a majority answered: when it was asked, nobody else could lead. */
+  /**
+   * The newest confirmation that a majority answered. When it was requested, no other master could have been leader.
+   */
   confirmed(): number {
     return this.#byMajority(Number.MAX_SAFE_INTEGER, (peer) => peer.answered) ?? 0;
   }
 
-  /** Slot that everybody it sends to durably knows as decided. */
+  /** The slot that every peer durably knows as decided. */
   durableEverywhere(own: Slot): Slot {
     let through = own;
     for (const peer of this.peers.values()) through = Math.min(through, peer.durableThrough);
     return through;
   }
 
-  /** The member that knows most of those heard from lately. */
+  /** The most advanced of the members heard from recently. */
   mostAdvanced(now: number): ServerName | undefined {
     let best: { readonly server: ServerName; readonly durableThrough: Slot } | undefined;
     for (const [server, { identity, heardAt, durableThrough }] of this.peers) {
@@ -255,9 +257,9 @@ const isCurrent = (ballot: Ballot, own: Ballot): boolean => compareBallots(ballo
 /** A candidate's collection of promises; what earlier leaders may have decided is the highest-ballot entry per slot. */
 export class Candidacy<Command> {
   readonly ballot: Ballot;
-  /** Under identities that have seats. */
+  /** Peers that granted it under a voting identity. */
   readonly granted = new Set<ServerName>();
-  /** Where each peer's answer goes on, for answers that did not fit one message. */
+  /** The slot at which each peer's response continues, if it did not fit in one message. */
   readonly askFrom = new Map<ServerName, Slot>();
   readonly recovered = new Map<Slot, PaxosEntry<Command>>();
   sentAt: number;

@@ -27,13 +27,13 @@ interface Fetched {
   heardAt: number;
 }
 
-/** Parts of one snapshot: bounds what an offer makes this master hold. */
+/** Maximum parts per snapshot, which bounds the memory that an offer can claim. */
 const PARTS_MAX = 65_536;
 
 export class Snapshots {
   served: Served | undefined;
   fetched: Fetched | undefined;
-  /** Of the last snapshot installed in this life. */
+  /** Size of the last snapshot installed by this process. */
   bytes = 0;
   #replayed: Uint8Array[] = [];
   #installed: InstalledSnapshot | undefined;
@@ -42,7 +42,7 @@ export class Snapshots {
     return this.fetched?.askAt ?? Number.POSITIVE_INFINITY;
   }
 
-  /** Of the snapshot that is on its way: parts here, and of how many. */
+  /** Progress of the current snapshot transfer: parts received and total parts. */
   get progress(): { readonly done: number; readonly parts: number } | undefined {
     return this.fetched && { done: this.fetched.parts.length, parts: this.fetched.offer.parts };
   }
@@ -71,7 +71,7 @@ export class Snapshots {
   }
 }
 
-/** Offers the state as of now, or the one that is being served, where that still helps. */
+/** Offers the snapshot already being served if it is still useful, or else a new one. */
 export function offerSnapshot<Command>(machine: Machine<Command>, to: ServerName, fromSlot: Slot): void {
   const { snapshots, log, configuration } = machine;
   if (!configuration.snapshot || log.isHollow || log.taken < fromSlot) return;
@@ -127,7 +127,7 @@ function isWanted<Command>({ log }: Machine<Command>, { through }: MessageOf<"sn
   return log.isHollow ? through >= log.forgottenThrough : through > log.decidedThrough;
 }
 
-/** On ticks and on becoming due. */
+/** Requests the next part when it is due. Called on every tick. */
 export function askForPart<Command>(machine: Machine<Command>): void {
   const { fetched } = machine.snapshots;
   if (!fetched || machine.now < fetched.askAt) return;
@@ -173,7 +173,7 @@ export function dropServed<Command>({ snapshots, now }: Machine<Command>): void 
   if (snapshots.served && now >= snapshots.served.askedAt + PAXOS_LIMITS.snapshotKeptMs) snapshots.served = undefined;
 }
 
-/** A request for forgotten slots: single entries are gone, what they led to is offered. */
+/** Sends decided entries, or offers a snapshot if they have been compacted. */
 export function sendDecided<Command>(machine: Machine<Command>, to: ServerName, fromSlot: Slot): void {
   const { decidedThrough, forgottenThrough } = machine.log;
   if (fromSlot > decidedThrough) return;

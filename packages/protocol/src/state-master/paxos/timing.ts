@@ -3,22 +3,22 @@ export const PAXOS_LIMITS = {
   /** A follower that heard nothing from a leader for this long, plus up to as much again at random, asks for votes. */
   electionTimeoutMs: 150,
   /**
-   * A leader that was given up and speaks after all was only busy, as it will be again: from then on everybody who gave it up waits twice
-   * as long, at most so many times {@link electionTimeoutMs}, and half of that is forgotten in each of these periods.
+   * A leader that timed out but then responds was only busy, and will be again. Each master that gave up on it doubles
+   * its timeout, up to this multiple of {@link electionTimeoutMs}. The factor halves with each half-life.
    */
   backoffFactorMax: 16,
   backoffHalfLifeMs: 30_000,
   heartbeatMs: 50,
-  /** A leader with nothing to decide for so long shows more rarely that it is there, and says so before: its followers are as much more patient. */
+  /** A leader that is idle this long announces a lower heartbeat rate, and its followers scale their timeouts. */
   restAfterMs: 2_000,
   restingHeartbeatMs: 500,
-  /** A message of an election, or an accept, without answer is sent again. */
+  /** Retransmission interval for unanswered election and accept messages. */
   resendMs: 100,
-  /** A leader that no majority has answered for this long stands down. */
+  /** A leader steps down if no majority has responded for this long. */
   contactLostMs: 1_500,
   /** A follower asks for the same missing slots at most this often. */
   catchUpMs: 50,
-  /** How often the decided slot is written down; only saves work after a restart and lets memory be freed. */
+  /** How often the decided slot is journalled. This only saves work after a restart and lets memory be freed. */
   checkpointMs: 500,
   /** Slots proposed and not yet decided. */
   windowSlots: 64,
@@ -32,18 +32,18 @@ export const PAXOS_LIMITS = {
   /** Decided entries kept for a peer that missed some; one that missed more gets a snapshot. */
   keptSlotsMax: 2_048,
   keptBytesMax: 16 * 1024 * 1024,
-  /** Journals are cut this many slots at a time, at a multiple of so many records. */
+  /** Journals are truncated this many slots at a time, at a multiple of `markRecords` records. */
   truncateSlots: 1_024,
   markRecords: 256,
   /** Pause between two parts of a snapshot: with parts of 256 KiB at most 64 MiB/s. */
   snapshotPauseMs: 4,
-  /** A part of a snapshot without answer is asked for again. */
+  /** Retry interval for an unanswered request for a snapshot part. */
   snapshotResendMs: 200,
-  /** A source that gave nothing for this long is given up; the next offer is taken. */
+  /** A source that is silent for this long is abandoned for the next offer. */
   snapshotLostMs: 2_000,
   /** A snapshot nobody fetches from any more is dropped. */
   snapshotKeptMs: 10_000,
-  /** A master without its journal counts again once it is no farther behind than this. */
+  /** A master that lost its journal votes again once it lags by at most this many slots. */
   admissionSlots: 64,
   /** Servers outside the membership that a leader sends to. */
   strangersMax: 16,

@@ -23,7 +23,7 @@ interface Pass {
   readonly pass: number;
   readonly since: Slot;
   compared: number;
-  /** Entries that are not (or not known to be) the masters'. */
+  /** Entries that differ from the masters' or could not be compared. */
   unequal: number;
 }
 
@@ -39,7 +39,7 @@ export class ChecksumAudit {
   #recent = new RecentChecksums(RECENT_MAX);
   /** Number of objects after each slot that made new ones, ascending. */
   #counts: { readonly slot: Slot; readonly objects: number }[] = [];
-  /** Of slots before this one nothing is known here: the state began with a checkpoint or a peer's snapshot. */
+  /** Object counts before this slot are unknown, because the state began with a checkpoint or snapshot. */
   #knownFrom: Slot = 0;
 
   constructor(context: MasterContext) {
@@ -57,7 +57,7 @@ export class ChecksumAudit {
     if (this.#counts.length > COUNTS_MAX) this.#counts.shift();
   }
 
-  /** The state was replaced as a whole by that after this slot. */
+  /** Called when a checkpoint or snapshot has replaced the state with that after this slot. */
   restored(slot: Slot): void {
     this.#passes.clear();
     this.#recent = new RecentChecksums(RECENT_MAX);
@@ -96,7 +96,7 @@ export class ChecksumAudit {
       : undefined;
   }
 
-  /** People hear of it from the regulator, as of other misbehaviour: a copy that is not right, whatever the reason. */
+  /** Reports a corrupt copy, whatever its cause. Like other misbehaviour, it reaches users through the regulator. */
   #tell(member: ServerName, reason: string): void {
     const regulator = this.#context.state.leases.get("traffic-regulator")?.server;
     const act = "corrupt-copy";

@@ -12,10 +12,10 @@ import { clusterRecord } from "../metadata/metadata-state.ts";
 interface Closing {
   readonly home: number;
   readonly fenced: Set<ServerName>;
-  /** Since when some member has been answering that it holds a record. */
+  /** Since when some member has been reporting that it holds a record. */
   recordSince: number | undefined;
   askedAt: number;
-  /** When the regulator last wanted it. */
+  /** When the regulator last requested it. */
   wantedAt: number;
   proposedAt: number;
 }
@@ -36,7 +36,7 @@ export class Closings {
     this.#closings.clear();
   }
 
-  /** The regulator wants a request closed. False when it is decided already. */
+  /** Starts or refreshes a closing for the regulator. Returns false if the request is already decided. */
   want({ requestId, home }: CloseMessage): boolean {
     if (this.#context.state.outcomes.has(requestId)) return false;
     const { now } = this.#context;
@@ -64,7 +64,7 @@ export class Closings {
     this.#advance(requestId, closing);
   }
 
-  /** What this member refused is forgotten: its journal is not the one that remembers it. */
+  /** Drops this member's fences, because its new journal does not have them. */
   forget(server: ServerName): void {
     for (const closing of this.#closings.values()) closing.fenced.delete(server);
   }

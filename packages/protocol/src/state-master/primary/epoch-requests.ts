@@ -20,7 +20,7 @@ interface Pause {
 
 export class EpochRequests {
   readonly #context: MasterContext;
-  /** Slot that a restarted member had taken in, while it still needs a newer epoch. */
+  /** The last slot that each restarted member had applied, while it still needs a newer epoch. */
   readonly #restarts = new Map<ServerName, Slot>();
   /** Members are certified servers, so their number is bounded by the cluster's size. */
   readonly #pauses = new Map<ServerName, Pause>();
@@ -33,7 +33,7 @@ export class EpochRequests {
     return this.#restarts.size > 0;
   }
 
-  /** Remembered on every master: whoever is primary next serves it. */
+  /** Recorded on every master, so that the next primary can act on it. */
   restarted(member: ServerName, after: Slot): void {
     this.#restarts.set(member, Math.max(after, this.#restarts.get(member) ?? 0));
   }
@@ -47,7 +47,7 @@ export class EpochRequests {
   /** Every {@link MASTER_TIMES.dutyMs} on the primary, while somebody waits. */
   run(): void {
     for (const [member, claimed] of this.#restarts) {
-      // Nobody has taken in more than the primary: a higher slot is a lie that would never be satisfied.
+      // No replica can be ahead of the primary. A higher slot is false and could never be satisfied.
       const after = Math.min(claimed, this.#context.applied);
       this.#restarts.set(member, after);
       const outdated = this.#epochsOf(member).filter(({ opened }) => opened.epoch <= after);
@@ -70,7 +70,7 @@ export class EpochRequests {
     });
   }
 
-  /** The clusters named are one of the domain's; applying extends them to all of it. */
+  /** Names one cluster of the domain. Applying the command extends it to the whole domain. */
   reopen({ epoch, holder, wanted }: EpochTerms): void {
     const cluster = this.#context.state.clusters.findIndex(({ opened }) => opened.epoch === epoch);
     this.#context.propose({
@@ -83,7 +83,7 @@ export class EpochRequests {
     });
   }
 
-  /** Whether this member may cause an epoch now; if so, not again for a while. */
+  /** Whether this member may trigger an epoch now. If so, starts its back-off. */
   mayCause(member: ServerName): boolean {
     const { now } = this.#context;
     const pause = this.#pauses.get(member);

@@ -15,10 +15,10 @@ import type { EpochRequests } from "./epoch-requests.ts";
 export class MembershipKeeper {
   readonly #context: MasterContext;
   readonly #requests: EpochRequests;
-  /** What replicas said last. Certified servers, so their number is bounded by the cluster's size. */
+  /** The identity that each replica last reported. Senders are certified, so the cluster's size bounds the map. */
   readonly #claims = new Map<ServerName, string>();
   readonly #proposedAt = new Map<string, number>();
-  /** What there is to do as of the last change of what is decided: looked at in every step, so not worked out anew. */
+  /** Pending work, cached after each relevant decision because it is checked in every step. */
   #unknown: readonly ServerName[] = [];
   #misseated: EpochTerms | undefined;
 
@@ -27,7 +27,7 @@ export class MembershipKeeper {
     this.#requests = requests;
   }
 
-  /** Remembered on every master: whoever is primary next has it decided. */
+  /** Recorded on every master, so that the next primary can propose it. */
   claimed(server: ServerName, identity: string): void {
     if (identity === "" || identity.length > IDENTITY_MAX || this.#claims.get(server) === identity) return;
     this.#claims.set(server, identity);
@@ -39,7 +39,7 @@ export class MembershipKeeper {
     this.review();
   }
 
-  /** After something was decided that this depends on. */
+  /** Recomputes the pending work after a relevant decision. */
   review(): void {
     const { standings } = this.#context.state;
     this.#unknown = [...this.#claims.keys()].filter((it) => standings.get(it)?.identity !== this.#claims.get(it));
@@ -50,13 +50,13 @@ export class MembershipKeeper {
     return this.#unknown.length > 0 || this.#misseated !== undefined;
   }
 
-  /** A replica that nobody counts on holds everything there is. */
+  /** Proposes to admit a replica that is not a member but has completed a matching scrub. */
   whole(server: ServerName, { identity, appliedThrough }: CompletedPass): void {
     const { state } = this.#context;
     const standing = state.standings.get(server);
     if (standing?.identity !== identity || standing.state === "whole" || state.openEpochs.size > 0) return;
     const terms = this.#terms().filter(({ wanted }) => wanted.members.includes(server));
-    // Everything settled before is in: all survivors, too.
+    // It must have applied every earlier settlement, including the survivors.
     if (terms.length === 0 || terms.some(({ epoch }) => epoch > appliedThrough)) return;
     if (this.#lag(appliedThrough) > MASTER_TIMES.joinerLagSlotsMax || !this.#requests.mayCause(server)) return;
     this.#propose(`admit ${server}`, () => this.#context.propose({ kind: "admit", server, identity }));
@@ -87,7 +87,7 @@ export class MembershipKeeper {
     return [...new Set(this.#context.state.clusters.map(({ opened }) => opened))].filter(({ epoch }) => epoch > 0);
   }
 
-  /** An epoch that would be given other seats today: the first, since one is changed after the other. */
+  /** The first epoch whose members would be chosen differently now. Epochs are changed one at a time. */
   #findMisseated(): EpochTerms | undefined {
     const { state } = this.#context;
     return this.#terms().find((terms) => {

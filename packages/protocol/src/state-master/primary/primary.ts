@@ -25,7 +25,7 @@ import type { MembershipKeeper } from "./membership-keeper.ts";
 import { ReportCollector } from "./report-collector.ts";
 import { VerifyPipeline } from "./verify-pipeline.ts";
 
-/** Request ids in one question. */
+/** Maximum request IDs per query. */
 const OUTCOMES_MAX = 4096;
 interface UnconfirmedQuestion {
   readonly to: ServerName;
@@ -101,7 +101,7 @@ export class Primary {
     this.#pipeline.offer(this.#collector.all());
   }
 
-  /** What waits is looked at; every {@link MASTER_TIMES.dutyMs} while something does. */
+  /** Checks pending work, every {@link MASTER_TIMES.dutyMs} while there is any. */
   run(): void {
     this.#settlements.run();
     this.#closings.run();
@@ -169,7 +169,7 @@ export class Primary {
       case "changeMasters":
       case "fetchRows":
       case "rows":
-        // Handled by every master, primary or not (`state-master.ts`), or by the process around the core.
+        // Handled by every master, primary or not (`state-master.ts`), or by the driver.
         break;
     }
   }
@@ -188,7 +188,7 @@ export class Primary {
     this.#context.propose({ kind: "openEpoch", ...opening });
   }
 
-  /** Each event is acknowledged when it has been told; told twice, the manager knows it by its number. */
+  /** Acknowledges events after forwarding them. The manager recognises duplicates by their numbers. */
   #reportDamage(from: Sender, message: DamageMessage): void {
     const events = message.events.slice(0, DAMAGE_EVENTS_MAX);
     const last = events.at(-1);
@@ -199,8 +199,8 @@ export class Primary {
   }
 
   /**
-   * What is decided stays decided and is said at once. That something is not decided may be old news from a master that
-   * no longer leads: it is said only once a majority has confirmed, after the question came, that this one does.
+   * Decided outcomes are final and are returned immediately. "Not decided" could be stale on a deposed leader, so it is
+   * returned only after a majority has confirmed this master's leadership since the query arrived.
    */
   #sendOutcomes(from: Sender, requests: readonly RequestId[]): void {
     if (from.component !== "traffic-regulator") return;
@@ -213,7 +213,7 @@ export class Primary {
     this.#unconfirmed.push({ to: from.server, requests, number, askedAt: this.#context.now });
   }
 
-  /** At the end of every step: questions up to this number are confirmed. */
+  /** At the end of every step: answers the queries whose confirmation is at most this number. */
   confirmed(number: number): void {
     if (this.#unconfirmed.length === 0) return;
     const { now } = this.#context;
@@ -240,7 +240,7 @@ export class Primary {
     else this.#sendPrimary(from);
   }
 
-  /** It may be old news: whoever acts on it names the epoch in its claim, and is refused then. */
+  /** The response may be stale. A claim based on it names the epoch, and is then refused. */
   #sendPrimary(from: Sender): void {
     if (from.component !== "traffic-regulator") return;
     const { server, epoch } = this.#context.state.leases.get("traffic-regulator") ?? { server: "", epoch: 0 };

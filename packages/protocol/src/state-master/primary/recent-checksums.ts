@@ -3,7 +3,7 @@ import { DIGEST_BYTES, type Digest, putDigest } from "@redoubt/shared";
 import { RecentIndex } from "../../recent-index.ts";
 import { grown, readDigest } from "../metadata/packed-digests.ts";
 
-/** Odd, so that equal versions of neighbours get different buckets. */
+/** Odd, so that the same version of adjacent rows falls in different buckets. */
 const SPREAD = 40_503;
 
 export class RecentChecksums {

@@ -29,13 +29,13 @@ export interface Candidate {
   readonly holders: Set<ServerName>;
   readonly passedMembers: Set<ServerName>;
   readonly passedTestServers: Set<ServerName>;
-  /** Whose share of the memory it takes. */
+  /** The reporter whose memory quota it counts against. */
   readonly chargedTo: ServerName;
   readonly bytes: number;
   reportedAt: number;
 }
 
-/** Reported and undecided, per reporter. */
+/** Limit on reported pending changes, per reporter. */
 const CANDIDATES_MAX = LIMITS.unlabelledChangesMax;
 const CANDIDATE_BYTES_MAX = 64 * 1024 * 1024;
 
@@ -54,8 +54,8 @@ export class ReportCollector {
   }
 
   /**
-   * Takes a report in and acknowledges what was taken. Returns the candidates it names, new votes or not: a repeated
-   * report is also what starts a change again that got stuck.
+   * Records and acknowledges a report. Returns every candidate that it names, even without new votes, because a
+   * repeated report also restarts a stuck change.
    */
   take(from: Sender, message: ReportMessage): Candidate[] {
     const named: Candidate[] = [];
@@ -146,7 +146,7 @@ export class ReportCollector {
     this.#shares.clear();
   }
 
-  /** Drops what nobody repeats any more; once a second. */
+  /** Once a second, drops the candidates that are no longer being reported. */
   prune(): void {
     const { now } = this.#context;
     if (now < this.#prunedAt + 1000) return;
@@ -156,7 +156,7 @@ export class ReportCollector {
     }
   }
 
-  /** After a settlement: drops what is dead or decided. */
+  /** After a settlement: drops aborted and decided candidates. */
   dropDead(): void {
     const { state } = this.#context;
     for (const { change } of this.#candidates.values()) {
@@ -177,7 +177,7 @@ function summaryBytes({ ticket, reads, writes, links }: ChangeSummary): number {
   return 1024 + ticket.clusters.length * 256 + (reads.length + writes.length) * 512 + links.length * 256;
 }
 
-/** Votes of members in the terms of an epoch. */
+/** Counts the votes that come from members of the epoch. */
 const countMembers = (terms: EpochTerms, votes: ReadonlySet<ServerName>): number =>
   terms.members.reduce((count, member) => (votes.has(member) ? count + 1 : count), 0);
 

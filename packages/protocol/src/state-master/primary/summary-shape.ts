@@ -49,7 +49,7 @@ function areLinksWellFormed({ ticket, links }: ChangeSummary): boolean {
   });
 }
 
-/** True when the summary can be hashed and says for every cluster of its ticket what it follows there. */
+/** True if the summary can be hashed and names its predecessor in every cluster of its ticket. */
 export function isWellFormed(summary: ChangeSummary): boolean {
   const { ticket, reads, writes } = summary;
   if (!isTicketWellFormed(summary) || !areLinksWellFormed(summary)) return false;

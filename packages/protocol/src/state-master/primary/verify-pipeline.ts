@@ -61,7 +61,7 @@ export class VerifyPipeline {
     return true;
   }
 
-  /** Proposes what has been gathered long enough, or is enough. */
+  /** Proposes the batch once it is full or old enough. */
   flush(): void {
     if (this.#waiting.length === 0) return;
     if (this.#waiting.length < COMMAND_CHANGES_MAX && this.#context.now < this.flushAt) return;

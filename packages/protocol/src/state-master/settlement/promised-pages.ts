@@ -4,7 +4,7 @@
  */
 import type { ChangeSummary, Digest, PromisedMessage, ServerName } from "@redoubt/shared";
 
-/** More than a member that keeps its limits ever fills. */
+/** More pages than a correct member ever needs. */
 const PAGES_MAX = 64;
 
 interface Incomplete {
@@ -17,7 +17,7 @@ export class PromisedPages {
   /** One listing per member, the last it began. */
   readonly #incomplete = new Map<ServerName, Incomplete>();
 
-  /** The whole list, once it is here. */
+  /** Returns the whole list once all pages have arrived. */
   take(from: ServerName, { undecided, page }: PromisedMessage): readonly ChangeSummary[] | undefined {
     if (!page) {
       this.#incomplete.delete(from);

@@ -41,8 +41,8 @@ export function admit(regulator: AdmissionContext, request: AdmitRequest): void 
 const BY_CONTRACT: ReadonlySet<string> = new Set(["input", "operation", "role"]);
 
 /**
- * A repeated request that an earlier version admitted and the current one would refuse gets its answer all the same: that it
- * was taken in may not be forgotten because versions changed.
+ * Answers a retry of a request that an earlier version admitted, even if the current version would refuse it. A
+ * deployment must not undo an admission.
  */
 function isAnsweredBefore(regulator: AdmissionContext, request: AdmitRequest, { counted, clientId }: Refusal): boolean {
   const { exchange, key, operation, inputText, inputProblem } = request;
@@ -77,7 +77,7 @@ function admitScreened(regulator: AdmissionContext, request: AdmitRequest, clien
     admittedAt: Math.trunc(regulator.step.wall),
     seed: dependencies.makeKey() as AdmittedRecord["seed"],
   };
-  // The same input means something else for each end user: one of them must not get it refused for all.
+  // The same input means something different for each end user, so one user must not get it refused for all.
   const signature = isEndUser(client.id) ? undefined : screenContent(regulator.attribution.quarantine, record);
   const malformedAs = signature && isOfEarlierVersion(regulator, signature) ? signature.requestId : undefined;
   if (signature && malformedAs === undefined) {
@@ -99,7 +99,7 @@ function admitScreened(regulator: AdmissionContext, request: AdmitRequest, clien
   }
   const pending = regulator.admission.entry.create(record, access);
   pending.malformedAs = malformedAs;
-  // A key of the client's choice may have been used before the logs reach back.
+  // A client-chosen key may have been used by a request that is older than the logs.
   pending.state = request.key !== undefined && logs.seen.mayHave(requestId) ? "checking" : "waiting";
   attach(regulator, pending, exchange, false);
   regulator.admission.entry.start(pending);
@@ -147,7 +147,7 @@ const overQuota = ({ lifecycle: { quota }, step: { wall } }: AdmissionContext): 
   retryAfterSeconds: quota.retryAfterSeconds(wall),
 });
 
-/** A request id that stands in a log already. True when it was answered or attached. */
+/** Handles a request ID that is already in a log. Returns true if the request was answered or attached. */
 function answerKnown(regulator: AdmissionContext, exchange: string, requestId: RequestId): boolean {
   const { logs, traffic } = regulator;
   const verified = logs.verified(requestId);
@@ -183,7 +183,7 @@ function answerKnown(regulator: AdmissionContext, exchange: string, requestId: R
   return true;
 }
 
-/** Whoever repeats a request that has ended gets the logged answer. */
+/** Traces a retry of a completed request, which gets the logged response. */
 function noteReplay(regulator: AdmissionContext, requestId: RequestId, status: number): void {
   noteById(regulator, requestId, { kind: "repeated" });
   noteById(regulator, requestId, { kind: "answered", status, exchanges: 1, repeated: 1, because: "logged" });
@@ -195,10 +195,7 @@ function attach(regulator: AdmissionContext, pending: PendingRequest, exchange: 
   regulator.logs.exchanges.set(exchange, pending);
 }
 
-/**
- * Known to be malformed: straight into L1, rejected or held; whoever sends it again is treated like the
- * first.
- */
+/** Puts a request known to be malformed straight into L1, rejected or held. Its sender is treated like the first. */
 function quarantineBySignature(
   regulator: AdmissionContext,
   exchange: string,
@@ -232,13 +229,13 @@ function quarantineBySignature(
   respond(regulator, exchange, regulator.admission.entry.quarantineResponse(entry));
 }
 
-/** Whether it was the input or that version is not known: it is tried alone before it is served (docs/PROTOCOL.md §6). */
+/** Either the input or that version may have been at fault, so a shadow run comes first (docs/PROTOCOL.md §6). */
 function isOfEarlierVersion({ logs, application }: AdmissionContext, { requestId }: MalformedSignature): boolean {
   const learnedUnder = logs.malformed(requestId)?.applicationVersion;
   return learnedUnder !== undefined && learnedUnder !== application.version;
 }
 
-/** Says no; what was wrong with the request itself is written to L1 as unqualified. */
+/** Refuses the request. If the request itself was invalid or unauthorised, logs it in L1. */
 function refuse(regulator: AdmissionContext, request: AdmitRequest, refusal: Refusal): void {
   const { problem, counted, detail, errors, clientId, retryAfterSeconds } = refusal;
   regulator.traffic.count(`rejected.${counted}`);
@@ -247,7 +244,7 @@ function refuse(regulator: AdmissionContext, request: AdmitRequest, refusal: Ref
     ...(errors === undefined ? {} : { errors }),
     ...(retryAfterSeconds === undefined ? {} : { retryAfterSeconds }),
   });
-  // What is wrong with an input can quote it, as the name of an unknown field does.
+  // A validation error can quote the input, such as the name of an unknown field.
   const logged = regulator.application.operationOf(request.operation)?.hasSecrets ? "" : detail;
   if (INVALID.has(counted)) logInvalid(regulator, request, clientId ?? "", response.status, counted, logged);
   respond(regulator, request.exchange, response);
@@ -281,8 +278,8 @@ function logInvalid(
 }
 
 /**
- * A blocked client that repeats what is held gets the answer it had before, and nothing else. True when it was answered:
- * holding blocks its sender, who could otherwise never learn that it is held.
+ * Repeats the earlier response to a blocked client that retries a held request, and returns true if it did. Holding a
+ * request blocks its sender, who could otherwise never learn that it is held.
  */
 export function answerHeld(regulator: AdmissionContext, request: AdmitRequest): boolean {
   const { logs, dependencies } = regulator;
@@ -297,7 +294,7 @@ export function answerHeld(regulator: AdmissionContext, request: AdmitRequest): 
   return true;
 }
 
-/** Of one that a signature stops at the door. */
+/** The hold terms for a request that matches a signature at admission. */
 export function holdAtAdmission(regulator: AdmissionContext, record: AdmittedRecord): Hold | undefined {
   const access = findAccess(regulator.application, record.operation, record.inputText, record.clientId);
   return "problem" in access

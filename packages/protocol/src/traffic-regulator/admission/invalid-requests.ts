@@ -10,7 +10,7 @@ export class InvalidRequestLimiter {
   #bucket: TokenBucket | undefined;
   #omitted = 0;
 
-  /** Number left out since the last record when this one may be written; undefined when it may not. */
+  /** Returns the number of records omitted since the last one, or undefined if this one must be omitted too. */
   take(now: number): number | undefined {
     this.#bucket ??= new TokenBucket(RULES, now);
     if (!this.#bucket.take(now)) {

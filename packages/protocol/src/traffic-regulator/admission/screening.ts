@@ -51,7 +51,7 @@ export type Screened =
 
 const refused = (refusal: Refusal): Screened => ({ kind: "refused", refusal });
 
-/** Who is it, is it blocked, may it call this, is the text of the request in order? */
+/** Checks the sender's identity, blocks and permissions, and the request's syntax. */
 export function screenSender(
   { step, application, attribution, admission }: AdmissionContext,
   request: AdmitRequest,
@@ -104,7 +104,7 @@ export function screenOperation(
   return anonymousAddressOf(client.id) === undefined ? { problem: "forbidden", counted: "role" } : SIGN_IN;
 }
 
-/** Visible ASCII: a key travels in a header and is shown to people. */
+/** Visible ASCII only, because a key is sent in a header and displayed to users. */
 const KEY = /^[\x21-\x7e]+$/;
 
 export function screenText(application: RegulatedApplication, request: AdmitRequest): Refusal | undefined {
@@ -126,7 +126,7 @@ export function screenText(application: RegulatedApplication, request: AdmitRequ
   return { problem: "malformed-request", counted: "input", detail: describeProblems(errors), errors };
 }
 
-/** Is it known to be malformed (signatures), or against a rule? */
+/** Returns the signature of a known malformed request that this one matches, if any. */
 export function screenContent(
   quarantine: Quarantine,
   request: { readonly operation: string; readonly inputDigest: Digest },
@@ -141,7 +141,7 @@ export interface Load {
   readonly pendingOfClientMax: number;
 }
 
-/** Is there room for it? */
+/** Enforces the limits on pending requests. */
 export function screenLoad(load: Load): Refusal | undefined {
   if (load.pendingOfClient >= load.pendingOfClientMax)
     return { problem: "too-many-requests", counted: "client-limit", retryAfterSeconds: 1 };
@@ -149,6 +149,6 @@ export function screenLoad(load: Load): Refusal | undefined {
   return undefined;
 }
 
-/** The same key of the same client named another request before. */
+/** True if the client has already used this key for a different request. */
 export const isKeyReused = (known: RequestId | undefined, requestId: RequestId): boolean =>
   known !== undefined && known !== requestId;

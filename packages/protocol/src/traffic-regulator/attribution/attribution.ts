@@ -16,7 +16,7 @@ const REASONS: Readonly<Record<Detector, QuarantineReason>> = {
   "reply-audit": "acceptance-test",
 };
 
-/** The console's word for what a detector found. */
+/** The quarantine reason that the console shows for a detector's finding. */
 export const reasonOf = (detector: Detector, check: string): QuarantineReason =>
   check === "leak" || !Object.hasOwn(REASONS, detector) ? "acceptance-test" : REASONS[detector];
 
@@ -30,7 +30,7 @@ export interface ShadowQuestion {
   readonly needed: number;
   readonly testers: readonly ServerName[];
   readonly votes: ReadonlyMap<ServerName, ShadowVote>;
-  /** The run's own server says that it could not finish. */
+  /** Set if the server running it reported that it could not finish. */
   readonly failure?: ExecutionFailedMessage["reason"];
   readonly failureDetail?: string;
   readonly timedOut: boolean;
@@ -41,7 +41,7 @@ export type ShadowJudgement =
   /** The request passes elsewhere: the server it failed at was at fault. */
   | { readonly kind: "innocent"; readonly resultDigest: Digest }
   | { readonly kind: "malformed"; readonly check: string; readonly detail: string }
-  /** The acceptance test dies on it: condemned without blame. */
+  /** The acceptance test crashes on it. The request is rejected, but nobody is blamed. */
   | { readonly kind: "untestable"; readonly detail: string }
   /** Says nothing about the request: run it again elsewhere. */
   | { readonly kind: "inconclusive"; readonly why: string; readonly serverFailed: boolean };
@@ -84,14 +84,14 @@ export interface DeadlineQuestion {
   readonly faultsTolerated: number;
   readonly homeMembers: readonly ServerName[];
   readonly votes: ReadonlyMap<ServerName, Vote>;
-  /** Heard from lately. */
+  /** True if the member has been heard from recently. */
   isHeard(member: ServerName): boolean;
   readonly mastersHeard: boolean;
 }
 
 /**
- * What a missed deadline means. Only a server that held the request while the rest was well is blamed:
- * too few members or no masters in hearing is a fault of the infrastructure.
+ * Classifies a missed deadline. The server is blamed only if it held the request while the rest of the cluster was
+ * healthy. Too few reachable members, or no reachable masters, is an infrastructure fault.
  */
 export function judgeDeadline(question: DeadlineQuestion): "held" | "incomplete" | "delivered" | "infrastructure" {
   const needed = weakQuorum(question.faultsTolerated);
@@ -118,7 +118,7 @@ export type DivergenceJudgement =
   | { readonly kind: "memberSuspected"; readonly members: readonly ServerName[] }
   | { readonly kind: "unexplained" };
 
-/** `signed`: changes of this attempt for which a right signature of the execution server was shown. */
+/** `signed`: this attempt's changes that were shown to carry the execution server's valid signature. */
 export function judgeDivergence(
   votes: ReadonlyMap<ServerName, Vote>,
   signed: ReadonlySet<Digest>,

@@ -14,12 +14,12 @@ import type { AttributionContext } from "./state.ts";
 import { strikeKind } from "./strikes.ts";
 import { noteAttempt } from "./trail.ts";
 
-/** So many at most are screened alone at once: each takes a fresh worker. */
+/** The largest group that goes straight to shadow runs. Each run needs a fresh worker. */
 const SCREENED_MAX = 16;
-/** Of a larger crowd so many run at a time. */
+/** Batch size for dispatching a larger group again. */
 export const BATCHED_MAX = 8;
 
-/** Requests that may have ended the process: dispatched to it, and no member has heard of a change of theirs. */
+/** Requests that may have crashed the process: dispatched to it, with no change reported by any member. */
 export function coResidentsOf({ logs }: AttributionContext, { running }: ExecutionServer): PendingRequest[] {
   const inside: PendingRequest[] = [];
   for (const requestId of running) {
@@ -31,7 +31,7 @@ export function coResidentsOf({ logs }: AttributionContext, { running }: Executi
 
 const isScreened = ({ state, internal }: PendingRequest): boolean => state === "running" && internal === undefined;
 
-/** They ended together with what they ran in, for the reason of `finding`. */
+/** Handles requests whose shared worker or process failed for the reason in `finding`. */
 export function screenCoResidents(
   regulator: AttributionContext,
   crowd: readonly PendingRequest[],

@@ -35,15 +35,15 @@ export interface Finding {
 
 export interface FailedAttempt extends Finding {
   readonly reads: readonly VersionReference[];
-  /** The change found wrong, to be void in the next settlement. */
+  /** The failed change, to be aborted in the next settlement. */
   readonly change?: Digest;
-  /** The server's guilt is proven: no shadow run. */
+  /** The server is proven faulty, so no shadow run is needed. */
   readonly proven?: boolean;
 }
 
-/** Failed attempts in all, guilty servers included: beyond it the request is closed and nobody blamed. */
+/** Limit on failed attempts, including those on faulty servers. Beyond it the request is closed without blame. */
 const FAILURES_MAX = 8;
-/** Attempts that came to nothing by races; more are a failure of the server. */
+/** Limit on attempts lost to races. Any more count as a failure of the server. */
 const SOFT_FAILURES_MAX = 3;
 
 const canFail = (request: PendingRequest): boolean =>
@@ -72,10 +72,10 @@ export function failAttempt(regulator: AttributionContext, request: PendingReque
 }
 
 /**
- * The acceptance test dies on it: the change is made void, and another process makes its own in a shadow run. If the test dies
- * on that too, the request is closed and nobody blamed (drill A36). If it does not, it was the machine, or the server makes
- * results on which tests die: a server that does it after another one's result could be tested is discarded for it, or it
- * could have every request closed.
+ * Handles a change that crashes the acceptance test. The change is aborted, and another process repeats the request in
+ * a shadow run. If the test crashes again, the request is closed without blame (drill A36). Otherwise the cause was the
+ * machine, or a server whose results crash tests. A server that does this after a shadow run has passed is discarded,
+ * because it could otherwise get every request closed.
  */
 export function failUntestable(
   regulator: AttributionContext,
@@ -111,7 +111,7 @@ export function failUntestable(
   abortAttempt(regulator, request, attempt, change, "acceptance test ended");
 }
 
-/** The attempt is over; the settlement of a newer epoch will say what became of its change. */
+/** Ends the attempt. The settlement of a newer epoch decides the outcome of its change. */
 function abortAttempt(
   regulator: AttributionContext,
   request: PendingRequest,
@@ -129,9 +129,9 @@ function abortAttempt(
 }
 
 /**
- * A settlement kept a change that this regulator had asked to be made invalid: an epoch was opened without the request, for
- * another reason. The request may still be on its way, so the change cannot become right again by a test that ends
- * otherwise (a member that lost its access log finds less): it is asked for once more. False: nothing of the kind.
+ * Aborts a change again if it survived a settlement, because an epoch was opened for another reason before the abort
+ * request arrived. That request may still be in flight, so a later passing test must not make the change valid (a
+ * member that lost its access log detects less). Returns false if this does not apply.
  */
 export function abortAgain(regulator: AttributionContext, request: PendingRequest): boolean {
   const { survivor, current, invalidated } = request;
@@ -151,7 +151,7 @@ function dispositionAfter(
     return "condemn";
   }
   if (!regulator.wanted?.strictPaper) return "shadow";
-  // As the paper has it: a failed test condemns at once, a crash or a silence only when it recurs.
+  // As in the paper: a failed test makes the request malformed at once, a crash or timeout only if it recurs.
   if (detector === "acceptance-test" || detector === "refusal" || detector === "checksum-vote") return "condemn";
   request.strikes.set(`${request.current?.server} ${request.current?.incarnation}`, strikeKind(detector, check));
   return request.strikes.size >= STRIKES_MAX ? "condemn" : "retry";
@@ -173,12 +173,15 @@ export function onExecutionFailed(regulator: AttributionContext, from: Sender, m
     failAttempt(regulator, request, { ...finding, reads: [] });
     return;
   }
-  // The one that is named was only the oldest: what hangs or ends a worker hangs or ends everything inside.
+  // The named request was only the oldest. A hang or crash of a worker affects every request in it.
   screenCoResidents(regulator, [request, ...others], finding);
   discardServer(regulator, attempt, request.requestId, finding);
 }
 
-/** What the server says was inside too: believed of requests that it has, since that can harm none of them. */
+/**
+ * The other requests that the server claims were in the worker. The claim is accepted for requests that it is running,
+ * because that cannot harm them.
+ */
 function othersInside(
   { logs, leases: { servers } }: AttributionContext,
   server: ServerName,
@@ -194,7 +197,7 @@ function othersInside(
   return [...others];
 }
 
-/** Members refused the change, or the epoch has passed: nobody's fault at first. */
+/** Members refused the change, or its epoch is over. Nobody is blamed unless this recurs. */
 function onRaceLost(
   regulator: AttributionContext,
   request: PendingRequest,
@@ -208,7 +211,7 @@ function onRaceLost(
       failAttempt(regulator, request, { detector: "refusal", check: reason, detail, reads: [] });
       return;
     }
-    // It was closed before, and the masters have forgotten that.
+    // The request was closed earlier, and the masters have forgotten that.
     request.disposition = "condemn";
     request.blamed = false;
   }
@@ -217,7 +220,7 @@ function onRaceLost(
   if (domain.epoch <= attempt.epoch) requestEpochChange(regulator, domain, `${reason} at ${attempt.server}`);
 }
 
-/** The manager says that this process has ended. Where it ordered that, whatever was inside is a bystander. */
+/** The manager reports that a process has exited. If the manager stopped it, its requests are not suspected. */
 export function onServerGone(
   regulator: AttributionContext,
   { server, incarnation, cause, isOrdered }: ServerGoneMessage,
@@ -241,11 +244,11 @@ export function onProcessGone(regulator: AttributionContext, process: ExecutionS
 
 const REFUSALS_PER_MEMBER_MAX = 256;
 
-/** What each member reported last: a faulty one that reports much pushes out its own words, never those of others. */
+/** Recent refusals per member, so that a faulty member's flood evicts only its own reports. */
 export class RefusalTally {
   readonly #reported = new Map<string, RecentKeys<string>>();
 
-  /** Number of distinct members that report it. */
+  /** Returns the number of distinct members that have reported it. */
   add(name: string, member: string): number {
     const own = this.#reported.get(member) ?? new RecentKeys(REFUSALS_PER_MEMBER_MAX);
     this.#reported.set(member, own);
@@ -256,7 +259,7 @@ export class RefusalTally {
   }
 }
 
-/** t+1 members refuse what no honest server sends: the sender is discarded (drills A9–A11, A23). */
+/** Discards a server once t+1 members refuse something that no correct server sends (drills A9–A11, A23). */
 export function onRefusalReport(
   regulator: AttributionContext,
   tally: RefusalTally,
@@ -267,9 +270,9 @@ export function onRefusalReport(
   if (!regulator.wanted?.members.includes(from.server)) return;
   noteRefusal(regulator, from.server, message);
   if (!isSeriousRefusal(reason)) return;
-  // Forged tickets and floods name any request: members report every so many of them, whatever these name.
+  // Forged tickets and floods name arbitrary requests, so their periodic reports are tallied without the request.
   const about = reason === "ticket" || reason === "flood" ? "" : `${requestId} ${message.attempt}`;
-  // What is still told about a process is not held against the next one of its name.
+  // Reports about one process do not count against its successor.
   const incarnation = regulator.leases.servers.get(executionServer)?.incarnation ?? "";
   const reporters = tally.add(`${executionServer} ${incarnation} ${about} ${reason}`, from.server);
   if (reporters < weakQuorum(regulator.wanted.faultsTolerated)) return;

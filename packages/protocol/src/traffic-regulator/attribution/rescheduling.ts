@@ -15,13 +15,13 @@ import { FRESH_PROCESS_MS, startRun } from "./shadow-runs/start.ts";
 import type { AttributionContext } from "./state.ts";
 import { isStruckOut } from "./strikes.ts";
 
-/** Runs at a time, in all and for one principal: a client must not buy more computation by failing (docs/PROTOCOL.md §6). */
+/** Concurrent runs, in total and per principal: failing must not gain a client more CPU (docs/PROTOCOL.md §6). */
 const RUNS_MAX = 8;
 const RUNS_PER_PRINCIPAL_MAX = 2;
 const INCONCLUSIVE_MAX = 6;
 const PAUSE_MS = 100;
 
-/** Gives this process no more work, tells the manager, and moves its domain and its other requests. */
+/** Gives this process no more work, notifies the manager, and moves its domain and its other requests. */
 export function discardServer(
   regulator: AttributionContext,
   who: Pick<ExecutionServer, "server" | "incarnation">,
@@ -36,14 +36,14 @@ export function discardServer(
   loseAttempts(regulator, process);
 }
 
-/** The process is gone: its attempts are over, without strike; a settlement says what became of their changes. */
+/** Ends the attempts of a lost process without a strike. A settlement decides the outcome of their changes. */
 export function loseAttempts(regulator: AttributionContext, process: ExecutionServer): void {
   for (const requestId of [...process.running]) {
     const request = regulator.logs.pending(requestId);
     if (request) loseAttempt(regulator, request);
   }
   dropRunsAt(regulator, process.server, process.incarnation);
-  // A new process of the same name is not the holder of the old one's epochs: they end in any case.
+  // A new process of the same name does not inherit the old one's epochs, so they always end.
   for (const domain of regulator.leases.placement.domains)
     if (domain.holder === process.server) requestEpochChange(regulator, domain, `${process.server} is gone`);
   reviewPlacement(regulator);
@@ -55,7 +55,7 @@ export function loseAttempt(regulator: AttributionContext, request: PendingReque
   regulator.attribution.callbacks.advance(request, "lost");
 }
 
-/** The server that ran them is gone: nothing is known. */
+/** Reschedules the shadow runs of a lost process, whose results are unknown. */
 export function dropRunsAt(regulator: AttributionContext, server: ServerName, incarnation: string): void {
   for (const run of runsAt(regulator, server, incarnation)) repeat(regulator, run);
 }
@@ -67,7 +67,7 @@ export const runsAt = (
 ): ShadowRun[] =>
   [...shadows.active.values()].filter((run) => run.server === server && run.incarnation === incarnation);
 
-/** Runs it again elsewhere; what fails on enough distinct processes is malformed. */
+/** Repeats the run elsewhere. A request that has failed on enough distinct processes is malformed. */
 export function repeat(regulator: AttributionContext, run: ShadowRun): void {
   const { request } = run;
   const { shadows } = regulator.attribution;
@@ -80,7 +80,7 @@ export function repeat(regulator: AttributionContext, run: ShadowRun): void {
       detail: "failed on distinct processes",
     });
   } else if (request.state === "shadowing" && times > INCONCLUSIVE_MAX) {
-    // Nobody can be found guilty: it is dispatched again, in a worker of its own.
+    // The fault cannot be attributed, so the request is dispatched again in a dedicated worker.
     noteAttribution(regulator, request, { guilty: "network", servers: [], check: "shadow-run", detail: "" });
     suspect(regulator, request);
     shadows.drop(request);
@@ -88,17 +88,17 @@ export function repeat(regulator: AttributionContext, run: ShadowRun): void {
   } else again(regulator, run, 1);
 }
 
-/** Members refuse what is void, or wait for it until the run's time is over. */
+/** Members refuse reads of aborted versions, or wait for them until the run times out. */
 const mayLackReads = ({ step: { now } }: AttributionContext, { failure, deadlineAt }: ShadowRun): boolean =>
   failure === undefined ? now >= deadlineAt : failure === "stale" || failure === "refused";
 
-/** `counted` 0: the infrastructure was at fault, and the run says nothing at all. */
+/** Requeues the run. `counted` is 0 if the infrastructure was at fault, so that the run does not count. */
 export function again(regulator: AttributionContext, run: ShadowRun, counted: 0 | 1): void {
   const { request } = run;
   const { shadows } = regulator.attribution;
   shadows.active.delete(run.run);
   if (request.state !== "shadowing") return;
-  // The versions the failed attempt read have become void with it: from now on on the newest.
+  // The versions that the failed attempt read may have been aborted with it. Use the newest from now on.
   if (request.blame && request.blame.reads.length > 0 && mayLackReads(regulator, run))
     request.blame = { ...request.blame, reads: [], areReadsVoid: true };
   const times = (shadows.inconclusive.get(request)?.times ?? 0) + counted;
@@ -107,12 +107,12 @@ export function again(regulator: AttributionContext, run: ShadowRun, counted: 0 
   startRuns(regulator);
 }
 
-/** Starts what can be started: domain usable, a live server other than the failing process, budget left. */
+/** Starts each queued run that has a usable domain, a live server other than the failed process, and budget left. */
 export function startRuns(regulator: AttributionContext): void {
   const { shadows } = regulator.attribution;
   for (const request of [...shadows.queue]) {
     if (shadows.active.size >= RUNS_MAX) return;
-    // Who was only near something that ended does not buy computation by it.
+    // The per-principal limit does not apply to a request that was merely co-resident in a crash.
     const isAccused = request.blame?.direct !== false || request.hasFailedAlone;
     if (isAccused && shadows.activeOf(request.record.clientId) >= RUNS_PER_PRINCIPAL_MAX) continue;
     if (regulator.step.now < (shadows.inconclusive.get(request)?.notBefore ?? 0)) continue;
@@ -121,8 +121,8 @@ export function startRuns(regulator: AttributionContext): void {
 }
 
 /**
- * Every live process has failed with the request already. Discarded ones come back as new processes; where none does in
- * time (a single execution server), one is replaced so that there is somebody to ask.
+ * The request has already failed on every live process. Discarded servers come back as new processes. If none does in
+ * time (with a single execution server), one is replaced to get a fresh process.
  */
 function awaitFreshProcess(regulator: AttributionContext, request: PendingRequest): void {
   const { shadows } = regulator.attribution;

@@ -13,13 +13,13 @@ import { Quarantine } from "./sanctions/quarantine.ts";
 import { Suspects } from "./sanctions/suspects.ts";
 import { ShadowRuns } from "./shadow-runs/registry.ts";
 
-/** What becomes of requests once it is known who was at fault: the business of whoever opens this room. */
+/** Callbacks through which attribution moves requests on. The creator of this state supplies them. */
 export interface LifecycleCallbacks {
-  /** Tells a request what has happened to it. True when that changed its state. */
+  /** Applies an event to a request. Returns true if its state changed. */
   advance(request: PendingRequest, event: RequestEvent): boolean;
-  /** It may be dispatched again. */
+  /** Queues the request for another dispatch. */
   wait(request: PendingRequest): void;
-  /** There may be room for those that wait. */
+  /** Dispatches waiting requests, because capacity may have become free. */
   dispatchWaiting(): void;
 }
 
@@ -37,7 +37,7 @@ export interface AttributionState {
   readonly recentFailures: RecentFailures;
   /** Clients with a verified request. End users are never among them: anybody could open a circuit with three accounts. */
   readonly inGoodStanding: Set<string>;
-  /** Principals that have sent what a signature names. */
+  /** Principals that have sent a request that matches a signature. */
   readonly recognised: Set<string>;
   /** Requests that wait without an attempt because the acceptance test is the suspect. */
   readonly withheld: Set<PendingRequest>;

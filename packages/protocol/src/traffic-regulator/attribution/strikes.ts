@@ -6,25 +6,25 @@
 import type { ExecutionFailedMessage } from "@redoubt/shared";
 import type { Detector } from "../logs/index.ts";
 
-/** Attempts on distinct processes without a guilty one, until the request is regarded as malformed. */
+/** Failures on distinct processes, none confirmed faulty, after which the request is malformed. */
 export const STRIKES_MAX = 3;
 export const STRIKES_OF_ALL_KINDS_MAX = 5;
-/** Results of distinct processes on which the acceptance test itself ended. */
+/** Limit on results from distinct processes that crash the acceptance test. */
 export const UNTESTABLE_MAX = 2;
 
-/** Of what an execution server says: too long and too much computed are one way of failing, since either may come first. */
+/** Classifies a reported failure. Timeout and CPU limit count as one kind, because either may be hit first. */
 export const detectorOf = (reason: ExecutionFailedMessage["reason"]): "deadline" | "crash" =>
   reason === "timeout" || reason === "cpu" ? "deadline" : "crash";
 
 export const strikeKind = (detector: Detector, check: string): string =>
   detector === "crash" && check !== "process-gone" ? check : detector;
 
-/** Distinct processes that nothing but such a request kept busy: they prove what time alone does not. */
+/** Number of distinct processes that the request alone must have kept busy. Elapsed time alone proves nothing. */
 const COMPUTED_ALONE_MIN = 2;
 
 /**
- * True when nothing but time speaks against a request (docs/PROTOCOL.md §6): it may have waited for something, or the machine was
- * slow. What used up its CPU time, alone in several processes, has done so by itself.
+ * True if timeouts are the only evidence against a request (docs/PROTOCOL.md §6): it may have been waiting, or the
+ * machine was slow. A request that used up its CPU time alone in several processes is itself the cause.
  */
 export function isByTimeAlone({
   strikes,

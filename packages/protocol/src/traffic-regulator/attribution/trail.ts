@@ -23,7 +23,7 @@ export function noteRun(request: PendingRequest, run: AttributionRun): void {
   if (request.trail.length > RUNS_MAX) request.trail.splice(1, 1);
 }
 
-/** An attempt that failed, or that was inside something that ended. */
+/** Records an attempt that failed, or whose worker or process crashed. */
 export function noteAttempt(regulator: Clock, request: PendingRequest, attempt: Attempt, finding: Finding): void {
   const { server, incarnation, number, epoch, votes, acceptance, divergence, startedAt } = attempt;
   const kept = request.trail.findIndex(({ kind, attempt: known }) => kind === "attempt" && known === number);
@@ -51,7 +51,7 @@ export function noteAttempt(regulator: Clock, request: PendingRequest, attempt: 
   });
 }
 
-/** A shadow run that has ended. */
+/** Records a finished shadow run. */
 export function noteShadowRun(regulator: Clock, run: ShadowRun, judgement: ConcludedShadow): void {
   const { server, incarnation, votes, order, request } = run;
   const { attempt, clusters } = order.ticket.body;
@@ -74,7 +74,7 @@ export function noteShadowRun(regulator: Clock, run: ShadowRun, judgement: Concl
   });
 }
 
-/** For administrators, at once. */
+/** Adds the judgement to the request's trace, so that administrators see it immediately. */
 export function noteJudgement(
   regulator: AttributionContext,
   { request, server, order }: ShadowRun,

@@ -5,30 +5,32 @@
  */
 import type { Epoch, ServerName } from "@redoubt/shared";
 
-/** Without a whole copy the former primary is given this long to come back with its own logs. */
+/** Without a complete copy, a backup waits this long for the former primary to return with its own logs. */
 export const TIMEOUT_MS = 10_000;
 
 export interface Standing {
   readonly self: ServerName;
-  /** All regulators there are to be, this one too. */
+  /** All configured regulators, including this one. */
   readonly regulators: readonly ServerName[];
-  /** Who holds the lease, as the masters say; undefined: they have not answered. An empty name: nobody ever did. */
+  /**
+   * The lease holder according to the masters; undefined until they answer. The name is empty if there never was one.
+   */
   readonly lease: { readonly server: ServerName; readonly epoch: Epoch } | undefined;
-  /** Of the lease whose logs are copied in full. */
+  /** Epoch of the lease whose logs are completely copied. */
   readonly copied: Epoch | undefined;
-  /** A primary answers: whatever else is known is older. */
+  /** A primary is responding, which overrides all other information. */
   readonly isPrimaryHeard: boolean;
-  /** Since one did, or since the masters said who should. */
+  /** Time since a primary last responded, or since the masters named one. */
   readonly silentMs: number;
-  /** The clients' address is this process's: whoever had it before serves nobody any more. */
+  /** This process has bound the client address, so its previous owner no longer serves clients. */
   readonly hasListener: boolean;
 }
 
 export type FailoverDecision =
   | { readonly kind: "wait" }
-  /** The former primary is out of the way as soon as its address is free. */
+  /** Bind the client address. Once it is free, the former primary cannot serve clients. */
   | { readonly kind: "takeDoor" }
-  /** With the own journal, or with the copy; `replaces` is the lease that ends with it. */
+  /** Become primary with the local journal or the copy. `replaces` is the lease that this ends. */
   | { readonly kind: "lead"; readonly logs: "own" | "copied"; readonly replaces: Epoch | undefined };
 
 export function decideFailover(standing: Standing): FailoverDecision {
@@ -46,7 +48,7 @@ function logsToLeadWith({
   silentMs,
 }: Standing): Omit<Extract<FailoverDecision, { kind: "lead" }>, "kind"> | undefined {
   if (!lease || isPrimaryHeard) return undefined;
-  // Its own logs are the newest there are.
+  // This regulator held the last lease, so its own logs are the newest.
   if (lease.server === self) return { logs: "own", replaces: undefined };
   const replaces = lease.epoch === 0 ? undefined : lease.epoch;
   const isFirst = regulators.every((name) => self <= name);

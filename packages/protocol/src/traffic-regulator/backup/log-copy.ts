@@ -4,9 +4,9 @@
  */
 import type { Epoch, FollowLogsMessage, LogRecordsMessage, LogStateMessage } from "@redoubt/shared";
 
-/** What is to be taken in now. */
+/** The next part to apply. */
 type CopiedLogs =
-  /** Begins anew: everything taken in before is void. */
+  /** A snapshot, which replaces everything applied before. */
   | { readonly kind: "state"; readonly through: number; readonly parts: readonly Uint8Array[] }
   | { readonly kind: "records"; readonly first: number; readonly records: readonly Uint8Array[] };
 
@@ -17,12 +17,12 @@ export class LogCopy {
   #bytes: Uint8Array | undefined;
   #offset: number | null = 0;
 
-  /** Of the lease whose logs are here in full, but for what has not come yet; undefined: too little is here to go on with. */
+  /** Epoch of the lease whose logs are copied, apart from replication lag; undefined until the snapshot is complete. */
   get epoch(): Epoch | undefined {
     return this.#offset === null ? this.#epoch : undefined;
   }
 
-  /** Records that the primary is known to have and that are not here. */
+  /** Replication lag: records that the primary is known to have and this copy lacks. */
   get lag(): number {
     return this.#known - this.#through;
   }
@@ -31,7 +31,7 @@ export class LogCopy {
     return { kind: "followLogs", epoch: this.#epoch, through: this.#through, offset: this.#offset };
   }
 
-  /** From the beginning. */
+  /** Restarts replication from the beginning. */
   clear(): void {
     this.#epoch = 0;
     this.#through = 0;

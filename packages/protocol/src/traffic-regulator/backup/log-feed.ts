@@ -8,25 +8,25 @@ import type { Checkpoint } from "../../core.ts";
 const STATE_BYTES_PER_MESSAGE = 1024 * 1024;
 const RECORD_BYTES_PER_MESSAGE = 512 * 1024;
 const KEPT_BYTES_MAX = 64 * 1024 * 1024;
-/** A backup asks several times a second. One that is cut off for less than this need not begin anew, if what it lacks is kept. */
+/** A backup polls several times a second. After a shorter outage it can resume if its records are still buffered. */
 const FORGOTTEN_AFTER_MS = 60_000;
 
 export interface LogSource {
-  /** Of the own lease; 0 without one. */
+  /** Epoch of this regulator's lease; 0 without one. */
   readonly epoch: Epoch;
   checkpoint(): Checkpoint | undefined;
 }
 
 interface FollowerView {
   readonly server: ServerName;
-  /** Records it lacks; undefined while it takes in the state. */
+  /** Replication lag in records; undefined during the snapshot transfer. */
   readonly lag: number | undefined;
 }
 
 interface Follower {
   askedAt: number;
   through: number | undefined;
-  /** Answered when there is something new. */
+  /** A long poll, answered when there are new records. */
   waiting: FollowLogsMessage | undefined;
 }
 
@@ -34,7 +34,7 @@ export class LogFeed {
   readonly #source: LogSource;
   readonly #followers = new Map<ServerName, Follower>();
   #state: Checkpoint | undefined;
-  /** Number of the first record kept; those after it are all there. */
+  /** Number of the first buffered record. All later ones are buffered too. */
   #first = 0;
   #kept: Uint8Array[] = [];
   #keptBytes = 0;
@@ -51,13 +51,13 @@ export class LogFeed {
     if (this.#keptBytes > KEPT_BYTES_MAX) this.#drop(Math.ceil(this.#kept.length / 2));
   }
 
-  /** Somebody waits for what there is now. */
+  /** True if a backup is waiting for records that are now available. */
   get hasNews(): boolean {
     for (const { waiting } of this.#followers.values()) if (waiting && waiting.through < this.#count) return true;
     return false;
   }
 
-  /** Undefined: the answer comes when there is something new. */
+  /** Returns undefined if the response is deferred until there are new records. */
   answer(from: ServerName, question: FollowLogsMessage, now: number): LogStateMessage | LogRecordsMessage | undefined {
     const { epoch } = this.#source;
     if (epoch === 0) return undefined;
@@ -80,7 +80,7 @@ export class LogFeed {
     return this.#stateFrom(epoch, isCurrent && this.#state?.through === through ? (offset ?? 0) : 0);
   }
 
-  /** For those who wait: what is new, or (a sign of life) that nothing is. */
+  /** Answers waiting backups with the new records, or with an empty batch as a heartbeat. */
   answerWaiting(): { readonly to: ServerName; readonly message: LogRecordsMessage }[] {
     const answers = [];
     for (const [to, follower] of this.#followers) {
@@ -104,7 +104,7 @@ export class LogFeed {
     return this.#first + this.#kept.length;
   }
 
-  /** Records are kept from this state on; those of before stay for who needs them. */
+  /** Takes a snapshot and buffers records from there on. Earlier records stay if they are contiguous with it. */
   #takeState(): boolean {
     const state = this.#source.checkpoint();
     if (!state) return false;

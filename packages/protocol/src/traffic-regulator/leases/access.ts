@@ -36,6 +36,6 @@ export function findAccess(
   return { clusters: ascending, home: named !== undefined && clusters.has(named) ? named : lowest };
 }
 
-/** The request touches what it touched before, under whichever version that was. */
+/** True if both have the same object clusters and home cluster, whichever versions computed them. */
 export const isSameRoute = (before: Access, after: Access): boolean =>
   before.home === after.home && before.clusters.join() === after.clusters.join();

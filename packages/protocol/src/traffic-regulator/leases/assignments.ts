@@ -10,7 +10,7 @@ import type { RequestId } from "@redoubt/shared";
 import type { Assignment, PendingRequest } from "../logs/index.ts";
 import type { LeasesContext } from "./state.ts";
 
-/** A record of the journal says that this attempt was made, now. */
+/** Records the server of an attempt as its journal record is replayed. */
 export function assign(
   { leases: { placement, servers } }: LeasesContext,
   request: PendingRequest,
@@ -21,7 +21,7 @@ export function assign(
   request.assigned = process && { ...namesOf(process), attempt, epoch };
 }
 
-/** A record of the journal says that domains have changed. */
+/** Drops the assignments of first attempts whose domain has changed epoch during replay. */
 export function forgetAmbiguous({ logs, leases: { placement } }: LeasesContext): void {
   for (const request of logs.allPending()) {
     const { assigned, home } = request;
@@ -29,7 +29,7 @@ export function forgetAmbiguous({ logs, leases: { placement } }: LeasesContext):
   }
 }
 
-/** For the checkpoint: the attempts under way, and those known from before. */
+/** For the checkpoint: the assignments of running attempts, and those recovered earlier. */
 export function exportAssignments({ logs }: LeasesContext): [RequestId, Assignment][] {
   const assignments: [RequestId, Assignment][] = [];
   for (const { requestId, current, assigned } of logs.allPending()) {

@@ -11,7 +11,7 @@ export function domainOf(regulator: LeasesContext, request: PendingRequest): Dom
   return domain;
 }
 
-/** Settled, and opened in this regulator's own time: no ticket of an earlier one is alive in it. */
+/** Usable means settled and opened since this regulator became primary, so that no predecessor's ticket is valid. */
 export const isUsable = (regulator: LeasesContext, domain: Domain | undefined): domain is Domain =>
   domain?.settled === true &&
   regulator.epoch > 0 &&

@@ -17,7 +17,7 @@ const UNSETTLED_MS = 3_000;
 
 interface EpochChange {
   reason: string;
-  /** Wanted by a failure; others are dropped as soon as the domain is in order again. */
+  /** Requested because of a failure. Other requests are dropped as soon as the domain is usable again. */
   explicit: boolean;
   readonly invalid: Map<string, ChangeName>;
   /** Other domains to be joined with this one. */
@@ -38,7 +38,7 @@ export class EpochChanges {
     return epochChange;
   }
 
-  /** These domains are no more. Returns why, where this regulator wanted it. */
+  /** Drops the requests for replaced domains. Returns the reason if this regulator requested the change. */
   fulfilled(domains: readonly Domain[]): string | undefined {
     let reason: string | undefined;
     for (const domain of domains) {
@@ -49,7 +49,7 @@ export class EpochChanges {
   }
 }
 
-/** Wants a new epoch of the domain; it is asked for at the end of the step. */
+/** Requests a new epoch for the domain. The message is sent at the end of the step. */
 export function requestEpochChange(
   regulator: LeasesContext,
   domain: Domain,
@@ -65,7 +65,7 @@ export function requestEpochChange(
   for (const other of join ?? []) if (other !== domain) epochChange.joined.add(other);
 }
 
-/** Wants new epochs for domains that cannot be used as they are. */
+/** Requests new epochs for domains that are unusable as they are. */
 export function reviewPlacement(regulator: LeasesContext): void {
   if (!isPrimary(regulator) || !regulator.wanted) return;
   for (const domain of regulator.leases.placement.domains) {
@@ -92,8 +92,8 @@ function wantedMembers({ wanted }: LeasesContext): readonly ServerName[] | undef
 }
 
 /**
- * Sends what is wanted and was not asked for lately. Leases stay where they are until failure: `chooseHolder` is asked when
- * a holder is gone.
+ * Sends the pending requests that were not sent recently. Leases stay put until a failure, so `chooseHolder` is called
+ * only when a holder is gone.
  */
 export function sendEpochChanges<View extends LeasesContext>(
   regulator: View,

@@ -10,7 +10,7 @@ import type { LeasesContext } from "./state.ts";
 export const HEARD_WITHIN_MS = 1_500;
 const PING_AFTER_MS = 500;
 
-/** Before anything was released there is nothing to ask a silent member for: silence then says nothing. */
+/** Until a reply has been released there is nothing to probe a member with, so it counts as reachable. */
 export const isHeard = (regulator: LeasesContext, server: ServerName): boolean =>
   regulator.leases.lastReleased === undefined || isHeardWithin(regulator, server, HEARD_WITHIN_MS);
 
@@ -19,7 +19,7 @@ const GAP_MS = 250;
 const PROBE_MS = 50;
 /** Time for an execution server to send a change again, or to fetch again, once a member is back. */
 const STEADY_MS = 500;
-/** On a machine so busy that members never answer steadily, any recent answer has to do after this long. */
+/** On a machine too busy for steady answers, any recent answer is accepted after this long. */
 const STEADY_WAIT_MAX_MS = 10_000;
 
 export function noteHeard({ leases: { heard, steadySince }, step: { now } }: LeasesContext, member: ServerName): void {
@@ -46,7 +46,7 @@ export function isWitness(
   return since <= startedAt - STEADY_MS || heardAt - Math.max(since, dueAt) >= STEADY_MS;
 }
 
-/** Asks members often enough that a gap in their answers means something. */
+/** Probes members often enough that a gap in their answers is significant. */
 export function probe(regulator: LeasesContext, members: readonly ServerName[]): void {
   const { lastReleased, probedAt } = regulator.leases;
   const { now } = regulator.step;
@@ -64,7 +64,7 @@ export const isQuorumReachable = (regulator: LeasesContext, servers: readonly Se
   regulator.leases.link.isHeard(regulator.step.now, HEARD_WITHIN_MS) &&
   servers.filter((server) => isHeard(regulator, server)).length >= Math.min(needed, servers.length);
 
-/** Asks a silent member about a request it must hold; its answer shows that it lives. */
+/** Checks a silent member's liveness by asking about a request that it must hold. */
 export function ping(regulator: LeasesContext, member: ServerName): void {
   const { lastReleased, heard } = regulator.leases;
   if (!lastReleased || regulator.step.now - (heard.get(member) ?? Number.NEGATIVE_INFINITY) < PING_AFTER_MS) return;

@@ -26,14 +26,14 @@ const DRAIN_MS = 100;
 const MOVE_MS = 3_000;
 const REPEAT_MS = 300;
 const TOUCHES_MAX = 4_096;
-/** Between two moves; doubled by each join that follows, so that parts which belong together stay together. */
+/** Minimum time between moves. Doubled whenever a join follows, so that related clusters stay together. */
 const PAUSE_MS = 60_000;
 const PAUSE_MAX_MS = 60 * 60_000;
 
 interface Move {
   phase: "draining" | "closing" | "splitting" | "burning";
   readonly part: readonly ClusterRange[];
-  /** One cluster of the part: its domain is held. */
+  /** One cluster of the part being moved. Dispatch to its domain is paused. */
   readonly cluster: ObjectClusterNumber;
   readonly target: { readonly server: ServerName; readonly incarnation: string };
   /** Epoch that is being left; in `splitting` and `burning` the one in which nothing was dispatched. */
@@ -46,7 +46,7 @@ interface Move {
 export class LeaseMoves {
   readonly touches = new RecentTouches(TOUCHES_MAX);
   current: Move | undefined;
-  /** Since when each overloaded holder has been so. */
+  /** When each overloaded holder became overloaded. */
   readonly overloadedSince = new Map<ServerName, number>();
   notBefore = 0;
   pauseMs = PAUSE_MS;
@@ -61,7 +61,7 @@ export class LeaseMoves {
     return this.current !== undefined && placement.domainOf(this.current.cluster) === domain;
   }
 
-  /** A request needed what is apart: it was not worth it. */
+  /** Backs off after a request needed clusters from different domains, which shows that the move did not pay. */
   joined(now: number): void {
     if (now < this.notBefore - this.pauseMs / 2) return;
     this.pauseMs = Math.min(PAUSE_MAX_MS, this.pauseMs * 2);
@@ -70,8 +70,8 @@ export class LeaseMoves {
 }
 
 /**
- * Starts a move where one is due, and takes the one under way further. Called with the housekeeping and after decisions. True
- * when one has ended: what was held back for it may be dispatched.
+ * Starts a move if one is due, or advances the current one. Called during maintenance and after decisions. Returns true
+ * when a move has finished and paused requests may be dispatched.
  */
 export function moveLeases(regulator: LeasesContext): boolean {
   const { moves } = regulator.leases;

@@ -6,24 +6,24 @@ import type { Epoch, ServerName, Slot, SlotDecisions, StreamMessage } from "@red
 import { STREAM_SILENCE_MS, silenceAfter } from "../../stream-silence.ts";
 
 const CLAIM_REPEAT_MS = 300;
-/** So long after a takeover servers may still tell of what the former regulator ordered, which its logs' copy may lack. */
+/** For this long after a failover, servers may report on the former regulator's work, which the log copy may lack. */
 const FORMER_ORDERS_MS = 30_000;
-/** A hole in the stream is asked for at most this often. */
+/** Minimum interval between requests to fill a gap in the stream. */
 const HOLE_REPEAT_MS = 50;
 
 export class MastersLink {
   masters: readonly ServerName[];
-  /** Tells the own grant of primacy from those of earlier processes of the same name. */
+  /** Distinguishes this process's grant of primacy from those of its predecessors. */
   nonce: string;
   /** Epoch of another regulator's lease that the claim is to end. */
   replaces: Epoch | undefined;
-  /** Its journal was not empty; what came last may have gone with a power cut. */
+  /** The journal was not empty at start, and a power cut may have lost its last records. */
   hasLedBefore = false;
-  /** Decisions up to and with this slot are taken in. */
+  /** The last applied slot. */
   through: Slot = 0;
   #primary: ServerName | undefined;
   #heardAt = Number.NEGATIVE_INFINITY;
-  /** Nothing heard for this long: ask for the stream again. */
+  /** Resubscribe to the stream after this much silence. */
   #silenceMs = STREAM_SILENCE_MS;
   #askedAt = Number.NEGATIVE_INFINITY;
   #claimedAt = Number.NEGATIVE_INFINITY;
@@ -35,7 +35,7 @@ export class MastersLink {
     this.nonce = nonce;
   }
 
-  /** Decisions to take in now, in order; `hole` when some before them are missing. */
+  /** Returns the decisions to apply, in order. `hole` is set if earlier ones are missing. */
   receive(message: StreamMessage, now: number): { readonly slots: readonly SlotDecisions[]; readonly hole: boolean } {
     this.#heardAt = now;
     this.#silenceMs = silenceAfter(message);
@@ -52,7 +52,7 @@ export class MastersLink {
     this.#leadsSince = now;
   }
 
-  /** What this regulator knows nothing of may be an order of the one whose place it took, or its own of before a power cut. */
+  /** True while unknown work may stem from the previous primary, or from this regulator before a power cut. */
   mayBeOfFormer(now: number): boolean {
     return (this.replaces !== undefined || this.hasLedBefore) && now - this.#leadsSince < FORMER_ORDERS_MS;
   }
@@ -73,7 +73,7 @@ export class MastersLink {
     return now - this.#heardAt <= withinMs;
   }
 
-  /** Whom to ask for something only the primary can do; everybody while it is silent or unknown. */
+  /** The primary master, or all masters while it is silent or unknown. */
   addressees(now: number): readonly ServerName[] {
     return this.#primary !== undefined && this.isHeard(now, 2 * this.#silenceMs) ? [this.#primary] : this.masters;
   }

@@ -18,7 +18,7 @@ export interface Domain {
   readonly holder: ServerName;
   readonly members: readonly ServerName[];
   readonly faultsTolerated: number;
-  /** Whom this epoch was opened for; some of them may not be members yet, and some members may be leaving. */
+  /** The members wanted for this epoch. Some may not have joined yet, and some current members may be leaving. */
   readonly wanted?: readonly ServerName[];
   settled: boolean;
   /** Monotonic time at which this regulator learned of it. */

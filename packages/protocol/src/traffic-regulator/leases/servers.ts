@@ -10,27 +10,27 @@ export interface ExecutionServer {
   readonly server: ServerName;
   readonly incarnation: string;
   readonly publicKey: string;
-  /** When this regulator first heard of it, by the clock on the wall. */
+  /** Wall-clock time at which this regulator first heard of it. */
   readonly since: number;
   /** Requests it runs now. */
   readonly running: Set<RequestId>;
-  /** Those of them that run in a worker of their own. */
+  /** The running requests that have a dedicated worker. */
   readonly alone: Set<RequestId>;
-  /** Those of them that were inside something large that ended, and are being sifted. */
+  /** The running requests that are being retried in batches after a crash with many co-residents. */
   readonly batched: Set<RequestId>;
-  /** What it may still tell of failures; made when it tells the first. */
+  /** Rate limit on its failure reports, created on the first one. */
   failureReports: TokenBucket | undefined;
-  /** Testers that were shown results of its which nobody had ordered. */
+  /** Testers that received unsolicited results from it. */
   readonly inventedBy: Set<ServerName>;
-  /** Requests it may hold at a time: few at first, one more with each that ends well ({@link CAPACITY_FIRST}). */
+  /** Concurrency limit. Starts at {@link CAPACITY_FIRST} and grows by one with each successful request. */
   capacity: number;
   /** Requests it has answered. */
   served: number;
 }
 
 /**
- * What a process that has proved nothing yet is given at once. A new holder meets everything its predecessor left behind;
- * given all of it, on a busy machine it would miss every deadline, be discarded, and leave the same to the next, for ever.
+ * Initial concurrency limit (slow start). A new holder inherits its predecessor's backlog. Given all of it on a busy
+ * machine, it would miss every deadline, be discarded, and pass the backlog on indefinitely.
  */
 const CAPACITY_FIRST = 16;
 /** More would only wait in its queue while their deadlines run. */
@@ -41,7 +41,7 @@ export const growCapacity = (server: ExecutionServer): void => {
   server.served += 1;
 };
 
-/** Strikes are forgotten one by one. */
+/** Each strike expires after this long. */
 const STRIKE_MS = 10 * 60_000;
 const DISCARDED_KEPT_MAX = 1_024;
 
@@ -57,7 +57,7 @@ export class ExecutionServers {
   readonly #discarded = new Set<string>();
   readonly #strikes = new Map<ServerName, number[]>();
 
-  /** Takes in the manager's list. Returns the processes that are no longer there. */
+  /** Applies the manager's list. Returns the processes that are no longer on it. */
   configure(list: RegulatorConfigurationMessage["executionServers"], wall = 0): ExecutionServer[] {
     const gone: ExecutionServer[] = [];
     for (const known of [...this.#servers.values()]) {
@@ -126,8 +126,8 @@ export class ExecutionServers {
   }
 
   /**
-   * The live server with the fewest strikes, then the least loaded, then any; `avoid` only where there is no other, and
-   * never one that is not possible.
+   * The live server with the fewest strikes, then the lowest load, then at random. Servers in `avoid` are a last
+   * resort, and those that fail `isPossible` are never chosen.
    */
   choose(
     now: number,

@@ -5,10 +5,10 @@
  */
 import { OBJECT_CLUSTERS, type ObjectClusterNumber } from "@redoubt/shared";
 
-/** Share of the load that must go for a move to be worth its pause. */
+/** Minimum share of the load that a move must shift to be worth its pause. */
 const SHARE_MIN = 0.25;
 
-/** The clusters of the last so many requests. */
+/** The object clusters of the most recent requests. */
 export class RecentTouches {
   readonly #touches: (readonly ObjectClusterNumber[])[] = [];
   readonly #max: number;

@@ -26,12 +26,12 @@ export interface LeasesState {
   readonly steadySince: Map<ServerName, number>;
   readonly probedAt: Map<ServerName, number>;
   readonly keySentAt: Map<ServerName, number>;
-  /** A request that every member holds: asking for it again shows who is alive. */
+  /** A request that every member holds, used for liveness probes. */
   lastReleased: { readonly requestId: RequestId; readonly attempt: number } | undefined;
   /** Questions of this step, sent together at its end. */
   readonly asks: Map<ServerName, Map<RequestId, Ask>>;
   placementSavedThrough: number;
-  /** The newest record of that kind. */
+  /** The newest `placement` record. */
   savedPlacement: Extract<RegulatorRecord, { kind: "placement" }> | undefined;
 }
 

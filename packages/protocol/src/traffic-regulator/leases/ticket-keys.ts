@@ -3,16 +3,16 @@ import type { AskTicketKeyMessage, ServerName } from "@redoubt/shared";
 import { isPrimary, sendTo } from "../context.ts";
 import type { LeasesContext } from "./state.ts";
 
-/** A member that asks more often than it needs to is not answered more often. */
+/** Minimum interval between sending the key to the same member. */
 const KEY_SPACING_MS = 50;
 
-/** To every member there is or was: tickets of this regulator's epoch can be checked from now on. */
+/** Sends keys to all current and former members, so that they can check tickets of this regulator epoch. */
 export function sendTicketKeys(regulator: LeasesContext): void {
   if (!isPrimary(regulator)) return;
   for (const member of membersOf(regulator)) sendTicketKey(regulator, member);
 }
 
-/** A member that started again, or was away when the keys were sent. */
+/** Answers a member that restarted or was unreachable when the keys were sent. */
 export function onKeyAsked(
   regulator: LeasesContext,
   member: ServerName,

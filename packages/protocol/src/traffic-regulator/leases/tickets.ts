@@ -72,8 +72,9 @@ export function makeTicket(hasher: Hasher, keys: TicketKeys, order: TicketOrder)
   return issueTicket(hasher, body, (member) => keys.of(member), keys.mastersKey);
 }
 
-/** Rotation by request id, so that testing is spread and no client picks its tester. */
-/** Which of several candidates is the first to test: equal shares, and the same one whoever computes it. */
+/**
+ * Picks the first tester deterministically. Rotating by request ID spreads the load, and no client picks its tester.
+ */
 export const rotationOf = (requestId: string, attempt: number): number =>
   Number.parseInt(requestId.slice(0, 6), 16) + attempt;
 
@@ -85,7 +86,7 @@ export interface TesterQuestion {
   readonly attempt: number;
   /** Suspect lane and shadow runs: everybody tests. */
   readonly everybody: boolean;
-  /** Basic: a. */
+  /** Basic: the number a of faulty acceptance test servers tolerated. */
   readonly acceptanceFaultsTolerated: number;
   /** Basic: acceptance test servers known to have tested wrongly; designated only where there are too few others. */
   readonly distrusted: ReadonlySet<ServerName>;
@@ -111,7 +112,7 @@ export function chooseTesters(question: TesterQuestion): ServerName[] {
   return testers;
 }
 
-/** 2a+1, or as many as the servers there are can make up for. */
+/** 2a+1, with a reduced to what the available servers can tolerate. */
 const basicDegree = ({ acceptanceFaultsTolerated }: TesterQuestion, servers: number): number =>
   replicationDegree(Math.min(acceptanceFaultsTolerated, faultsToleratedBy(servers)));
 

@@ -25,7 +25,7 @@ export function advance(regulator: LifecycleContext, request: PendingRequest, ev
 export function enter(regulator: LifecycleContext, request: PendingRequest): void {
   switch (request.state) {
     case "checking":
-      // Only once its clusters are settled in this regulator's time: before, "unknown" would mean nothing.
+      // Asked only once its clusters are settled under this regulator. Until then, "unknown" would mean nothing.
       askOutcome(regulator, request);
       return;
     case "waiting":
@@ -57,7 +57,7 @@ export function enter(regulator: LifecycleContext, request: PendingRequest): voi
   }
 }
 
-/** A change of it outlived its epoch; in which regulator's time it was made does not matter any more. */
+/** One of the request's changes survived its epoch. It no longer matters which regulator dispatched it. */
 function enterSurviving(regulator: LifecycleContext, request: PendingRequest): void {
   const { survivor, assigned } = request;
   const domain = regulator.leases.placement.domainOf(request.home);

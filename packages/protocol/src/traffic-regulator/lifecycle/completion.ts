@@ -123,7 +123,7 @@ function endExpired(regulator: LifecycleContext, request: PendingRequest): void 
   for (const { exchange } of exchanges) respond(regulator, exchange, expired);
 }
 
-/** The logged reply as HTTP: the same bytes for every repeat. */
+/** The logged reply as an HTTP response, with the same body for every retry. */
 export function replyResponse(
   { requestId, status, bodyText }: Pick<VerifiedEntry, "requestId" | "status" | "bodyText">,
   repeated: boolean,
@@ -133,7 +133,7 @@ export function replyResponse(
   return { status, headers: repeated ? { ...headers, "idempotent-replayed": "true" } : headers, bodyText };
 }
 
-/** Closed by the masters, or held for a person. */
+/** Moves a request to L1, either closed by the masters or held for review. */
 function endQuarantined(regulator: LifecycleContext, request: PendingRequest, hold: Hold | undefined): void {
   const { record, blame, requestId, attempt } = request;
   const blamed = request.blamed && blame !== undefined && request.internal === undefined;
@@ -173,8 +173,8 @@ function endQuarantined(regulator: LifecycleContext, request: PendingRequest, ho
 }
 
 /**
- * 202 while it is held. Else definite, as the masters closed the id. What was withheld without blame is a 503, never a
- * word about the rule.
+ * 202 while held; otherwise final, as the masters have closed the ID. A request that was withheld without blame gets a
+ * 503 that reveals nothing about the check.
  */
 export function quarantineResponse(
   regulator: LifecycleContext,
@@ -190,7 +190,7 @@ export function quarantineResponse(
 const NEVER_UNDER_THIS_KEY =
   "The request was not executed, and this Idempotency-Key cannot be used again. Retry with a new key.";
 
-/** Into L1 with its fact; with blame also the blocks of principal and address. */
+/** Adds the request to L1 and reports the event. If the sender is blamed, also blocks its principal and address. */
 export function quarantineRequest(
   regulator: LifecycleContext,
   entry: QuarantinedRecord,
@@ -220,7 +220,7 @@ export function quarantineRequest(
       ...(entry.spared ? { spared: true } : {}),
       ...(entry.failure ? { failure: entry.failure } : {}),
       ...(entry.signature === undefined ? {} : { signature: entry.signature }),
-      // What led here outlives this process with the fact.
+      // The event carries the trace, so that it outlives this process.
       ...(trace ? { trace } : {}),
     },
   });
@@ -228,8 +228,8 @@ export function quarantineRequest(
 }
 
 /**
- * No failure by time alone blocks anybody or becomes a signature (docs/PROTOCOL.md §6). Whoever sends such requests again and
- * again gets workers of their own for them.
+ * Timeouts alone never cause a block or a signature (docs/PROTOCOL.md §6). A principal that keeps sending such requests
+ * is moved to dedicated workers.
  */
 function isSpared(
   regulator: LifecycleContext,
@@ -259,7 +259,7 @@ function learnExactSignature(regulator: LifecycleContext, entry: QuarantinedReco
 export const isAdmitting = (regulator: LifecycleContext): boolean =>
   isPrimary(regulator) && regulator.lifecycle.genesis.done;
 
-/** The change is beyond doubt, and with it what it follows: nothing is released or verified before its ancestors. */
+/** Marks the change and its predecessors as final: nothing is released or verified before its ancestors. */
 export function settleChange(
   regulator: LifecycleContext,
   request: PendingRequest | undefined,

@@ -39,7 +39,7 @@ export function onStream(regulator: LifecycleContext, message: StreamMessage): v
   if (moved || link.through - regulator.leases.placementSavedThrough >= SLOTS_PER_CHECKPOINT) savePlacement(regulator);
 }
 
-/** Told to all of them: whoever is primary next must know its followers. */
+/** Sent to all masters, because the next primary must know its followers. */
 export function follow(regulator: LifecycleContext): void {
   for (const master of regulator.leases.link.masters)
     sendTo(regulator, "state-master", master, {
@@ -109,7 +109,7 @@ function onPrimary(regulator: LifecycleContext, decision: Extract<Decision, { ki
   link.claimAgain(regulator.dependencies.makeKey());
 }
 
-/** A claim that was refused is answered so. */
+/** Handles the masters' response to a refused claim. */
 export function onPrimaryIs(regulator: LifecycleContext, { server, epoch }: PrimaryIsMessage): void {
   const { link } = regulator.leases;
   if (link.claimed || server === "" || server === regulator.settings.self || epoch === link.replaces) return;
@@ -118,7 +118,7 @@ export function onPrimaryIs(regulator: LifecycleContext, { server, epoch }: Prim
 
 function onEpochOpened(regulator: LifecycleContext, decision: Extract<Decision, { kind: "epochOpened" }>): void {
   const replaced = regulator.leases.placement.open(decision, regulator.step.now);
-  // A domain that lost only a part of its clusters is still there, with what is wished for it.
+  // A domain that lost only some of its clusters still exists, and keeps its pending epoch-change request.
   const gone = replaced.filter((domain) => !regulator.leases.placement.domains.includes(domain));
   const reason =
     regulator.leases.epochChanges.fulfilled(gone) ?? (gone.length > 0 ? "state masters" : "lease of a part moved");
@@ -130,7 +130,7 @@ function onEpochOpened(regulator: LifecycleContext, decision: Extract<Decision, 
     loseAttempt(regulator, request);
   }
   for (const member of decision.members) if (isPrimary(regulator)) sendTicketKey(regulator, member);
-  // Told once by the primary of the time, not again by one that replays the stream.
+  // Reported once by the primary at the time, and not again by one that replays the stream.
   if (isPrimary(regulator))
     reportEvent(regulator, {
       kind: "epochOpened",
@@ -176,13 +176,13 @@ function settleRequest(
   if (isOver) resolveAborted(regulator, request);
 }
 
-/** All members hold the survivor now: what they said of another content is out of date, and they have to be asked again. */
+/** All members now hold the survivor. Votes for other changes are stale, so those servers must be asked again. */
 function forgetRivals({ current }: PendingRequest, survivor: Digest): void {
   for (const words of [current?.votes, current?.acceptance])
     for (const [server, { changeDigest }] of words ?? []) if (changeDigest !== survivor) words?.delete(server);
 }
 
-/** Questions that had to wait for the settlement. */
+/** Sends the outcome queries that were waiting for the settlement. */
 function checkAgain(regulator: LifecycleContext, clusters: readonly ClusterRange[]): void {
   for (const request of [...regulator.logs.allPending()])
     if (request.state === "checking" && inRanges(clusters, request.home) && domainOf(regulator, request))

@@ -22,16 +22,16 @@ import type { LifecycleContext } from "./state.ts";
 import { FIRST_RETRY_MS, retryAdaptively, schedule } from "./timeouts/timers.ts";
 import { transition } from "./transitions.ts";
 
-/** Of them in a worker of their own: each starts a process, and many that start at once would all miss their deadlines. */
+/** Limit on requests in dedicated workers. Each starts a process, and many at once would all miss their deadlines. */
 const ALONE_MAX = 2;
-/** What starting that worker may take beyond the deadline. */
+/** Extra time beyond the deadline for starting a dedicated worker. */
 const ALONE_START_MS = 2_000;
-/** Waiting requests looked at when one has ended. */
+/** Maximum number of waiting requests scanned when one completes. */
 const SCANNED_MAX = 64;
 /** What the regulator grants beyond the operation's own deadline, which the server enforces itself. */
 const DEADLINE_GRACE_MS = 50;
 const DEADLINE_GRACE_SHARE = 0.05;
-/** So many answers to later requests are no chance. */
+/** This many answers to later requests cannot be a coincidence. */
 const OVERTAKEN_BY = 16;
 
 export function enterWaiting(regulator: LifecycleContext, request: PendingRequest): void {
@@ -73,7 +73,7 @@ export function dispatchWaiting(regulator: LifecycleContext): void {
   for (const request of [...regulator.lifecycle.waiting]) tryDispatch(regulator, request);
 }
 
-/** One request has ended: there may be room for the oldest that wait and can go, one in its place and one more. */
+/** After a request completes, dispatches up to two of the oldest eligible ones: its replacement and one more. */
 export function dispatchOldest(regulator: LifecycleContext): void {
   let looked = 0;
   let dispatched = 0;
@@ -83,7 +83,7 @@ export function dispatchOldest(regulator: LifecycleContext): void {
   }
 }
 
-/** Clusters of one request held by different servers: both domains go to one holder (docs/PROTOCOL.md §3.1). */
+/** If a request's clusters have different holders, joins their domains under one (docs/PROTOCOL.md §3.1). */
 function joinDomains(regulator: LifecycleContext, request: PendingRequest): void {
   const domains = new Set(request.clusters.map((cluster) => regulator.leases.placement.domainOf(cluster)));
   const newest = [...domains].reduce((best, each) => (each.epoch > best.epoch ? each : best));
@@ -164,7 +164,7 @@ function dispatch(
   sendTo(regulator, "execution-server", server.server, message);
 }
 
-/** No member has heard of the attempt yet: the message may be lost. A server that has it does nothing twice. */
+/** Resends the dispatch if no member has seen the attempt, in case it was lost. Servers ignore duplicates. */
 export function dispatchAgain(
   regulator: LifecycleContext,
   { server, incarnation, dispatch: message, votes }: Attempt,

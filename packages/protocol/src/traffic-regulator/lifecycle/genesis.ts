@@ -15,7 +15,7 @@ import type { LifecycleContext } from "./state.ts";
 export const GENESIS_PRINCIPAL = "genesis";
 const UNDER_WAY_MAX = 64;
 const OBJECTS_PER_REQUEST = 100;
-/** Characters of first values in one request: with room for what goes beside them in a state change. */
+/** Limit on characters of initial values per request, leaving space for the rest of the state change. */
 const VALUES_LENGTH_MAX = LIMITS.changeBytesMax / 4;
 
 export interface GenesisRequest {
@@ -61,7 +61,7 @@ const VERSIONS_KEPT_MAX = 64;
 
 export class GenesisProgress {
   done = false;
-  /** Versions of the application whose first objects are there, newest last. */
+  /** Application versions whose initial objects exist, newest last. */
   readonly versions = new Set<string>();
   started = false;
   todo: GenesisRequest[] = [];

@@ -15,12 +15,12 @@ import type { AdmittedRecord, Hold, QuarantinedRecord, RespondEffect } from "../
 import type { LifecycleContext } from "./state.ts";
 
 const CLOSE_REPEAT_MS = 300;
-/** Nobody gave this order. */
+/** The command name recorded for an expiry, which no administrator issued. */
 const EXPIRY_ORDER = "expiry/nobody";
 
 /**
- * Terms under which a condemned request is held; undefined: it is rejected. Whoever is released in time must still find its
- * reply, which is remembered for a window from its admission: hence no longer than half of it.
+ * The terms for holding a malformed request; undefined if it is rejected. A hold lasts at most half the idempotency
+ * window, which runs from admission, so that a released request's reply can still be retrieved.
  */
 export function holdTerms(
   regulator: LifecycleContext,
@@ -37,14 +37,14 @@ export function holdTerms(
   return { until, home, admittedAt, seed, attempts };
 }
 
-/** Of a request about to be closed: only what would be rejected with blame is held (otherwise its client is told 503). */
+/** The hold for a request about to be closed. Only blamed requests are held; the others get a 503. */
 export function holdOf(regulator: LifecycleContext, request: PendingRequest): Hold | undefined {
   const { record, blame, blamed, internal, home, attempt } = request;
   if (!blame || !blamed || internal !== undefined) return undefined;
   return holdTerms(regulator, record, { home, attempts: attempt });
 }
 
-/** Decided: it will be rejected. Journalled before the masters are asked, so that nobody releases what they may be closing. */
+/** Ends a hold in rejection. Journalled before the masters are asked, so that it cannot be released meanwhile. */
 export function endHold(regulator: LifecycleContext, entry: HeldEntry): void {
   if (entry.isEnding) return;
   const { requestId } = entry;
@@ -54,7 +54,7 @@ export function endHold(regulator: LifecycleContext, entry: HeldEntry): void {
   maintainHeld(regulator);
 }
 
-/** Housekeeping: what is held for too long is rejected, and the masters are asked until they have closed it. */
+/** Periodic maintenance: rejects expired holds, and retries until the masters have closed them. */
 export function maintainHeld(regulator: LifecycleContext): void {
   const { now, wall } = regulator.step;
   const { held } = regulator.logs;
@@ -74,11 +74,11 @@ export function maintainHeld(regulator: LifecycleContext): void {
 const noteExpired = (regulator: LifecycleContext, requestId: RequestId): void =>
   reportEvent(regulator, { kind: "quarantineChanged", requestId, state: "expired", order: EXPIRY_ORDER });
 
-/** The masters have closed it: the rejection is definite. */
+/** The masters have closed the request, so the rejection is final. */
 export function endedByMasters(regulator: LifecycleContext, entry: HeldEntry): void {
   const { requestId, isEnding } = entry;
   append(regulator, { kind: "holdEnded", requestId });
-  // Asked for by a process of this regulator whose journal a power cut has shortened.
+  // An earlier process requested the close, and a power cut lost its journal record.
   if (!isEnding) noteExpired(regulator, requestId);
   regulator.logs.endHold(requestId);
   regulator.traffic.count("hold-ended");

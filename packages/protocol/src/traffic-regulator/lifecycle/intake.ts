@@ -13,7 +13,7 @@ import { askOutcome } from "./master-queries.ts";
 import type { LifecycleContext } from "./state.ts";
 import { schedule } from "./timeouts/timers.ts";
 
-/** Older than the window: whoever repeats it now has waited too long for its reply (docs/PROTOCOL.md §7). */
+/** True once the idempotency window has passed, after which a retry gets no reply (docs/PROTOCOL.md §7). */
 export const isPastWindow = (
   { settings, step: { wall } }: Pick<BaseContext, "settings" | "step">,
   admittedAt: number,
@@ -23,7 +23,7 @@ export const isPastWindow = (
 export function startRequest(regulator: LifecycleContext, pending: PendingRequest): void {
   append(regulator, pending.record);
   regulator.logs.admit(pending);
-  // A released one was counted when it came.
+  // A released request was counted when it first arrived.
   if (!pending.internal && !pending.record.released)
     regulator.lifecycle.quota.add(pending.record.clientId, pending.record.admittedAt);
   regulator.traffic.count("admitted");
@@ -91,8 +91,8 @@ export function makePending(
 }
 
 /**
- * L1 → L3: an administrator released a held request, or the masters already have an outcome of it. It is dispatched only when
- * the masters know none, alone in a worker, with an attempt number of its own; if it fails again it is rejected.
+ * L1 → L3: an administrator released a held request, or the masters already have its outcome. It is dispatched only if
+ * they have none, in a dedicated worker and with a new attempt number. If it fails again, it is rejected.
  */
 export function readmit(regulator: LifecycleContext, entry: HeldEntry): PendingRequest {
   const { requestId, clientId, key, address, operation, applicationVersion, inputText, inputDigest, hold } = entry;
@@ -112,7 +112,7 @@ export function readmit(regulator: LifecycleContext, entry: HeldEntry): PendingR
     released: true,
   };
   const found = findAccess(applicationOf(regulator, record), operation, inputText, record.clientId);
-  // A contract that no longer has the operation: members refuse it, and it ends by the ordinary rules.
+  // If the contract no longer has the operation, members refuse the request and the usual rules apply.
   const access = "problem" in found ? { clusters: [hold.home], home: hold.home } : found;
   const pending: PendingRequest = {
     ...makePending(regulator, record, access, undefined),

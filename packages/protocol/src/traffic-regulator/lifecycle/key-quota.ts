@@ -11,7 +11,7 @@ const REQUESTS_PER_END_USER_MAX = 1_000_000;
 const END_USERS_MAX = 50_000;
 
 interface Use {
-  /** Requests by step of the window, the step's number modulo {@link STEPS}. */
+  /** Request counts per bucket of the window, indexed by bucket number modulo {@link STEPS}. */
   readonly counts: number[];
   lastStep: number;
   total: number;
@@ -28,7 +28,7 @@ export class KeyQuota {
     this.#max = max;
   }
 
-  /** Counts a request admitted at this time; also while the journal is read again. */
+  /** Counts a request admitted at this time. Also called during replay. */
   add(clientId: string, at: number): void {
     const use = this.#useAt(clientId, at);
     const step = Math.floor(at / this.#stepMs);
@@ -67,7 +67,7 @@ export class KeyQuota {
       }
   }
 
-  /** Steps that have left the window are taken off; a clock that goes back takes nothing off. */
+  /** Expires the buckets that have left the window. A clock that goes backwards expires nothing. */
   #useAt(clientId: string, at: number): Use {
     const step = Math.floor(at / this.#stepMs);
     const uses = isEndUser(clientId) ? this.#byEndUser : this.#byClient;

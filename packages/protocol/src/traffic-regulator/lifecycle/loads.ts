@@ -6,7 +6,7 @@ import type { ServerName } from "@redoubt/shared";
 import type { Domain, ExecutionServer } from "../leases/index.ts";
 import type { LifecycleContext } from "./state.ts";
 
-/** 1: as much as it may hold; more where requests wait. */
+/** A load of 1 is full capacity. Waiting requests can raise it above 1. */
 export function loadsOf({
   leases: { placement },
   attribution: { shadows },
@@ -21,7 +21,7 @@ export function loadsOf({
     (running.size + shadows.at(server) + (waitingFor.get(server) ?? 0)) / Math.max(1, capacity);
 }
 
-/** Another holder for a domain: not beside a shadow run that needs its process alone, where that can be helped. */
+/** Chooses a new holder for a domain, avoiding processes reserved for a shadow run if possible. */
 export function chooseHolder(regulator: LifecycleContext, domain: Domain): ServerName | undefined {
   const avoid = new Set([domain.holder, ...regulator.attribution.shadows.processesAlone]);
   return regulator.leases.servers.choose(regulator.step.now, regulator.dependencies.random, avoid, {

@@ -32,7 +32,7 @@ export function onOutcomes(regulator: LifecycleContext, { outcomes }: OutcomesMe
   }
 }
 
-/** What is held goes back into L3 for a reply that the masters have verified; what they have closed is rejected. */
+/** Readmits a held request if the masters verified it, and rejects it if they closed it. */
 function pendingAfter(
   regulator: LifecycleContext,
   requestId: RequestId,
@@ -74,7 +74,7 @@ export function closedByMasters(regulator: LifecycleContext, requestId: RequestI
   advance(regulator, request, "closed");
 }
 
-/** After an attempt came to nothing by a settlement. */
+/** Decides what happens to a request after a settlement aborted its attempt. */
 export function resolveAborted(regulator: LifecycleContext, request: PendingRequest): void {
   if (request.disposition === "condemn") advance(regulator, request, "deadCondemned");
   else if (request.disposition === "shadow") advance(regulator, request, "deadBlamed");

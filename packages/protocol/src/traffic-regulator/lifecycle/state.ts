@@ -28,10 +28,10 @@ export interface LifecycleState {
   /** To be judged again before the step ends. */
   readonly toJudge: Set<PendingRequest>;
   readonly outcomeQuestions: Set<RequestId>;
-  /** When members were last told that a client waits for the masters. */
+  /** When members were last asked to expedite their reports to the masters. */
   expeditedAt: number;
   maintenanceAt: number;
-  /** When something last came in that was no mere sign of life. */
+  /** Time of the last input other than a heartbeat. */
   lastActivityAt: number;
   trafficAt: number;
 }

@@ -6,12 +6,12 @@ import type { NumberedFact, RegulatorFact } from "@redoubt/shared";
 
 const FACTS_PER_MESSAGE_MAX = 64;
 const CHARACTERS_PER_MESSAGE_MAX = 1_000_000;
-/** A quarantined request's fact but for its payload: most of it the hops that led there. */
+/** Estimated size of a `quarantined` event without its payload. Most of it is the trace. */
 const QUARANTINED_CHARACTERS = 16_000;
-/** Facts come from convictions, never straight from what a client sends; more than this unread are not kept in memory. */
+/** Limit on unacknowledged events in memory. Events come from attribution, never directly from client input. */
 const UNREAD_MAX = 20_000;
 const REPEAT_MS = 500;
-/** More than a backup's copy can lack: the manager takes a number it knows for a fact it knows. */
+/** More events than a backup's copy can lack. The manager would drop a reused number as a duplicate. */
 const SKIPPED_BY_SUCCESSOR = 10_000;
 
 export class EventOutbox {
@@ -20,7 +20,7 @@ export class EventOutbox {
   #sentThrough = 0;
   #repeatAt: number | undefined;
 
-  /** Numbers a fact; the caller journals it. */
+  /** Numbers an event; the caller journals it. */
   add(fact: RegulatorFact, at: number): NumberedFact {
     const numbered = { number: ++this.#last, at, fact };
     this.restore(numbered);
@@ -33,7 +33,9 @@ export class EventOutbox {
     if (this.#unread.length > UNREAD_MAX) this.#unread.shift();
   }
 
-  /** The next number is one that the regulator whose lease of `epoch` this one replaces has not used, whatever is known of its facts. */
+  /**
+   * On failover, skips past every number that the regulator of `epoch` may have used, even if its events are unknown.
+   */
   skip(epoch: number): void {
     this.#last = Math.max(this.#last, epoch * SKIPPED_BY_SUCCESSOR) + SKIPPED_BY_SUCCESSOR;
   }
@@ -47,7 +49,7 @@ export class EventOutbox {
     this.#last = Math.max(this.#last, last);
   }
 
-  /** True when it was news. */
+  /** Returns true if this acknowledges any new event. */
   acknowledge(through: number): boolean {
     const before = this.#unread.length;
     if (through > this.#last) return false;
@@ -56,7 +58,7 @@ export class EventOutbox {
     return this.#unread.length < before;
   }
 
-  /** Facts to send now: new ones at once, all unread ones again after a while without an acknowledgement. */
+  /** Events to send now: new ones immediately, and all unacknowledged ones again after a timeout. */
   due(now: number): readonly NumberedFact[] {
     if (this.#unread.length === 0) return [];
     const repeat = this.#repeatAt !== undefined && now >= this.#repeatAt;

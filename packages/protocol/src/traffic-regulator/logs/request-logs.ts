@@ -34,21 +34,21 @@ const INPUT_CHARACTERS_MAX = 16 * 1024 * 1024;
 
 export interface HeldEntry extends MalformedEntry {
   readonly hold: Hold;
-  /** Decided: it is to be rejected, and the masters are asked to close its id. From then on it cannot be released. */
+  /** The request will be rejected and the masters are asked to close its ID. It can no longer be released. */
   readonly isEnding: boolean;
 }
 
 /**
- * Quarantined requests that are held for a person (ADR 0021): the part of L1 whose client has no definite answer
- * yet. Nothing here is ever dispatched: a held request leaves either into L3, released by an administrator, or, closed by the
- * masters, into the rest of L1.
+ * Quarantined requests held for review (ADR 0021): the part of L1 whose clients have no final answer yet. They are
+ * never dispatched from here. A held request moves to L3 when an administrator releases it, or to the rest of L1 when
+ * the masters close it.
  *
- * Unlike the rest of L1 none is ever forgotten to make room, since the masters know nothing of it: who does not fit is not held.
+ * Held requests are never evicted, because the masters know nothing of them. A request that does not fit is not held.
  */
 export class HeldRequests {
   readonly #held = new Map<RequestId, HeldEntry>();
   #inputCharacters = 0;
-  /** When the masters were asked last to close those that are ending. */
+  /** When the masters were last asked to close the ending holds. */
   askedAt = Number.NEGATIVE_INFINITY;
 
   get size(): number {
@@ -83,7 +83,7 @@ export class HeldRequests {
     this.#held.set(entry.requestId, entry);
   }
 
-  /** It is to be rejected. */
+  /** Marks the request for rejection. */
   end(requestId: RequestId): void {
     const entry = this.#held.get(requestId);
     if (entry) this.#held.set(requestId, { ...entry, isEnding: true });
@@ -110,17 +110,17 @@ export class RequestLogs {
   readonly evictedKeys: KeyIndex;
   /** Exchanges that wait for the answer to a request in L3. */
   readonly exchanges = new Map<string, PendingRequest>();
-  /** Of requests that have left L3. */
+  /** Traces of requests that have left L3. */
   readonly traces = new Traces();
   readonly facts = new EventOutbox();
-  /** The part of L1 that waits for a person. */
+  /** The part of L1 that awaits review. */
   readonly held = new HeldRequests();
   readonly #verifiedMax: number;
   readonly #pending = new Map<RequestId, PendingRequest>();
   readonly #verified: VerifiedLog;
   readonly #malformed = new Map<RequestId, MalformedEntry>();
   readonly #unqualified: InvalidRequestRecord[] = [];
-  /** Client and idempotency key → request id, of L1 and L3: the same key with another body is told apart from a repeat. */
+  /** Client and idempotency key → request ID, for L1 and L3. Distinguishes a reused key from a retry. */
   readonly #keys = new Map<string, RequestId>();
   readonly #pendingOfClient = new Map<string, number>();
   readonly #pendingOfAddress = new Map<string, number>();
@@ -200,13 +200,13 @@ export class RequestLogs {
     this.#trimVerified();
   }
 
-  /** L3 → nowhere: it had its outcome long ago. */
+  /** Drops a request from L3 because it had its outcome before the window. */
   withdraw(requestId: RequestId): void {
     const { clientId, key } = this.#leave(requestId).record;
     this.#forgetKey(clientId, key, requestId);
   }
 
-  /** Replies of requests admitted before this time go from memory, a few at a time; their ids are remembered as seen. */
+  /** Evicts up to `countMax` replies of requests admitted before this time. Their IDs stay in the seen filter. */
   forgetBefore(admittedAt: number, countMax: number): void {
     this.evictedKeys.forgetBefore(admittedAt);
     for (let count = 0; count < countMax && (this.#verified.oldest?.admittedAt ?? admittedAt) < admittedAt; count++)
@@ -223,12 +223,12 @@ export class RequestLogs {
     else this.#addMalformed({ ...record, review: "new" });
   }
 
-  /** L1 → nowhere: an administrator lets it out, and it is admitted once more. */
+  /** Removes a released request from L1, so that it can be readmitted. */
   release(requestId: RequestId): void {
     this.held.remove(requestId);
   }
 
-  /** Within L1: it is rejected for ever, as the masters have closed its id. */
+  /** Turns a held request into a final rejection, because the masters have closed its ID. */
   endHold(requestId: RequestId): void {
     const entry = this.held.remove(requestId);
     if (!entry) return;
@@ -300,7 +300,7 @@ export class RequestLogs {
     if (this.#keys.get(name) === requestId) this.#keys.delete(name);
   }
 
-  /** What {@link saveVerified} writes. */
+  /** Size of the data that {@link saveVerified} writes. */
   get verifiedBytes(): number {
     return this.#verified.bytes;
   }
@@ -314,13 +314,13 @@ export class RequestLogs {
     this.#trimVerified();
   }
 
-  /** Of a checkpoint, oldest first. */
+  /** Restores an entry from a checkpoint. Call oldest first. */
   restoreHeld(entry: HeldEntry): void {
     this.held.add(entry);
     this.#keys.set(nameOfKey(entry.clientId, entry.key), entry.requestId);
   }
 
-  /** Of a checkpoint, oldest first. */
+  /** Restores an entry from a checkpoint. Call oldest first. */
   restoreMalformed(entry: MalformedEntry): void {
     this.#malformed.set(entry.requestId, entry);
     this.#keys.set(nameOfKey(entry.clientId, entry.key), entry.requestId);
@@ -357,7 +357,7 @@ export class RequestLogs {
   }
 
   newestMalformed(limit: number, clientId?: string): MalformedEntry[] {
-    // What is held is told first, however old it is: somebody has to decide about it.
+    // Held requests come first, however old, because they need a decision.
     const held = ofClient(this.held.all(), clientId).slice(-limit);
     return [...ofClient([...this.#malformed.values()], clientId).slice(-limit), ...held].slice(-limit).reverse();
   }
@@ -370,7 +370,7 @@ export class RequestLogs {
     return this.#allOfL1().filter((entry) => entry.signature === signature);
   }
 
-  /** What a check of an operation of a version condemned. */
+  /** The requests that one check of one operation and version classified as malformed. */
   malformedByCheck(suspect: Pick<MalformedEntry, "applicationVersion" | "operation" | "check">): MalformedEntry[] {
     return this.#allOfL1().filter(
       ({ applicationVersion, operation, check }) =>

@@ -17,21 +17,21 @@ import type {
 import type { AdmittedRecord, Hold, QuarantineReason } from "../types.ts";
 import type { RequestTrace } from "./traces.ts";
 
-/** Where a request stands; which state may follow which is in attempts.ts of the way. */
+/** The states of a request. `lifecycle/transitions.ts` defines the transitions. */
 export const REQUEST_STATES = [
   /** Masters are asked whether the id has an outcome that this regulator does not remember. */
   "checking",
-  /** Ready to be dispatched; waits for a settled domain, a live holder or room at it. */
+  /** Ready for dispatch; waits for a settled domain, or for a live holder with capacity. */
   "waiting",
-  /** An attempt is out; answers are collected. */
+  /** An attempt is in flight and answers are being collected. */
   "running",
-  /** The attempt failed or lost its epoch; a new epoch's settlement says what became of its change. */
+  /** Aborting: the attempt failed or lost its epoch. A new epoch's settlement decides the outcome of its change. */
   "doomed",
   /** The settlement kept the change: it waits for verdicts and the masters' decision. */
   "surviving",
-  /** The attempt is dead; a shadow run decides who was at fault. */
+  /** The attempt was aborted; a shadow run decides who was at fault. */
   "shadowing",
-  /** The request is condemned; the masters are asked to close its id. */
+  /** The request is being rejected; the masters are asked to close its ID. */
   "closing",
   /** Verified; the text of its reply is fetched from the members. */
   "fetching",
@@ -46,7 +46,7 @@ export const REQUEST_EVENTS = [
   "released",
   "failed",
   "lost",
-  /** A read-only attempt that cannot be confirmed any more, or whose reply nobody has: it has no effects to wait for. */
+  /** A read-only attempt can no longer be confirmed, or its reply is lost. It has no effects to wait for. */
   "superseded",
   "deadInnocent",
   "deadBlamed",
@@ -54,11 +54,11 @@ export const REQUEST_EVENTS = [
   "survived",
   "innocent",
   "malformed",
-  /** The acceptance test is the suspect: it is tried in a shadow run before its attempt. */
+  /** The acceptance test is suspected, so a shadow run precedes the attempt. */
   "suspended",
   "verified",
   "closed",
-  /** Condemned, and held for a person instead of closed. */
+  /** Malformed, and held for review instead of being closed. */
   "held",
   "replied",
 ] as const;
@@ -73,7 +73,7 @@ export interface Vote {
   readonly durable: boolean;
   readonly verdict?: Verdict;
   readonly reads?: readonly VersionReference[];
-  /** The change was made when the request was admitted before. */
+  /** The change stems from an earlier admission of the request. */
   readonly isEarlier?: boolean;
 }
 
@@ -87,10 +87,10 @@ export interface AcceptanceVote {
 
 export type Detector = "acceptance-test" | "checksum-vote" | "deadline" | "crash" | "refusal" | "reply-audit";
 
-/** Process (`server incarnation`) → the way in which the request failed there. */
+/** Process (`server incarnation`) → the kind of failure that the request had there. */
 export type Strikes = Map<string, string>;
 
-/** What failed, in words for the author of the application. */
+/** A description of the failure for the application's developer. */
 export interface ApplicationFault {
   readonly operation: string;
   readonly check: string;
@@ -109,7 +109,7 @@ export interface Assignment {
 export interface Divergence {
   readonly since: number;
   judged: boolean;
-  /** Changes for which a right signature of the execution server was shown. */
+  /** Changes shown to carry the execution server's valid signature. */
   readonly signed: Set<Digest>;
 }
 
@@ -118,7 +118,7 @@ export interface Attempt {
   readonly number: number;
   readonly epoch: Epoch;
   readonly testers: readonly ServerName[];
-  /** Empty for an attempt that a settlement kept, when this regulator cannot tell who made it. */
+  /** Empty for an attempt that survived a settlement, if this regulator does not know who ran it. */
   readonly server: ServerName;
   readonly incarnation: string;
   readonly publicKey: string;
@@ -126,21 +126,21 @@ export interface Attempt {
   readonly members: readonly ServerName[];
   readonly homeMembers: readonly ServerName[];
   readonly disposable: boolean;
-  /** As it was sent, to be sent again; undefined for an attempt that a settlement kept. */
+  /** The message as sent, for retransmission; undefined for an attempt that survived a settlement. */
   readonly dispatch: DispatchMessage | undefined;
   readonly votes: Map<ServerName, Vote>;
-  /** Made when the first one comes (basic profile). */
+  /** Created when the first verdict arrives (basic profile). */
   acceptance: Map<ServerName, AcceptanceVote> | undefined;
   /** Acceptance test servers designated so far (basic profile). */
   readonly designated: ServerName[];
   readonly startedAt: number;
-  /** What it may take; longer than the operation's own deadline where requests have lately needed it. */
+  /** The attempt's timeout. It exceeds the operation's deadline if recent requests have needed longer. */
   readonly limitMs: number;
-  /** When its server has served so many requests, those that came later have overtaken this one. */
+  /** The server's `served` count at which this attempt counts as overtaken by later requests. */
   readonly overtakenAt: number;
   deadlineAt: number;
   divergence: Divergence | undefined;
-  /** Asked for at once, not only by the retry timer; never twice, or each answer would cause the next question. */
+  /** These two are requested immediately, but only once. Otherwise every answer would trigger another request. */
   escalated: boolean;
   replyAsked: boolean;
   /** Too few replicas, or no masters, were reachable while it was overdue. */
@@ -157,9 +157,9 @@ export interface Blame {
   readonly incarnation: string;
   readonly attempt: number;
   readonly reads: readonly VersionReference[];
-  /** What it read cannot be read any more: a run that passes on newer versions does not say who was at fault. */
+  /** Its reads were aborted, so a shadow run that passes on newer versions does not show who was at fault. */
   readonly areReadsVoid?: true;
-  /** False: it was only inside a worker that crashed, and is screened alone before it runs again. */
+  /** False if it was only co-resident in a crashed worker. It is then checked alone before it runs again. */
   readonly direct: boolean;
   /** Set once distinct processes have confirmed it. */
   readonly failure?: "oversize" | "thrown";
@@ -174,7 +174,7 @@ export type Ending =
       readonly by: "all-members" | "masters";
     }
   | { readonly kind: "closed" }
-  /** Condemned, but a person may still release it. */
+  /** Malformed, but an administrator may still release it. */
   | { readonly kind: "held"; readonly hold: Hold }
   /** It was verified before the window: 410. */
   | { readonly kind: "expired" };
@@ -183,7 +183,7 @@ export interface PendingRequest {
   /** Replaced only when another version takes over a withheld request. */
   record: AdmittedRecord;
   readonly requestId: RequestId;
-  /** Made by the regulator itself: creation of the first objects, or a re-run that an administrator asked for. */
+  /** Set for the regulator's own requests: genesis, or a rerun requested by an administrator. */
   readonly internal: "genesis" | "rerun" | undefined;
   readonly readOnly: boolean;
   /** Ascending. */
@@ -192,36 +192,36 @@ export interface PendingRequest {
   readonly deadlineMs: number;
   /** Monotonic; negative after a restart means "before it". */
   readonly arrivedAt: number;
-  /** What happened to it, for administrators. */
+  /** Its history, for administrators. */
   readonly trace: RequestTrace;
   /** Exchanges that wait for the answer; `repeated` ones get `Idempotent-Replayed`. */
   readonly exchanges: { readonly exchange: string; readonly repeated: boolean; readonly expiresAt: number }[];
-  /** Reply text that each member sent, one each, its digest checked: a lying one cannot crowd out the right text. */
+  /** One digest-checked reply text per member, so that a lying member cannot displace the correct text. */
   readonly replies: Map<ServerName, { readonly digest: Digest; readonly text: string }>;
-  /** Processes at which it failed without anybody being found guilty. */
+  /** Processes on which it failed and that were not confirmed faulty. */
   readonly strikes: Strikes;
-  /** What became of its failed attempts and shadow runs so far; evidence only. */
+  /** Results of its failed attempts and shadow runs so far. Used only as evidence. */
   readonly trail: AttributionRun[];
   state: RequestState;
   /** Highest attempt number used. */
   attempt: number;
   current: Attempt | undefined;
-  /** What a dead attempt means: dispatch again, find out who was guilty, or close. */
+  /** What follows an aborted attempt: another dispatch, fault attribution, or closing. */
   disposition: "retry" | "shadow" | "condemn";
   blame: Blame | undefined;
-  /** False: condemned, but nobody is blamed (acceptance test that dies, breaker, budget). */
+  /** False if it is rejected without blame (crashing acceptance test, circuit breaker, budget). */
   blamed: boolean;
-  /** The change that this regulator has asked the masters to make invalid: only they can release it from then on. */
+  /** The change that this regulator asked the masters to abort. From then on only they can release it. */
   invalidated: Digest | undefined;
-  /** A settlement of an epoch after this one says what became of the attempt. */
+  /** The settlement of any epoch after this one decides the attempt's outcome. */
   abortedAfter: number;
   /** In the suspect lane because of its own failures. */
   suspect: boolean;
-  /** It was inside something that ended, among others; not yet shown to be harmless. */
+  /** It was co-resident in a crash and has not yet been cleared. */
   isBatched: boolean;
-  /** It failed with nothing else around it: only then can it be condemned by the times it was inside something that ended. */
+  /** It has failed while running alone. Only then do crashes in which it was co-resident count against it. */
   hasFailedAlone: boolean;
-  /** Processes that ran nothing but this and used up the CPU time it may have. */
+  /** Number of processes in which it ran alone and used up its CPU budget. */
   computedAlone: number;
   failures: number;
   softFailures: number;
@@ -229,31 +229,31 @@ export interface PendingRequest {
   isFenced: boolean;
   /** When it was first admitted, if this is a retry of a request whose reply had left memory. */
   firstAdmittedAt: number | undefined;
-  /** One of the first requests of a version that replaced another. */
+  /** Admitted in the canary period of a version that replaced another. */
   onTrial: boolean;
   /** Its principal was in the suspect lane, for other reasons, when it was dispatched first. */
   cameSuspect: boolean;
-  /** A shadow run has shown it harmless: it need not be tried again before its attempt. */
+  /** It has passed a shadow run, so it needs no other before its attempt. */
   hasPassedShadowRun: boolean;
   /** The suspect check for which it waits without an attempt. */
   withheldFor: string | undefined;
-  /** A request with the same input that an earlier version of the application condemned. */
+  /** A request with the same input that was malformed under an earlier application version. */
   malformedAs: RequestId | undefined;
-  /** Why it waits, where the application is at fault. */
+  /** The application fault that it is waiting on, if any. */
   fault: ApplicationFault | undefined;
-  /** Times the acceptance test ended on it, or could not judge it, since a result of it could be tested. */
+  /** Acceptance tests that crashed or gave no verdict on it since its last testable result. */
   untestable: number;
   verified: { readonly change: ChangeName; readonly replyDigest: Digest } | undefined;
   survivor: ChangeName | undefined;
-  /** Who was given its newest attempt before this regulator started, where that is certain. */
+  /** The server that got its newest attempt before this regulator started, if known for certain. */
   assigned: Assignment | undefined;
   ending: Ending | undefined;
   /** Ancestors waited for (release rule (c)). */
   awaited: readonly Digest[];
-  /** The masters were asked for its outcome at this time because of a member's hint. */
+  /** When a member's hint last caused an outcome query to the masters. */
   hintAt: number;
   retryAt: number | undefined;
   retryDelayMs: number;
-  /** Bucketed due time that is still to come. */
+  /** The due time of its pending timer entry. */
   scheduledAt: number | undefined;
 }

@@ -10,7 +10,7 @@ import { type ByteReader, type ByteWriter, numberInDigest, type RequestId } from
 
 const HASHES = 4;
 const WORD_BITS = 32;
-/** With more words in use all of them are kept side by side. */
+/** Above this many used words, the table switches to a dense array. */
 const SPARSE_MAX = 2 ** 15;
 
 export class SeenFilter {
@@ -38,7 +38,7 @@ export class SeenFilter {
     return this.#isIn(this.#newer, requestId) || this.#isIn(this.#older, requestId);
   }
 
-  /** To be told the time (ms since 1970) now and then. A clock that goes back makes ids be remembered longer. */
+  /** Call periodically with the wall-clock time. A clock that goes backwards only retains IDs longer. */
   age(wall: number, periodMs: number): void {
     if (this.#since === undefined || wall < this.#since) this.#since = Math.trunc(wall);
     if (wall - this.#since < periodMs) return;
@@ -74,7 +74,7 @@ export class SeenFilter {
   }
 }
 
-/** So many words of 32 bits; as long as few are in use only those take room. */
+/** A table of 32-bit words, stored sparsely while few are in use. */
 class WordTable {
   readonly #count: number;
   readonly #sparse = new Map<number, number>();

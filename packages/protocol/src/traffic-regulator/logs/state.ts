@@ -9,19 +9,19 @@ export interface LogsContext extends Pick<BaseContext, "step" | "records"> {
   readonly logs: RequestLogs;
 }
 
-/** Remembers for administrators what happened to a request. */
+/** Adds an event to the request's trace. */
 export function note(regulator: Pick<BaseContext, "step">, request: PendingRequest, event: RequestEventSeen): void {
   request.trace.add(regulator.step.now, event);
 }
 
-/** The same for a request that may have left L3; nothing when it is not remembered. */
+/** Like {@link note}, for a request that may have left L3. Does nothing if its trace is gone. */
 export function noteById(regulator: LogsContext, requestId: RequestId, event: RequestEventSeen): void {
   const { logs, step } = regulator;
   const trace = logs.pending(requestId)?.trace ?? logs.traces.of(requestId);
   trace?.add(step.now, event);
 }
 
-/** Journals a fact; it goes to the manager at the end of the step and again until acknowledged. */
+/** Journals an event. It is sent to the manager at the end of the step, and resent until acknowledged. */
 export function reportEvent(regulator: LogsContext, fact: RegulatorFact): void {
   const numbered = regulator.logs.facts.add(fact, Math.trunc(regulator.step.wall));
   append(regulator, { kind: "fact", ...numbered });

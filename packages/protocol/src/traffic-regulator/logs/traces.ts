@@ -17,7 +17,7 @@ const QUIET_MAX = 2_000;
 /** Traces of requests with a failure or retry in the regulator's memory. @limit Retention */
 const REMARKABLE_MAX = 1_000;
 const HOPS_MAX = 96;
-/** The last hops say how it ended: as many are kept whatever came before. */
+/** The last hops show the outcome, so this many are always kept. */
 const LAST_HOPS_KEPT = 16;
 const TEXT_MAX = 240;
 
@@ -33,7 +33,7 @@ export class RequestTrace {
   readonly since: number;
   readonly #host: string;
   readonly #startedAt: number;
-  /** Hops are made of these two when somebody looks. */
+  /** Hops are built from these two arrays on demand. */
   readonly #events: RequestEventSeen[] = [];
   readonly #times: number[] = [];
   #omitted = 0;
@@ -56,7 +56,7 @@ export class RequestTrace {
     this.#times.push(Math.round((now - this.#startedAt) * 1_000) / 1_000);
   }
 
-  /** A member's word after the reply has left. Nobody judges it any more, so each member of the attempt has one. */
+  /** Records an answer that arrives after the release. Nothing validates it, so each member of the attempt gets one. */
   addLate(now: number, late: Extract<RequestEventSeen, { kind: "acknowledged" }>): void {
     const isOfAttempt = (hop: RequestEventSeen): boolean => "attempt" in hop && hop.attempt === late.attempt;
     const hops = this.#events.filter(isOfAttempt);
@@ -71,7 +71,7 @@ export class RequestTrace {
   }
 }
 
-/** Texts in hops come from servers that may be faulty. */
+/** Truncates the strings in a hop, which come from servers that may be faulty. */
 function bounded(event: RequestEventSeen): RequestEventSeen {
   switch (event.kind) {
     case "failed":

@@ -21,11 +21,11 @@ export interface VerifiedEntry {
 }
 
 const ENTRIES_PER_PAGE = 64;
-/** As many as a number holds. */
+/** The most hexadecimal digits that a double holds exactly. */
 const FINGERPRINT_DIGITS = 13;
 const ENTRIES_MAX = 10_000_000;
 
-/** Entries one behind the other, each a text: the JSON of a list of that one. */
+/** Consecutive entries, each encoded as a string that holds a one-element JSON array. */
 interface Page {
   bytes: Uint8Array;
   /** Where each begins, and where the last one ends. */
@@ -125,7 +125,7 @@ export class VerifiedLog {
     writer.giveBack();
   }
 
-  /** Returns it. */
+  /** Evicts and returns the oldest entry. */
   forgetOldest(): VerifiedEntry | undefined {
     const { oldest } = this;
     if (!oldest) return undefined;
@@ -147,7 +147,7 @@ export class VerifiedLog {
     }
   }
 
-  /** Checkpoints of earlier versions have many entries in each text. */
+  /** Checkpoints of earlier versions have many entries per string. */
   restore(reader: ByteReader): void {
     reader.list(() => {
       const text = reader.text();
@@ -171,7 +171,7 @@ export class VerifiedLog {
   }
 }
 
-/** A page grows fourfold, and gives back what is left when it is full. */
+/** A page grows fourfold, and is trimmed to size when it is full. */
 function append(page: Page, bytes: Uint8Array): void {
   const at = page.offsets.at(-1) as number;
   const end = at + bytes.length;

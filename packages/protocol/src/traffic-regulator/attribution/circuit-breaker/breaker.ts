@@ -31,21 +31,21 @@ export interface ConfirmedFailure extends CircuitName {
   readonly principal: string;
   /** It had a verified request before, matched no signature and was not in the suspect lane. */
   readonly inGoodStanding: boolean;
-  /** One of the first requests of a version that replaced another. */
+  /** Among the first requests of a version that replaced another. */
   readonly onTrial: boolean;
-  /** The version has carried the operation out too seldom for anybody else to be at fault (trial.ts). */
+  /** The operation is still in its canary period, so failures count against the application (canary.ts). */
   readonly isUnproven: boolean;
 }
 
 interface MutableCircuit extends CircuitName {
   failures: { readonly principal: string; readonly at: number; readonly onTrial: boolean }[];
-  /** 0: it never opened. */
+  /** 0 if it never opened. */
   openedAt: number;
   openUntil: number;
   withheld: number;
-  /** One failure of an operation on trial opened it; several principals have not confirmed it. */
+  /** Opened by a single failure in the canary period, without confirmation by several principals. */
   isOfTrial: boolean;
-  /** It was told that it closed. */
+  /** Its closing has been reported. */
   isClosedKnown: boolean;
 }
 
@@ -61,8 +61,8 @@ export class Breaker {
   readonly #circuits = new Map<string, MutableCircuit>();
 
   /**
-   * Counts a confirmed failure. `withhold`: blame nobody for it; `tripped`: the circuit opened just now. `since`: from when
-   * on failures count as the wrong test's, milliseconds since 1970.
+   * Counts a confirmed failure. `withhold`: blame nobody for it. `tripped`: the circuit has just opened. `since`: the
+   * time from which failures are attributed to the faulty test, in milliseconds since 1970.
    */
   count(
     failure: ConfirmedFailure,
@@ -77,7 +77,7 @@ export class Breaker {
       const counting = circuit.failures.filter((each) => each.onTrial || wall - each.at < WINDOW_MS);
       circuit.failures = [...counting.slice(1 - FAILURES_KEPT_MAX), { principal, at: wall, onTrial }];
       if (principalsOf(circuit, wall) >= BREAKER_PRINCIPALS) circuit.isOfTrial = false;
-      // One client alone cannot keep it open when the trial is over.
+      // A single client cannot keep the circuit open after the canary period.
       if (!circuit.isOfTrial && (wasOpen || principalsOf(circuit, wall) >= BREAKER_PRINCIPALS))
         circuit.openUntil = wall + BREAKER_OPEN_MS;
     }
@@ -111,7 +111,7 @@ export class Breaker {
     return false;
   }
 
-  /** Those of operations that are still on trial stay open: what they withhold waits for a version that is right. */
+  /** Keeps circuits open during the canary period, so that their withheld requests wait for a corrected version. */
   renew(isInCanaryPeriod: (circuit: CircuitName) => boolean, wall: number): void {
     for (const circuit of this.#circuits.values())
       if (
@@ -123,7 +123,7 @@ export class Breaker {
         circuit.openUntil = wall + BREAKER_OPEN_MS;
   }
 
-  /** Circuits that closed since this was asked last, because nothing failed any more. */
+  /** Returns the circuits that have closed for lack of failures since the last call. */
   takeClosed(wall: number): Circuit[] {
     const closed: Circuit[] = [];
     for (const circuit of this.#circuits.values()) {
@@ -135,7 +135,7 @@ export class Breaker {
     return closed;
   }
 
-  /** The version no longer admits requests: its tests cannot fail innocents any more. Returns what was open. */
+  /** Closes and returns the open circuits of a retired version, whose tests can no longer fail valid requests. */
   closeAll(applicationVersion: string, wall: number): Circuit[] {
     const open = [...this.#circuits.values()].filter(
       (circuit) => circuit.applicationVersion === applicationVersion && wall < circuit.openUntil,
@@ -153,7 +153,7 @@ export class Breaker {
     Object.assign(this.#circuitOf(circuit), { openedAt, openUntil, withheld, isClosedKnown: false });
   }
 
-  /** Those that ever opened. */
+  /** Returns every circuit that has ever opened. */
   export(): Circuit[] {
     return [...this.#circuits.values()].filter(({ openedAt }) => openedAt > 0).map(plain);
   }

@@ -13,14 +13,14 @@ import { type ProblemOptions, problemResponse } from "../../problems.ts";
 import type { AdmittedRecord, RespondEffect } from "../../types.ts";
 import type { AttributionContext } from "../state.ts";
 
-/** Distinct processes at which a request must have failed before the application is said to be at fault: one may be captured. */
+/** A request must fail on this many distinct processes before the application is blamed: one may be compromised. */
 export const PROCESSES_OF_A_FAULT = 2;
 const DETAIL_MAX = 2_000;
 
 const nameOf = ({ applicationVersion, operation }: Pick<AdmittedRecord, "applicationVersion" | "operation">): string =>
   `${applicationVersion} ${operation}`;
 
-/** Requests carried out, by version and operation; refusals say little about what an operation does. */
+/** Completed requests by version and operation. Refusals do not count, since they exercise little of an operation. */
 export class CanaryCounts {
   readonly #done = new Map<string, number>();
 
@@ -34,7 +34,7 @@ export class CanaryCounts {
     return this.#done.get(nameOf(record)) ?? 0;
   }
 
-  /** Another version admits requests; only these two can still be asked about. */
+  /** Drops the counts of all other versions after a version change. */
   keep(...versions: readonly string[]): void {
     for (const name of this.#done.keys())
       if (!versions.some((version) => name.startsWith(`${version} `))) this.#done.delete(name);
@@ -49,7 +49,7 @@ export class CanaryCounts {
   }
 }
 
-/** Whether a failure of this operation is still the application's; `isNew`: the version is one that may be on trial. */
+/** Whether failures of this operation still count against the application. `isNew`: the version replaced another. */
 export function isInCanaryPeriod(
   { wanted, attribution: { versions } }: AttributionContext,
   record: Pick<AdmittedRecord, "applicationVersion" | "operation">,
@@ -63,7 +63,7 @@ export function isInCanaryPeriod(
 export const isUnproven = (regulator: AttributionContext, { record, onTrial, internal }: PendingRequest): boolean =>
   !internal && isInCanaryPeriod(regulator, record, onTrial);
 
-/** In development the client is told everything; elsewhere that would teach an attacker what the checks are. */
+/** Clients get the details only in development. Elsewhere they would reveal the checks to an attacker. */
 export function faultResponse(
   regulator: AttributionContext,
   fault: ApplicationFault,
@@ -74,7 +74,7 @@ export function faultResponse(
   return errorResponse(regulator, fault, then, options.requestId);
 }
 
-/** 500; what failed is in it only in development. */
+/** A 500 response, with the cause only in development. */
 export function errorResponse(
   { wanted }: AttributionContext,
   { operation, check, detail }: ApplicationFault,

@@ -26,7 +26,7 @@ const circuitOf = ({ record }: PendingRequest, check: string): CircuitName => ({
   check,
 });
 
-/** A confirmed failure: true when nobody is blamed for it because the acceptance test is the suspect. */
+/** Counts a confirmed failure. Returns true if nobody is blamed, because the acceptance test is suspected. */
 export function isWithheld(regulator: AttributionContext, request: PendingRequest, fault: ApplicationFault): boolean {
   const { breaker, inGoodStanding, recognised } = regulator.attribution;
   const { clientId } = request.record;
@@ -63,11 +63,11 @@ function trip(
     .malformedByCheck(circuit)
     .filter(({ at, blamed, review }) => blamed && review === "new" && at >= since);
   for (const entry of suspects) {
-    // What is held goes on waiting for a person: the breaker takes blame back, and releases nothing.
+    // A held request still awaits review: the breaker revokes sanctions but releases nothing.
     if (entry.hold) revokeSanctions(regulator, entry, `breaker/${entry.requestId}`);
     else exonerate(regulator, entry, `breaker/${entry.requestId}`);
   }
-  // Condemned, but the masters have not closed it yet: it ends without blame.
+  // Requests classified as malformed but not yet closed by the masters are closed without blame.
   for (const request of regulator.logs.inProgress())
     if (request.state === "closing" && isOf(request, circuit)) request.blamed = false;
   const previousVersion = regulator.attribution.versions.choice?.replaces;
@@ -85,7 +85,7 @@ const isOf = ({ record, blame }: PendingRequest, circuit: CircuitName): boolean 
   record.operation === circuit.operation &&
   blame?.check === circuit.check;
 
-/** Answers 503 and keeps the request without an attempt. False when there is no room: it is to be closed instead. */
+/** Answers 503 and keeps the request without an attempt. Returns false at capacity; the caller then closes it. */
 export function withhold(regulator: AttributionContext, request: PendingRequest, check: string): boolean {
   const { withheld } = regulator.attribution;
   const { clientId } = request.record;
@@ -117,7 +117,7 @@ function withheldResponse(
   return problemResponse("withheld", { ...options, detail });
 }
 
-/** Not definite: the same key is served when the version is rolled back. */
+/** The response is not final: a retry with the same key is served after a rollback. */
 export function answerWithheld(regulator: AttributionContext, request: PendingRequest): void {
   const { exchanges } = request;
   if (exchanges.length === 0) return;
@@ -136,10 +136,10 @@ export function answerWithheld(regulator: AttributionContext, request: PendingRe
   }
 }
 
-/** Another version admits requests: what the old one's test withheld is run under the new one, or ends without blame. */
+/** After a version change, requests withheld under the old version run under the new one or close without blame. */
 export function retireVersion(regulator: AttributionContext, applicationVersion: string): void {
   const closed = regulator.attribution.breaker.closeAll(applicationVersion, regulator.step.wall);
-  // Before it is primary the regulator only reads again what it journalled then.
+  // Until it is primary, the regulator is only replaying its journal.
   if (regulator.epoch === 0) return;
   for (const circuit of closed) {
     append(regulator, { kind: "breaker", circuit: { ...circuit, openUntil: regulator.step.wall } });
@@ -179,7 +179,7 @@ function serve(regulator: AttributionContext, request: PendingRequest): void {
   regulator.attribution.callbacks.wait(request);
 }
 
-/** Closed by the masters, and nobody blamed. */
+/** Has the masters close the request, and blames nobody. */
 function giveUp(regulator: AttributionContext, request: PendingRequest): void {
   regulator.attribution.withheld.delete(request);
   request.withheldFor = undefined;
@@ -187,9 +187,11 @@ function giveUp(regulator: AttributionContext, request: PendingRequest): void {
   regulator.attribution.callbacks.advance(request, "malformed");
 }
 
-/** Circuits that were quiet for long enough close: what they withheld ends, and the check condemns again. */
+/**
+ * Closes circuits that have been quiet long enough. Their withheld requests are closed, and the check applies again.
+ */
 export function reviewBreaker(regulator: AttributionContext): void {
-  // Of the first version in development, and of one that replaced another, while it admits requests.
+  // Canary periods apply to a current version that replaced another, and to the first version in development.
   const isNew = regulator.attribution.versions.choice?.replaces !== undefined;
   regulator.attribution.breaker.renew((circuit) => isInCanaryPeriod(regulator, circuit, isNew), regulator.step.wall);
   for (const circuit of regulator.attribution.breaker.takeClosed(regulator.step.wall)) {
@@ -205,8 +207,8 @@ const isOfOperation = ({ record }: PendingRequest, { applicationVersion, operati
   record.applicationVersion === applicationVersion && record.operation === operation;
 
 /**
- * True when a shadow run comes before the attempt: a check of its operation is suspect, another version condemned the input,
- * or its principal's last call of the operation exceeded a limit or threw.
+ * True if a shadow run must precede the attempt: a check of the operation is suspect, the input was malformed under
+ * another version, or the principal's last call of the operation exceeded a limit or threw.
  */
 export const needsShadowRunFirst = (
   { attribution: { breaker, recentFailures }, step: { now, wall } }: AttributionContext,
@@ -218,13 +220,13 @@ export const needsShadowRunFirst = (
     recentFailures.has(record, now) ||
     breaker.isSuspect(record.applicationVersion, record.operation, wall));
 
-/** A rehearsal failed the very check that is suspect: no further run is needed to withhold it. */
+/** True if the shadow run failed a check whose circuit is open. The request is then withheld without another run. */
 export const failsSuspectCheck = (regulator: AttributionContext, request: PendingRequest, check: string): boolean =>
   regulator.attribution.breaker.isOpen(circuitOf(request, check), regulator.step.wall);
 
 function remember(regulator: AttributionContext, circuit: CircuitName): void {
   const state = regulator.attribution.breaker.view(circuit);
-  // The first failures, and then now and then: a restart may forget how many there were, not that it is open.
+  // Journal the first failure and every 16th. A restart may lose the count, but not that the circuit is open.
   if (state && (state.withheld === 1 || state.withheld % 16 === 0))
     append(regulator, { kind: "breaker", circuit: state });
 }

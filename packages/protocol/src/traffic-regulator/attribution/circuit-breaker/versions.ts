@@ -12,15 +12,15 @@ import { retireVersion } from "./open-circuit.ts";
 
 type ApplicationStatusMessage = Extract<ToConfigurationManager, { kind: "applicationStatus" }>;
 
-/** The trial's count is journalled so often, not with every request. */
+/** The canary period's count is journalled once per this many requests. */
 const TRIAL_RECORD_EVERY = 32;
 const STATUS_MS = 1_000;
 const STATUS_IDLE_MS = 5_000;
 
 export class VersionProgress {
-  /** The manager's decision that holds here. */
+  /** The manager's choice that is currently in effect. */
   choice: ApplicationChoice | undefined;
-  /** Requests admitted under the choice of this order. */
+  /** Number of requests admitted under the choice made by command `order`. */
   counted = { order: 0, admitted: 0 };
   statusAt = 0;
   statusText = "";
@@ -33,7 +33,7 @@ export class VersionProgress {
     if (this.counted.order !== choice.order) this.counted = { order: choice.order, admitted: 0 };
   }
 
-  /** The next request admitted is one of the first of a version that replaced another. */
+  /** True if the next admitted request falls in the canary period of a version that replaced another. */
   get isInCanaryPeriod(): boolean {
     const { choice, counted } = this;
     return choice?.replaces !== undefined && counted.admitted < choice.trialRequests;
@@ -56,13 +56,13 @@ export class VersionProgress {
   }
 }
 
-/** The version that judges this request; the current one where the bundle of its own is gone. */
+/** The version that admitted this request, or the current one if that bundle is missing. */
 export const applicationOf = (
   { applications, application }: AttributionContext,
   { applicationVersion }: Pick<AdmittedRecord, "applicationVersion">,
 ): RegulatedApplication => applications.of(applicationVersion) ?? application;
 
-/** The manager's choice holds from now on if its bundle is here; else from when it is. */
+/** Applies the manager's choice if its bundle is loaded. Otherwise it is applied when the bundle arrives. */
 export function applyVersionChoice(regulator: AttributionContext, choice: ApplicationChoice | undefined): void {
   const { versions } = regulator.attribution;
   if (!choice || choice.order === versions.choice?.order) return;
@@ -77,7 +77,7 @@ export function applyVersionChoice(regulator: AttributionContext, choice: Applic
   retireVersion(regulator, before.version);
 }
 
-/** The journal's last word about it; where its bundle is not here, the version before serves until it is. */
+/** Restores the last journalled choice. The previous version serves until the chosen bundle is loaded. */
 export function restoreChoice(regulator: AttributionContext, choice: ApplicationChoice | undefined): void {
   const next = choice && regulator.applications.of(choice.current);
   if (!choice || !next) return;
@@ -85,13 +85,13 @@ export function restoreChoice(regulator: AttributionContext, choice: Application
   regulator.application = next;
 }
 
-/** A bundle has come: requests it admitted can go on, and it may be the one that the manager has chosen. */
+/** Registers a loaded bundle, so that its requests can continue, and switches to it if the manager chose it. */
 export function onApplicationLoaded(regulator: AttributionContext, application: RegulatedApplication): void {
   regulator.applications.add(application);
   applyVersionChoice(regulator, regulator.wanted?.application);
 }
 
-/** Called for every request that is taken into L3. True when it is one of a trial. */
+/** Called for every request admitted to L3. Returns true if it falls in a canary period. */
 export function noteAdmitted(regulator: AttributionContext, { operation, admittedAt }: AdmittedRecord): boolean {
   const { versions } = regulator.attribution;
   versions.lastUsed.set(operation, admittedAt);
@@ -103,7 +103,7 @@ export function noteAdmitted(regulator: AttributionContext, { operation, admitte
   return true;
 }
 
-/** The same for one that the journal brings back. */
+/** Like {@link noteAdmitted}, for a request replayed from the journal. */
 export function noteRecovered({ attribution: { versions } }: AttributionContext, record: AdmittedRecord): boolean {
   const { operation, admittedAt, applicationVersion } = record;
   versions.lastUsed.set(operation, Math.max(admittedAt, versions.lastUsed.get(operation) ?? 0));
@@ -127,7 +127,7 @@ export function restoreVersions(
   }
 }
 
-/** Tells the manager how the versions stand, when that is news or after a while. */
+/** Reports the version status to the manager periodically, and less often while it is unchanged. */
 export function reportVersions(regulator: AttributionContext): void {
   const { versions } = regulator.attribution;
   const { now } = regulator.step;

@@ -4,35 +4,35 @@
  * It also spaces out the replacement of late servers, because each replacement adds load to the same machine.
  */
 
-/** So many late requests within this time make a finding; as long without one ends it. */
+/** This many late requests within the window mean overload. It ends after `RECOVERED_MS` without a late request. */
 const LATE_MIN = 3;
 const WINDOW_MS = 10_000;
 const RECOVERED_MS = 30_000;
-/** Undecided requests that are admitted however slow the machine is. */
+/** The limit on pending requests never drops below this. */
 const CAPACITY_MIN = 16;
-/** Room is cut once in this time at most: the first cut has to have its effect. */
+/** Minimum interval between capacity reductions, so that each has time to take effect. */
 const CUT_EVERY_MS = 1_000;
 const PAUSE_FIRST_MS = 2_000;
 const PAUSE_MAX_MS = 60_000;
 const OPERATIONS_MAX = 8;
 
 export class AdmissionControl {
-  /** Undecided requests at a time; infinite while all is well. */
+  /** Limit on pending requests; infinite unless the machine is overloaded. */
   capacity = Number.POSITIVE_INFINITY;
-  /** Operations that were late, while it is a finding. */
+  /** Operations that were late during the current overload. */
   readonly operations = new Set<string>();
   isFound = false;
   #late: number[] = [];
-  /** When a request was late last, or this began. */
+  /** Time of the last late request, or of the first check. */
   #quietSince: number | undefined;
-  /** The regulator before this one may have found the same, and not told its end. */
+  /** The previous regulator may have reported an overload without reporting its end. */
   #isHeritage = true;
   #cutAt = Number.NEGATIVE_INFINITY;
   #discardedAt = Number.NEGATIVE_INFINITY;
   #pauseMs = PAUSE_FIRST_MS;
   #hasServedSince = true;
 
-  /** A request is late and nobody is at fault. True when this makes it a finding. */
+  /** Records a request that is late through nobody's fault. Returns true if this starts an overload. */
   late(operation: string, pending: number, now: number): boolean {
     this.#quietSince = now;
     this.#late = [...this.#late.filter((at) => now - at < WINDOW_MS), now].slice(-LATE_MIN);
@@ -47,13 +47,13 @@ export class AdmissionControl {
     return isNews;
   }
 
-  /** A request was answered: there is room for one more. */
+  /** Records an answered request, which raises the capacity by one. */
   served(): void {
     this.#hasServedSince = true;
     if (this.capacity !== Number.POSITIVE_INFINITY) this.capacity += 1;
   }
 
-  /** True when it has just ended. */
+  /** True if the overload has just ended. */
   isOver(now: number): boolean {
     this.#quietSince ??= now;
     if (now - this.#quietSince < RECOVERED_MS) return false;
@@ -65,7 +65,7 @@ export class AdmissionControl {
     return wasFound;
   }
 
-  /** May a process be replaced because it was late? The next one only after something was served, or after a growing pause. */
+  /** Rate-limits replacements of late processes: the next needs a served request or an exponential back-off. */
   mayReplace(now: number): boolean {
     const pausedMs = now - this.#discardedAt;
     if (!this.#hasServedSince && pausedMs < this.#pauseMs) return false;

@@ -4,10 +4,10 @@
  * the smoothed latency plus four times its deviation. Nothing is computed while all requests are fast.
  */
 
-/** Whatever requests take, no limit grows beyond so many times the operation's own, or this. */
+/** A timeout never exceeds this multiple of the operation's own, or the ceiling below if that is larger. */
 const LIMIT_FACTOR_MAX = 10;
 const LIMIT_CEILING_MIN_MS = 20_000;
-/** Part of the deadline below which an attempt is no news to an operation that is not slow. */
+/** Attempts faster than this share of the deadline are ignored unless the operation is already slow. */
 const QUICK_SHARE = 0.25;
 const OPERATIONS_MAX = 1_024;
 
@@ -19,10 +19,10 @@ interface AdaptiveTimeout {
 export const ceilingOf = (deadlineMs: number): number => Math.max(LIMIT_CEILING_MIN_MS, LIMIT_FACTOR_MAX * deadlineMs);
 
 export class AttemptTimeouts {
-  /** Only of operations that are slower than they should be. */
+  /** Holds only operations that are slower than expected. */
   readonly #attemptTimeouts = new Map<string, AdaptiveTimeout>();
 
-  /** An attempt took so long. */
+  /** Records the duration of an attempt. */
   took(version: string, operation: string, deadlineMs: number, tookMs: number): void {
     if (this.#attemptTimeouts.size === 0 && tookMs < QUICK_SHARE * deadlineMs) return;
     const name = `${version} ${operation}`;

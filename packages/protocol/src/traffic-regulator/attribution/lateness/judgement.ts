@@ -4,23 +4,23 @@
  * server being judged.
  */
 
-/** What the kernel counted for a server and everything it started, between two looks. */
+/** Kernel counters for a server and its child processes, between two readings. */
 export interface ProcessorUse {
   readonly spanMs: number;
   /** CPU time. */
   readonly usedMs: number;
-  /** Ready to run, and not running; of all threads together. */
+  /** Time spent runnable but not running, summed over all threads. */
   readonly waitedMs: number;
-  /** For so long, to the end, its own first thread has neither run nor wanted to. */
+  /** How long the main thread had been neither running nor runnable at the last reading. */
   readonly stoppedMs: number;
-  /** Share of the time in which somebody on its machine waited for a processor. */
+  /** Share of the time in which any task on its machine waited for a CPU. */
   readonly crowdedShare: number;
 }
 
 export interface LatenessQuestion {
-  /** Undefined: nobody could look. */
+  /** Undefined if no readings are available. */
   readonly use: ProcessorUse | undefined;
-  /** How late the regulator itself ran lately. */
+  /** The regulator's own recent timer lag. */
   readonly ownLagMs: number;
   readonly elapsedMs: number;
   readonly limitMs: number;
@@ -29,23 +29,23 @@ export interface LatenessQuestion {
 }
 
 export type Lateness =
-  /** Stopped: it did not run although it was spoken to, and did not want to. */
+  /** Stopped: it was neither running nor runnable, although it had received messages. */
   | "frozen"
   /** It could have answered. */
   | "stood-still"
-  /** It could not: run it again, or wait longer. */
+  /** It lacked CPU: retry, or wait longer. */
   | "starved";
 
-/** Servers report every second: one that lives has run within this time, however little. */
+/** Servers report every second, so a live one always runs at least briefly within this time. */
 const STOPPED_MS = 1_200;
 const WAITED_SHARE_MAX = 0.2;
 const CROWDED_SHARE_MAX = 0.5;
 const IDLE_SHARE = 0.1;
-/** The regulator was as late itself: answers may be waiting for it to read them. */
+/** Above this lag the regulator is late itself, and may have unread answers. */
 const OWN_LAG_MAX_MS = 100;
 /**
- * However busy the machine is, nobody waits for longer than so many limits, or this, for a process that does nothing, serves
- * others instead, or has had the processor for so many limits.
+ * However busy the machine is, the wait is capped at this many timeouts (at least the minimum below) for a process that
+ * is idle, serves other requests instead, or has had that much CPU time.
  */
 const TIMEOUT_FACTOR = 10;
 const TIMEOUT_MIN_MS = 20_000;

@@ -16,21 +16,21 @@ export class LatenessWatch {
   readonly readings = new ProcessorReadings();
   readonly attemptTimeouts = new AttemptTimeouts();
   readonly admissionControl = new AdmissionControl();
-  /** How late the regulator's own housekeeping was lately. */
+  /** Recent lag of the regulator's own periodic maintenance. */
   ownLagMs = 0;
 }
 
 const CPU_PROBE_EVERY_MS = 400;
-/** A judgement rests on a look that is no older. */
+/** Maximum age of the reading that a judgement is based on. */
 const FRESH_MS = 200;
 /** An agent that has not answered by then counts as unreachable. */
 const ANSWER_TIMEOUT_MS = 500;
-/** What is left of a lag with every round of housekeeping. */
+/** Decay factor of the lag per round of maintenance. */
 const LAG_KEPT_SHARE = 0.8;
-/** Of the time or CPU time that a request may take: so much computing is no waiting. */
+/** A request that used this share of its time or CPU budget was computing, not waiting. */
 const COMPUTED_SHARE = 0.5;
 
-/** Has its agent look at a process, unless it did so lately. */
+/** Asks the node agent for a CPU reading of the process, unless one was requested recently. */
 export function probeCpu(
   regulator: AttributionContext,
   { server, incarnation }: ProcessName,
@@ -50,7 +50,7 @@ export interface LateWork {
   readonly isOvertaken: boolean;
 }
 
-/** Undefined: its agent is being asked; judge again in a moment. */
+/** Returns undefined while a reading is outstanding; call again shortly. */
 export function judgeLate(regulator: AttributionContext, process: ProcessName, work: LateWork): Lateness | undefined {
   const { now } = regulator.step;
   const { readings, admissionControl, ownLagMs } = regulator.attribution.lateness;
@@ -62,15 +62,15 @@ export function judgeLate(regulator: AttributionContext, process: ProcessName, w
   const use = readings.use(process, work.startedAt);
   const { startedAt, limitMs, isOvertaken } = work;
   const judgement = judgeLateness({ use, ownLagMs, elapsedMs: now - startedAt, limitMs, isOvertaken });
-  // Everybody in turn cannot be at fault: another one is replaced only when somebody was in time since.
+  // Servers that are late one after another are unlikely to be all at fault, so replacements are rate-limited.
   return judgement === "stood-still" && !admissionControl.mayReplace(now) ? "starved" : judgement;
 }
 
-/** Nobody is at fault that this request is late. */
+/** Records a request that is late through nobody's fault. */
 export function noteStarved(regulator: AttributionContext, { record, internal }: PendingRequest): void {
   const { admissionControl } = regulator.attribution.lateness;
   regulator.traffic.count("starved");
-  // Nobody waits for an answer to these, and nobody knows their names.
+  // No client waits for internal requests, and their names mean nothing to operators.
   if (internal) return;
   if (admissionControl.late(record.operation, regulator.logs.counts.L3, regulator.step.now))
     reportEvent(regulator, { kind: "machineSlow", operations: [...admissionControl.operations] });
@@ -86,7 +86,7 @@ export function noteInTime(
   lateness.attemptTimeouts.took(record.applicationVersion, record.operation, deadlineMs, now - current.startedAt);
 }
 
-/** Part of the housekeeping, which was due at `dueAt`. */
+/** Part of the periodic maintenance, which was due at `dueAt`. */
 export function maintainLateness(regulator: AttributionContext, dueAt: number): void {
   const { lateness } = regulator.attribution;
   const { now } = regulator.step;
@@ -98,7 +98,7 @@ export function maintainLateness(regulator: AttributionContext, dueAt: number): 
   }
 }
 
-/** A process that ran nothing but this used up what the request may, on a machine with room. */
+/** True if a process that ran only this request used much of its budget, on a machine with spare CPU. */
 export function hasComputedAlone(
   regulator: AttributionContext,
   process: ProcessName,

@@ -8,14 +8,14 @@ export interface ProcessName {
 }
 
 interface Look {
-  /** When the answer came, on the regulator's clock. */
+  /** Arrival time of the reading, on the regulator's clock. */
   readonly at: number;
   readonly reading: ProcessorReading;
 }
 
 interface Watched {
   askedAt: number;
-  /** Of the first question since the last answer. */
+  /** Time of the oldest unanswered probe. */
   unansweredSince: number | undefined;
   readonly looks: Look[];
 }
@@ -28,7 +28,7 @@ const nameOf = ({ server, incarnation }: ProcessName): string => `${server} ${in
 export class ProcessorReadings {
   readonly #watched = new Map<string, Watched>();
 
-  /** True when the agent is to be asked now: at most once in so many milliseconds. */
+  /** True if a probe is due: at most one every `everyMs`. */
   ask(process: ProcessName, now: number, everyMs: number): boolean {
     const name = nameOf(process);
     let watched = this.#watched.get(name);
@@ -51,7 +51,7 @@ export class ProcessorReadings {
     if (!watched) return;
     watched.unansweredSince = undefined;
     watched.looks.push({ at: now, reading });
-    // The oldest says most about long times, the newest about now.
+    // Keep the oldest reading for long spans and the newest for the present.
     if (watched.looks.length > LOOKS_MAX) watched.looks.splice(1, 1);
   }
 
@@ -59,13 +59,13 @@ export class ProcessorReadings {
     return this.#watched.get(nameOf(process))?.looks.at(-1)?.at;
   }
 
-  /** For how long a question has waited for its answer. */
+  /** How long the oldest probe has gone unanswered. */
   unansweredMs(process: ProcessName, now: number): number {
     const since = this.#watched.get(nameOf(process))?.unansweredSince;
     return since === undefined ? 0 : now - since;
   }
 
-  /** Between the first and the last look at it since `since`; undefined with fewer than two. */
+  /** CPU use between the first and last readings since `since`; undefined with fewer than two. */
   use(process: ProcessName, since: number): ProcessorUse | undefined {
     const looks = (this.#watched.get(nameOf(process))?.looks ?? []).filter(({ at }) => at >= since);
     const first = looks[0]?.reading;
@@ -75,7 +75,7 @@ export class ProcessorReadings {
     return {
       spanMs,
       usedMs: last.usedMs - first.usedMs,
-      // Threads that have ended are not counted any more.
+      // Exited threads drop out of the counter, so it can decrease.
       waitedMs: Math.max(0, last.waitedMs - first.waitedMs),
       stoppedMs: last.atMs - (looks.find(({ reading }) => reading.pulse === last.pulse)?.reading ?? last).atMs,
       crowdedShare: (last.crowdedMs - first.crowdedMs) / spanMs,

@@ -19,11 +19,11 @@ import type { AttributionContext } from "../state.ts";
 import { noteMisbehaviour } from "./misbehaviour.ts";
 
 const DEFAULT_PERCENT = 2;
-/** Under way at a time; beyond, nothing more is chosen. */
+/** Maximum concurrent audits. No further replies are sampled beyond it. */
 const OPEN_MAX = 256;
 const ASK_AGAIN_MS = 500;
 const EXPIRY_MS = 5_000;
-/** A leak is found by who has been shown the secret, an access by who heard of it: testers may rightly differ in these. */
+/** Correct testers may disagree on these checks, which depend on the secrets and accesses that each has seen. */
 const KNOWLEDGE_CHECKS: ReadonlySet<string> = new Set(["confidentiality", "confidential-canary", "access-log"]);
 
 interface Audit {
@@ -32,7 +32,7 @@ interface Audit {
   readonly changeDigest: Digest;
   readonly replyDigest: Digest;
   readonly members: readonly ServerName[];
-  /** By acceptance test server, those whose word released the reply among them. */
+  /** Verdicts by acceptance test server, including those that released the reply. */
   readonly verdicts: Map<ServerName, Verdict>;
   readonly asked: Set<ServerName>;
   readonly expiresAt: number;
@@ -41,7 +41,7 @@ interface Audit {
 
 export class Audits {
   readonly open = new Map<RequestId, Audit>();
-  /** Convicted by a majority, until this regulator starts anew. */
+  /** Servers confirmed faulty by a majority. Cleared when this regulator restarts. */
   readonly distrusted = new Set<ServerName>();
 
   get wakeAt(): number {
@@ -51,7 +51,7 @@ export class Audits {
   }
 }
 
-/** A reply is released: perhaps it is to be tested again, and surely when a designated server contradicted. */
+/** Samples a released reply for an audit. A reply that a designated server contradicted is always audited. */
 export function considerAudit(regulator: AttributionContext, request: PendingRequest, changeDigest: Digest): void {
   const { audits } = regulator.attribution;
   const { dependencies, wanted } = regulator;
@@ -122,7 +122,7 @@ export function onAuditVerdict(regulator: AttributionContext, from: ServerName, 
   return true;
 }
 
-/** Ends a contested audit once all who were asked have spoken. */
+/** Concludes a contested audit once every server that was asked has answered. */
 function conclude(regulator: AttributionContext, audit: Audit): void {
   if ([...audit.asked].every((server) => audit.verdicts.has(server))) attribute(regulator, audit);
 }
@@ -167,7 +167,7 @@ function noteWrongVerdict(
   });
 }
 
-/** A change that a+1 of 2a+1 fail: who passed it contradicts them (a ≥ 1; with a = 0 one is believed). */
+/** Reports the servers that passed a change which a+1 of 2a+1 failed (a ≥ 1; with a = 0 one verdict is trusted). */
 export function noteContradicted(regulator: AttributionContext, request: PendingRequest, changeDigest: Digest): void {
   const { current, requestId } = request;
   const votes = [...(current?.acceptance ?? [])].filter(([, vote]) => vote.changeDigest === changeDigest);
@@ -186,7 +186,7 @@ export function noteContradicted(regulator: AttributionContext, request: Pending
   }
 }
 
-/** Messages get lost; and what nobody answers in time ends by what is known. */
+/** Retries unanswered audits, and concludes expired ones from the verdicts received. */
 export function continueAudits(regulator: AttributionContext): void {
   for (const audit of [...regulator.attribution.audits.open.values()]) {
     if (regulator.step.now >= audit.expiresAt) {
@@ -204,7 +204,7 @@ export function continueAudits(regulator: AttributionContext): void {
   }
 }
 
-/** Who tests an attempt, by what the manager wants and whom audits have convicted. */
+/** Chooses an attempt's testers from the configuration, avoiding servers that audits found faulty. */
 export const testersOf = (
   { attribution: { audits } }: AttributionContext,
   { profile, acceptanceTestServers, acceptanceFaultsTolerated = 0 }: RegulatorConfigurationMessage,

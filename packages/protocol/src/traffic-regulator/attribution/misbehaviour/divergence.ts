@@ -17,12 +17,12 @@ import { noteMisbehaviour } from "./misbehaviour.ts";
 
 const EVIDENCE_DIGESTS_MAX = 256;
 const TICKETS_MAX = 1_024;
-/** Signatures checked per second for one member: a faulty one must not keep the regulator busy. */
+/** Rate limit on signature checks per member, so that a faulty one cannot keep the regulator busy. */
 const CHECKS_PER_SECOND_MAX = 256;
 
 /**
- * Signed changes by the ticket they were made under and the key that signed them, and each member's allowance of checks. A ticket names a
- * server, and may reach two processes of that name, one after the other: each of them signs one change, and neither is guilty.
+ * Signed changes by ticket and signing key, and each member's rate limit. A ticket names a server and may reach two
+ * successive processes of that name. Each then signs one change, and neither is faulty.
  */
 export class Equivocations {
   readonly #signed = new Map<string, Set<Digest>>();
@@ -41,7 +41,7 @@ export class Equivocations {
     return this.#signed.get(`${ticketDigest} ${publicKey}`)?.has(changeDigest) === true;
   }
 
-  /** All changes that were signed with this key under this ticket. */
+  /** Adds a change and returns all changes signed with this key under this ticket. */
   add(publicKey: string, ticketDigest: Digest, changeDigest: Digest): ReadonlySet<Digest> {
     const key = `${ticketDigest} ${publicKey}`;
     const signed = this.#signed.get(key) ?? new Set();
@@ -51,7 +51,7 @@ export class Equivocations {
   }
 }
 
-/** A member shows what an execution server signed. */
+/** Handles a member's evidence of what an execution server signed. */
 export function onEvidence(regulator: AttributionContext, from: Sender, message: EvidenceReportMessage): void {
   const { dependencies } = regulator;
   const { equivocations } = regulator.attribution;
@@ -115,7 +115,7 @@ function convict(
   });
 }
 
-/** Called when the time for evidence is over. Also for a request whose reply has left meanwhile. */
+/** Called when the wait for evidence expires, even if the reply has been released meanwhile. */
 export function judgeDivergenceNow(regulator: AttributionContext, request: PendingRequest, attempt: Attempt): void {
   const { divergence } = attempt;
   if (!divergence || divergence.judged) return;

@@ -18,11 +18,11 @@ import { discardServer } from "../rescheduling.ts";
 import type { AttributionContext } from "../state.ts";
 import { noteMisbehaviour } from "./misbehaviour.ts";
 
-/** Failures one process may tell: everything it may hold at once, and more than it could run. */
+/** Rate limit on a process's failure reports: a burst covers all it may hold, and the rate exceeds what it can run. */
 const FAILURE_REPORTS = { capacity: 1_024, perSecond: 256 };
 const RUN_NAME = /^([0-9a-f]{64})\/([0-9]{1,9})$/;
 
-/** True when it is to be dropped. */
+/** True if the report must be dropped. */
 export function isFlooding(
   regulator: AttributionContext,
   from: Sender,
@@ -45,7 +45,7 @@ export function isFlooding(
 const isUnheardOf = ({ logs }: AttributionContext, requestId: RequestId): boolean =>
   logs.which(requestId) === undefined && !logs.seen.mayHave(requestId);
 
-/** A failure of a request that was never admitted. True when it was one. */
+/** True if the failure report is about a request that was never admitted. */
 export function isInvented(
   regulator: AttributionContext,
   from: Sender,
@@ -72,7 +72,7 @@ function discardAsFaulty(
   discardServer(regulator, process, about.requestId, { detector: "refusal", check: act, detail });
 }
 
-/** A tester was shown the result of a shadow run that is not under way: late, or nobody ever ordered it. */
+/** Handles a verdict on a shadow run that is not active: it is either late or was never requested. */
 export function onUnknownRun(
   regulator: AttributionContext,
   from: Sender,
@@ -94,8 +94,8 @@ export function onUnknownRun(
 }
 
 /**
- * Members and acceptance test servers are counted apart: of each kind so many may lie, and no more, and some of both must
- * not together be taken for a majority of honest ones.
+ * Members and acceptance test servers are counted separately. Each group has its own fault bound, and faulty servers
+ * from both must not add up to a weak quorum.
  */
 function isVouchedFor(
   { members, acceptanceTestServers, faultsTolerated, acceptanceFaultsTolerated = 0 }: RegulatorConfigurationMessage,

@@ -22,32 +22,32 @@ export interface Misbehaviour {
   readonly server: ServerName;
   readonly component: "execution-server" | "state-replica" | "acceptance-test-server";
   readonly act: MisbehaviourAct;
-  /** Who saw it: a member, or this regulator. */
+  /** The observer: a member, or this regulator. */
   readonly reporter: ServerName;
   readonly requestId: RequestId | null;
   readonly attempt: number;
   readonly ticketDigest?: Digest | undefined;
   readonly changeDigests?: readonly Digest[];
   readonly detail: string;
-  /** By signatures. */
+  /** Proven by signatures. */
   readonly proven?: boolean;
-  /** So many before it is told at all. */
+  /** Number of occurrences tolerated before the first report. */
   readonly tolerated?: number;
 }
 
 interface Entry {
   count: number;
-  /** {@link count} when it was told last; 0: never. */
+  /** {@link count} at the last report; 0 if never reported. */
   told: number;
   confirmed: boolean;
   readonly reporters: Set<ServerName>;
 }
 
-/** Server processes × acts; beyond, the oldest are forgotten and told anew. */
+/** Limit on (process, act) pairs. The oldest are evicted, and reported again if they recur. */
 const ENTRIES_MAX = 2_048;
-/** Told again when there is so many times more of it. */
+/** An entry is reported again when its count has grown by this factor. */
 const REPORT_AGAIN_FACTOR = 10;
-/** What members report of these is explained by a race or by lost messages while it is little. */
+/** Races or lost messages can explain this many reports of these acts. */
 const TOLERATED: Partial<Record<MisbehaviourAct, number>> = { "replayed-request": 16, "partial-multicast": 2 };
 
 const UNKNOWN_KEYS_TOLERATED = 4;
@@ -55,7 +55,7 @@ const UNKNOWN_KEYS_TOLERATED = 4;
 export class MisbehaviourLedger {
   readonly #entries = new Map<string, Entry>();
 
-  /** The entry when it is to be told now. */
+  /** Counts the violation. Returns the entry if it should be reported now. */
   count(process: string, seen: Misbehaviour, confirming: number): Readonly<Entry> | undefined {
     const key = `${process} ${seen.act}`;
     let entry = this.#entries.get(key);
@@ -76,11 +76,11 @@ export class MisbehaviourLedger {
   }
 }
 
-/** Counts it; a fact for the manager when it is the first, is confirmed now, or has become much more. */
+/** Counts a violation, and reports it to the manager when it is new, newly confirmed or much more frequent. */
 export function noteMisbehaviour(regulator: AttributionContext, seen: Misbehaviour): void {
   const { server, component, act, requestId, attempt, ticketDigest, changeDigests, detail } = seen;
   const process = regulator.leases.servers.get(server);
-  // Whoever was discarded is known for what it is.
+  // A discarded process needs no further reports.
   if (component === "execution-server" && !process) return;
   const incarnation = process?.incarnation ?? "";
   const confirming = weakQuorum(regulator.wanted?.faultsTolerated ?? 0);
@@ -103,10 +103,10 @@ export function noteMisbehaviour(regulator: AttributionContext, seen: Misbehavio
   });
 }
 
-/** A change of an epoch that ended longer ago than this is not one that was under way. */
+/** A change from an epoch that ended longer ago than this cannot have been in flight at the time. */
 const LATE_MS = 1_000;
 
-/** A member has refused something of an execution server. */
+/** Records that a member refused a message from an execution server. */
 export function noteRefusal(regulator: AttributionContext, reporter: ServerName, message: RefusalReportMessage): void {
   const { executionServer, requestId, attempt, ticketDigest, changeDigest, reason } = message;
   const act = message.act ?? (isLateWrite(regulator, message) ? "foreign-lease" : undefined);
@@ -127,8 +127,8 @@ export function noteRefusal(regulator: AttributionContext, reporter: ServerName,
 }
 
 /**
- * Members know execution servers by name. The change they have already is of the process that bore it before, when its ticket reaches
- * this one, too: it was on its way, or was sent again, while the one took the other's place.
+ * Members identify execution servers by name only. If a ticket was in flight or resent during a replacement, it reaches
+ * both processes, and the change that a member already holds comes from the previous one.
  */
 function isOfPredecessor(
   { leases, logs }: AttributionContext,
@@ -142,7 +142,7 @@ function isOfPredecessor(
   return at !== undefined && at < process.since;
 }
 
-/** It held the lease once, and still writes: frozen for a while, or captured (drills A25, A35). */
+/** True if a former lease holder is still writing: it was paused, or is compromised (drills A25, A35). */
 function isLateWrite(
   { leases: { placement }, step: { now } }: AttributionContext,
   { reason, executionServer }: RefusalReportMessage,
@@ -151,7 +151,7 @@ function isLateWrite(
   return placement.domains.every(({ holder, since }) => holder !== executionServer && now - since > LATE_MS);
 }
 
-/** Masters are believed: the list, or the checksum, itself is the proof. */
+/** Masters are trusted, and the list or checksum itself is the proof. */
 export function noteMember(
   regulator: AttributionContext,
   reporter: ServerName,
@@ -170,7 +170,7 @@ export function noteMember(
   });
 }
 
-/** A word about something this server was never asked for (drill A23): a tester's, who may lie. */
+/** Records a message about work that this server was never given (drill A23). The reporting tester may be lying. */
 export function noteFabrication(
   regulator: AttributionContext,
   { server, reporter }: Pick<Misbehaviour, "server" | "reporter">,
@@ -181,12 +181,12 @@ export function noteFabrication(
   noteMisbehaviour(regulator, { ...seen, requestId, attempt, detail });
 }
 
-/** Verdicts of runs that have ended meanwhile. */
+/** Allows for late verdicts on runs that have already finished. */
 const LATE_VERDICTS_TOLERATED = 32;
 
 /**
- * A member has tested a shadow result of a run that is not under way: the same result sent to several who test, or a result
- * nobody ordered (drill A22). The member's word for it, so it counts as that member's report.
+ * A member tested a shadow result for a run that is not active: either the result went to several testers, or nobody
+ * requested it (drill A22). This is only the member's claim, so it counts as that member's report.
  */
 export function noteUnorderedResult(
   regulator: AttributionContext,

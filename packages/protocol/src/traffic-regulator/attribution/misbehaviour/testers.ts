@@ -11,18 +11,18 @@ import type { Attempt, PendingRequest, Vote } from "../../logs/index.ts";
 import type { AttributionContext } from "../state.ts";
 import { noteMisbehaviour } from "./misbehaviour.ts";
 
-/** Checks that judge by what each member saw for itself: right testers may differ now and then. */
+/** Checks based on each member's own observations, on which correct testers may occasionally disagree. */
 const ACCESS_LOG_CHECK = "access-log";
 const LOCAL_CHECKS: ReadonlySet<string> = new Set([ACCESS_LOG_CHECK, "confidentiality", "missing-evidence"]);
 const LOCAL_CHECKS_TOLERATED = 8;
-/** Verdicts that are late because a machine is busy. */
+/** Allows for verdicts that are late because a machine is busy. */
 const WITHHELD_TOLERATED = 4;
-/** Of the repeated questions about an attempt the one after so long a pause, so that each attempt counts once. */
+/** Only the retry whose delay is in this range counts, so that each attempt counts once. */
 const OVERDUE_AFTER_MS = { above: 100, through: 200 };
 
 const thresholdOf = ({ homeMembers }: Attempt): number => weakQuorum(Math.floor((homeMembers.length - 1) / 2));
 
-/** To be called with each vote of a home member: compares it with the others of the attempt. */
+/** Compares the attempt's votes. Called on every vote of a home member. */
 export function compareVotes(regulator: AttributionContext, request: PendingRequest, attempt: Attempt): void {
   const threshold = thresholdOf(attempt);
   if (attempt.votes.size <= threshold || isUnanimous(attempt.votes)) return;
@@ -37,7 +37,7 @@ export function compareVotes(regulator: AttributionContext, request: PendingRequ
   }
 }
 
-/** As nearly always. */
+/** The fast path: votes are nearly always unanimous. */
 function isUnanimous(votes: ReadonlyMap<ServerName, Vote>): boolean {
   let first: Vote | undefined;
   let seen: string | undefined;
@@ -80,7 +80,7 @@ const equals = ({ votes, homeMembers }: Attempt, changeDigest: Digest): [ServerN
 const isOfOneMind = (votes: readonly [ServerName, Vote][]): boolean =>
   votes.every(([, { replyDigest }]) => replyDigest === votes[0]?.[1].replyDigest);
 
-/** A text that does not have the digest beside it: whoever sent it knows. */
+/** True if the reply text matches its digest. A member that sends a mismatch is reported. */
 export function checkReplyText(
   regulator: AttributionContext,
   request: PendingRequest,
@@ -98,7 +98,7 @@ export function checkReplyText(
   return false;
 }
 
-/** To be called when verdicts are overdue: those who have the change and say nothing while another tester has spoken. */
+/** Called when verdicts are overdue. Records testers that hold the change but gave no verdict while another did. */
 export function noteWithheldVerdicts(regulator: AttributionContext, request: PendingRequest, attempt: Attempt): void {
   const { above, through } = OVERDUE_AFTER_MS;
   if (request.retryDelayMs <= above || request.retryDelayMs > through) return;

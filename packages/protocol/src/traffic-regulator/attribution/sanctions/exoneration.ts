@@ -19,27 +19,27 @@ export function review(
   reportEvent(regulator, { kind: "quarantineChanged", requestId, state, order });
 }
 
-/** `by`: the order of a person, or what else lifted it. */
+/** `by` names the administrator's command, or whatever else lifted the block. */
 export function unblock(regulator: AttributionContext, what: Unblock, by: string): void {
   append(regulator, { kind: "unblocked", ...what });
   regulator.attribution.quarantine.unblock(what);
   reportEvent(regulator, { kind: "hostUnblocked", ...what, by });
 }
 
-/** `by`: the order of a person; absent for a block that follows from a request. */
+/** `by` names the administrator's command; absent for a block caused by a request. */
 export function block(regulator: AttributionContext, what: Block, by?: string): void {
   append(regulator, { kind: "blocked", ...what, at: Math.trunc(regulator.step.wall) });
   regulator.attribution.quarantine.block(what);
   reportEvent(regulator, { kind: "hostBlocked", ...what, ...(by === undefined ? {} : { by }) });
 }
 
-/** Takes back what followed from this entry, as somebody has reviewed it. */
+/** Revokes this entry's sanctions and marks it as released. */
 export function exonerate(regulator: AttributionContext, entry: MalformedEntry, order: string): void {
   revokeSanctions(regulator, entry, order);
   review(regulator, entry.requestId, "released", order);
 }
 
-/** An input that an earlier version condemned passes under this one: the fault was that version's, and ends with it. */
+/** Revokes the sanctions for an input that passes under this version: the earlier version was at fault. */
 export function forgiveEarlier(regulator: AttributionContext, request: PendingRequest): void {
   const entry = request.malformedAs === undefined ? undefined : regulator.logs.malformed(request.malformedAs);
   request.malformedAs = undefined;
@@ -49,7 +49,7 @@ export function forgiveEarlier(regulator: AttributionContext, request: PendingRe
   else exonerate(regulator, entry, by);
 }
 
-/** Its signatures, its blocks, and those of requests its signatures matched; what others caused stays. */
+/** Revokes the entry's signatures, its blocks, and the blocks of requests that those signatures matched. */
 export function revokeSanctions(regulator: AttributionContext, entry: MalformedEntry, by: string): void {
   const { quarantine } = regulator.attribution;
   const blocks = [quarantine.blocksOf(entry.requestId)];

@@ -20,9 +20,9 @@ export interface ScreenedRequest {
   readonly inputDigest: Digest;
 }
 
-/** Why somebody is blocked: a request, or a person's order. */
+/** The cause of a block: a request, or an administrator's command. */
 export interface Cause {
-  /** Absent where a person ordered it. */
+  /** Absent if an administrator created the block. */
   readonly requestId?: RequestId;
   readonly reason: string;
   /** Milliseconds since 1970; absent: until it is lifted. */
@@ -34,7 +34,7 @@ export interface Block extends Cause {
   readonly address?: string;
 }
 
-/** What is lifted: of the names given every block, or only that which one request caused. */
+/** Selects blocks to lift: all blocks of the given names, or only those caused by `requestId`. */
 export interface Unblock {
   readonly principal?: string;
   readonly address?: string;
@@ -45,7 +45,7 @@ export interface Unblock {
 const SIGNATURES_MAX = 10_000;
 /** Blocks that the regulator keeps. @limit Quarantine */
 const BLOCKS_MAX = 100_000;
-/** Causes remembered of one name; all but the newest could be lifted without an effect. */
+/** Limit on causes per name. Dropping the oldest is harmless while a newer one keeps the name blocked. */
 const CAUSES_MAX = 64;
 
 export class Quarantine {
@@ -58,10 +58,10 @@ export class Quarantine {
   /** Prefix lengths of the networks that were ever blocked: screening costs one look-up for each. */
   readonly #prefixLengths = new Set<number>();
   readonly #signatures = new Map<string, MalformedSignature>();
-  /** Exact ones by what they match, so that screening costs one look-up. */
+  /** Exact signatures, keyed by what they match so that screening costs one lookup. */
   readonly #exact = new Map<string, MalformedSignature>();
 
-  /** The allow list: it wins over every block, and over nothing else. */
+  /** Sets the allow list, which overrides every block and nothing else. */
   allow(allowed: { readonly principals: readonly string[]; readonly addresses: readonly string[] }): void {
     this.#allowed = allowed;
   }
@@ -79,7 +79,7 @@ export class Quarantine {
     return this.#prefixLengths.size > 0 && this.#networksOf(address).some((name) => this.#addresses.stands(name, wall));
   }
 
-  /** The networks around an address or a network that may be blocked. */
+  /** The enclosing networks of an address or network that could have a block. */
   #networksOf(name: string): string[] {
     const own = prefixLengthOf(name) ?? 128;
     const address = name.split("/")[0] ?? "";
@@ -92,7 +92,7 @@ export class Quarantine {
     if (bits !== undefined) this.#prefixLengths.add(bits);
   }
 
-  /** A copy of all that decides about these senders and payloads, on which a change can be tried. */
+  /** A copy of the blocks and signatures that affect these senders and payloads, for a dry run. */
   excerpt(principals: Iterable<string>, addresses: Iterable<string>, payloads: Iterable<ScreenedRequest>): Quarantine {
     const copy = new Quarantine();
     copy.allow(this.#allowed);
@@ -133,7 +133,7 @@ export class Quarantine {
     if (address !== undefined) this.#addresses.lift(address, requestId);
   }
 
-  /** What this L1 entry has blocked, and nobody has lifted since; undefined: nothing. */
+  /** The blocks that this L1 entry caused and that have not been lifted; undefined if there are none. */
   blocksOf(requestId: RequestId): Unblock | undefined {
     return this.blocksOfAll(new Set([requestId])).get(requestId);
   }
@@ -164,7 +164,7 @@ export class Quarantine {
     return [...this.#signatures.values()].filter((signature) => signature.requestId === requestId);
   }
 
-  /** Oldest first, as they came. */
+  /** In insertion order. */
   export(): {
     readonly principals: readonly Block[];
     readonly addresses: readonly Block[];
@@ -187,8 +187,8 @@ export class Quarantine {
 }
 
 /**
- * Blocks of one kind of name. A name may be blocked for several reasons at a time: it is free when none of them stands any
- * more, so that lifting what one request caused does not lift what another did.
+ * Blocks for one kind of name. A name can have several causes and stays blocked while any of them holds, so lifting one
+ * request's block does not lift another's.
  */
 class Blocks {
   readonly #byName = new Map<string, readonly Cause[]>();
@@ -197,7 +197,7 @@ class Blocks {
     return this.#byName.get(name)?.some(({ until }) => until === undefined || until > wall) === true;
   }
 
-  /** The newest word on one cause counts. */
+  /** Replaces any earlier entry for the same cause. */
   add(name: string, { requestId, reason, until }: Cause): void {
     const cause = {
       ...(requestId === undefined ? {} : { requestId }),

@@ -35,7 +35,7 @@ export function blockFor(regulator: AttributionContext, entry: QuarantinedRecord
   };
 }
 
-/** What an end user or the outbox sent is not refused from everybody else. */
+/** Requests from end users or the outbox yield no signature, which would refuse the input for everyone. */
 export const earnsSignature = ({ clientId, operation }: QuarantinedRecord): boolean =>
   !isEndUser(clientId) && !isOutboxOperation(operation);
 

@@ -20,13 +20,13 @@ import type { AttributionContext } from "../state.ts";
 const PRINCIPALS_MAX = 10_000;
 const CONVICTIONS = 3;
 const WINDOW_MS = 10 * 60_000;
-/** Requests that must pass in the lane before it is left, the first time. */
+/** Number of requests that must pass before a principal leaves the lane for the first time. */
 const PROBATION = 16;
 /** More than two workers can do within the window. */
 const PROBATION_MAX = 65_536;
 
 interface Conviction {
-  /** The convicted process. */
+  /** The process that was confirmed faulty. */
   readonly process: string;
   readonly at: number;
 }
@@ -34,9 +34,9 @@ interface Conviction {
 interface Probation {
   /** Requests that still have to pass in the lane. */
   left: number;
-  /** How many they were at first. */
+  /** The initial value of `left`. */
   readonly length: number;
-  /** Of the last conviction. */
+  /** Time of the last confirmed fault. */
   convictedAt: number;
 }
 
@@ -56,7 +56,7 @@ export class Suspects {
     else this.#open.delete(principal);
   }
 
-  /** A server's process was convicted on a request of this principal. */
+  /** Records that a process was confirmed faulty on a request of this principal. */
   convicted(principal: string, process: string, now: number): void {
     const recent = this.#recent(principal, now);
     const others = recent.filter((conviction) => conviction.process !== process);
@@ -76,7 +76,7 @@ export class Suspects {
     trimOldest(this.#probations, PRINCIPALS_MAX);
   }
 
-  /** A request of this principal that ran in a worker of its own ended well. */
+  /** Records that a request of this principal passed in a dedicated worker. */
   passed(principal: string): void {
     const probation = this.#probations.get(principal);
     if (!probation || probation.left === 0) return;
@@ -106,12 +106,12 @@ export function suspect(regulator: AttributionContext, request: PendingRequest):
   regulator.attribution.suspects.open(request.record.clientId);
 }
 
-/** Ends the time in the suspect lane. */
+/** Takes the request out of the suspect lane. */
 export function clearSuspicion(regulator: AttributionContext, request: PendingRequest): void {
   if (!request.suspect) return;
   request.suspect = false;
   regulator.attribution.suspects.close(request.record.clientId);
-  // What waits for a worker of its own may not need one any more.
+  // Requests that wait for a dedicated worker may no longer need one.
   if (!regulator.attribution.suspects.has(request.record.clientId, regulator.step.now))
     regulator.attribution.callbacks.dispatchWaiting();
 }

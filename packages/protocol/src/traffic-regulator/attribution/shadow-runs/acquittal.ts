@@ -28,10 +28,10 @@ export function acquit(regulator: AttributionContext, request: PendingRequest, r
     reportEvent(regulator, { kind: "serverConvicted", server, incarnation, requestId, evidence, detector });
     note(regulator, request, { kind: "convicted", server, evidence });
     regulator.attribution.suspects.convicted(record.clientId, `${server} ${incarnation}`, regulator.step.now);
-    // That attempt says nothing against the request any more; many servers may be captured.
+    // That attempt no longer counts against the request, since many servers may be compromised.
     request.failures = 0;
   }
-  // Whoever failed with it has been found guilty: no strike against the request (docs/PROTOCOL.md §6).
+  // The servers that failed with it are confirmed faulty, so its strikes are cleared (docs/PROTOCOL.md §6).
   request.strikes.clear();
   request.isBatched = false;
   request.hasFailedAlone = false;
@@ -44,7 +44,7 @@ export function acquit(regulator: AttributionContext, request: PendingRequest, r
   regulator.attribution.callbacks.advance(request, "innocent");
 }
 
-/** Whoever failed with it: the first attempt's server, and those whose shadow runs failed too. */
+/** Attributes the fault to the first attempt's server and to every server whose shadow run failed. */
 function noteConviction(regulator: AttributionContext, request: PendingRequest): void {
   const { blame } = request;
   const accusers = regulator.attribution.shadows.accusers.get(request) ?? [];
@@ -55,7 +55,7 @@ function noteConviction(regulator: AttributionContext, request: PendingRequest):
   noteAttribution(regulator, request, { guilty: "execution-server", servers, check, detail: blame?.detail ?? "" });
 }
 
-/** The request passes: whoever failed with it before lied. */
+/** The request passed, so the servers whose shadow runs failed are faulty. */
 function convictAccusers(regulator: AttributionContext, request: PendingRequest, resultDigest: string): void {
   for (const accuser of regulator.attribution.shadows.accusers.get(request) ?? []) {
     const detail = `its shadow run failed, another passed with result ${resultDigest}`;

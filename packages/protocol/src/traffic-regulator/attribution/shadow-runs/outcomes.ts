@@ -10,7 +10,7 @@ import { isWithheld, withhold } from "../circuit-breaker/open-circuit.ts";
 import type { AttributionContext } from "../state.ts";
 import { evidenceOf } from "../trail.ts";
 
-/** A verdict of guilt, or that nobody is guilty, with its evidence: for the manager. */
+/** Reports the result of attribution to the manager, with its evidence. */
 export function noteAttribution(
   regulator: AttributionContext,
   request: PendingRequest,
@@ -40,17 +40,17 @@ function blameMalformed(
   const { blame, record } = request;
   const failure = confirmedFailureOf(regulator, request);
   const check = failure ?? judgement.check;
-  // The first attempt's own words, where there was one that failed in this way.
+  // Prefer the first attempt's detail if it failed in the same way.
   const detail = blame?.direct && (!failure || blame.check === failure) ? blame.detail : judgement.detail;
   if (failure) {
     const found = { detector: "crash", reason: "crash", check, detail, failure } as const;
     request.blame = { ...(blame ?? blameOfShadowRun(request, check, detail)), ...found };
     request.blamed = failure === "thrown" && keepsThrowing(regulator, request);
     regulator.attribution.recentFailures.add(record, regulator.step.now);
-    // A limit says nothing against the version: its other requests are served as before.
+    // Exceeding a limit does not count against the version, whose other requests are served as before.
     if (failure === "oversize") return "closed";
   } else if (!blame) request.blame = blameOfShadowRun(request, check, detail);
-  // What the shadow run found is about the request; a crash or silence of the first attempt says less.
+  // The shadow run's finding says more about the request than a crash or timeout of the first attempt.
   else if (!blame.direct || blame.detector !== "acceptance-test")
     request.blame = { ...blame, check, detail: `${blame.detail}; ${judgement.detail}`.slice(0, 2_000) };
   if (!isWithheld(regulator, request, { operation: record.operation, check, detail })) return "closed";
@@ -58,7 +58,7 @@ function blameMalformed(
   return withhold(regulator, request, check) ? "withheld" : "closed";
 }
 
-/** It never had an attempt: it was tried in shadow runs first. */
+/** For a request that had no attempt, because it started with shadow runs. */
 const blameOfShadowRun = ({ attempt }: PendingRequest, check: string, detail: string): Blame => ({
   detector: "acceptance-test",
   check,

@@ -8,7 +8,7 @@ export interface ShadowRun {
   readonly request: PendingRequest;
   readonly server: ServerName;
   readonly incarnation: string;
-  /** Nothing else runs in that process meanwhile. */
+  /** The run has the process to itself. */
   readonly isProcessAlone: boolean;
   readonly startedAt: number;
   readonly testers: readonly ServerName[];
@@ -16,33 +16,33 @@ export interface ShadowRun {
   readonly votes: Map<ServerName, ShadowVote>;
   failure: ExecutionFailedMessage["reason"] | undefined;
   failureDetail: string;
-  /** As it was sent, to be sent again while nothing is heard of it. */
+  /** The message as sent, for retransmission until there is a response. */
   readonly order: ShadowRunMessage;
   againAt: number;
   readonly limitMs: number;
-  /** When it is judged; later than its limit when its process was starved. */
+  /** When the run times out. Extended if its process was starved of CPU. */
   deadlineAt: number;
 }
 
 export class ShadowRuns {
   readonly queue = new Set<PendingRequest>();
   readonly active = new Map<string, ShadowRun>();
-  /** How often it came to nothing, and when it is tried again. */
+  /** Number of inconclusive runs, and the earliest time of the next one. */
   readonly inconclusive = new Map<PendingRequest, { readonly times: number; readonly notBefore: number }>();
   /** Processes whose shadow run of the request failed: evidence against it, or against them if another one passes. */
   readonly accusers = new Map<PendingRequest, { server: ServerName; incarnation: string }[]>();
 
-  /** Since when there has been no process left to ask. */
+  /** Since when no suitable process has been available. */
   readonly stuckSince = new Map<PendingRequest, number>();
 
-  /** Runs at this server now. */
+  /** Number of active runs on this server. */
   at(server: ServerName): number {
     let count = 0;
     for (const run of this.active.values()) if (run.server === server) count++;
     return count;
   }
 
-  /** Servers that must be left alone while such a run is there. */
+  /** Servers that are reserved for a single run. */
   get processesAlone(): ServerName[] {
     return [...this.active.values()].filter((run) => run.isProcessAlone).map(({ server }) => server);
   }

@@ -27,20 +27,20 @@ import type { ShadowRun } from "./registry.ts";
 import { PROCESS_GONE } from "./start.ts";
 import { hasWitnesses, orderAgain } from "./witnesses.ts";
 
-/** Waiting runs of one principal; beyond, its failing requests are closed without blame. */
+/** Limit on queued runs per principal. Beyond it, failing requests are closed without blame. */
 const QUEUED_PER_PRINCIPAL_MAX = 64;
-/** Until a look at the process that a run needs has come; then it is judged without. */
+/** How long a run waits for a CPU reading before it is judged without one. */
 const CPU_PROBE_TIMEOUT_MS = 500;
 const CPU_PROBE_MS = 20;
 const POSTPONED_MS = 1_000;
-/** Runs of one request at a time: nothing overtakes them. */
+/** A request has one run at a time, so nothing overtakes it. */
 const NOT_OVERTAKEN = false;
 
 export function enterShadowing(regulator: AttributionContext, request: PendingRequest): void {
   const { shadows } = regulator.attribution;
   if (shadows.queuedOf(request.record.clientId) >= QUEUED_PER_PRINCIPAL_MAX) {
     if (request.blame?.direct === false) {
-      // Only ever inside a crash: running alone in a disposable worker is screening enough.
+      // It was only co-resident in a crash, so running it alone in a disposable worker is check enough.
       suspect(regulator, request);
       regulator.attribution.callbacks.advance(request, "innocent");
       return;
@@ -92,14 +92,14 @@ export function onShadowFailed(regulator: AttributionContext, from: Sender, mess
   run.failure = message.reason;
   run.failureDetail = message.detail;
   if (detectorOf(message.reason) === "deadline") {
-    // Whether it computed, or only took its time, is not for its server to say.
+    // The server is not trusted on whether the run used CPU or just waited.
     probeCpu(regulator, run, 0);
     run.deadlineAt = regulator.step.now + CPU_PROBE_TIMEOUT_MS;
   } else conclude(regulator, run, false);
   return true;
 }
 
-/** What a node agent read of a late server, or of one that tries a request alone. */
+/** Handles a node agent's CPU reading of a late server, or of one that runs a request alone. */
 export function onCpuReading(
   regulator: AttributionContext,
   { server, incarnation, reading }: Extract<TrafficRegulatorInput, { kind: "looked" }>,
@@ -109,7 +109,7 @@ export function onCpuReading(
     if (run.failure !== undefined) conclude(regulator, run, false);
 }
 
-/** Deadlines and repetitions of the runs under way; they are few. */
+/** Handles timeouts and retransmissions of active runs. There are few, so a scan is cheap. */
 export function expireRuns(regulator: AttributionContext): void {
   for (const run of [...regulator.attribution.shadows.active.values()]) {
     if (regulator.step.now < run.deadlineAt) {
@@ -121,7 +121,7 @@ export function expireRuns(regulator: AttributionContext): void {
   }
 }
 
-/** False: its process was starved, or is being looked at; the run goes on. */
+/** Returns false, and extends the run, if its process was starved or a CPU reading is outstanding. */
 function isRunLate(regulator: AttributionContext, run: ShadowRun): boolean {
   const { startedAt, limitMs, request } = run;
   const work = { startedAt, limitMs, isOvertaken: NOT_OVERTAKEN };
@@ -132,7 +132,7 @@ function isRunLate(regulator: AttributionContext, run: ShadowRun): boolean {
   return false;
 }
 
-/** The process died with nothing in it but this run: that counts against the request. */
+/** A process that crashed while running only this shadow run is a strike against the request. */
 export function strikeLoneRun(regulator: AttributionContext, { server, incarnation, running }: ExecutionServer): void {
   const [run, ...others] = runsAt(regulator, server, incarnation);
   if (!run || others.length > 0 || running.size > 0) return;
@@ -175,14 +175,14 @@ function conclude(regulator: AttributionContext, run: ShadowRun, timedOut: boole
 }
 
 /**
- * One failing shadow run may be another intruder framing an innocent client (drill A31): a request is malformed
- * only when it failed on three distinct processes (ADR 0004).
+ * One failed shadow run may be another compromised server framing a client (drill A31), so a request is malformed only
+ * after it has failed on three distinct processes (ADR 0004).
  */
 function isConfirmed(regulator: AttributionContext, run: ShadowRun, check: string): boolean {
   const { shadows } = regulator.attribution;
   const { wanted } = regulator;
   const isSuspectCheck = failsSuspectCheck(regulator, run.request, check);
-  // That a handler threw is only its server's word, so a second process has to confirm it.
+  // Only the server claims that the handler threw, so a second process has to confirm it.
   if (isSuspectCheck && run.failure !== "thrown") return true;
   const { request, server, incarnation, failure } = run;
   const { blame, strikes } = request;

@@ -19,9 +19,9 @@ import type { AttributionContext } from "../state.ts";
 import { ORDER_AGAIN_MS } from "./witnesses.ts";
 
 export const FRESH_PROCESS_MS = 2_000;
-/** What starting a run's worker may take. */
+/** Time allowed for starting a run's worker. */
 const WORKER_START_MS = 2_000;
-/** A whole process ended, not only a worker of it. */
+/** The whole process exited, not just one of its workers. */
 export const PROCESS_GONE = "process-gone";
 
 /** Returns `noFreshProcess` when the request has already failed on every live process. */
@@ -82,7 +82,7 @@ export function startRun(
     limitMs: timeoutMs,
     deadlineAt: now + timeoutMs,
   });
-  // What its process has done before is not the run's.
+  // Take a baseline, so that earlier CPU use is not attributed to the run.
   probeCpu(regulator, server, 0);
   note(regulator, request, { kind: "shadowStarted", attempt, server: server.server, testers });
   regulator.traffic.count("shadowRuns");
@@ -91,8 +91,8 @@ export function startRun(
 }
 
 /**
- * Where a run goes. What ends whole processes gets one of its own, so that its end says who did it; otherwise the least
- * loaded one, but not beside such a run.
+ * Chooses the server for a run. A request that crashes whole processes gets a process to itself, so that a crash
+ * identifies it. Any other goes to the least loaded server that is not reserved in this way.
  */
 function chooseServer(
   regulator: AttributionContext,
@@ -111,14 +111,14 @@ function chooseServer(
       ? candidate.server !== domain.holder && loadOf(candidate) === 0
       : !processesAlone.includes(candidate.server);
   const since = shadows.stuckSince.get(request) ?? now;
-  // Where there is no server but the holder, it has to do.
+  // The lease holder is used if no other server is available.
   const isLastResort = now - since >= FRESH_PROCESS_MS && shadows.active.size === 0;
   const possible = new Set(fresh.filter((candidate) => isLastResort || mayRunAt(candidate)));
   if (possible.size === 0) {
     shadows.stuckSince.set(request, since);
     return undefined;
   }
-  // Not the holder where there is another: what crashes a server must not crash the one that serves everybody.
+  // Avoid the lease holder: a request that crashes servers must not crash the one that serves everyone.
   const accusers = (shadows.accusers.get(request) ?? []).map(({ server }) => server);
   const avoid = new Set([domain.holder, request.blame?.server ?? "", ...accusers]);
   return servers.choose(now, regulator.dependencies.random, avoid, {

@@ -5,7 +5,7 @@ import { isWitness, probe } from "../../leases/index.ts";
 import type { AttributionContext } from "../state.ts";
 import type { ShadowRun } from "./registry.ts";
 
-/** A run without a result is ordered again after this long: the order, the result or the verdicts may be lost. */
+/** Retransmission interval for a run without a result. The message, the result or the verdicts may have been lost. */
 export const ORDER_AGAIN_MS = 200;
 
 export function orderAgain(regulator: AttributionContext, run: ShadowRun): void {

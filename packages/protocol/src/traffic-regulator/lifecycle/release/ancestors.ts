@@ -5,14 +5,14 @@
  */
 import { type Digest, LIMITS, type ObjectClusterNumber } from "@redoubt/shared";
 
-/** Pending chains are short; more changes than these no member keeps undecided. */
+/** Pending chains are short: no member keeps more pending changes than this. */
 const RECENT_MAX = LIMITS.unlabelledChangesMax;
 
 export class Ancestors<Waiter> {
   /** Two generations: when the newer is full the older is forgotten. */
   #recent = new Set<Digest>();
   #older = new Set<Digest>();
-  /** Last change beyond doubt of each object cluster: what the next one there follows, however long ago it was. */
+  /** The last final change of each object cluster. The next change there follows it, however old it is. */
   readonly #heads = new Map<ObjectClusterNumber, Digest>();
   readonly #waiting = new Map<Digest, Set<Waiter>>();
 
@@ -24,7 +24,7 @@ export class Ancestors<Waiter> {
     return clusters.some((cluster) => this.#heads.get(cluster) === digest);
   }
 
-  /** The change was released or verified. Returns who waited for it. Nothing follows read-only changes. */
+  /** Marks a change as released or verified, and returns its waiters. Nothing follows a read-only change. */
   settle(digest: Digest, clusters: readonly ObjectClusterNumber[]): readonly Waiter[] {
     if (this.has(digest)) return [];
     this.#recent.add(digest);
@@ -38,7 +38,7 @@ export class Ancestors<Waiter> {
     return waiters ? [...waiters] : [];
   }
 
-  /** The heads, to be kept with the stream's position: after a restart nothing else tells that they are beyond doubt. */
+  /** The heads, saved with the stream position. After a restart nothing else shows that they are final. */
   export(): (readonly [ObjectClusterNumber, Digest])[] {
     return [...this.#heads];
   }

@@ -31,17 +31,17 @@ import { designate } from "./designations.ts";
 import { isDiverged, judgeRelease, type ReleaseJudgement } from "./release.ts";
 import { askForReply, findReply, keepReply } from "./reply-texts.ts";
 
-/** Evidence arrives within 20 ms of a change; this long answers may diverge before the server is judged. */
+/** How long answers may diverge before the server is judged. Evidence arrives within 20 ms of a change. */
 export const DIVERGENCE_MS = 150;
 /** A member's hint makes the regulator ask the masters at most this often. */
 const HINT_REPEAT_MS = 300;
 const READS_MAX = 2_048;
-/** A member that has said nothing for this long, while others have, is taken for silent. */
+/** A member counts as silent after this long without a message while others respond. */
 const SILENT_MS = 200;
-/** Members that are told once that a client waits for the masters report all changes at once for a second. */
+/** After one request to expedite, members report every change immediately for a second. */
 const EXPEDITE_REPEAT_MS = 500;
 
-/** Digits of a change that tell it from others for eyes. */
+/** Digits of a change digest shown in traces, enough for a reader to distinguish changes. */
 const CHANGE_DIGITS = 16;
 
 const NO_ACCEPTANCE: ReadonlyMap<ServerName, AcceptanceVote> = new Map();
@@ -89,7 +89,7 @@ function voteOf(message: AnswerMessage, before: Vote | undefined): Vote {
   return vote;
 }
 
-/** Members repeat themselves: only what says something new is remembered. */
+/** Traces a vote only if it adds information, because members resend their answers. */
 function noteVote(
   regulator: LifecycleContext,
   request: PendingRequest,
@@ -114,7 +114,7 @@ function acknowledged(
     : { kind: "acknowledged", attempt, server, change, durable };
 }
 
-/** A member knows the id from another attempt: perhaps it was verified. Only the masters can say. */
+/** A member knows the ID from another attempt, which may have been verified. Only the masters know, so ask them. */
 function hintOfOutcome(regulator: LifecycleContext, request: PendingRequest): void {
   if (request.state === "ended" || regulator.step.now - request.hintAt < HINT_REPEAT_MS) return;
   request.hintAt = regulator.step.now;
@@ -127,10 +127,10 @@ export function onAcceptance(regulator: LifecycleContext, from: Sender, message:
   if (!request && onAuditVerdict(regulator, from.server, message)) return;
   if (!request || attempt?.number !== message.attempt) return;
   if (!attempt.designated.includes(from.server)) {
-    // Whom an earlier regulator designated for what a settlement kept is not known here.
+    // For a surviving change, this regulator does not know which servers its predecessor designated.
     if (!attempt.dispatch) return;
-    // The same reply from several acceptance test servers is an alarm. Members send their votes to the designated
-    // ones only and an execution server sends them none: the one that answers is not right.
+    // A reply from an undesignated acceptance test server raises an alarm. Members send votes only to designated
+    // servers and execution servers send none, so the server that answers is faulty.
     noteMisbehaviour(regulator, {
       server: from.server,
       component: "acceptance-test-server",
@@ -154,7 +154,7 @@ export function onAcceptance(regulator: LifecycleContext, from: Sender, message:
   regulator.lifecycle.toJudge.add(request);
 }
 
-/** With a ≥ 1 those that test at once disagree, or one could not test: all of the 2a+1 test. */
+/** With a ≥ 1, asks all 2a+1 servers when the first testers disagree or one could not test. */
 function designateRest(regulator: LifecycleContext, request: PendingRequest, attempt: Attempt): void {
   if (!attempt.dispatch || regulator.wanted?.profile !== "basic") return;
   const rest = attempt.testers.filter((server) => !attempt.designated.includes(server));
@@ -162,8 +162,8 @@ function designateRest(regulator: LifecycleContext, request: PendingRequest, att
 }
 
 /**
- * Of t+1 members one may lie about when a change was made: it takes as many to blame the server of this attempt for it. Where no member
- * has named the change, it may be that of a regulator before, whose first attempt had the same number.
+ * A member may lie about when a change was made, so t+1 must agree before this attempt's server is blamed for it. If no
+ * member has named the change, it may stem from a previous regulator's attempt with the same number.
  */
 function spareServer(request: PendingRequest, changeDigest: Digest): void {
   const { current: attempt } = request;
@@ -174,7 +174,7 @@ function spareServer(request: PendingRequest, changeDigest: Digest): void {
   request.current = { ...attempt, server: "", incarnation: "" };
 }
 
-/** May the reply leave, did the attempt fail, or what is missing? */
+/** Decides whether the reply may be released or the attempt failed, or else what is missing. */
 export function judge(regulator: LifecycleContext, request: PendingRequest): ReleaseJudgement | undefined {
   const attempt = request.current;
   if (!attempt || !isVotedOn(request)) return undefined;
@@ -198,7 +198,7 @@ export function judge(regulator: LifecycleContext, request: PendingRequest): Rel
     isSettled: (digest) =>
       regulator.lifecycle.ancestors.has(digest) || regulator.lifecycle.ancestors.isHead(digest, request.clusters),
   });
-  // It may be void by now: what the masters were asked to make invalid is released by their decision alone.
+  // A change whose abort was requested may already be aborted, so only the masters' decision can release it.
   const isHeldBack = judgement.kind === "release" && judgement.by === "all-members";
   return isHeldBack && judgement.changeDigest === request.invalidated ? { kind: "needVerdicts" } : judgement;
 }
@@ -254,9 +254,9 @@ function release(
 }
 
 /**
- * A reply that waits for the masters, because a member has been silent: the others report the change at once. Each read-only request
- * needs that, whose decision is only possible while nothing newer is verified (docs/PROTOCOL.md §3.4); others are in the next report
- * anyhow, and one of them has all that follow reported without delay.
+ * When a silent member makes a reply wait for the masters, asks the other members to report the change immediately.
+ * Every read-only request needs this, because it can be decided only while nothing newer is verified (docs/PROTOCOL.md
+ * §3.4). Writes are in the next report anyway, and one escalation expedites all that follow.
  */
 function escalateIfSilent(regulator: LifecycleContext, request: PendingRequest, missing: readonly ServerName[]): void {
   const { current, requestId } = request;
@@ -273,7 +273,7 @@ function awaitAncestors(regulator: LifecycleContext, request: PendingRequest, an
   request.awaited = ancestors;
 }
 
-/** The masters decided for this request id: the reply is final, whatever was being found out about it. */
+/** The masters verified this request ID. The reply is final, regardless of any attribution in progress. */
 export function applyVerified(
   regulator: LifecycleContext,
   request: PendingRequest,

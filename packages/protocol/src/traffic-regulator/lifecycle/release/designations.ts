@@ -27,30 +27,32 @@ export function designate(
   }
 }
 
-/** Members ask twice a second for each undecided change; once for all of them is enough. */
+/** Each member asks twice a second per pending change. One retest serves them all. */
 const RETEST_SPACING_MS = 400;
-/** While the masters decide nothing at all, retests of everything would help nobody. Members have equal shares. */
+/**
+ * Limit on retests, shared equally among members. Retesting everything would not help while the masters are stalled.
+ */
 const RETESTS_MAX = 256;
 
 interface Retest {
   readonly at: number;
-  /** How many there were. */
+  /** Number of retests so far. */
   readonly turns: number;
 }
 
 /**
- * Retests of changes that the masters have not decided, their replies released or not. Where one acceptance test server is
- * believed it can pass a change to the regulator and say nothing to the masters: nothing else would ever verify the change, or
- * anything that follows it (docs/PROTOCOL.md §3).
+ * Retests of changes that the masters have not decided, whether or not their replies were released. A single trusted
+ * acceptance test server could pass a change to the regulator and withhold its verdict from the masters. Neither the
+ * change nor its successors would then ever be verified (docs/PROTOCOL.md §3).
  *
- * A faulty member may ask about anything, so it fills its own share only, and a question about an attempt that there is not
- * takes no turn from the one that there is.
+ * A faulty member may ask about anything, so it can fill only its own share, and asking about a nonexistent attempt
+ * does not delay the retest of the real one.
  */
 export class Retests {
   /** By the member that asked first, and by request and attempt. */
   readonly #lately = new Map<ServerName, Map<string, Retest>>();
 
-  /** How many times the attempt was retested before; undefined when it is not its turn. */
+  /** Returns the number of earlier retests of the attempt, or undefined if none is due now. */
   next(asker: ServerName, { requestId, attempt }: Asked, members: number, now: number): number | undefined {
     const name = `${requestId}/${attempt}`;
     for (const asked of this.#lately.values()) {
@@ -71,7 +73,7 @@ export class Retests {
 
 type Asked = Pick<AskTesterMessage, "requestId" | "attempt">;
 
-/** Oldest first, so the first one tells. One that is asked about no more makes room. */
+/** Entries are oldest first, so only the first is checked. It is evicted if members have stopped asking about it. */
 function isFull(asked: Map<string, Retest>, share: number, now: number): boolean {
   if (asked.size < share) return false;
   for (const { at } of asked.values()) {
@@ -83,8 +85,8 @@ function isFull(asked: Map<string, Retest>, share: number, now: number): boolean
 }
 
 /**
- * To all members, since the server tests only what t+1 of them name. Each turn names the next server, beginning with the first that was
- * not asked when the request came: those that were have said what they have to say, and may be at fault.
+ * Redesignates at all members, because a server tests only what t+1 of them name. Each round picks the next server,
+ * starting with the first that was not originally asked: the original ones have answered and may be at fault.
  */
 export function onTesterAsked(regulator: LifecycleContext, from: ServerName, asked: AskTesterMessage): void {
   const { wanted, logs } = regulator;
@@ -99,7 +101,7 @@ export function onTesterAsked(regulator: LifecycleContext, from: ServerName, ask
   const server = wanted.acceptanceTestServers[place % wanted.acceptanceTestServers.length];
   if (server === undefined) return;
   regulator.traffic.count("retests");
-  // Its reply has not left yet: the server will answer about it, and is not to be blamed for that.
+  // The reply is still pending, so this server's verdict must not be treated as unsolicited.
   const current = logs.pending(requestId)?.current;
   if (current?.number === attempt && !current.designated.includes(server)) current.designated.push(server);
   for (const member of wanted.members)

@@ -42,7 +42,7 @@ export type ReleaseJudgement =
       readonly detail: string;
       readonly reads: readonly VersionReference[];
     }
-  /** The acceptance test died at enough servers: says nothing about anybody (drill A36). */
+  /** The acceptance test crashed on enough servers. This implicates nobody (drill A36). */
   | { readonly kind: "untestable"; readonly changeDigest: Digest; readonly detail: string }
   /** (a) is missing. */
   | { readonly kind: "needVerdicts" }
@@ -146,8 +146,8 @@ function findFailure(
 }
 
 /**
- * Of acceptance test servers a+1 must say so (with a = 0 they only crash, and one is enough), but a test must die at two of
- * them. Those that are captured are no more than a, whatever t is.
+ * A failure needs a+1 acceptance test servers (with a = 0 they only crash, so one is enough), but a test must crash on
+ * two of them. At most a are compromised, whatever t is.
  */
 function findBasicFailure(
   { acceptance, verdictsNeeded = 1 }: ReleaseQuestion,

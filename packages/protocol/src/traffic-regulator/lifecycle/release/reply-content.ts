@@ -3,10 +3,7 @@
  * replicas agree on the text, the application wrote it, so a malformed reply yields a value and never an exception.
  */
 
-/**
- * Takes an application's reply ({status, body} as canonical JSON text) apart for HTTP. The text was vouched for by t+1
- * members, but its words are the application's: whatever it is, the answer is a value and never an exception.
- */
+/** An application's reply as an HTTP status and body. */
 export interface SplitReply {
   readonly status: number;
   readonly bodyText: string;
@@ -14,7 +11,7 @@ export interface SplitReply {
 
 const CANONICAL = /^\{"body":([\s\S]*),"status":(\d{3})\}$/;
 
-/** Undefined when the text is no reply with status 200 or 4xx. */
+/** Undefined unless the text is a reply with status 200 or 4xx. */
 export function splitReply(reply: string): SplitReply | undefined {
   const canonical = CANONICAL.exec(reply);
   const parsed = parse(reply);
@@ -22,7 +19,7 @@ export function splitReply(reply: string): SplitReply | undefined {
   const { status, body } = parsed;
   if (status !== 200 && !(typeof status === "number" && Number.isInteger(status) && status >= 400 && status <= 499))
     return undefined;
-  // The text itself where it has the canonical form: byte-identical for every repeat, whatever JSON.stringify would do.
+  // Use the original text if it is canonical, so that retries are byte-identical regardless of JSON.stringify.
   const bodyText = canonical && parse(canonical[1] ?? "") !== undefined ? canonical[1] : JSON.stringify(body);
   return bodyText === undefined ? undefined : { status: status as number, bodyText };
 }

@@ -4,10 +4,7 @@
  * never early.
  */
 
-/**
- * Due times in buckets of 20 ms: adding is cheap, and a step touches only what is due (never all requests). Entries are
- * not removed; whoever takes one out checks whether it still means anything. May be up to one bucket late, never early.
- */
+/** The timer resolution. */
 const BUCKET_MS = 20;
 
 export class Deadlines<Item> {

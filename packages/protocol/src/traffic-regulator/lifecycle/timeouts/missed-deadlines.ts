@@ -24,12 +24,12 @@ import type { Attempt, PendingRequest } from "../../logs/index.ts";
 import type { LifecycleContext } from "../state.ts";
 
 const DEADLINE_EXTENSION_MS = 500;
-/** Until a look that was asked for has come. */
+/** How long to wait for a requested CPU reading before judging again. */
 const CPU_PROBE_MS = 20;
-/** What is late and nobody's fault is judged again after half the time it has taken so far, within these bounds. */
+/** An attempt that is late through nobody's fault is judged again after half its elapsed time, within these bounds. */
 const POSTPONED_MIN_MS = 250;
 const POSTPONED_MAX_MS = 5_000;
-/** A change that is neither released nor dead after this long: a new epoch's settlement decides it (docs/PROTOCOL.md §4). */
+/** A change neither released nor aborted after this long is settled by a new epoch (docs/PROTOCOL.md §4). */
 const STUCK_CHANGE_MS = 5_000;
 const PROBE_AGAIN_MS = 100;
 
@@ -102,13 +102,13 @@ const judgeAttempt = (regulator: LifecycleContext, attempt: Attempt): Lateness |
     isOvertaken: (regulator.leases.servers.get(attempt.server)?.served ?? 0) >= attempt.overtakenAt,
   });
 
-/** Late, and nobody is at fault: the attempt goes on. Returns for how long before it is judged again. */
+/** Lets an attempt that is late through nobody's fault continue. Returns the delay until it is judged again. */
 function postpone(regulator: LifecycleContext, request: PendingRequest, { startedAt }: Attempt): number {
   noteStarved(regulator, request);
   return Math.min(POSTPONED_MAX_MS, Math.max(POSTPONED_MIN_MS, (regulator.step.now - startedAt) / 2));
 }
 
-/** Fewer than t+1 members hold the change, and those in hearing that lack it did not get it within the deadline. */
+/** Fewer than t+1 members hold the change, and the other reachable members did not get it before the deadline. */
 function notePartialMulticast(regulator: LifecycleContext, { requestId }: PendingRequest, attempt: Attempt): void {
   const lacking = attempt.homeMembers.filter((member) => !attempt.votes.has(member) && isHeard(regulator, member));
   noteMisbehaviour(regulator, {
@@ -123,7 +123,7 @@ function notePartialMulticast(regulator: LifecycleContext, { requestId }: Pendin
   });
 }
 
-/** Too few witnesses so far. They are probed, and the server is asked to send again what a restarted member has lost. */
+/** Too few witnesses so far: asks the server to resend whatever a restarted member has lost, and judges again later. */
 function awaitWitnesses(regulator: LifecycleContext, attempt: Attempt, isReachable: boolean): void {
   const { now } = regulator.step;
   const { server, incarnation, dispatch, startedAt } = attempt;

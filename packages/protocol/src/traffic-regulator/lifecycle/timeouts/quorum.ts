@@ -11,24 +11,24 @@ import type { PendingRequest } from "../../logs/index.ts";
 import { problemResponse } from "../../problems.ts";
 import type { LifecycleContext } from "../state.ts";
 
-/** Longer than an election and a settlement with a member missing take. */
+/** Longer than an election plus a settlement with one member missing. */
 export const STALLED_MS = 2_500;
 const PING_MS = 500;
 const RETRY_AFTER_SECONDS = 2;
 
 export class QuorumWatch {
   isMissing = false;
-  /** Last release; before one is seen, since when something waits. */
+  /** Time of the last release or, before the first, the time at which a request began to wait. */
   progressAt = Number.NEGATIVE_INFINITY;
   /** When the masters' decisions advanced last, and how far. */
   decidedAt = Number.NEGATIVE_INFINITY;
   decidedThrough = -1;
-  /** When every domain was settled last: without that, no request there can be given out. */
+  /** When all domains were last settled. No request can be dispatched in an unsettled domain. */
   settledAt = Number.NEGATIVE_INFINITY;
   pingedAt = Number.NEGATIVE_INFINITY;
 }
 
-/** Part of the housekeeping. */
+/** Part of the periodic maintenance. */
 export function watchQuorum(regulator: LifecycleContext): void {
   const { quorum } = regulator.lifecycle;
   const { logs } = regulator;
@@ -59,7 +59,7 @@ export function overdueMs({ logs, lifecycle: { quorum }, step: { now } }: Lifecy
   return 0;
 }
 
-/** A change was released: whatever is missing, it is no quorum. */
+/** A released change proves that there is a quorum. */
 export function noteRelease({ lifecycle: { quorum }, step: { now } }: LifecycleContext): void {
   quorum.progressAt = now;
   quorum.isMissing = false;
@@ -73,11 +73,11 @@ function isQuorumMissing(regulator: LifecycleContext): boolean {
   const heard = wanted.members.filter((member) => isHeard(regulator, member)).length;
   if (heard < Math.min(wanted.faultsTolerated + 1, wanted.members.length)) return true;
   if (now - quorum.settledAt >= STALLED_MS) return true;
-  // With every member there replies leave without the masters.
+  // While every member is reachable, replies are released without the masters.
   return heard < wanted.members.length && now - quorum.decidedAt >= STALLED_MS;
 }
 
-/** All members, since a request that waits for an epoch asks none. What is asked about does not matter. */
+/** Pings all members, because a request that waits for an epoch contacts none. Any request serves as the probe. */
 function pingAll(regulator: LifecycleContext): void {
   const { quorum } = regulator.lifecycle;
   const { now } = regulator.step;
@@ -89,7 +89,7 @@ function pingAll(regulator: LifecycleContext): void {
     askMember(regulator, member, { ...lastReleased, test: false, reply: false, escalate: false });
 }
 
-/** Everybody who waits for it is told; it stays in L3. */
+/** Answers every waiting client with 503. The request stays in L3. */
 export function answerBelowQuorum(regulator: LifecycleContext, { exchanges, requestId }: PendingRequest): void {
   for (const { exchange } of exchanges.splice(0)) {
     regulator.logs.exchanges.delete(exchange);
@@ -97,7 +97,7 @@ export function answerBelowQuorum(regulator: LifecycleContext, { exchanges, requ
   }
 }
 
-/** @param requestId of a request that was taken in; without one, nothing was. */
+/** @param requestId set only if the request was admitted */
 export function refuseBelowQuorum(
   regulator: Pick<BaseContext, "step" | "traffic">,
   exchange: string,

@@ -44,19 +44,19 @@ import { watchQuorum } from "./quorum.ts";
 import { retryAdaptively, retryAfter, schedule } from "./timers.ts";
 
 const RETRY_MAX_MS = 500;
-/** Part of its limit after which a request gives reason to look at its server. */
+/** Share of its timeout after which an attempt triggers a CPU probe of its server. */
 const SUSPICIOUS_SHARE = 0.25;
 const STUCK_READ_MS = 600;
-/** The same where verdicts are missing: tests take longer than messages. */
+/** Like `STUCK_READ_MS`, for missing verdicts: tests take longer than messages. */
 const UNJUDGED_READ_MS = 2_000;
 const REPLY_REPEAT_MS = 300;
-/** Members do not store what a read-only request replied: after this long nobody has it any more. */
+/** Members do not store the reply to a read-only request, so after this long nobody has it. */
 const LOST_REPLY_MS = 1_200;
 const KEY_REPEAT_MS = 500;
 const TRAFFIC_MS = 1_000;
-/** Replies that leave memory with the window, per round of housekeeping. */
+/** Maximum number of expired replies evicted per round of maintenance. */
 const FORGOTTEN_PER_ROUND_MAX = 4_096;
-/** Windows for which an id is known to have had an outcome, at least (docs/PROTOCOL.md §7). */
+/** Minimum number of windows for which an ID is remembered as having had an outcome (docs/PROTOCOL.md §7). */
 const SEEN_WINDOWS = 7;
 export const MAINTENANCE_MS = 100;
 export const IDLE_MS = 300;
@@ -86,7 +86,7 @@ function onDue(regulator: LifecycleContext, request: PendingRequest): void {
     onDeadline(regulator, request, request.current);
 }
 
-/** The client has waited long enough; its request goes on. */
+/** Answers clients whose timeout has expired. The request itself continues. */
 function giveUpWaiting(regulator: LifecycleContext, request: PendingRequest): void {
   const { exchanges, requestId } = request;
   for (let index = exchanges.length - 1; index >= 0; index--) {
@@ -134,7 +134,7 @@ function fetchAgain(regulator: LifecycleContext, request: PendingRequest): void 
   retryAfter(regulator, request, REPLY_REPEAT_MS);
 }
 
-/** Asks for what is missing to the release, a little more insistently each time. */
+/** Asks for whatever the release still needs, escalating with each retry. */
 function askAgain(regulator: LifecycleContext, request: PendingRequest): void {
   const { current } = request;
   const judgement = judge(regulator, request);
@@ -167,8 +167,8 @@ function askAgain(regulator: LifecycleContext, request: PendingRequest): void {
 }
 
 /**
- * Confirmed by members, escalated, and still undecided: something newer was verified meanwhile, so the masters cannot
- * verify it any more, or a member that would have tested it refused it. A read has no effects; it is simply made again.
+ * True for a read that members confirmed but that stays pending after escalation. Either something newer was verified,
+ * so the masters can no longer verify it, or one of its testers refused it. A read has no effects, so it is repeated.
  */
 function isStuckRead(
   { step: { now } }: LifecycleContext,
@@ -221,11 +221,11 @@ function designateNext(regulator: LifecycleContext, request: PendingRequest, att
   if (wanted?.profile !== "basic" || attempt.votes.size === 0) return;
   const candidates = [...attempt.testers, ...wanted.acceptanceTestServers];
   const next = candidates.find((server) => !attempt.designated.includes(server));
-  // With all designated, everybody is told again: messages get lost.
+  // If all are already designated, resend to all in case messages were lost.
   designate(regulator, request, attempt, next === undefined ? attempt.designated : [next]);
 }
 
-/** Everything that does not belong to one request. */
+/** Periodic work that does not belong to a single request. */
 export function runMaintenance(regulator: LifecycleContext): void {
   const { now } = regulator.step;
   const { link } = regulator.leases;
@@ -274,7 +274,7 @@ function nextMaintenance(regulator: LifecycleContext): number {
   return isResting ? nextBeat(step, RESTING_MS) : step.now + IDLE_MS;
 }
 
-/** Something has come in: a rest is over. */
+/** Records activity, which ends the idle mode. */
 export function markActivity({ lifecycle, step: { now } }: LifecycleContext): void {
   lifecycle.lastActivityAt = now;
   lifecycle.maintenanceAt = Math.min(lifecycle.maintenanceAt, now + IDLE_MS);

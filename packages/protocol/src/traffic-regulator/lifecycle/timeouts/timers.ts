@@ -5,7 +5,7 @@ import type { LifecycleContext } from "../state.ts";
 /** Members are asked again when answers are missing for this long. */
 export const FIRST_RETRY_MS = 100;
 
-/** Arms the request's own timer: the earliest of retry, attempt deadline and clients' patience. */
+/** Arms the request's timer for the earliest of its retry, its attempt's deadline and its clients' timeouts. */
 export function schedule(regulator: LifecycleContext, request: PendingRequest): void {
   let due = request.retryAt ?? Number.POSITIVE_INFINITY;
   if (request.state === "running" && request.current) due = Math.min(due, request.current.deadlineAt);
@@ -16,7 +16,7 @@ export function schedule(regulator: LifecycleContext, request: PendingRequest): 
   regulator.lifecycle.deadlines.add(due, request);
 }
 
-/** Asks again after so long, or longer while everything takes longer than it does in an idle cluster. */
+/** Retries after `delayMs`, scaled by the adaptive timeout while the cluster is slow. */
 export const retryAdaptively = (regulator: LifecycleContext, request: PendingRequest, delayMs: number): void =>
   retryAfter(regulator, request, delayMs * regulator.lifecycle.adaptiveTimeout.stretch(regulator.logs.counts.L3));
 
