@@ -109,7 +109,7 @@ function receiveStream(
         engine.candidates.drop(candidate.digest);
     }
   }
-  // Votes that came before the epoch they name; what else is short of votes waits for more.
+  // A new epoch may validate votes that arrived before it. Other candidates keep waiting for more votes.
   if (message.slots.some((slot) => slot.decisions.some((decision) => decision.kind === "epochOpened"))) {
     for (const candidate of [...engine.candidates.all()])
       if (candidate.stage.kind === "voting") considerFetching(engine, step, candidate);

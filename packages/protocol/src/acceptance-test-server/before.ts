@@ -15,7 +15,7 @@ import { hasRightC1 } from "../well-formed.ts";
 
 const keyOf = ({ object, number, epoch, c1 }: VersionReference): string => `${number}:${epoch}:${c1}:${object}`;
 
-/** Versions whose bytes have the C1 they are named by. */
+/** Versions whose bytes match their C1. */
 export class ProvenVersions {
   readonly #versions = new Map<string, StoredVersion>();
   readonly #hasher: Hasher;
@@ -24,7 +24,7 @@ export class ProvenVersions {
     this.#hasher = hasher;
   }
 
-  /** Keeps those of `versions` that are among `wanted` and prove right. */
+  /** Keeps the `versions` that are in `wanted` and match their C1. */
   add(versions: readonly StoredVersion[], wanted: readonly VersionReference[]): void {
     const keys = new Set(wanted.map(keyOf));
     for (const version of versions) {

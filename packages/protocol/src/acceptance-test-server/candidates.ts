@@ -14,7 +14,7 @@ import type {
 import type { ProvenVersions } from "./before.ts";
 
 const PER_MEMBER_MAX = 4_096;
-/** Versions, links, members and accesses named: each may be as long as an object's name. */
+/** Limit on versions, links, members and accesses per member. Each may be as long as an object's name. */
 const NAMES_PER_MEMBER_MAX = 131_072;
 
 const namesIn = ({ ticket, reads, writes, links }: ChangeSummary): number =>
@@ -23,7 +23,7 @@ const namesIn = ({ ticket, reads, writes, links }: ChangeSummary): number =>
 
 export type Stage =
   | { readonly kind: "voting" }
-  /** Its record is asked of one voter after the other. */
+  /** Its record is requested from each voter in turn. */
   | { readonly kind: "fetching"; readonly versions: ProvenVersions; asked: number; againAt: number }
   | { readonly kind: "testing"; readonly record: ChangeRecord }
   | {
@@ -44,9 +44,9 @@ export interface Candidate {
   readonly firstVoter: ServerName;
   stage: Stage;
   tests: number;
-  /** Tested for the regulator after its reply was released: decisions do not end it. */
+  /** An audit for the regulator after the reply was released. Decisions do not end it. */
   isAudit: boolean;
-  /** Votes came that were no part of an audit: the masters wait for the verdict, too. */
+  /** Some votes were not part of an audit, so the masters are waiting for the verdict too. */
   isForMasters: boolean;
 }
 
@@ -60,7 +60,7 @@ export class Candidates {
     return this.#byDigest.get(digest);
   }
 
-  /** When the member's share is used up, its own oldest goes. */
+  /** If the member's quota is used up, its own oldest candidate is evicted. */
   open(digest: Digest, summary: ChangeSummary, voter: ServerName): Candidate {
     const share = this.#perMember.get(voter) ?? new Set();
     this.#perMember.set(voter, share.add(digest));
@@ -86,7 +86,7 @@ export class Candidates {
     return candidate;
   }
 
-  /** What the voter says was fetched from it; its last word counts. Beyond its share it says nothing. */
+  /** Stores the voter's latest access list. A list that exceeds its quota is ignored. */
   keepAccesses({ digest, accesses }: Candidate, voter: ServerName, list: readonly LoggedAccess[]): void {
     if (!this.#byDigest.has(digest)) return;
     const more = list.length - (accesses.get(voter)?.length ?? 0);
@@ -130,7 +130,7 @@ export const requestOf = ({ summary }: Candidate): { readonly requestId: Request
   attempt: summary.ticket.attempt,
 });
 
-/** Accesses that enough voters saw: one of them is right. */
+/** The accesses reported by enough voters that one of them is correct. */
 export function vouchedAccesses({ accesses }: Candidate, needed: number): readonly LoggedAccess[] {
   const counts = new Map<string, { readonly access: LoggedAccess; count: number }>();
   for (const list of accesses.values()) {

@@ -17,7 +17,7 @@ export interface Engine {
   readonly epochs: EpochTable;
   readonly candidates: Candidates;
   readonly shadows: ShadowRuns;
-  /** Candidates that something is due for at a time: being fetched, or to be sent again. */
+  /** Candidates with a timer: being fetched, or waiting for a resend. */
   readonly timed: Set<string>;
   followAt: number;
   checkAt: number | undefined;

@@ -27,9 +27,9 @@ interface EpochDescription {
 /** What a stream message means for changes under test. */
 export interface StreamNews {
   readonly isProgress: boolean;
-  /** Decided: nothing more is asked of this server about them. */
+  /** Decided changes, which need no further work from this server. */
   readonly decided: readonly Digest[];
-  /** Epochs older than `before` of these clusters are over but for the survivors. */
+  /** Epochs of these clusters older than `before` are over, except for the survivors. */
   readonly settled: readonly {
     readonly clusters: readonly ClusterRange[];
     readonly before: Epoch;
@@ -79,8 +79,8 @@ export class EpochTable {
   }
 
   /**
-   * True when the voters hold t+1 members of every cluster, by the masters' word on who the members are: a ticket from a
-   * faulty member could name anybody.
+   * True if the voters include t+1 members of every cluster. Membership comes from the masters, because a faulty
+   * member's ticket could name anyone.
    */
   isVouched(clusters: readonly TicketCluster[], voters: ReadonlySet<ServerName>): boolean {
     return clusters.every(({ cluster, epoch }) => {

@@ -109,7 +109,7 @@ export class ShadowRuns {
     return true;
   }
 
-  /** False when the test is not a shadow's. */
+  /** Returns false if the test does not belong to a shadow run. */
   tested(engine: Engine, step: Step, test: string, verdict: Verdict): boolean {
     if (!test.startsWith(PREFIX)) return false;
     const shadow = this.#runs.get(test);

@@ -11,13 +11,13 @@ import type { CommonInput, Hasher, Instant, MastersInput, SendEffect } from "../
 export interface AcceptanceTestServerDependencies {
   readonly hasher: Hasher;
   readonly application: ApplicationPort;
-  /** Further versions of it that are at hand from the start. */
+  /** Other application versions that are loaded from the start. */
   readonly otherVersions?: readonly ApplicationPort[];
 }
 
 export interface AcceptanceTestServerConfiguration {
   readonly self: ServerName;
-  /** At the start. */
+  /** The initial masters. */
   readonly masters: readonly ServerName[];
   /** Regulator to answer to before the stream has named a primary. */
   readonly trafficRegulator: ServerName;

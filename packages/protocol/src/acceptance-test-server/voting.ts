@@ -24,13 +24,13 @@ import type { Engine, Step } from "./engine.ts";
 const FETCH_RETRY_MS = 100;
 const SEND_AGAIN_MS = 300;
 const SENDS_MAX = 5;
-/** A member's repeated vote brings the verdict again, but not more often than this. */
+/** Minimum interval between verdicts resent in response to a repeated vote. */
 const ANSWER_SPACING_MS = 50;
-/** Of one member's log for one ticket. */
+/** Maximum accesses in one member's log for one ticket. */
 const ACCESSES_MAX = 1_024;
-/** Times the record of an audited change is asked for: no decision ends an audit, and one member's word begins it. */
+/** Maximum fetches of an audited change's record. No decision ends an audit, and a single member can start one. */
 const AUDIT_FETCHES_MAX = 50;
-/** Tests of one change that died before it is left alone. */
+/** A change is given up after this many crashed tests. */
 const TESTS_MAX = 3;
 
 export function receiveVote(engine: Engine, step: Step, from: ServerName, message: MemberAnswerMessage): void {
@@ -107,7 +107,7 @@ export function candidateTested(engine: Engine, step: Step, test: string, verdic
   if (candidate?.stage.kind !== "testing") return;
   const { record } = candidate.stage;
   if (verdict.kind === "unable" && candidate.tests < TESTS_MAX) {
-    // The test's process died: once more, from the record on.
+    // The test's process crashed, so start again by fetching the record.
     candidate.stage = { kind: "voting" };
     considerFetching(engine, step, candidate);
     return;
@@ -147,7 +147,7 @@ function sendVerdict(
   for (const master of engine.masters) put(step, send("state-master", master, { kind: "report", changes }));
 }
 
-/** Fetches and verdicts that nobody answered in time. */
+/** Retries unanswered fetches and verdicts. */
 export function runCandidateTimers(engine: Engine, step: Step): void {
   if (engine.checkAt === undefined || step.now < engine.checkAt) return;
   engine.checkAt = undefined;
@@ -163,7 +163,7 @@ export function runCandidateTimers(engine: Engine, step: Step): void {
       else askForRecord(engine, step, candidate);
     } else if (stage.kind === "tested") {
       sendVerdict(engine, step, candidate, stage);
-      // The masters decide on a read-only change only when asked to, and on an audited one long ago: do not wait for it.
+      // Do not wait for a decision: a read-only change gets one only on request, and an audited one had it long ago.
       if (stage.sent >= SENDS_MAX && (candidate.isAudit || candidate.summary.ticket.readOnly))
         engine.candidates.drop(candidate.digest);
     } else {

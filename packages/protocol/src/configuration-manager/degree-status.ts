@@ -8,13 +8,15 @@ import type { ServerComponent } from "./placement.ts";
 export interface DegreeStatus {
   readonly wanted: number;
   readonly live: number;
-  /** Servers without which the component does not do its work. */
+  /** The minimum number of servers that the component needs to work. */
   readonly quorum: number;
   readonly faultsToleratedNow: number;
   readonly faultsToleratedByDesign: number;
 }
 
-/** How a group answers faults: by agreeing (masters), by vouching (replicas, testers beside them), or by any one member doing. */
+/**
+ * How a group tolerates faults: by majority (masters), weak quorum (replicas, collocated testers) or any one member.
+ */
 type Kind = "majority" | "vouching" | "any";
 
 function kindOf(component: ServerComponent, collocated: boolean): Kind {
@@ -40,7 +42,7 @@ export function degreeStatus(
   return { wanted, live, quorum, faultsToleratedNow: now, faultsToleratedByDesign: byDesign };
 }
 
-/** Servers that tolerate `faults` faults. */
+/** The number of servers needed to tolerate `faults` faults. */
 export function countForFaults(component: ServerComponent, faults: number, collocated: boolean): number {
   return kindOf(component, collocated) === "any" ? faults + 1 : 2 * faults + 1;
 }

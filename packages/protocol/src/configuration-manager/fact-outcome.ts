@@ -38,7 +38,7 @@ export interface FactOutcome {
 
 export interface FactSurroundings {
   readonly nodeOf: (server: ServerName) => string;
-  /** Title of a request for people, confidential parts left out. */
+  /** A display title for a request, without its confidential parts. */
   readonly titleOf: (operation: string, payload: string) => string;
   /** Names the group of all requests with this operation and payload. */
   readonly payloadKeyOf?: (operation: string, payload: string) => string;
@@ -53,7 +53,7 @@ export const nameText = (text: string | undefined): string =>
   text === undefined || text.trim() === "" ? "unknown" : text.slice(0, NAME_MAX);
 export const sentenceText = (text: string): string => text.slice(0, SENTENCE_MAX);
 
-/** Words of the catalogue; a reason that is not in it is an acceptance test's. */
+/** Maps a reason to the feed's catalogue. An unknown one counts as an acceptance test. */
 export const quarantineReasonOf = (text: string): QuarantineReason =>
   (quarantineReasons as readonly string[]).includes(text) ? (text as QuarantineReason) : "acceptance-test";
 
@@ -217,7 +217,7 @@ function convicted(
   return { events: [event], close: { key: discardKey(server, incarnation), text } };
 }
 
-/** Evidence for people; whoever is discarded for it gets an event and an incident of its own. */
+/** An informational event. A server that is discarded for the act gets a separate event and incident. */
 function misbehaved(fact: Extract<RegulatorFact, { kind: "misbehaviour" }>, { nodeOf }: FactSurroundings): FeedFact {
   const { server, component, act, requestId, ticketDigest, changeDigests, reporters, confirmed, count, detail } = fact;
   return {
@@ -246,10 +246,10 @@ const breakerKey = ({ applicationVersion, operation, check }: BreakerFact): stri
   `acceptance-test-suspect:${applicationVersion.slice(0, HASH_SHOWN)}:${nameText(operation)}:${nameText(check)}`;
 
 const HASH_SHOWN = 12;
-/** Ways in which an operation ends before there is anything to test. */
+/** Ways in which an operation fails before there is anything to test. */
 const HANDLER_FAULTS: ReadonlySet<string> = new Set(["thrown", "oversize", "crash", "timeout", "cpu", "process-gone"]);
 
-/** The incident says the one step that ends it: people who read it may have been asleep a minute ago. */
+/** The incident names the one step that resolves it, since its reader may have just been woken up. */
 function breakerTripped(fact: Extract<RegulatorFact, { kind: "breakerTripped" }>): FactOutcome {
   const { applicationVersion, previousVersion, retracted, fault } = fact;
   const operation = nameText(fact.operation);
@@ -332,7 +332,7 @@ function blockEvent(
   };
 }
 
-/** Orders are named `<id>/<who gave it>`. */
+/** Commands are named `<id>/<issuer>`. */
 export function orderedBy(order: string | undefined): string {
   if (order?.startsWith("breaker/")) return "the breaker";
   if (order?.startsWith("version/")) return "a version that accepts it";

@@ -7,7 +7,7 @@
  */
 import type { Component, ServerName } from "@redoubt/shared";
 
-/** What one server, or a node's agent, failed of within an hour of the clock. Times are milliseconds since 1970. */
+/** The failures of one server or node agent with one cause in one clock hour. Times are milliseconds since 1970. */
 export interface CountedFailures {
   readonly subject: ServerName;
   readonly component: Component;
@@ -19,8 +19,8 @@ export interface CountedFailures {
 }
 
 /**
- * The cause of those that were discarded. It is counted for people to see; but a clean process takes the place at once, and whoever can
- * have servers discarded must not be able to have more and more of them started.
+ * The cause recorded for discarded servers. It is displayed but does not affect the advice: a clean process takes over
+ * at once, and an attacker who can get servers discarded must not be able to scale the cluster up.
  */
 export const DISCARDED = "discarded";
 
@@ -36,10 +36,7 @@ export interface FailureAdvice {
 
 const TOGETHER_MS = 60 * 60_000;
 
-/**
- * @param faultsMax more are not possible
- * @param dayOf how people call the day of a moment
- */
+/** `faultsMax` is the highest possible recommendation. `dayOf` formats a time as a day for display. */
 export function adviseDegree(
   failures: readonly CountedFailures[],
   faultsMax: number,
@@ -69,7 +66,7 @@ function mostTogether(failures: readonly CountedFailures[]): Pick<FailureAdvice,
       { subject, at: lastAt },
     ])
     .sort((left, right) => left.at - right.at);
-  /** Moments within the hour before the one that is looked at, by server. */
+  /** Failures within the hour before the current one, by server. */
   const within = new Map<ServerName, number>();
   let most: Pick<FailureAdvice, "together" | "at"> = { together: [], at: undefined };
   let oldest = 0;

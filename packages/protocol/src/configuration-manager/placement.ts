@@ -22,11 +22,11 @@ export type WantedCounts = Readonly<Partial<Record<ServerComponent, number>>>;
 
 export interface PlacementFailure {
   readonly component: ServerComponent;
-  /** Servers that found no node: slots that are missing. */
+  /** Number of servers for which no node has a free slot. */
   readonly missing: number;
 }
 
-/** Placed first come first: the trusted few before the many. */
+/** The order of placement: the few trusted servers first. */
 const ORDER: readonly ServerComponent[] = [
   "configuration-manager",
   "traffic-regulator",
@@ -72,7 +72,7 @@ export function placeServers(
   return ok(placed);
 }
 
-/** Of what runs, the lowest-numbered of each component up to the wanted count. */
+/** Keeps the lowest-numbered running servers of each component, up to the wanted count. */
 function keepWanted(current: readonly Placement[], wanted: WantedCounts): Placement[] {
   return ORDER.flatMap((component) =>
     current
@@ -96,6 +96,6 @@ function chooseNode(
     .filter(({ node, here }) => here.length < node.slots)
     .sort((left, right) => left.same - right.same || left.here.length - right.here.length || left.index - right.index);
   const alone = candidates.filter(({ here }) => !here.some((placement) => placement.component === apart));
-  // On a single node there is no choice; the rule gives way to running at all.
+  // On a single node there is no choice, so the rule is waived.
   return (alone[0] ?? (nodes.length === 1 ? candidates[0] : undefined))?.node;
 }

@@ -17,19 +17,19 @@ export interface RenewableServer {
   readonly startedAt: number | undefined;
 }
 
-/** What a component can spare at this moment. */
+/** A component's current spare fault tolerance. */
 export interface Leeway {
   /** Faults that its servers tolerate now, and by design. */
   readonly now: number;
   readonly byDesign: number;
-  /** Servers that stand in: there, to be had, or why there are none. */
+  /** Temporary servers: present, possible, or the reason why they are not. */
   readonly standIns: "there" | "possible" | { readonly because: string };
 }
 
 export interface RenewalQuestion {
   readonly servers: readonly RenewableServer[];
   readonly asked: ReadonlySet<ServerName>;
-  /** The manager that asks. */
+  /** The manager that is calling. */
   readonly self?: ServerName;
   /** Processes older than this are replaced; 0 for none. */
   readonly periodMs: number;
@@ -40,11 +40,13 @@ export interface RenewalQuestion {
 export type RenewalStep =
   | { readonly kind: "nothing" }
   | { readonly kind: "renew"; readonly server: ServerName }
-  /** Servers are added that stand in, or, when all have new processes, taken away again. */
+  /** Add temporary servers, or remove them once all processes have been replaced. */
   | { readonly kind: "standIn" | "standDown"; readonly component: ServerComponent }
   | { readonly kind: "postpone"; readonly server: ServerName; readonly because: string };
 
-/** Managers last, and the one that carries the renewals out after the others: who takes its place knows of no more to do. */
+/**
+ * Managers go last, and the one that runs the rejuvenation after the others, because its successor would not resume it.
+ */
 const LAST: ServerComponent = "configuration-manager";
 
 export function nextRenewal({ servers, asked, self, periodMs, wall, leewayOf }: RenewalQuestion): RenewalStep {
@@ -88,7 +90,7 @@ function stepFor(
   const { now, byDesign, standIns } = leeway ?? { now: 0, byDesign: 0, standIns: "possible" };
   if (now > 1 || (now > 0 && standIns === "there")) return { kind: "renew", server };
   const because = `no further ${component} may be down at the moment`;
-  // Whoever is missing already comes back first.
+  // A server that is already down must come back first.
   if (now < Math.min(1, byDesign) || standIns === "there") return { kind: "postpone", server, because };
   // Requests do not need a manager.
   if (component === LAST) return { kind: "renew", server };

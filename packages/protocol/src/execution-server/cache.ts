@@ -16,7 +16,7 @@ import type {
 /** Characters kept; beyond that, the older half of the objects is evicted. */
 const CHARACTERS_MAX = 128 * 1024 * 1024;
 
-/** Name, checksums and map entry of one object. An object that is known to be absent takes room too. */
+/** Overhead per object: name, checksums and map entry. An object known to be absent counts too. */
 const ENTRY_CHARACTERS = 256;
 
 const weightOf = (version: StoredVersion | null | undefined): number =>
@@ -38,7 +38,7 @@ export class ClusterCache {
   readonly #clusters = new Map<ObjectClusterNumber, CachedCluster>();
   #characters = 0;
 
-  /** Epochs that ended when the ticket named newer ones, or "stale" when the ticket's are older than those seen. */
+  /** Enters the ticket's epochs and returns those that this ends, or "stale" if newer ones have been seen. */
   enter(body: TicketBody): "stale" | readonly Epoch[] {
     if (body.clusters.some(({ cluster, epoch }) => epoch < (this.#clusters.get(cluster)?.epoch ?? 0))) return "stale";
     const ended = new Set<Epoch>();
@@ -74,7 +74,7 @@ export class ClusterCache {
     cached.objects.set(object, version);
   }
 
-  /** Members refused something: what is known here is not what they hold. Serials stay, they were used up. */
+  /** Invalidates the ticket's clusters after members refused a change. Serials are kept, because they were consumed. */
   doubt(body: TicketBody): void {
     for (const { cluster, epoch } of body.clusters) {
       const cached = this.get(cluster, epoch);

@@ -25,7 +25,9 @@ import type { ExecutionServerInput } from "./types.ts";
 
 export type Outcome = Pick<Extract<ExecutionServerInput, { kind: "finished" }>, "reply" | "reads" | "writes">;
 
-/** What is wrong with what a run produced, or undefined: a fault of the application, which this server does not send. */
+/**
+ * Describes an application fault in a run's result, which this server then does not send; undefined if there is none.
+ */
 export function findFlaw(
   execution: Execution,
   { reads, writes }: Outcome,
@@ -93,7 +95,7 @@ export function validate(
 export const referenceOf = (object: string, version: StoredVersion | null | undefined): VersionReference =>
   version ? { object, number: version.number, epoch: version.epoch, c1: version.c1 } : absent(object);
 
-/** The new versions, from the snapshot's as parents. */
+/** The new versions, with the snapshot's versions as parents. */
 export function composeWrites(engine: Engine, execution: Execution, writes: Outcome["writes"]): VersionWrite[] {
   const epochs = new Map(execution.ticket.body.clusters.map(({ cluster, epoch }) => [cluster, epoch]));
   return writes.map(({ object, value }) => {
@@ -129,7 +131,7 @@ function composeRecord(engine: Engine, execution: Execution, { reply, reads, wri
   };
 }
 
-/** From now on this change is what the next one starts from, before any member has it. */
+/** Makes this change the base for the next one, before any member has it. */
 function adopt(engine: Engine, record: ChangeRecord, { writes }: ChangeSummary, digest: Digest): void {
   const { body } = record.ticket;
   for (const { cluster, epoch } of body.clusters) {
@@ -150,8 +152,8 @@ function adopt(engine: Engine, record: ChangeRecord, { writes }: ChangeSummary, 
 const RESULTS_MAX = 64;
 
 /**
- * Shadow runs (docs/PROTOCOL.md §6): a request once more, on the state another server's failing attempt started from. The result
- * goes to the testers and is thrown away; it touches neither cache nor chains.
+ * Finishes a shadow run (docs/PROTOCOL.md §6), which repeats a request on the state that a failed attempt started from.
+ * The result goes to the testers and is then discarded. It affects neither the cache nor the chains.
  */
 export function finishShadow(engine: Engine, step: Step, execution: Execution, effects: Effects): void {
   const { ticket, input, snapshot, shadow } = execution;

@@ -18,15 +18,15 @@ import { type Engine, type Execution, handledKey, type Step } from "./engine.ts"
 import { type FailureReason, failExecution, lineUp, proceed, setHandled } from "./scheduler.ts";
 
 const ACTIVE_MAX = 8_192;
-/** What a query touches is not known beforehand, so all requests on linked objects share one line. */
+/** A query's objects are not known in advance, so all requests on linked objects share one queue. */
 const LINKED_LINE = "$linked";
 /**
- * Clocks of two hosts may be apart by so much. A ticket's time is the regulator's: judged by a clock that is ahead of it, every
- * ticket would have expired, and the regulator would take one honest server after the other for a bad one.
+ * Tolerated clock skew. Tickets carry the regulator's time. On a host whose clock is ahead, every ticket would look
+ * expired, and the regulator would take one honest server after another for faulty.
  */
 const CLOCKS_APART_MS = 3 * 3_600_000;
 
-/** A regulator whose place another one has taken orders nothing any more, and is told so: it may not know yet. */
+/** Refuses a message from a deposed regulator and notifies it, since it may not know yet. */
 function isOfFormer(engine: Engine, step: Step, from: ServerName, order: DispatchMessage | ShadowRunMessage): boolean {
   const { requestId, attempt, regulatorEpoch } = order.ticket.body;
   if (regulatorEpoch >= engine.regulatorEpoch) {
@@ -109,7 +109,7 @@ function take(engine: Engine, step: Step, order: Order): void {
   proceed(engine, step, execution);
 }
 
-/** Why an order cannot be taken; undefined when it can. Enters the epochs its ticket names. */
+/** Why a dispatch or shadow run cannot be accepted; undefined if it can. Enters the epochs that its ticket names. */
 function findHindrance(
   engine: Engine,
   step: Step,

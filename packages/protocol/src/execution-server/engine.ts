@@ -30,9 +30,9 @@ export interface Execution {
   readonly data: DataPort | undefined;
   declared: readonly DeclaredAccess[];
   objects: readonly string[];
-  /** The lines that it joins after a conflict. */
+  /** The queues that it joins after a conflict. */
   readonly lineKeys: readonly string[];
-  /** It only reads, so it can run beside other readers at the head of its lines. */
+  /** It only reads, so it can run beside other readers at the head of its queues. */
   readonly isShared: boolean;
   /** The handler's result, while index pages are fetched for it. */
   outcome: Effects | undefined;
@@ -40,7 +40,7 @@ export interface Execution {
   readonly shadow:
     | { readonly run: string; readonly at: ReadonlyMap<string, VersionReference>; readonly absent: readonly string[] }
     | undefined;
-  /** Name of the run going on in a worker; undefined while it waits or fetches. */
+  /** Name of its current run in a worker; undefined while it waits or fetches. */
   running: string | undefined;
   /** What the run was given. */
   snapshot: ReadonlyMap<string, StoredVersion | null>;
@@ -72,7 +72,7 @@ export interface Effects {
   readonly writes: readonly ObjectWrite[];
 }
 
-/** What became of a dispatch, for when it comes again. */
+/** The result of a dispatch, kept to answer duplicates. */
 export type Handled = { readonly kind: "active" } | { readonly kind: "sent" } | ExecutionFailedMessage;
 
 export interface Engine {
@@ -106,9 +106,9 @@ export const handledKey = ({ ticket, shadow }: Pick<Execution, "ticket" | "shado
   shadow ? `run:${shadow.run}` : `${attemptKey(ticket.body)}@${ticket.body.now}`;
 
 /**
- * Lines of executions for objects. Transactions run optimistically; one that lost a conflict queues up for all objects it
- * declares and runs when it is first everywhere, so that a hot object costs each request two runs at most. All places
- * are taken at once and in the same order, so lines cannot block each other. Shared members at the head of a line run together.
+ * Per-object queues of executions. Transactions run optimistically. One that loses a conflict queues for all objects
+ * that it declares and runs when it is first in each, so a hot object costs a request at most two runs. All queues are
+ * joined at once and in the same order, so they cannot deadlock. Shared members at the head of a queue run together.
  */
 export class ObjectLines<Member extends { readonly isShared: boolean }> {
   readonly #lines = new Map<string, Set<Member>>();

@@ -98,7 +98,7 @@ function receive(engine: Engine, step: Step, from: ServerName, message: ToExecut
   }
 }
 
-/** Everything declared was provided with `execute`; whatever else a transaction asks for it may not have. */
+/** Every declared object was provided with `execute`. Reading any other is a violation. */
 function read(engine: Engine, step: Step, name: string, object: string): void {
   const execution = engine.running.get(name);
   if (!execution) return;

@@ -38,7 +38,7 @@ export function cacheNeeds(engine: Engine, { ticket, objects }: Execution): Need
   return { objects: missing, at: NOTHING, clusters };
 }
 
-/** A shadow run keeps what it got to itself. */
+/** A shadow run uses its own snapshot, not the cache. */
 export function shadowNeeds({ objects, shadow, snapshot }: Execution): Needs {
   const missing = new Set<string>();
   const at = new Map<string, VersionReference>();

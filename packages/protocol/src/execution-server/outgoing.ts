@@ -11,7 +11,7 @@ import type { Engine, Step } from "./engine.ts";
 
 const RETRY_MS = 200;
 const RETRIES_PER_MEMBER = 64;
-/** Rounds of repetition to a member that acknowledges nothing: the first few, then one in eight. */
+/** The retransmission rounds used for a member that acknowledges nothing: the first few, then one in eight. */
 const ROUNDS_FIRST: ReadonlySet<number> = new Set([0, 1, 3]);
 const ROUNDS_LATER = 8;
 const RESEND_SPACING_MS = 10;
@@ -45,15 +45,15 @@ export class Outgoing {
   readonly #byTicket = new Map<string, SentChange>();
   readonly #byMember = new Map<ServerName, Map<Digest, SentChange>>();
   readonly #resentAt = new Map<ServerName, number>();
-  /** Rounds of repetition since a member acknowledged something. */
+  /** Retransmission rounds since each member's last acknowledgement. */
   readonly #silence = new Map<ServerName, number>();
   #unsigned: Digest[] = [];
   readonly #unsignedFor = new Set<ServerName>();
   #signAt: number | undefined;
   #retryAt: number | undefined;
-  /** From a change to its acknowledgement, as of late. */
+  /** Recent latency from a change to its acknowledgement. */
   readonly #adaptiveTimeout = new AdaptiveTimeout(RETRY_MS);
-  /** Of all changes under way, as the pace counts them. */
+  /** Total weight of the changes in flight, for the adaptive timeout. */
   #weight = 0;
 
   multicast(engine: Engine, step: Step, record: ChangeRecord, digest: Digest): void {
@@ -114,7 +114,7 @@ export class Outgoing {
     }
   }
 
-  /** The change, when this refusal is the one that makes it hopeless: `quorum` (t+1) members refused it. */
+  /** Returns the change if this is its (t+1)th refusal, after which it can no longer be accepted. */
   refuse(from: ServerName, requestId: string, attempt: number, reason: string): SentChange | undefined {
     const sent = this.#byTicket.get(attemptKey({ requestId, attempt }));
     if (!sent?.members.includes(from) || sent.refusals.has(from)) return undefined;
@@ -123,7 +123,7 @@ export class Outgoing {
     return sent.refusals.size === sent.record.ticket.body.faultsTolerated + 1 ? sent : undefined;
   }
 
-  /** A dispatch came again: send what is missing at once, unless it may still be on its way. */
+  /** On a duplicate dispatch, resends the change to members that lack it, unless it may still be in flight. */
   sendAgain(step: Step, requestId: string, attempt: number): void {
     const sent = this.#byTicket.get(attemptKey({ requestId, attempt }));
     if (!sent || step.now - sent.sentAt < this.#retryMs) return;
@@ -174,8 +174,8 @@ export class Outgoing {
   }
 
   /**
-   * Rounds without an acknowledgement make the next ones rarer, to one in eight: a member whose masters do not answer holds
-   * the changes already, and one that is away gets nothing.
+   * Backs off to one round in eight without acknowledgements. A member whose masters do not answer already holds the
+   * changes, and one that is down receives nothing.
    */
   #isDue(member: ServerName): boolean {
     const rounds = this.#silence.get(member) ?? 0;

@@ -16,7 +16,7 @@ import { isBackingOff, isStillWaiting } from "./fetch-backoff.ts";
 import { adoptForShadow, adoptIntoCache, checkAgainLater, clustersOfMembers, NOTHING } from "./fetching.ts";
 import { failExecution, PROMPT_FETCHES_MAX, proceed } from "./scheduler.ts";
 
-/** Longer than a worker of its own takes to start. */
+/** Longer than a dedicated worker takes to start. */
 const FETCH_TIMEOUT_MS = 5_000;
 
 export function receiveFetched(engine: Engine, step: Step, from: ServerName, message: FetchedMessage): void {
@@ -43,7 +43,7 @@ export function receiveFetched(engine: Engine, step: Step, from: ServerName, mes
   if (isComplete && !isStillWaiting(engine, execution)) proceed(engine, step, execution, true);
 }
 
-/** A member refuses to serve the ticket: hopeless once t+1 do. */
+/** A member refused to serve the ticket. The execution fails once t+1 have. */
 export function fetchRefused(engine: Engine, step: Step, from: ServerName, message: RefusedMessage): void {
   for (const execution of [...engine.fetching.values()]) {
     const { body } = execution.ticket;
@@ -56,7 +56,7 @@ export function fetchRefused(engine: Engine, step: Step, from: ServerName, messa
   }
 }
 
-/** The regulator waits less long; by the own clock alone, because those of two hosts may be far apart. */
+/** Longer than the regulator's timeout. Measured on the local clock only, because clocks may be skewed. */
 const timeoutMs = ({ dependencies }: Engine, { ticket }: Execution): number =>
   2 * dependencies.application.deadlineMsOf(ticket.body.operation) + FETCH_TIMEOUT_MS;
 
@@ -77,7 +77,7 @@ export function retryFetches(engine: Engine, step: Step): void {
   }
 }
 
-/** What members said about these clusters until now counts no more: fetches that involve them begin again. */
+/** Discards the members' answers about these clusters, and restarts the fetches that involve them. */
 export function fetchAnew(engine: Engine, step: Step, clusters: ReadonlySet<ObjectClusterNumber>): void {
   for (const execution of [...engine.fetching.values()]) {
     const isConcerned = execution.ticket.body.clusters.some(({ cluster }) => clusters.has(cluster));
@@ -89,8 +89,9 @@ export function fetchAnew(engine: Engine, step: Step, clusters: ReadonlySet<Obje
 }
 
 /**
- * Members refused a change this server sent: what it believed about those clusters was wrong. Once t+1 members refused, no honest majority can accept it any more: the regulator is told, and the clusters are
- * fetched again. The request is not run again here: another change for the same ticket would be a conviction.
+ * Members refused a change, so this server's view of those clusters was wrong. After t+1 refusals no honest majority
+ * can accept it: the regulator is notified and the clusters are fetched again. The request is not rerun here, because a
+ * second change for the same ticket would prove this server faulty.
  */
 export function refused(engine: Engine, step: Step, from: ServerName, message: RefusedMessage): void {
   const { requestId, attempt, reason } = message;

@@ -29,7 +29,7 @@ export function proceed(engine: Engine, step: Step, execution: Execution, isAnsw
     return;
   }
   const isWaiting = execution.isLined && !engine.lines.isFirst(execution, execution.lineKeys);
-  // A request on linked objects fetches while it waits, so that it holds the line briefly.
+  // A request on linked objects fetches while it waits, so that it blocks the queue only briefly.
   if (isWaiting && !data) return;
   const failure = data && resolveScope(engine, execution, data);
   if (failure) failExecution(engine, step, execution, failure.reason, failure.detail);
@@ -83,8 +83,8 @@ function run(engine: Engine, step: Step, execution: Execution): void {
 }
 
 /**
- * The internal request that creates the first objects: no application code, so no worker. Writes the first value of every
- * declared object that does not exist. Its reply is `GENESIS_REPLY`.
+ * Runs the genesis request, which needs no application code and so no worker. It writes the initial value of every
+ * declared object that does not exist, and replies with `GENESIS_REPLY`.
  */
 export function finishGenesis(engine: Engine, step: Step, execution: Execution): void {
   const writes: { object: string; value: string }[] = [];
@@ -146,7 +146,7 @@ function runAgain(engine: Engine, step: Step, execution: Execution): void {
     failExecution(engine, step, execution, "stale", "the objects kept changing under the transaction");
     return;
   }
-  // One line holds up all requests on linked objects, so these get a second optimistic run first.
+  // One queue holds up all requests on linked objects, so these get a second optimistic run first.
   if (!execution.data || execution.conflicts > 1) lineUp(engine, execution);
   proceed(engine, step, execution);
 }
@@ -166,7 +166,7 @@ export function setHandled(
   trimOldest(engine.handled, HANDLED_MAX);
 }
 
-/** The execution is over: nothing of it is awaited any more; those behind it in line go on. */
+/** Removes a finished execution, and lets those queued behind it proceed. */
 export function leave(engine: Engine, step: Step, execution: Execution): void {
   engine.active.delete(execution);
   if (execution.running !== undefined) engine.running.delete(execution.running);

@@ -83,7 +83,7 @@ export class FetchTally {
     return this.#exact.get(object);
   }
 
-  /** Some version asked for by its C1 is not to be had: t+1 members lack it, as they do when it became void. */
+  /** True if t+1 members lack a version requested by its C1, as they do after it was aborted. */
   get isHopeless(): boolean {
     for (const [object, members] of this.#lacking)
       if (members.size >= this.#quorum && !this.#exact.has(object)) return true;

@@ -6,7 +6,7 @@ import type { CommonInput, Hasher, Instant, Random, SendEffect } from "../core.t
 export interface ExecutionServerDependencies {
   readonly hasher: Hasher;
   readonly application: ApplicationPort;
-  /** Further versions of it that are at hand from the start. */
+  /** Other application versions that are loaded from the start. */
   readonly otherVersions?: readonly ApplicationPort[];
   readonly random: Random;
   /** Ed25519 signature of the 32 bytes of a digest (64 hexadecimal digits), as hexadecimal text. */

@@ -8,7 +8,7 @@
 
 export type Liveness = "up" | "suspect" | "down";
 
-/** Periods that may be missed before somebody is suspected, and before it counts as down. */
+/** Periods that may be missed before a peer is suspected, and before it counts as down. */
 export const SUSPECT_AFTER_PERIODS = 3;
 export const DOWN_AFTER_PERIODS = 6;
 
@@ -17,7 +17,7 @@ export function livenessAfter(silentMs: number, periodMs: number): Liveness {
   return silentMs < DOWN_AFTER_PERIODS * periodMs ? "suspect" : "down";
 }
 
-/** A later beat of the observer than this many intervals is the observer's own standstill. */
+/** A gap of more than this many intervals between beats means that the observer itself was paused. */
 const LATE_INTERVALS = 2;
 
 export class ObserverClock {

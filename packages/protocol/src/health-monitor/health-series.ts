@@ -6,7 +6,7 @@ export type HealthFigureName = (typeof HEALTH_FIGURES)[number];
 
 const HOUR_S = 3_600;
 
-/** How far back one can look, and in which steps: at most 720 of them. */
+/** The selectable ranges and their step sizes, with at most 720 steps each. */
 export const HEALTH_RANGES = {
   "1h": { seconds: HOUR_S, step: 60 },
   "6h": { seconds: 6 * HOUR_S, step: 60 },
@@ -26,7 +26,7 @@ export interface HealthSeries extends Readonly<Record<HealthFigureName, readonly
   readonly subject: string;
 }
 
-/** The steps of a range, the one that is under way left out. Seconds since 1970. */
+/** The steps of a range, excluding the current incomplete one. Seconds since 1970. */
 export function stepsOf(
   range: HealthRange,
   now: number,

@@ -9,7 +9,7 @@ export interface HealthSubject {
   readonly component: Component;
 }
 
-/** Null: nothing is known. What each is and where it comes from: `HealthFigure` in prisma/manager. */
+/** Null means unknown. `HealthFigure` in prisma/manager defines each figure and its source. */
 export interface HealthFigures {
   readonly cpu: number | null;
   readonly memoryBytes: number | null;
@@ -24,7 +24,7 @@ export interface MinuteOfHealth extends HealthSubject, HealthFigures {
   readonly renewals: number;
 }
 
-/** Reported as counters: so much of one for so much of the other. */
+/** Figures that are the ratio of two counters. */
 type Ratio = "cpu" | "writeMs";
 type Highest = "memoryBytes" | "diskBytes" | "lagMs";
 
@@ -32,7 +32,7 @@ interface Counted {
   /** As reported last. */
   part: number;
   whole: number;
-  /** Grown since the minute began. */
+  /** Increase since the minute began. */
   partGrown: number;
   wholeGrown: number;
 }
@@ -46,16 +46,16 @@ interface Known extends HealthSubject {
   renewals: number;
 }
 
-/** Servers and nodes there may be; one more is not counted. */
+/** Maximum number of servers and nodes tracked. Further ones are ignored. */
 const SUBJECTS_MAX = 500;
 
-/** Reports come from servers that may be captured: what is no amount of anything is not taken. */
+/** Reports may come from compromised servers, so negative and non-finite values are ignored. */
 const isAmount = (value: number): boolean => Number.isFinite(value) && value >= 0;
 
 export class MinuteFigures {
   readonly #known = new Map<string, Known>();
 
-  /** `part` and `whole` only grow, from a moment on that does not matter. */
+  /** `part` and `whole` are monotonic counters with an arbitrary origin. */
   takeCounted(of: HealthSubject, figure: Ratio, part: number, whole: number): void {
     const known = this.#of(of);
     if (!known || !isAmount(part) || !isAmount(whole)) return;
@@ -81,7 +81,7 @@ export class MinuteFigures {
     known.requests.count += 1;
   }
 
-  /** @param order after which it was started: the same for a process that took the place of one that had ended */
+  /** @param order the command that started it, which is unchanged when a process that exited is restarted */
   takeProcess(of: HealthSubject, order: string, name: string): void {
     const known = this.#of(of);
     if (!known || known.process?.name === name) return;
@@ -90,7 +90,7 @@ export class MinuteFigures {
     known.process = { order, name };
   }
 
-  /** Ends the minute: of everybody who was heard of in it. */
+  /** Ends the minute, and returns the figures of every subject that reported in it. */
   end(): MinuteOfHealth[] {
     const minutes = [...this.#known.values()].map(minuteOf);
     for (const known of this.#known.values()) startAnew(known);
@@ -100,7 +100,7 @@ export class MinuteFigures {
     );
   }
 
-  /** Those that are no longer there are forgotten. */
+  /** Forgets all other subjects. */
   keep(subjects: ReadonlySet<string>): void {
     for (const subject of this.#known.keys()) if (!subjects.has(subject)) this.#known.delete(subject);
   }

@@ -8,13 +8,13 @@ export interface EndedProcess {
   readonly incarnation: string;
   readonly serial: string;
   readonly cause: string;
-  /** The manager had it ended: nothing inside has done that. */
+  /** The manager stopped the process, so no request in it is the cause. */
   readonly isOrdered?: boolean;
 }
 
 const UNKNOWN = "exited; its node agent did not see the cause";
 
-/** Processes that have ended since `previous`, each once. */
+/** Processes that have exited since `previous`, each once. */
 export function endedBetween(previous: ServerReport | undefined, next: ServerReport): EndedProcess[] {
   const ended = new Map<string, EndedProcess>();
   const gone = previous !== undefined && hadProcess(previous) && !isSameProcess(previous, next);

@@ -9,7 +9,7 @@ import { livenessAfter } from "./failure-detector.ts";
 export interface ServerEvidence {
   /** The node agent's newest report; undefined before the first. */
   readonly report: Pick<ServerReport, "state" | "lastExit"> | undefined;
-  /** True when this very process was ordered to be discarded. */
+  /** True if this process was ordered to be discarded. */
   readonly discarded: boolean;
   /** The process's own newest report; undefined before its first. */
   readonly health: { readonly ready: boolean; readonly silentMs: number; readonly periodMs: number } | undefined;
@@ -19,7 +19,7 @@ export interface ServerEvidence {
 
 export interface ServerVerdict {
   readonly state: ServerState;
-  /** One sentence for people. */
+  /** One sentence for display. */
   readonly cause: string;
 }
 

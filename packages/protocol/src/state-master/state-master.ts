@@ -48,7 +48,7 @@ export const createStateMaster = (
   configuration: StateMasterConfiguration,
 ): StateMaster => new StateMasterCore(dependencies, configuration);
 
-/** The journal of an acceptor has a hole. Its owner begins a new one: a new member, who learns everything again. */
+/** The acceptor's journal has a gap. The driver starts a new journal, which joins as a new member and catches up. */
 export class DamagedVotesError extends Error {
   override readonly name = "DamagedVotesError";
 
@@ -62,7 +62,7 @@ interface PackedCore {
   readonly applied: Slot;
   readonly stream: PackedStream;
   readonly rows: PackedRows;
-  /** Undefined in what is sent to a peer: consensus state is nobody else's. */
+  /** Omitted from snapshots for peers, because consensus state is local. */
   readonly paxos?: PaxosCheckpoint<MasterCommand>;
 }
 
@@ -256,7 +256,7 @@ class StateMasterCore implements StateMaster {
   #replay({ first, records }: Extract<StateMasterInput, { kind: "replay" }>): void {
     const whole: PaxosRecord<MasterCommand>[] = [];
     for (const record of records) {
-      // A vote forgotten is a vote broken: what is left of such a journal must not speak for this master.
+      // Forgetting a vote breaks a promise, so the rest of such a journal must not be used.
       if (record.kind === "damaged") throw new DamagedVotesError(first + whole.length);
       whole.push(record);
     }
@@ -323,7 +323,7 @@ class StateMasterCore implements StateMaster {
     this.#context.isHeldBack = this.#paxos.lag > MASTER_TIMES.lagSlotsMax;
   }
 
-  /** Takes in what is decided and acts on it until nothing more follows from it (a single master decides at once). */
+  /** Applies decisions and acts on them until no more follow (a single master decides immediately). */
   #follow(instant: Instant): void {
     do {
       const before = this.#stream.through;

@@ -1,4 +1,4 @@
-/** What goes in and out of the state master's core, and what the process around it writes to Postgres. */
+/** The inputs and effects of the state master's core, and the rows that its driver writes to Postgres. */
 import type {
   ChangeName,
   ClusterRange,
@@ -32,11 +32,11 @@ export type StateMasterRecord = PaxosRecord<MasterCommand>;
 export type StateMasterInput =
   | CommonInput<ToStateMaster, StateMasterRecord>
   | Extract<CheckpointedInput<StateMasterRecord>, { readonly kind: "restore" | "replay" }>
-  /** Rows through this slot are in this master's database; undefined: the database is away. */
+  /** Rows through this slot are in this master's database; undefined if the database is down. */
   | (Instant & { readonly kind: "database"; readonly appliedThrough: Slot | undefined })
   /**
-   * Answers `lookupSlots`: what the database holds after the slot asked for, in order, complete through `through`.
-   * Undefined: it is away. `prunedThrough`: rows up to this slot are kept no longer.
+   * Answers `lookupSlots` with the rows after the requested slot, in order and complete through `through`; undefined if
+   * the database is down. Rows up to `prunedThrough` have been pruned.
    */
   | (Instant & {
       readonly kind: "slotsFound";
@@ -46,9 +46,9 @@ export type StateMasterInput =
         | { readonly slots: readonly SlotDecisions[]; readonly through: Slot; readonly prunedThrough: Slot }
         | undefined;
     })
-  /** The connection from another master has ended, as it does when its process is killed. */
+  /** The connection from another master has closed, as it does when its process is killed. */
   | (Instant & { readonly kind: "lostContact"; readonly server: ServerName })
-  /** This process is about to end: a primary lets another one take over. */
+  /** This process is about to stop, so a primary transfers leadership. */
   | (Instant & { readonly kind: "handOver" });
 
 /** One verified version. */
@@ -69,7 +69,7 @@ export interface VersionRow {
   readonly previousSlot: Slot;
 }
 
-/** A change that will never be verified: found wrong by acceptance tests, or void at a settlement. */
+/** A change that will never be verified: it failed acceptance tests, or a settlement aborted it. */
 export interface DeadChangeRow {
   readonly status: "invalid" | "voided";
   readonly change: ChangeName;
@@ -81,7 +81,7 @@ export interface ApplyRows {
   readonly dead: readonly DeadChangeRow[];
 }
 
-/** Facts of one applied slot for the process around the core, in slot order, only for slots that decided something. */
+/** The results of one applied slot, for the driver. Emitted in slot order, only for slots that decided something. */
 export type ApplyEffect = {
   readonly kind: "apply";
   readonly slot: Slot;
@@ -98,7 +98,7 @@ export type StateMasterEffect =
   | ApplyEffect
   /** Records below `before` are not needed by this master's votes any more; a checkpoint must cover them too. */
   | { readonly kind: "cutJournal"; readonly before: RecordNumber }
-  /** The first record is durable: from now on this journal is the master. */
+  /** The first record is durable, so this journal now identifies the master. */
   | { readonly kind: "identified"; readonly identity: string }
   /** A follower needs decisions that are no longer in memory. */
   | { readonly kind: "lookupSlots"; readonly to: Sender; readonly after: Slot; readonly limit: number };
@@ -112,13 +112,13 @@ export interface StateMasterConfiguration {
   readonly self: ServerName;
   /** All masters, in the same order on each. */
   readonly masters: readonly ServerName[];
-  /** Configuration managers: told of damage that replicas find. */
+  /** The configuration managers, which are notified of disk corruption that replicas find. */
   readonly managers?: readonly ServerName[];
   /** Identity for an empty journal (docs/PROTOCOL.md §8): random, but that of the first start of a cluster is fixed. */
   readonly journalIdentity?: string;
-  /** There is a database that says what it has applied; votes and truncation take it into account. */
+  /** A database reports what it has applied, and voting and truncation take that into account. */
   readonly hasDatabase?: boolean;
-  /** Smaller ones make tests and simulations reach the bounds soon. */
+  /** Tests and simulations use smaller windows to reach the limits quickly. */
   readonly window?: PaxosWindow & { readonly streamSlotsMax: number };
 }
 
@@ -139,13 +139,13 @@ export interface PlacementEntry {
   readonly holder: ServerName;
   readonly members: readonly ServerName[];
   readonly faultsTolerated: number;
-  /** Wanted as members, and still gathering what they lack … */
+  /** Wanted as members, and still catching up. */
   readonly joining: readonly ServerName[];
-  /** … those among them that lost their journals. */
+  /** The joining replicas that were evicted because they lost their journals. */
   readonly struckOff: readonly ServerName[];
   /** Members that lost their journals and have not been evicted, for example because too few others are left. */
   readonly lostMembers?: readonly ServerName[];
-  /** Seats among the t faulty ones that nobody has. */
+  /** Empty member slots, which count among the t faulty members. */
   readonly vacant: number;
 }
 
@@ -165,7 +165,7 @@ export interface StateMasterStatus {
   readonly rowsAfter: Slot;
   /** Bytes of the snapshot this master got from a peer; 0 without one. */
   readonly snapshotBytes: number;
-  /** Of the snapshot that is on its way, about. */
+  /** Approximate progress of the current snapshot transfer. */
   readonly snapshotProgress: { readonly doneBytes: number; readonly totalBytes: number } | undefined;
   readonly outcomes: number;
   readonly objects: number;
@@ -184,6 +184,8 @@ export interface StateMaster extends CheckpointedCore<StateMasterInput, StateMas
   objectHead(object: string): ObjectHead | undefined;
   outcome(requestId: RequestId): RequestOutcome;
   primaryLease(component: "traffic-regulator" | "configuration-manager"): PrimaryLease | undefined;
-  /** Over heads, outcomes and clusters: equal on masters that have applied the same slot. Reads everything; for comparisons only. */
+  /**
+   * Digest of heads, outcomes and clusters, equal on masters at the same slot. Reads everything; for comparisons only.
+   */
   metadataDigest(): Digest;
 }

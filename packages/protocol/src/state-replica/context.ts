@@ -31,9 +31,9 @@ export type Step = StepOf<StateReplicaEffect>;
 export interface JournalPosition {
   /** Number of the record that is journalled next. */
   next: RecordNumber;
-  /** The journal's name, empty while it has none. */
+  /** The journal's identity; empty until it has one. */
   identity: string;
-  /** What was given up, ascending. */
+  /** Abandoned ranges of records, ascending. */
   abandoned: readonly AbandonedRecords[];
 }
 
@@ -60,18 +60,18 @@ export interface Replica {
   readonly transfer: Transfer;
   readonly scrub: Scrub;
   readonly damage: DamageReports;
-  /** Asked before this member had taken in the epoch they are for. */
+  /** Promises requested before this member had applied their epoch. */
   readonly promises: WaitingPromise[];
-  /** Read-only changes confirmed lately; lost with the process. */
+  /** Recently confirmed read-only changes; lost on restart. */
   readonly confirmations: ReadConfirmations;
-  /** Object histories being read for somebody. */
+  /** Number of object histories being read. */
   readonly descriptions: { open: number };
   /** Changes whose acceptance test is running. */
   readonly testing: Map<Digest, ChangeEntry>;
-  /** Changes refused in their turn. */
+  /** Changes refused in sequence. */
   readonly refused: RecentKeys<Digest>;
   readonly keys: TicketKeys;
-  /** `decided`: the part of it that the decisions in the journal bear; the rest is hearsay from the regulator itself. */
+  /** `decided` is backed by journalled decisions. The other fields may rest only on the regulator's own claim. */
   readonly regulator: {
     server: ServerName;
     epoch: Epoch;

@@ -64,7 +64,7 @@ export interface ReplicaMemoryUse {
   /** Request ids known: of verified changes and fenced ones. */
   readonly requests: number;
   readonly tableBytes: number;
-  /** Pieces of work that wait for records to be read. */
+  /** Number of tasks waiting for records to be read. */
   readonly waitingReads: number;
 }
 
@@ -74,7 +74,7 @@ export interface StateReplica extends CheckpointedCore<StateReplicaInput, StateR
   /** Who holds the regulators' lease, as far as is known here. */
   readonly regulator: ServerName;
   readonly heldCount: number;
-  /** Name of its journal; empty before the start. */
+  /** Its journal's identity; empty before the start. */
   readonly identity: string;
   readonly transfer: TransferView;
   readonly scrub: ScrubView;
@@ -264,7 +264,7 @@ const HANDLERS: { readonly [Kind in ToStateReplica["kind"]]: Handler<Kind> } = {
   stream: receiveStream,
   promise: receivePromise,
   fence: receiveFence,
-  // Only the decision ends a change's reports: what a primary has in memory goes with it.
+  // Only a decision stops a change's reports, because a primary's memory is lost when it crashes.
   reported: (replica, step, from, message) => replica.reports.known(message.digests, step.now, from),
   checksumsDiffer: () => undefined,
   damageNoted: (replica, _step, _from, { through }) => replica.damage.noted(through),
@@ -291,7 +291,7 @@ function receiveKey(replica: Replica, step: Step, from: ServerName, regulatorEpo
   retryFetches(replica, step);
 }
 
-/** Changes and fetches under a version that was not here wait no longer. */
+/** Retries the changes and fetches that were waiting for this application version. */
 function loaded(replica: Replica, step: Step, application: ApplicationPort): void {
   if (!replica.applications.add(application)) return;
   wake(replica, step, [holdKeyOf({ kind: "version", version: application.version })]);

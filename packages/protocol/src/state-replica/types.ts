@@ -32,13 +32,13 @@ import type { SweepNews, SweepOrder } from "./scrub/sweep-reader.ts";
 export interface StateReplicaDependencies {
   readonly hasher: Hasher;
   readonly application: ApplicationPort;
-  /** Further versions of it that are at hand from the start. */
+  /** Other application versions that are loaded from the start. */
   readonly otherVersions?: readonly ApplicationPort[];
 }
 
 export interface StateReplicaConfiguration {
   readonly self: ServerName;
-  /** At the start. */
+  /** The initial masters. */
   readonly masters: readonly ServerName[];
   /** Regulator to answer to before the stream has named a primary. */
   readonly trafficRegulator: ServerName;
@@ -46,9 +46,9 @@ export interface StateReplicaConfiguration {
   readonly hostsAcceptanceTests: boolean;
   /** Bounds of the caches; generous ones where absent. */
   readonly memory?: ReplicaMemory;
-  /** Bytes of undecided changes listed in one `promised`. */
+  /** Maximum bytes of pending changes listed in one `promised`. */
   readonly promisedBytesMax?: number;
-  /** Names the journal if it is empty: random, never used before. Without it a lost disk is not noticed. */
+  /** Identity for an empty journal: random and never used before. Without it, a lost disk goes unnoticed. */
   readonly journalIdentity?: string;
   /** Keep all object clusters, member of them or not, so as to be able to become one. */
   readonly keepsEverything?: boolean;
@@ -60,34 +60,33 @@ export interface StateReplicaConfiguration {
   readonly scrubBytesPerSecond?: number;
 }
 
-/** Bytes, roughly. What is beyond is read back from the journal when it is needed. */
+/** Approximate cache sizes in bytes. Anything else is read back from the journal on demand. */
 export interface ReplicaMemory {
   /** Newest verified versions of hot objects. */
   readonly headBytesMax: number;
-  /** Verified changes used lately. */
+  /** Recently used verified changes. */
   readonly recordBytesMax: number;
 }
 
 /**
- * A journalled change. `parents`: by which requests the versions it continues were written, one per write; null where it
- * creates the object or the object is not kept here. They link the versions of an object into a chain of records.
+ * A journalled change. `parents` has the request that wrote each write's parent version; null if the write creates the
+ * object or the object is not kept here. They link an object's versions into a chain of records.
  */
 interface JournalledChange {
   readonly record: ChangeRecord;
   readonly parents: readonly (RequestId | null)[];
 }
 
-/** Records from `from` on and below `through` count for nothing: the first of them was damaged when a process started. */
+/** Records from `from` up to but excluding `through` are ignored, because the first was corrupt at a start. */
 export interface AbandonedRecords {
   readonly from: RecordNumber;
   readonly through: RecordNumber;
 }
 
-/** Journal records; state is rebuilt by taking them in again in their order. */
+/** Journal records. Replaying them in order rebuilds the state. */
 export type StateReplicaDurable =
   /**
-   * The first record of all: a journal with another identity is another journal. Later ones give up records that cannot
-   * be replayed (`replay.ts`).
+   * The first record, which identifies the journal. Later ones abandon records that cannot be replayed (`replay.ts`).
    */
   | { readonly kind: "identity"; readonly identity: string; readonly abandoned?: AbandonedRecords }
   /** A change this member accepted (docs/PROTOCOL.md §3). */
@@ -96,7 +95,7 @@ export type StateReplicaDurable =
   | ({ readonly kind: "accesses"; readonly change: Digest } & AccessLog)
   /** A change the decision stream named and this member got from another one. Comes before the `applied` that needs it. */
   | ({ readonly kind: "fetched" } & JournalledChange)
-  /** Decisions taken in: the member's labels. `superseded`: survivors named there that it passed over. */
+  /** Applied decisions, which label the member's changes. `superseded`: survivors named there that it skipped. */
   | { readonly kind: "applied"; readonly slot: SlotDecisions; readonly superseded?: readonly Digest[] }
   | { readonly kind: "promise"; readonly epoch: Epoch; readonly clusters: readonly ClusterRange[] }
   | { readonly kind: "fence"; readonly requestId: RequestId; readonly home: ObjectClusterNumber };
@@ -108,10 +107,10 @@ export type StateReplicaInput =
   | (Instant & AcceptanceTestedInput)
   | (Instant & ApplicationLoadedInput)
   | (Instant & MastersInput)
-  /** News of a reading of the journal. */
+  /** A result from a scrub's reader. */
   | (Instant & { readonly kind: "swept"; readonly sweep: number; readonly news: SweepNews });
 
-/** For whoever reads the journal (`sweep-reader.ts`): orders of one number are for one reading. */
+/** A command for a scrub's reader (`sweep-reader.ts`). Commands with the same number belong to one sweep. */
 export interface SweepEffect {
   readonly kind: "sweep";
   readonly sweep: number;

@@ -30,15 +30,15 @@ interface Round {
   askedAt: number;
   /** Something changed since the last classification. */
   isDirty: boolean;
-  /** Set while verifications are held back. */
+  /** Set while verifications are paused. */
   heldSince: number | undefined;
   proposedAt: number;
 }
 
-/** Void changes named in one decision; what is not named as surviving is as dead. Keeps the command within a frame. */
+/** Limit on aborted changes named in one decision, to fit a frame. Anything not listed as a survivor is aborted too. */
 const VOIDED_NAMES_MAX = 2048;
 
-/** How long verifications in flight are waited for; past that the slot check of `settle` alone protects them. */
+/** How long to wait for verifications in flight. After that, only the slot check of `settle` protects them. */
 const DRAIN_MS = 1000;
 
 export class SettlementDriver {
@@ -66,7 +66,7 @@ export class SettlementDriver {
     return this.#rounds.get(epoch)?.heldSince !== undefined;
   }
 
-  /** After commands were applied: rounds for newly opened epochs, none for settled or superseded ones. */
+  /** After commands were applied: starts rounds for new epochs, and drops those of settled or superseded ones. */
   sync(): void {
     const { openEpochs } = this.#context.state;
     for (const epoch of this.#rounds.keys()) if (!openEpochs.has(epoch)) this.#rounds.delete(epoch);
@@ -74,7 +74,9 @@ export class SettlementDriver {
     for (const round of this.#rounds.values()) round.isDirty = true;
   }
 
-  /** A `settle` was applied; without effect (something was verified meanwhile) it is made again at once. */
+  /**
+   * Called after a `settle` was applied. If it had no effect (something was verified meanwhile), it is retried at once.
+   */
   settleApplied(epoch: Epoch): void {
     const round = this.#rounds.get(epoch);
     if (round) round.proposedAt = Number.NEGATIVE_INFINITY;
@@ -102,7 +104,9 @@ export class SettlementDriver {
     };
   }
 
-  /** A list counts once its sender has taken in everything up to the epoch: what it lists is undecided, survivors are there. */
+  /**
+   * A list counts once its sender has applied the epoch's slot. It then lists only pending changes, survivors included.
+   */
   promised(from: ServerName, message: PromisedMessage): void {
     const round = this.#rounds.get(message.epoch);
     if (!round || message.appliedThrough < message.epoch || !round.members.includes(from)) return;
@@ -119,7 +123,7 @@ export class SettlementDriver {
     this.#advance(round);
   }
 
-  /** Its lists count no more in this round; the regulator tells people (ADR 0013). */
+  /** Discards the member's lists for this round. The regulator reports it to users (ADR 0013). */
   #noteFaulty(round: Round, member: ServerName, reason: string): void {
     round.lists.delete(member);
     if (round.faulty.has(member)) return;

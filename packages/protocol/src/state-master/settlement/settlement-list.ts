@@ -17,8 +17,8 @@ export type CheckedList =
 const impossible = (reason: string): CheckedList => ({ kind: "impossible", reason });
 
 /**
- * `keyOf` gives the masters' key of a regulator epoch; undefined when it is no longer kept, and then the entry counts
- * as right. `isOwn` names the clusters the sender is a member of: of others it cannot know the order.
+ * `keyOf` returns the masters' key of a regulator epoch; if it is no longer kept, the entry counts as valid. `isOwn`
+ * selects the clusters of which the sender is a member, since it cannot know the order in others.
  */
 export function checkList(
   hasher: Hasher,

@@ -23,7 +23,7 @@ export interface SettledCluster {
   readonly faultsTolerated: number;
   /** Those of them that lost their journal or were replaced: they count among the faulty ones. */
   readonly struckOff: ReadonlySet<ServerName>;
-  /** Seats of that epoch that were not filled after a member was struck off earlier: faulty ones without a name. */
+  /** Member slots of that epoch left empty by an earlier eviction. They count as faulty members. */
   readonly vacant?: number;
   readonly head: Digest;
 }
@@ -43,7 +43,7 @@ export interface SettlementQuestion {
 }
 
 export type Settlement =
-  /** More members must answer: too few promises in a cluster, or copies that are neither enough nor too few. */
+  /** More members must answer: a cluster has too few promises, or a change's copies are inconclusive. */
   | { readonly kind: "wait"; readonly undecided: readonly Digest[] }
   | { readonly kind: "settled"; readonly survivors: readonly MasterChange[]; readonly voided: readonly ChangeName[] };
 
@@ -68,14 +68,14 @@ export function classify(question: SettlementQuestion): Settlement {
 const promisedOf = (question: SettlementQuestion, cluster: SettledCluster): ServerName[] =>
   cluster.members.filter((member) => question.lists.has(member));
 
-/** Faulty members (struck off, or proved so) whose list does not count; never more than can be faulty at all. */
+/** The number of evicted or provably faulty members that gave no list, at most t. */
 function evictedCountOf(question: SettlementQuestion, cluster: SettledCluster): number {
   const faulty = cluster.members.filter((member) => cluster.struckOff.has(member) || question.faulty.has(member));
   const silent = faulty.filter((member) => !question.lists.has(member)).length;
   return Math.min(cluster.faultsTolerated, silent + (cluster.vacant ?? 0));
 }
 
-/** A change that no promised member shows must be lacked by enough of them to be void: t+1 promises in every cluster. */
+/** Requires t+1 promises in every cluster, so that a change that none of them lists can be aborted. */
 function hasEnoughPromises(question: SettlementQuestion): boolean {
   const seen = new Set<readonly ServerName[]>();
   for (const number of eachCluster(question.clusters)) {
@@ -95,7 +95,7 @@ function collectUndecided(question: SettlementQuestion): Map<Digest, MasterChang
   return changes;
 }
 
-/** Standing by itself, before what it follows is considered. Void wins over everything. */
+/** The change's standing from its copies alone, ignoring its predecessors. `void` takes precedence. */
 function standingByCopies(
   question: SettlementQuestion,
   held: ReadonlyMap<ServerName, ReadonlySet<Digest>>,
@@ -116,10 +116,9 @@ function standingByCopies(
 }
 
 /**
- * Walks every cluster's chain from its verified head. What is reached keeps its standing, or waits when something it
- * follows waits; what is not reached follows something void, unknown or no longer the head, and is void. Returns the
- * reached ones in chain order. Two changes in one place cannot both have their copies while at most t members lie; the
- * first one wins if they do.
+ * Walks every cluster's chain from its verified head, and returns the changes reached in chain order. A reached change
+ * keeps its standing, or waits if a predecessor waits. Any other follows an aborted, unknown or outdated change and is
+ * aborted. With at most t liars, two changes in one position cannot both have enough copies; otherwise the first wins.
  */
 function followChains(
   question: SettlementQuestion,
@@ -130,7 +129,7 @@ function followChains(
   const tipOf = (cluster: ObjectClusterNumber) => tips.get(cluster) ?? question.clusterOf(cluster).head;
   const ordered: MasterChange[] = [];
   let waiting = [...changes.values()].filter(({ digest }) => standings.get(digest) !== "void");
-  // Survivors first, so that a change that only waits never takes the place of one that is safe.
+  // Survivors first, so that a waiting change never displaces one that is safe.
   waiting.sort((left, right) => rank(standings.get(left.digest)) - rank(standings.get(right.digest)));
   for (let progress = true; progress; ) {
     progress = false;
@@ -153,7 +152,7 @@ function followChains(
 
 const rank = (standing: Standing | undefined): number => (standing === "survives" ? 0 : 1);
 
-/** An ending epoch's terms against what is known of its members when the new one is settled. */
+/** Combines an ending epoch's terms with the evictions known when the new one is settled. */
 export function settledCluster(
   ending: { readonly members: readonly ServerName[]; readonly faultsTolerated: number; readonly vacant: number },
   isEvicted: (member: ServerName) => boolean,

@@ -22,12 +22,12 @@ import type { RecordNumber } from "../../core.ts";
 import { type ClusterState, isOpenForChanges, tipOf } from "../storage/clusters.ts";
 import { type ExaminedChange, type RefusalReason, refuse } from "./examination.ts";
 
-/** What admission looks at; nothing here changes it. */
+/** The read-only state on which admission is based. */
 export interface AdmissionView {
   readonly self: string;
   /** Epoch of the regulator's lease, as decided last. */
   readonly lease: Epoch;
-  /** Records to be read before anything below can be asked about this change. */
+  /** Records that must be loaded before the methods below can be called for this change. */
   missingRecords(change: ExaminedChange): readonly RecordNumber[];
   cluster(cluster: ObjectClusterNumber): ClusterState;
   /** False for objects of clusters that only other members of the change's clusters keep. */
@@ -38,14 +38,14 @@ export interface AdmissionView {
   isFenced(requestId: RequestId): boolean;
   /** A change of this digest is in a chain here. */
   isInChain(digest: Digest): boolean;
-  /** A change of this digest was refused in its turn: nothing that follows it can fit. */
+  /** True if this change was refused in sequence, so that nothing that follows it can be accepted. */
   wasRefused(digest: Digest): boolean;
   hasRoom(): boolean;
 }
 
 export type Admission =
   | { readonly kind: "accept" }
-  /** The very change that is known already. */
+  /** A duplicate of a known change. */
   | { readonly kind: "repeated" }
   | { readonly kind: "hold"; readonly until: HoldReason }
   | {
@@ -57,7 +57,7 @@ export type Admission =
     };
 
 export type HoldReason =
-  /** What it is judged by is not in memory: nothing is known about it yet. */
+  /** The records needed to judge it are not in memory yet. */
   | { readonly kind: "records"; readonly digest: Digest; readonly numbers: readonly RecordNumber[] }
   /** The settlement of a newer epoch is not installed here. */
   | { readonly kind: "epoch"; readonly epoch: number }
@@ -95,7 +95,7 @@ export function admit(view: AdmissionView, change: ExaminedChange): Admission {
   return checkChain(view, mine) ?? checkVersions(view, change) ?? checkRoom(view, body.readOnly);
 }
 
-/** Whoever holds the lease has every object cluster's epoch opened anew; in those the tickets of an older lease are nobody's. */
+/** A new primary regulator reopens every cluster's epoch. Tickets of an older lease are invalid in those epochs. */
 const isOfFormerRegulator = (lease: Epoch, { ticket: { body }, links }: ExaminedChange["record"]): boolean =>
   body.regulatorEpoch < lease && links.some(({ epoch }) => epoch > lease);
 
@@ -108,7 +108,7 @@ function checkEpochs(view: AdmissionView, mine: readonly ChainLink[], server: Se
     if (!isOpenForChanges(state)) return outOfTurn("stale-epoch", `cluster ${cluster} is being settled`);
     if (!state.installed.members.includes(view.self))
       return outOfTurn("ticket", `this replica does not store cluster ${cluster}`);
-    // A genuine ticket too may be for another purpose: a shadow run's server holds no lease.
+    // Even an authentic ticket may be for another purpose: a shadow run's server holds no lease.
     if (state.installed.holder !== server)
       return outOfTurn("lease", `cluster ${cluster} is held by ${state.installed.holder}`, "foreign-lease");
   }

@@ -21,23 +21,23 @@ import { TokenBucket } from "../../token-bucket.ts";
 import type { Replica, Step } from "../context.ts";
 import { reportRefusal } from "./refusals.ts";
 
-/** Messages under one ticket: an honest server asks ten times a second at most and sends its change five times. */
+/** Messages per ticket. An honest server fetches at most ten times a second and sends its change five times. */
 const PER_TICKET = { capacity: 64, perSecond: 20 };
-/** And for each object cluster it declares: large objects are asked for one by one. */
+/** Extra capacity per declared object cluster, because large objects are fetched one by one. */
 const PER_TICKET_AND_CLUSTER = 32;
-/** Per certificate, without a ticket: the evidence over changes, the first message of each ticket, forged ones. */
+/** Per certificate, for messages without a known ticket: evidence, each ticket's first message, and forgeries. */
 const PER_SENDER = { capacity: 512, perSecond: 200 };
-/** A genuine ticket gives back its first message, and allows one of evidence over its change. */
+/** An authentic ticket refunds its first message and allows one evidence message for its change. */
 const BACK_PER_TICKET = 2;
 const SENDER_LEVEL_MAX = 1_024;
 /** What all tickets of one certificate allow together. */
 const TICKETS_LEVEL_MAX = 65_536;
 const NOTHING = { capacity: 0, perSecond: 0 };
-/** Given back for what cannot be judged yet: more than an honest server sends while a key is on its way. */
+/** Refunds for messages that cannot be judged yet. More than an honest server sends while a key is in flight. */
 const GIVEN_BACK = { capacity: 16_384, perSecond: 4_096 };
 const SENDERS_MAX = 1_024;
 const TICKETS_MAX = 16_384;
-/** Dropped within one second before it is told: less may be a jam that cleared. */
+/** Drops within one second before a flood is reported. Fewer may be a burst after a brief stall. */
 const REPORTED_AT = 64;
 const WINDOW_MS = 1_000;
 
@@ -46,7 +46,7 @@ interface Sender {
   /** Filled by genuine tickets, for messages under them. */
   readonly underTickets: TokenBucket;
   readonly givenBack: TokenBucket;
-  /** Its newest genuine ones, by attempt. */
+  /** Buckets of its newest authentic tickets, by attempt. */
   readonly tickets: Map<string, TokenBucket>;
   since: number;
   dropped: number;
@@ -58,7 +58,7 @@ export type BudgetDecision = "pass" | "drop" | "tell";
 export class Budgets {
   readonly #senders = new Map<ServerName, Sender>();
 
-  /** Before a message is looked at. `tell`: it is dropped, and the regulator should know. */
+  /** Call before processing a message. `tell`: drop it and report the flood to the regulator. */
   take(from: ServerName, body: Pick<TicketBody, "requestId" | "attempt"> | undefined, { now }: Step): BudgetDecision {
     const sender = this.#senderOf(from, now);
     const ticket = body && sender.tickets.get(attemptKey(body));
@@ -73,7 +73,7 @@ export class Budgets {
     return "tell";
   }
 
-  /** The ticket of a message that passed is genuine: from now on it has a budget of its own. */
+  /** Gives a ticket its own budget once it has proved authentic. */
   grant(from: ServerName, body: Pick<TicketBody, "requestId" | "attempt" | "clusters">, { now }: Step): void {
     const { tickets, bucket, underTickets } = this.#senderOf(from, now);
     const name = attemptKey(body);
@@ -85,7 +85,7 @@ export class Budgets {
     underTickets.grant(capacity, TICKETS_LEVEL_MAX);
   }
 
-  /** It could not be judged yet, which is not its sender's fault while it is not far too much. */
+  /** Refunds a message that could not be judged yet through no fault of its sender, up to a limit. */
   giveBack(from: ServerName, { now }: Step): void {
     const { bucket, givenBack } = this.#senderOf(from, now);
     if (givenBack.take(now)) bucket.grant(1, SENDER_LEVEL_MAX);

@@ -30,7 +30,7 @@ export interface Refusal {
   readonly kind: "refuse";
   readonly reason: RefusalReason;
   readonly detail: string;
-  /** What its sender did, where no race explains it: goes to the regulator as evidence. */
+  /** The sender's misbehaviour, if no race explains it. Sent to the regulator as evidence. */
   readonly act?: MisbehaviourAct;
 }
 
@@ -57,7 +57,7 @@ export interface KeyMissing {
   readonly regulatorEpoch: Epoch;
 }
 
-/** The version that admitted the request is not here (yet): what it may touch cannot be judged. */
+/** The application version that admitted the request is not loaded (yet), so its scope cannot be checked. */
 export interface VersionMissing {
   readonly kind: "versionMissing";
   readonly version: string;

@@ -74,7 +74,7 @@ export class Gaps {
   }
 }
 
-/** It was asked again and again, and sends what follows but not this: told to the regulator as partial multicast. */
+/** The sender keeps sending successors but not this change, despite retries. Reported as a partial multicast. */
 function reportGap(replica: Replica, step: Step, { from, key, cluster }: Pick<Gap, "from" | "key" | "cluster">): void {
   const waiting = replica.held.first(key);
   if (!waiting) return;

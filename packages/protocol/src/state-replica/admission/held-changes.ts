@@ -8,7 +8,7 @@ import type { RecordNumber } from "../../core.ts";
 import type { HoldReason } from "./admission.ts";
 import type { ExaminedChange } from "./examination.ts";
 
-/** Longest wait; one for all reasons, so that the oldest always ends first. */
+/** Maximum hold time. It is the same for all reasons, so that the oldest always expires first. */
 export const HOLD_MS = 1_000;
 const BYTES_PER_SENDER_MAX = 64 * 1024 * 1024;
 /** Records held for one attempt of one request. */
@@ -23,7 +23,7 @@ export interface HeldChange {
   readonly examined: ExaminedChange | undefined;
   readonly key: string;
   readonly until: number;
-  /** Records read for it so far: what was in memory without being read may be gone when they have come. */
+  /** Records needed so far. One that was cached at first may be evicted by the time the others arrive. */
   readonly records?: readonly RecordNumber[];
 }
 
@@ -56,7 +56,7 @@ const ticketOf = ({ from, record }: HeldChange): string =>
   `${from} ${record.ticket.body.requestId} ${record.ticket.body.attempt}`;
 
 export class HeldChanges {
-  /** In the order of their ends. */
+  /** In order of expiry. */
   readonly #all = new Set<HeldChange>();
   readonly #byKey = new Map<string, Set<HeldChange>>();
   readonly #byDigest = new Map<Digest, HeldChange>();
@@ -98,7 +98,7 @@ export class HeldChanges {
     else this.#perSender.set(held.from, { count: sender.count - 1, bytes: sender.bytes - bytesOf(held.record) });
   }
 
-  /** Takes out everything that waits for this. */
+  /** Removes and returns the changes that wait for this key. */
   take(key: string): HeldChange[] {
     const waiting = [...(this.#byKey.get(key) ?? [])];
     for (const held of waiting) this.#remove(held);
@@ -109,7 +109,7 @@ export class HeldChanges {
     return this.#byKey.has(key);
   }
 
-  /** One of those that wait for this. */
+  /** The first change that waits for this key. */
   first(key: string): HeldChange | undefined {
     for (const held of this.#byKey.get(key) ?? []) return held;
     return undefined;
@@ -120,7 +120,7 @@ export class HeldChanges {
     return this.#byDigest.get(digest)?.examined;
   }
 
-  /** Lets go what has waited long enough, and returns it. */
+  /** Removes and returns the expired changes. */
   expire(now: number): HeldChange[] {
     const expired: HeldChange[] = [];
     for (const held of this.#all) {

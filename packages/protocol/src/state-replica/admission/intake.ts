@@ -48,7 +48,7 @@ type Waiting = Pick<HeldChange, "from" | "record" | "examined" | "records">;
 export const receiveChange = (replica: Replica, step: Step, from: ServerName, record: ChangeRecord): void =>
   judgeAll(replica, step, [{ from, record, examined: undefined }]);
 
-/** Judges again what waited for this. */
+/** Retries the changes that were waiting for these keys. */
 export const wake = (replica: Replica, step: Step, keys: readonly string[]): void =>
   judgeAll(replica, step, takeAll(replica, keys));
 
@@ -146,7 +146,9 @@ function refuseExamined(
   if (isRival) replica.rivals.note(replica, step, entry, change);
 }
 
-/** The change was judged in its turn: its serial is used up in every cluster kept here. Returns what that wakes. */
+/**
+ * Consumes the serial of a change judged in sequence, in every cluster kept here. Returns the changes this unblocks.
+ */
 function passBy(replica: Replica, record: ChangeRecord): Waiting[] {
   const keys: string[] = [];
   for (const { cluster, epoch } of record.links) {
@@ -158,7 +160,7 @@ function passBy(replica: Replica, record: ChangeRecord): Waiting[] {
   return keys.length === 0 ? [] : takeAll(replica, keys);
 }
 
-/** What may be judged again when the cluster's serial or tip has moved. */
+/** The hold keys to retry when the cluster's serial or tip has advanced. */
 export const keysOfCluster = (replica: Replica, cluster: ObjectClusterNumber): string[] => {
   const { lastSerial, installed } = replica.store.clusters.get(cluster);
   const { epoch } = installed;
@@ -188,7 +190,7 @@ function accept(replica: Replica, step: Step, { from, record, digest, summary }:
   answerAccepted(replica, step, entry);
 }
 
-/** The same change again: the first answer or acknowledgement may be lost. */
+/** Answers a duplicate, because the first answer or acknowledgement may have been lost. */
 function repeat(replica: Replica, step: Step, { from, record, digest }: ExaminedChange): void {
   const { requestId } = record.ticket.body;
   const entry = replica.store.byRequest(requestId, new Set()) ?? replica.confirmations.get(digest);
@@ -208,7 +210,7 @@ function hintAtKnown(replica: Replica, step: Step, requestId: RequestId, came: A
 
 type RecordsReason = Extract<HoldReason, { readonly kind: "records" }>;
 
-/** `earlier`: what was read for it before, which must be at hand once more when the rest has come. */
+/** `earlier`: records read for it before, which must be in memory again when the rest arrive. */
 function holdForRecords(
   replica: Replica,
   step: Step,

@@ -18,7 +18,7 @@ import type { Refusal } from "./examination.ts";
 import type { ChangeEntry } from "../storage/change-entry.ts";
 
 const REPORTS_PER_SECOND_MAX = 64;
-/** Of each kind, whatever else there is; reasons and acts are few words of this program. */
+/** Reports of each kind that always get through. Kinds are a small fixed set of reasons and acts. */
 const REPORTS_OF_KIND_MIN = 4;
 const SENDERS_MAX = 1_024;
 const DETAIL_MAX = 500;
@@ -61,8 +61,8 @@ export interface RefusedDigests {
 }
 
 /**
- * One ticket that is not right for this member says nothing against its sender (docs/PROTOCOL.md §3) and is not reported; many of
- * them are.
+ * A single ticket that is invalid for this member is no evidence against its sender (docs/PROTOCOL.md §3) and is not
+ * reported. Many are.
  */
 export function sendRefusal(
   replica: Replica,
@@ -88,13 +88,13 @@ export function sendRefusal(
 }
 
 /**
- * Messages of a regulator epoch that neither the regulator nor the masters have made known within the time they were held
- * for count as forged, too. Of one that there is, or was before this member's process, only the key is missing here.
+ * A held message that expires counts as forged if neither the regulator nor the masters announced its regulator epoch.
+ * If the epoch exists, or existed before this process started, only the key is missing.
  */
 export function countUnknownKeys(replica: Replica, step: Step, expired: readonly Expired[]): void {
   for (const { from, record, examined } of expired) {
     const { requestId, attempt, regulatorEpoch } = record.ticket.body;
-    // A version of the application that has not come here yet says nothing against whoever runs it.
+    // An application version that is not loaded here yet is no evidence against the server that runs it.
     const isUnheardOf = regulatorEpoch > replica.regulator.epoch && !replica.keys.has(regulatorEpoch);
     if (examined !== undefined || !isUnheardOf || !replica.refusals.countForged(from)) continue;
     const detail = `no ticket key was received for regulator epoch ${regulatorEpoch}`;
@@ -114,7 +114,7 @@ interface Report {
   readonly reason: string;
   readonly detail: string;
   readonly act?: MisbehaviourAct;
-  /** Called only when the report is sent: they cost time that a flood must not get. */
+  /** Computed only if the report is sent, so that a flood cannot consume CPU. */
   readonly digests?: () => RefusedDigests;
 }
 

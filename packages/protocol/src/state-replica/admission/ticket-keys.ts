@@ -7,7 +7,7 @@ import { type Epoch, trimOldest } from "@redoubt/shared";
 import { put, send } from "../../core.ts";
 import type { Replica, Step } from "../context.ts";
 
-/** Older regulator epochs are of interest only to changes under way. */
+/** Older regulator epochs matter only for changes in flight. */
 const KEYS_MAX = 16;
 const ASK_AGAIN_MS = 200;
 

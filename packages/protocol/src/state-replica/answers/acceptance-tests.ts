@@ -19,8 +19,8 @@ import { bytesOfVersion } from "../storage/versions.ts";
 import { isFirstTester, sendAnswer } from "./answer-messages.ts";
 
 /**
- * When the change was made, or now: what survives until its members have left is tested by those who took their places, whose passes
- * alone count then.
+ * True for a home member at the time of the change or now. If a change outlives its members, their replacements test
+ * it, and only their verdicts count.
  */
 export const isHomeMember = (replica: Replica, entry: ChangeEntry): boolean => {
   const { self } = replica.configuration;
@@ -30,7 +30,7 @@ export const isHomeMember = (replica: Replica, entry: ChangeEntry): boolean => {
   return replica.store.clusters.get(body.home).installed.members.includes(self);
 };
 
-/** The record as the routine sees it; undefined when a version it names is not stored here, or is still to be read. */
+/** Builds the test's input. Undefined if a version that the record names is not stored here or not yet loaded. */
 export function composeTest(
   { store, accesses: logs }: Replica,
   test: string,
@@ -78,7 +78,7 @@ export function composeTest(
   };
 }
 
-/** Puts the test out once the versions it needs are in memory, or gives the verdict where no application code is needed. */
+/** Emits the test once its versions are in memory, or gives the verdict directly if no application code is needed. */
 export function runTest(
   replica: Replica,
   step: Step,
@@ -124,11 +124,11 @@ function finishTest(replica: Replica, step: Step, entry: ChangeEntry, verdict: V
   entry.verdict = verdict;
   sendAnswer(replica, step, entry, { withReply: isFirstTester(replica, entry), known: false });
   if (!entry.record.ticket.body.readOnly || entry.escalated) replica.reports.report(entry, step.now);
-  // A test that died says nothing; the next time somebody asks it is run again.
+  // A crashed test is inconclusive, so it runs again on the next request.
   if (verdict.kind === "unable") entry.verdict = undefined;
 }
 
-/** The routine's answer about a change; it may have been dropped meanwhile. */
+/** Handles the verdict on a change, which may have been dropped meanwhile. */
 export function changeTested(replica: Replica, step: Step, test: string, verdict: Verdict): void {
   const entry = replica.testing.get(test as Digest);
   if (entry) finishTest(replica, step, entry, verdict);

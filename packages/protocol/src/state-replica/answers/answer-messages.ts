@@ -12,7 +12,7 @@ export interface AnswerOptions {
   readonly withReply: boolean;
   /** The regulator asked about another attempt. */
   readonly known: boolean;
-  /** The same number of attempt, when the request was admitted before. */
+  /** The attempt number is the same, but the change stems from an earlier admission. */
   readonly isEarlier?: boolean;
 }
 
@@ -46,7 +46,7 @@ export const isFirstTester = (replica: Replica, entry: ChangeEntry): boolean =>
 export function sendMemberAnswers(replica: Replica, step: Step, entry: ChangeEntry): void {
   const { body } = entry.record.ticket;
   if (body.profile !== "basic") return;
-  // Of 2a+1 designated ones a+1 are enough while they agree; the regulator asks for more.
+  // Of the 2a+1 designated servers, a+1 suffice while they agree. Otherwise the regulator asks for more.
   for (const tester of body.testers.slice(0, weakQuorum(faultsToleratedBy(body.testers.length))))
     sendMemberAnswer(replica, step, entry, tester, false);
 }

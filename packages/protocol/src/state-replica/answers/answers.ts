@@ -30,7 +30,7 @@ export function answerAccepted(replica: Replica, step: Step, entry: ChangeEntry)
   sendMemberAnswers(replica, step, entry);
 }
 
-/** Does this with the change journalled for a request id, or the read-only change confirmed for it, if there is one. */
+/** Calls `use` with the request's journalled change or confirmed read-only change, if there is one. */
 export function withEntry(
   replica: Replica,
   step: Step,
@@ -43,13 +43,13 @@ export function withEntry(
   });
 }
 
-/** What the regulator asks about, or has given the ticket for that came. */
+/** The attempt that the regulator asked about, or that an incoming ticket names. */
 export interface AskedAttempt {
   readonly attempt: number;
   readonly admittedAt?: number | undefined;
 }
 
-/** How the change that is held stands to it: of another attempt, or of the same number and an earlier admission. */
+/** Whether the stored change is from another attempt, or has the same number from an earlier admission. */
 export function relationTo(
   { attempt, now }: Pick<TicketBody, "attempt" | "now">,
   asked: AskedAttempt,
@@ -63,7 +63,7 @@ export function answerAgain(replica: Replica, step: Step, message: AnswerAgainMe
   for (const asked of message.requests.slice(0, REQUESTS_PER_MESSAGE_MAX)) {
     withEntry(replica, step, asked.requestId, (later, entry) => {
       const { body } = entry.record.ticket;
-      // Only what is still to be decided is worth telling the masters; that is in memory, so it is known at once.
+      // Only pending changes are worth reporting to the masters. They are in memory, so this runs synchronously.
       if (asked.escalate) {
         entry.escalated = true;
         escalated.push(entry);

@@ -17,7 +17,7 @@ type Batch = Pick<EvidenceMessage, "digests" | "signature">;
 
 interface Kept {
   readonly batch: Batch;
-  /** Made when somebody asks, which without a dispute nobody does. */
+  /** Built on demand, which happens only in a dispute. */
   digests: ReadonlySet<Digest> | undefined;
 }
 
@@ -42,7 +42,7 @@ export class Evidence {
   }
 }
 
-/** Shows the regulator that its sender signed this change. False while no signature is here. */
+/** Sends the regulator the sender's signature over this change. Returns false if there is none yet. */
 export function sendEvidence(replica: Replica, step: Step, changeDigest: Digest, summary: ChangeSummary): boolean {
   const { requestId, attempt, executionServer } = summary.ticket;
   const evidence = replica.evidence.find(executionServer, changeDigest);
@@ -63,7 +63,7 @@ const RIVALS_MAX = 256;
 export class RivalChanges {
   readonly #byDigest = new Map<Digest, Rivals>();
 
-  /** `refused` names another content than `held` for one ticket. */
+  /** Records that `refused` and `held` are different changes for one ticket. */
   note(replica: Replica, step: Step, held: ChangeEntry, refused: ExaminedChange): void {
     if (this.#byDigest.has(refused.digest)) return;
     const changes = [
@@ -76,7 +76,7 @@ export class RivalChanges {
     this.#prove(replica, step, refused.digest, rivals);
   }
 
-  /** New signatures of this server have come. */
+  /** Called when new signatures from this server have arrived. */
   signed(replica: Replica, step: Step, from: ServerName): void {
     for (const [digest, rivals] of this.#byDigest) if (rivals.from === from) this.#prove(replica, step, digest, rivals);
   }

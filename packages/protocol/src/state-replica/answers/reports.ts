@@ -16,22 +16,22 @@ import { isHomeMember, startTest } from "./acceptance-tests.ts";
 import { sendMemberAnswers } from "./answer-messages.ts";
 
 /**
- * Every batch wakes all masters and all members: with few requests at a time that costs more than the requests. Batches end when the
- * time of day is a multiple of this, so that the reports of all members make one slot. An acknowledgement takes two batches, and
- * has to come before its execution server repeats the change.
+ * Every batch wakes all masters and members, which at low load costs more than the requests. Batches end when the wall
+ * clock is a multiple of this, so that all members' reports share one slot. An acknowledgement takes two batches and
+ * must arrive before the execution server resends the change.
  */
 const BATCH_MS = 80;
 const EXPEDITED_BATCH_MS = 2;
-/** So long after the regulator's last word of it, or a settlement with survivors. */
+/** How long batches stay expedited after the regulator's last request, or after a settlement with survivors. */
 const EXPEDITE_MS = 1_000;
 const CHANGES_PER_REPORT_MAX = 256;
 const ITEMS_PER_REPORT_MAX = 4_096;
 /**
- * A primary that has the report and is late is busy: the same said again at once would not help it. It hears it again the first two times,
- * then every fourth.
+ * A primary that has the report but is late is busy, and immediate repeats would not help. The report is resent the
+ * first two times, then every fourth.
  */
 const isWorthRepeating = (times: number): boolean => times < 2 || (times + 1) % 4 === 0;
-/** Reads and writes that are reported again at a time; the next go when the masters have answered these, or had time for it. */
+/** Reads and writes resent at a time. The next part follows when the masters answer or time out. */
 const REPEATED_ITEMS_MAX = 1_024;
 const OWED_MAX = 2 * LIMITS.unlabelledChangesMax;
 
@@ -62,15 +62,15 @@ export class Reports {
   #acknowledged = new Map<ServerName, Digest[]>();
   /** Changes whose senders wait for an acknowledgement until the masters have answered the report. */
   readonly #owed = new Map<Digest, ServerName>();
-  /** What the masters know of, and which of them said so last. */
+  /** Changes that the masters have acknowledged, and the last master to do so. */
   readonly #known = new Map<Digest, ServerName>();
   #flushAt: number | undefined;
-  /** The time of day less the monotonic one, as of the last step. */
+  /** Wall-clock time minus monotonic time, as of the last step. */
   #wallAhead = 0;
   #expeditedUntil = Number.NEGATIVE_INFINITY;
-  /** Undecided changes by the time they are looked at again. */
+  /** Pending changes, ordered by the time of their next check. */
   readonly #again = new Queue<{ readonly digest: Digest; readonly at: number; readonly times: number }>();
-  /** What was reported again last and is not answered yet. */
+  /** The last resent changes that are still unanswered. */
   readonly #repeated = new Set<Digest>();
   #repeatedAt = Number.NEGATIVE_INFINITY;
 
@@ -79,7 +79,7 @@ export class Reports {
     this.#flushWithin(now);
   }
 
-  /** Somebody waits for what the masters decide. */
+  /** Shortens the batches, because a client is waiting for the masters' decision. */
   expedite(now: number): void {
     this.#expeditedUntil = now + EXPEDITE_MS;
     if (this.#flushAt !== undefined) this.#flushAt = Math.min(this.#flushAt, now + EXPEDITED_BATCH_MS);
@@ -90,7 +90,7 @@ export class Reports {
     else this.#flushAt ??= now + BATCH_MS - (Math.abs(now + this.#wallAhead) % BATCH_MS);
   }
 
-  /** The execution server is told as soon as the masters know of the change. */
+  /** Acknowledges the change to the execution server as soon as the masters know of it. */
   owe(server: ServerName, digest: Digest, now: number): void {
     if (this.#known.has(digest)) {
       this.acknowledge(server, digest, now);
@@ -100,7 +100,7 @@ export class Reports {
     trimOldest(this.#owed, OWED_MAX);
   }
 
-  /** A master has answered a report: these are in its hands, or decided. */
+  /** A master has answered a report: it has these changes, or they are decided. */
   known(digests: readonly Digest[], now: number, master: ServerName): void {
     for (const digest of digests) {
       this.#known.set(digest, master);
@@ -117,7 +117,7 @@ export class Reports {
     this.acknowledge(server, digest, now);
   }
 
-  /** What the masters decided they know. Leaves with the next batch, at the latest with this step. */
+  /** A decision implies that the masters know the change. The acknowledgement is sent by the end of this step. */
   decided(digest: Digest): void {
     this.#known.delete(digest);
     this.#answered(digest, -BATCH_MS);
@@ -151,7 +151,7 @@ export class Reports {
   }
 
   #reportAgain(replica: Replica, step: Step): void {
-    // Nobody is to be woken for what has been decided meanwhile.
+    // Drop changes decided meanwhile, so that they cause no wake-up.
     for (let next = this.#again.peek(); next && !replica.store.undecidedOf(next.digest); next = this.#again.peek())
       this.#again.shift();
     if (step.now < this.#nextRoundAt) return;
@@ -190,9 +190,9 @@ export class Reports {
 }
 
 /**
- * A verdict may be lost with the process that gave it, even after the reply has left: then nobody but the members can
- * bring it. The testers test again at once, the other home members when that did not help; in the basic profile the
- * regulator names another acceptance test server then.
+ * A verdict can be lost with the process that gave it, even after the reply was released, and then only the members can
+ * supply one. The testers retest at once, and the other home members if that does not help. In the basic profile the
+ * regulator then designates another acceptance test server.
  */
 function testAgain(replica: Replica, step: Step, entry: ChangeEntry, times: number): void {
   const { body } = entry.record.ticket;

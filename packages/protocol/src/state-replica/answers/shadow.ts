@@ -36,7 +36,7 @@ export class ShadowTests {
 
   receive(replica: Replica, step: Step, from: ServerName, { run, record }: ShadowResultMessage): void {
     if (!replica.configuration.hostsAcceptanceTests || run.length > RUN_NAME_MAX) return;
-    // Nobody is judged by a result that is not the named server's; the regulator asks again or gives the run up.
+    // Only the named server's result counts. Otherwise the regulator retries or abandons the run.
     const ticket = examineTicket(replica.examiner, from, record.ticket);
     if (ticket.kind === "refuse") sendRefusal(replica, step, from, record.ticket.body, ticket);
     if (ticket.kind !== "examined") return;
@@ -49,7 +49,7 @@ export class ShadowTests {
       return;
     }
     const examined = examineChange(replica.examiner, from, record);
-    // The order comes again; a version of the application that is not here will be.
+    // The regulator resends the run, and a missing key or application version will have arrived by then.
     if (examined.kind === "keyMissing" || examined.kind === "versionMissing") return;
     if (examined.kind === "refuse") {
       const verdict = { kind: "fail", check: examined.reason, detail: examined.detail } as const;
@@ -69,7 +69,7 @@ export class ShadowTests {
     runTest(replica, step, test, record, (later, verdict) => this.tested(replica, later, test, verdict));
   }
 
-  /** False when the test is not a shadow's. */
+  /** Returns false if the test does not belong to a shadow run. */
   tested(replica: Replica, step: Step, test: string, verdict: Verdict): boolean {
     if (!test.startsWith(PREFIX)) return false;
     const shadow = this.#tests.get(test);

@@ -26,9 +26,9 @@ const keysOf = (replica: Replica, { installedEpochs, clusters }: SlotConsequence
   ...[...clusters].flatMap((cluster) => keysOfCluster(replica, cluster)),
 ];
 
-/** Testers of the old epoch may be gone: every home member tests a survivor (docs/PROTOCOL.md §4). */
+/** The old epoch's testers may be gone, so every home member tests a survivor (docs/PROTOCOL.md §4). */
 function takeUpSurvivor(replica: Replica, step: Step, entry: ChangeEntry): void {
-  // Its client may wait for the masters' word.
+  // Its client may be waiting for the masters' decision.
   replica.reports.expedite(step.now);
   replica.reports.watch(entry, step.now);
   if (isHomeMember(replica, entry) && startTest(replica, step, entry)) return;

@@ -29,10 +29,10 @@ export interface SlotConsequences {
   readonly closed: RequestId[];
 }
 
-/** Gives a change that came from another member its place in the journal, just before it is inserted. */
+/** Journals a change fetched from another member, just before it is inserted. */
 export type PlaceFetched = (digest: Digest, fetched: FetchedChange) => ChangeEntry;
 
-/** True when this member must hold the change before it can take in the decision. */
+/** True if this member must hold the change before it can apply the decision. */
 export function needsRecord(replica: Replica, slot: SlotDecisions, clusters: readonly ObjectClusterNumber[]): boolean {
   if (clusters.some((cluster) => replica.store.clusters.isMine(cluster))) return true;
   return slot.decisions.some(
@@ -43,7 +43,7 @@ export function needsRecord(replica: Replica, slot: SlotDecisions, clusters: rea
   );
 }
 
-/** The changes that must be here before the slot can be taken in. */
+/** The changes that must be available before the slot can be applied. */
 export function* namedChanges(replica: Replica, slot: SlotDecisions): Generator<ChangeName> {
   for (const decision of slot.decisions) {
     if (decision.kind === "verified") {
@@ -55,7 +55,7 @@ export function* namedChanges(replica: Replica, slot: SlotDecisions): Generator<
   }
 }
 
-/** `superseded`: survivors named here that are passed over, because a later slot drops them (`superseded.ts`). */
+/** `superseded`: survivors named here that are skipped, because a later slot aborts them (`superseded.ts`). */
 export function applySlot(
   replica: Replica,
   slot: SlotDecisions,
@@ -132,7 +132,7 @@ function settle(
     if (!entry && fetched) entry = store.insert(place(digest, fetched));
     if (entry) consequences.survivors.push(entry);
   }
-  // With something passed over the epoch is not this member's to work in; the one that drops it will be.
+  // A member that skipped a survivor cannot work in this epoch. It installs the one that aborts the survivor.
   if (decision.survivors.some(({ digest }) => superseded.includes(digest))) return;
   for (const cluster of eachCluster(decision.clusters)) {
     const state = store.clusters.get(cluster);
@@ -165,7 +165,7 @@ function verify(
   for (const { cluster } of entry.record.links) consequences.clusters.add(cluster);
 }
 
-/** Undecided changes here that cannot be beside this verified one: all in its clusters, and one of its request id. */
+/** Pending changes that conflict with this verified one: all in its clusters, and any with its request ID. */
 function conflictsWith(replica: Replica, record: ChangeRecord): Digest[] {
   const conflicts: Digest[] = [];
   for (const { cluster } of record.links) {
@@ -177,7 +177,7 @@ function conflictsWith(replica: Replica, record: ChangeRecord): Digest[] {
   return conflicts;
 }
 
-/** What comes after a change that was taken from the stream is in order here too. */
+/** Advances the serials past a change taken from the stream, so that its successors are in sequence. */
 function passByFetched(replica: Replica, record: ChangeRecord): void {
   for (const { cluster, epoch } of record.links) {
     const state = replica.store.clusters.get(cluster);

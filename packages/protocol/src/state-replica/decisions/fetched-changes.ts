@@ -26,21 +26,23 @@ import { namedChanges } from "./apply-slot.ts";
 import { deadSurvivors } from "./superseded.ts";
 
 const FETCH_RETRY_MS = 100;
-/** For as many as one question names: they come from the disk, and a second member that is asked meanwhile does the same work again. */
+/**
+ * Retry interval for a full-size fetch. It is served from disk, and asking a second member would duplicate the work.
+ */
 const FULL_FETCH_RETRY_MS = 500;
 const FETCH_DIGESTS_MAX = 128;
 /** Records read from the disk for one answer; the rest is asked for again. */
 const COLD_PER_ANSWER_MAX = 32;
 const RECORD_CHARACTERS_MAX = LIMITS.changeBytesMax / 3;
 
-/** `place`: journalled already, in a life that ended before the slot was. */
+/** `place` is set if the change was journalled before a crash and its slot was not. */
 export interface FetchedChange {
   readonly record: ChangeRecord;
   readonly summary: ChangeSummary;
   readonly place: ChangePlace | undefined;
 }
 
-/** What the slot names, is not here and is still to be had; held changes are taken over on the way. */
+/** The slot's changes that still have to be fetched. Held changes are adopted along the way. */
 export function collectMissing(replica: Replica, slot: SlotDecisions): ChangeName[] {
   const { store, stream, held } = replica;
   const missing: ChangeName[] = [];
@@ -65,7 +67,7 @@ export function placeFetched(replica: Replica, step: Step, digest: Digest, fetch
   return newEntry(digest, record, summary, { number, parents });
 }
 
-/** The same while the journal is read. */
+/** Like {@link placeFetched}, during replay. */
 export function placeReplayed(digest: Digest, { record, summary, place }: FetchedChange): ChangeEntry {
   assert(place, "a fetched change is journalled before the slot that needs it");
   return newEntry(digest, record, summary, place);
@@ -96,7 +98,7 @@ export function askForMissing(replica: Replica, step: Step): void {
   if (peer !== undefined) put(step, send("state-replica", peer, { kind: "fetchChanges", digests, requestIds }));
 }
 
-/** Another member's changes: right when, and only when, their digest is one that was asked for. True: some were. */
+/** Keeps the changes from another member whose digests were requested. Returns true if there were any. */
 export function keepWanted(replica: Replica, step: Step, records: readonly ChangeRecord[]): boolean {
   const { stream, hasher } = replica;
   let changes = 0;

@@ -45,7 +45,7 @@ function answerPromise(replica: Replica, step: Step, from: ServerName, message: 
   let isNew = false;
   for (const cluster of eachCluster(clusters)) {
     const state = replica.store.clusters.get(cluster);
-    // Settled meanwhile, or overtaken by a newer epoch: the asker will see that in the stream.
+    // Already settled, or superseded by a newer epoch. The requester will see that in the stream.
     if (state.opened.epoch !== epoch || state.installed.epoch >= epoch) return;
     isNew ||= state.promised < epoch;
   }
@@ -81,14 +81,14 @@ function inPages(entries: readonly ChangeEntry[], bytesMax: number): ChangeEntry
   return pages;
 }
 
-/** Equal listings are equal lists: pages of different ones must not be put together. */
+/** Identifies a listing, so that pages of different listings are never combined. */
 function digestListing({ hasher, stream }: Replica, epoch: Epoch, entries: readonly ChangeEntry[]): Digest {
   const writer = new ByteWriter(64 + entries.length * 32).text("listing").integer(epoch);
   writer.integer(stream.appliedThrough).list(entries, ({ digest }) => writer.digest(digest));
   return hasher.sha256(writer.finish());
 }
 
-/** Also when the journal is read. */
+/** Also called during replay. */
 export function applyPromise(replica: Replica, { epoch, clusters }: Pick<PromiseMessage, "epoch" | "clusters">): void {
   for (const cluster of eachCluster(clusters)) {
     const state = replica.store.clusters.get(cluster);

@@ -31,33 +31,33 @@ import {
 import { answerPromises } from "./promises.ts";
 import { deadSurvivors } from "./superseded.ts";
 
-/** Slots kept while waiting; what comes beyond is asked for again later. */
+/** Slots queued while waiting. Later ones are requested again. */
 const SLOTS_MAX = 4_096;
 /** While read-only requests stay unconfirmed after a restart, the masters are reminded this often. */
 const RESTARTED_AGAIN_MS = 2_000;
 
 export class StreamState {
-  /** Everything up to this slot is taken in. */
+  /** The last applied slot. */
   appliedThrough: Slot = 0;
-  /** The last slot that the journal bears; behind it only slots without decisions have been taken in. */
+  /** The last journalled slot. Any slots applied since had no decisions. */
   journalledThrough: Slot = 0;
-  /** Everything up to this slot is taken in or queued. */
+  /** Everything up to this slot is applied or queued. */
   coveredThrough: Slot = 0;
   readonly slots = new Queue<SlotDecisions>();
-  /** Primary master as it was named last; empty before. */
+  /** The last announced primary master; empty until there is one. */
   primary: ServerName = "";
   readonly peers = new Set<ServerName>();
   /** Changes from other members that no slot has needed yet. */
   readonly fetched = new Map<Digest, FetchedChange>();
   wanted = new Map<Digest, RequestId>();
-  /** Says `restarted` in the next `follow`. */
+  /** Sets `restarted` in the next `follow`. */
   restarted = false;
   restartedAgainAt: number | undefined;
   followAt = 0;
   fetchAt: number | undefined;
   peerTurn = 0;
 
-  /** After silence; and to remind the masters of a restart, however much they have to say meanwhile. */
+  /** Due after a silence, and also to remind the masters of a restart even while the stream is active. */
   get followDueAt(): number {
     return Math.min(this.followAt, this.restartedAgainAt ?? Number.POSITIVE_INFINITY);
   }
@@ -90,7 +90,7 @@ export function receiveStream(replica: Replica, step: Step, from: ServerName, me
   }
   if (message.through <= stream.coveredThrough) return;
   if (message.after > stream.coveredThrough) {
-    // Something before it was lost: do not wait for the silence to ask.
+    // There is a gap, so resubscribe without waiting for the timeout.
     const after = stream.coveredThrough;
     put(step, send("state-master", from, { kind: "follow", after, restarted: false, ...reportsIdentity(replica) }));
     return;
@@ -105,7 +105,7 @@ export function receiveStream(replica: Replica, step: Step, from: ServerName, me
   advance(replica, step);
 }
 
-/** Takes in as many queued slots as it can; asks for what the next one lacks. */
+/** Applies as many queued slots as possible, and requests what the next one lacks. */
 export function advance(replica: Replica, step: Step): void {
   const { stream } = replica;
   const wasFull = stream.slots.size >= SLOTS_MAX;
@@ -125,7 +125,7 @@ export function advance(replica: Replica, step: Step): void {
 }
 
 function takeIn(replica: Replica, step: Step, slot: SlotDecisions): void {
-  // Installing an epoch must outlive the process before any read is confirmed in it (read barrier).
+  // An installed epoch must be durable before any read is confirmed in it (read barrier).
   const durability = slot.decisions.some((decision) => decision.kind === "settled") ? "synced" : "written";
   const dead = findSuperseded(replica, slot);
   const place: PlaceFetched = (digest, fetched) => placeFetched(replica, step, digest, fetched);
@@ -138,13 +138,13 @@ function takeIn(replica: Replica, step: Step, slot: SlotDecisions): void {
   afterSlot(replica, step, consequences);
 }
 
-/** What the slot names and this member passes over: only where something of it cannot be had any more. */
+/** The slot's survivors that this member skips. Empty unless one of them is no longer available. */
 function findSuperseded({ store, stream }: Replica, slot: SlotDecisions): Digest[] {
   const dead = [...deadSurvivors(slot, stream.slots.items())].filter((digest) => !store.undecidedOf(digest));
   return dead.every((digest) => stream.fetched.has(digest)) ? [] : dead;
 }
 
-/** At the start: the same slot from the journal, where it has this number. Its changes come before it there. */
+/** Replays a slot from journal record `number`. Its changes precede it in the journal. */
 export function replaySlot(
   replica: Replica,
   slot: SlotDecisions,
@@ -174,7 +174,7 @@ export function receiveChanges(replica: Replica, step: Step, from: ServerName, r
   const { stream } = replica;
   replica.scrub.offer(replica, step, records);
   if (!keepWanted(replica, step, records)) return;
-  // This member has them: go on with it at once.
+  // This member has the changes, so continue with it immediately.
   stream.fetchAt = undefined;
   stream.peerTurn = Math.max(0, [...stream.peers].indexOf(from));
   advance(replica, step);

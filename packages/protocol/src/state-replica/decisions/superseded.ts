@@ -6,7 +6,7 @@
 import type { Digest, SlotDecisions } from "@redoubt/shared";
 import { eachCluster, inRanges } from "../../ranges.ts";
 
-/** Survivors named in `slot` that `later` slots show to be dead; nothing that follows one of them is alive either. */
+/** Survivors in `slot` that `later` slots abort. Their successors are aborted too. */
 export function deadSurvivors(slot: SlotDecisions, later: Iterable<SlotDecisions>): Set<Digest> {
   const dead = new Set<Digest>();
   const open = slot.decisions.flatMap((decision) =>

@@ -11,7 +11,7 @@ import type { Hasher } from "../../core.ts";
 
 /** Accesses listed for one ticket; further ones are only counted. */
 const PER_TICKET_MAX = 1_024;
-/** Accesses of all tickets together; beyond, the oldest tickets' logs go. */
+/** Limit on accesses across all tickets. Beyond it, the oldest tickets' logs are evicted. */
 const ACCESSES_MAX = 262_144;
 const TICKETS_MAX = 8_192;
 

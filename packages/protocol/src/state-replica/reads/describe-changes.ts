@@ -16,7 +16,7 @@ import { type AbortedChange, writesOf } from "../storage/aborted-changes.ts";
 import { type ChangeEntry, requestIdOf } from "../storage/change-entry.ts";
 import { withRecords } from "../storage/record-reads.ts";
 
-/** Of each kind in one answer. */
+/** Maximum changes of each kind per response. */
 const CHANGES_MAX = 512;
 /** Verified changes read from the disk for one answer. */
 const VERIFIED_MAX = 128;
@@ -94,7 +94,7 @@ function select({ store, confirmations }: Replica, message: DescribeChangesMessa
   return [...undecided, ...ended, ...(reads ? newest(confirmations.all(), "read") : [])];
 }
 
-/** What does not fit any more is left out from the end; at least one change is told. */
+/** Truncates the list to fit a frame, keeping at least one change. */
 function withinFrame(changes: readonly ChangeDescription[], withReads: boolean): ChangeDescription[] {
   const told: ChangeDescription[] = [];
   let references = 0;

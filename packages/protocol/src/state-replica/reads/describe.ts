@@ -22,9 +22,9 @@ import { findVersion } from "../storage/versions.ts";
 const VERSIONS_MAX = 1_000;
 /** Records read for one description; what lies further back is not described. */
 const WALK_MAX = 20_000;
-/** Versions of ended changes read for one description, the newest. */
+/** Maximum versions of aborted changes per description. The newest are read. */
 const ENDED_MAX = 64;
-/** Descriptions in hand; asked for more, this member does not answer. */
+/** Maximum concurrent descriptions. Further requests get no response. */
 const DESCRIPTIONS_MAX = 32;
 
 type Description = Extract<ToConfigurationManager, { kind: "objectDescription" }>["versions"][number];
@@ -40,8 +40,8 @@ const describe = (
 };
 
 /**
- * C1 is computed again from the bytes on the disk: the point is to show what is really there. The chain is read from its
- * newest version back; it ends early where a record is damaged.
+ * C1 is recomputed from the bytes on disk, to show what is really stored. The chain is read from the newest version
+ * backwards, and ends early at a damaged record.
  */
 export function describeObject(replica: Replica, step: Step, to: ServerName, message: DescribeObjectMessage): void {
   const { query, object, numbers } = message;
@@ -81,7 +81,7 @@ interface Wanted {
   readonly bytesOf: Digest | undefined;
 }
 
-/** One record after the other; one that cannot be read is left out. */
+/** Reads the records one at a time, skipping unreadable ones. */
 function readEnded(
   replica: Replica,
   step: Step,
@@ -116,15 +116,15 @@ function readEnded(
 }
 
 interface ChainVisitor {
-  /** Newest first. False: enough. */
+  /** Called newest first. Return false to stop. */
   readonly visit: (version: Description) => boolean;
   readonly ended: (step: Step) => void;
 }
 
-/** Reads one record of the chain after the other, each from the disk; nothing but the visitor's notes stays in memory. */
+/** Reads the chain from disk one record at a time. Only what the visitor keeps stays in memory. */
 function walkChain(replica: Replica, step: Step, { object, bytesOf }: Wanted, { visit, ended }: ChainVisitor): void {
   let read = 0;
-  /** `candidates`: records one of which wrote the version sought, in the request `sought` where that is known. */
+  /** One of the `candidates` wrote the wanted version. `sought` is its request, if known. */
   const readNext = (now: Step, candidates: readonly RecordNumber[], sought: RequestId | undefined): void => {
     const [number, ...others] = candidates;
     if (number === undefined || ++read > WALK_MAX) {

@@ -16,7 +16,7 @@ import { bytesOfVersion, findVersion } from "../storage/versions.ts";
 
 const WAIT_MS = 1_000;
 const WAITING_PER_SENDER_MAX = 1_024;
-/** Characters of fetches that wait: nothing about them is known to be genuine, and each may be as large as a frame. */
+/** Limit on characters in waiting fetches, which are unauthenticated and may each be as large as a frame. */
 const WAITING_CHARACTERS_PER_SENDER_MAX = 16 * 1024 * 1024;
 /** Characters of values in one answer; the rest is asked for again. */
 const ANSWER_CHARACTERS_MAX = LIMITS.frameBytesMax / 4;
@@ -65,7 +65,7 @@ export function retryFetches(replica: Replica, step: Step): void {
 export const receiveFetch = (replica: Replica, step: Step, from: ServerName, message: FetchMessage): void =>
   answerWithRecords(replica, step, from, message, step.now + WAIT_MS);
 
-/** Judged again from the beginning when the objects have been read: an epoch may have ended meanwhile. */
+/** Starts over once the objects are loaded, because an epoch may have ended meanwhile. */
 function answerWithRecords(replica: Replica, step: Step, from: ServerName, message: FetchMessage, until: number): void {
   const answer = (later: Step, needs: Needs) => answerFetch(replica, later, from, message, until, needs);
   withRecords(replica, step, answer, { sender: from });
@@ -152,8 +152,8 @@ function inScope(
 }
 
 /**
- * Every object asked for is logged. One that the operation may not touch with the ticket's input denies the whole fetch: no
- * right server asks for it (drill A10).
+ * Logs every requested object. One that the operation may not touch with the ticket's input denies the whole fetch,
+ * because no correct server asks for it (drill A10).
  */
 function logAccesses(
   replica: Replica,

@@ -22,13 +22,13 @@ import { FingerprintTable } from "../storage/fingerprint-table.ts";
 import { ObjectTable } from "../storage/object-table.ts";
 
 const FORMAT = "redoubt state replica checkpoint 5";
-/** The same without the changes that have ended: they are unknown then. */
+/** The previous format, which lacks the list of aborted changes. */
 const FORMAT_BEFORE = "redoubt state replica checkpoint 4";
-/** With more of undecided changes in memory there is none until some are decided. */
+/** No checkpoint is taken while pending changes exceed this size. */
 const UNDECIDED_BYTES_MAX = 32 * 1024 * 1024;
 const LIST_MAX = 1_000_000;
 
-/** Undefined while too much is undecided. */
+/** Undefined while the pending changes are too large. */
 export function takeCheckpoint(replica: Replica): Checkpoint | undefined {
   const { store, journal } = replica;
   if (store.undecidedBytes > UNDECIDED_BYTES_MAX) return undefined;
@@ -42,7 +42,7 @@ export function takeCheckpoint(replica: Replica): Checkpoint | undefined {
   return { through: journal.next, parts: [writer.finish(), ...store.requests.parts(), ...store.objects.table.parts()] };
 }
 
-/** Into a replica that has taken nothing in yet. Throws on bytes that are no checkpoint of this version. */
+/** Restores into a fresh replica. Throws if the bytes are not a checkpoint of this version. */
 export function restoreCheckpoint(replica: Replica, parts: readonly Uint8Array[], through: RecordNumber): void {
   const { store, journal } = replica;
   const reader = new ByteReader(parts[0] ?? new Uint8Array());
@@ -69,8 +69,8 @@ export function restoreCheckpoint(replica: Replica, parts: readonly Uint8Array[]
 }
 
 /**
- * Whether two checkpoints stand for the same state. The index of request ids is compared by its size alone: the places
- * of its entries depend on how it grew.
+ * Whether two checkpoints hold the same state. The request ID index is compared by size only, because its layout
+ * depends on how it grew.
  */
 export function isSameState(one: Checkpoint, other: Checkpoint): boolean {
   const tables = 1 + FingerprintTable.partCount;
@@ -103,7 +103,7 @@ function readEpoch(reader: ByteReader): EpochDescription {
   return { epoch, holder, faultsTolerated, members, wanted: reader.list(() => reader.text(), LIST_MAX) };
 }
 
-/** False for one that was only looked at. */
+/** False for a cluster whose state was only created by a lookup. */
 const isTouched = ({ opened, promised }: ClusterState): boolean => opened.epoch > 0 || promised > 0;
 
 /** Epochs are shared by many clusters: each is written once. */

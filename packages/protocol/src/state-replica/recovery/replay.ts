@@ -16,7 +16,7 @@ import { entryOf } from "../storage/change-entry.ts";
 import type { StateReplicaDurable } from "../types.ts";
 
 export class Replaying {
-  /** The first damaged record; what follows is passed over. */
+  /** The first damaged record. Everything after it is skipped. */
   #damagedAt: RecordNumber | undefined;
 
   take(replica: Replica, record: StateReplicaDurable | DamagedRecord): void {
@@ -29,7 +29,7 @@ export class Replaying {
     }
   }
 
-  /** Whatever is sent later waits until the new name is durable. */
+  /** Later messages wait until the new identity is durable. */
   ended(replica: Replica, step: Step): void {
     const from = this.#damagedAt;
     if (from === undefined) return;
@@ -68,16 +68,16 @@ function replay(replica: Replica, durable: StateReplicaDurable | DamagedRecord, 
     case "promise":
       applyPromise(replica, durable);
       return;
-    // Where records were given up that can be read after all, or that a checkpoint stands for, so much the better.
+    // Abandoned records that are readable after all, or covered by a checkpoint, do no harm.
     case "identity":
       rename(replica, durable);
       return;
     case "fence":
       store.fence(durable.requestId, number);
       return;
-    // Kept for people; a re-test does without.
+    // Kept for forensics. A retest does not need it.
     case "accesses":
-    // Passed over by whoever calls.
+    // The caller skips these.
     case "damaged":
       return;
     default:

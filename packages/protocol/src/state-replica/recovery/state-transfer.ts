@@ -11,16 +11,16 @@ import type { ClusterTable } from "../storage/clusters.ts";
 /** Bytes fetched from other members per second, where nothing else is configured. */
 export const TRANSFER_BYTES_PER_SECOND = 32 * 1024 * 1024;
 
-/** How a replica came to hold what it holds. */
+/** The progress of a replica's state transfer. */
 export interface TransferView {
-  /** `member`: of some epoch; `gathering`: of none yet. */
+  /** `member`: of at least one epoch. `gathering`: still catching up. */
   readonly state: "gathering" | "member";
   /** Changes fetched from other members since this journal began, and their bytes. */
   readonly changes: number;
   readonly bytes: number;
   /**
-   * From this process's start without a journal until it was a member; undefined for one that started with its journal.
-   * While old decisions are taken in, the replica is once more whatever it was then, so only a value that stays counts.
+   * Time from starting without a journal to becoming a member; undefined if it started with its journal. Applying old
+   * decisions briefly restores old memberships, so only the final value counts.
    */
   readonly gatheredInMs: number | undefined;
 }
@@ -72,11 +72,11 @@ export class Transfer {
   }
 }
 
-/** What tells the masters which journal this is. */
+/** The message field that identifies this journal to the masters. */
 export const reportsIdentity = ({ journal: { identity } }: Replica): { readonly identity?: string } =>
   identity === "" ? {} : { identity };
 
-/** A journal without a name is empty (or older than names are): whatever is sent waits until the name is durable. */
+/** Gives an identity to a journal that is empty or predates identities. Messages wait until it is durable. */
 export function nameJournal(replica: Replica, step: Step): void {
   const { journalIdentity } = replica.configuration;
   if (replica.journal.identity !== "" || journalIdentity === undefined) return;

@@ -16,7 +16,7 @@ export class DamageReports {
   found = 0;
   repaired = 0;
 
-  /** Numbers grow across restarts, so that events of two lives of one journal are told apart. */
+  /** Numbers increase across restarts, so that events from different processes on one journal stay distinct. */
   add(event: Omit<DamageEvent, "number" | "at">, now: number, wall: number): void {
     this.#lastNumber = Math.max(this.#lastNumber + 1, Math.floor(wall));
     this.#events.push({ ...event, number: this.#lastNumber, at: Math.floor(wall) });

@@ -14,7 +14,7 @@ import type { StateReplicaDurable } from "../types.ts";
 
 const ASK_AGAIN_MS = 100;
 const TIMEOUT_MS = 3_000;
-/** Damaged places remembered; beyond, the disk is not worth repairing. */
+/** Limit on tracked corrupt records. Beyond it, the disk is not worth repairing. */
 const DAMAGED_MAX = 4_096;
 
 interface Trial {
@@ -29,11 +29,11 @@ interface Wanted {
 }
 
 export class Repairs {
-  /** Those of earlier passes that were not repaired are still in. */
+  /** Includes unrepaired records from earlier passes. */
   readonly #damaged = new Set<RecordNumber>();
-  /** Places that were tried with what is in memory, in this pass. */
+  /** Records for which a repair from memory was tried in this pass. */
   readonly #tried = new Set<RecordNumber>();
-  /** Decided changes for which no place took what another member sent, in this pass. */
+  /** Decided changes that another member supplied in this pass but that fitted no corrupt record. */
   readonly #missing = new Set<Digest>();
   #wanted: Wanted | undefined;
   #supplied: Digest | undefined;
@@ -41,7 +41,7 @@ export class Repairs {
   #isTrying = false;
   #peerTurn = 0;
 
-  /** Nobody sends the change without which the sweep cannot go on. */
+  /** No member supplies the change that the sweep needs to continue. */
   hasGivenUp = false;
 
   /** True while the sweep has to wait. */
@@ -49,7 +49,7 @@ export class Repairs {
     return this.#wanted !== undefined || this.#isTrying;
   }
 
-  /** What is tried, or was last, came from another member. */
+  /** True if the current or last repair used a change from another member. */
   get isSupplied(): boolean {
     return this.#supplied !== undefined;
   }
@@ -72,7 +72,7 @@ export class Repairs {
     return this.#damaged.has(number);
   }
 
-  /** A pass ended; what is known to be damaged stays known. */
+  /** Resets after a pass. Known corrupt records stay tracked. */
   clear(): void {
     this.#wanted = undefined;
     this.hasGivenUp = false;
@@ -89,12 +89,12 @@ export class Repairs {
     report(replica, step, "found", number, knownChange(replica, number)?.record);
   }
 
-  /** Some records were read without a fault. */
+  /** Stops tracking records that were read intact. */
   read(isIntact: (number: RecordNumber) => boolean): void {
     for (const number of this.#damaged) if (isIntact(number)) this.#damaged.delete(number);
   }
 
-  /** Tries the place with what this process has in memory, once. */
+  /** Tries once to repair the record from memory. */
   tryKnown(replica: Replica, step: Step, number: RecordNumber): void {
     if (this.#tried.has(number)) return;
     this.#tried.add(number);
@@ -129,18 +129,18 @@ export class Repairs {
     if (peer !== undefined) put(step, send("state-replica", peer, message));
   }
 
-  /** The wanted change is here. */
+  /** Called when the wanted change has arrived. */
   found(): void {
     this.#supplied = this.#wanted?.change.digest;
     this.#wanted = undefined;
   }
 
-  /** The change that was found, with `parents` as they were journalled with it here: tries it in every damaged place. */
+  /** Tries the supplied change, with `parents` as journalled here, at every corrupt position. */
   supplied(replica: Replica, step: Step, record: ChangeRecord, parents: readonly (RequestId | null)[]): void {
     if (this.#supplied) this.#missing.add(this.#supplied);
     this.#trials = [...this.#damaged].flatMap((number) => trialsOf(number, record, parents));
     this.#tryNext(step);
-    // Nothing is damaged, and yet the change is not there: other bytes are in its place, with a right checksum.
+    // No record is corrupt, yet the change is missing: other bytes with a valid checksum are in its place.
     if (!this.#isTrying) report(replica, step, "found", -1, record);
   }
 
@@ -150,7 +150,7 @@ export class Repairs {
     if (trial) put(step, { kind: "repairRecord", number: trial.number, record: trial.record });
   }
 
-  /** False: it was not asked for, or not any more. */
+  /** Returns false if this repair is not outstanding. */
   answered(replica: Replica, step: Step, number: RecordNumber, ok: boolean): boolean {
     const trial = this.#trials[0];
     if (!this.#isTrying || trial?.number !== number) return false;

@@ -16,22 +16,22 @@ import type { StateReplicaConfiguration } from "../types.ts";
 import { Repairs } from "./repairs.ts";
 import type { SweepNews, SweepOrder, SweepPlan } from "./sweep-reader.ts";
 
-/** A sweep ends near the end of the journal, or when it has followed its growth for so long. */
+/** A sweep ends near the end of the journal, or after following this much growth. */
 const GROWTH_FACTOR = 1.25;
 const GROWTH_RECORDS = 8_192;
 const TAIL_RECORDS = 1_024;
 const REPORT_PAUSE_MS = 2;
-/** A reader that says nothing for so long (its disk hangs) is given up. */
+/** A reader that is silent for this long (a hung disk) is abandoned. */
 const READER_TIMEOUT_MS = 10 * 60_000;
 export const SCRUB_BYTES_PER_SECOND = 4 * 1024 * 1024;
-/** Rate of a replica that serves nobody yet, and its pause between passes. */
+/** Scrub rate of a replica that is not a member yet, and its pause between passes. */
 const CATCH_UP_BYTES_PER_SECOND = 64 * 1024 * 1024;
 const CATCH_UP_PAUSE_MS = 300;
-/** One that has just started has others waiting for it: no pass for so long, or half a period. */
+/** No pass for this long (or half a period) after a start, while others are waiting for the replica. */
 const SETTLING_MS = 10 * 60_000;
 const SPREAD_STEPS = 8;
 const SUSPECT_PAUSE_MS = 100;
-/** After a pass that left something damaged or unread the next one comes after so long, or after so many times what it took. */
+/** After a pass that left corrupt or unread records, the next starts after this delay or multiple of its duration. */
 const RETRY_MS = 5 * 60_000;
 const RETRY_PASSES = 10;
 
@@ -39,17 +39,17 @@ interface Pass {
   readonly number: number;
   readonly since: number;
   readonly startedAt: number;
-  /** Somebody needs what it finds, or its end. */
+  /** Something is waiting for the pass's findings or its completion. */
   readonly isExpedited: boolean;
   share: number;
   readonly shares: number;
-  /** Names the present sweep in orders and news. */
+  /** Identifies the current sweep in commands and results. */
   sweep: number;
   /** The sweep follows the journal's growth as far as this. */
   limit: RecordNumber;
   heardAt: number;
   bytes: number;
-  /** Damaged records of the present stretch that were not yet tried with what is in memory. */
+  /** Corrupt records in the current range for which a repair from memory has not been tried. */
   untried: RecordNumber[];
   isMended: boolean;
   reportAt: number;
@@ -85,13 +85,13 @@ export class Scrub {
         now + Math.max(untilNext(replica.configuration, scrubPeriodMs, wall), Math.min(SETTLING_MS, scrubPeriodMs / 2));
   }
 
-  /** After an epoch was installed: who is wanted as a member does not wait for the period. */
+  /** After an epoch is installed: a replica that is wanted as a member scrubs without waiting for the period. */
   hasten({ store, configuration }: Replica, now: number): void {
     if (configuration.scrubPeriodMs !== undefined && store.clusters.isWanted())
       this.#dueAt = Math.min(this.#dueAt, now + CATCH_UP_PAUSE_MS);
   }
 
-  /** Somebody needed this record and could not have it: look soon instead of at the next period. */
+  /** A needed record was unreadable, so scrub soon instead of waiting for the next period. */
   suspect(replica: Replica, step: Step, number: RecordNumber): void {
     if (replica.configuration.scrubPeriodMs === undefined || this.repairs.knows(number)) return;
     this.#isExpedited = true;
@@ -130,7 +130,7 @@ export class Scrub {
   #begin(replica: Replica, step: Step): void {
     const isWanted = replica.store.clusters.isWanted();
     if (replica.stream.slots.size > 0 && isWanted) {
-      // Still gathering: what is not here yet cannot be compared.
+      // Still catching up, and missing data cannot be compared.
       this.#dueAt = step.now + CATCH_UP_PAUSE_MS;
       return;
     }
@@ -187,7 +187,7 @@ export class Scrub {
     return Math.max(leastMs, Math.min(retryMs, untilNext(configuration, scrubPeriodMs, wall)));
   }
 
-  /** What the reader has to say. */
+  /** Handles a result from the reader. */
   heard(replica: Replica, step: Step, sweep: number, news: SweepNews): void {
     const pass = this.#pass;
     if (!pass || pass.sweep !== sweep) return;
@@ -236,7 +236,7 @@ export class Scrub {
     this.#goOn(replica, step, pass);
   }
 
-  /** Tries damaged records with what is in memory; when nothing is left to wait for, the stretch is taken. */
+  /** Tries to repair corrupt records from memory, then has the range processed once no repair is outstanding. */
   #goOn(replica: Replica, step: Step, pass: Pass): void {
     while (!this.repairs.isBusy && pass.untried.length > 0)
       this.repairs.tryKnown(replica, step, pass.untried.shift() as RecordNumber);
@@ -250,12 +250,12 @@ export class Scrub {
     const pass = this.#pass;
     if (!this.repairs.answered(replica, step, number, ok) || !pass) return;
     pass.heardAt = step.now;
-    // What another member supplied is with the reader already; only what was in memory has to be read.
+    // The reader already has a change that another member supplied. Only repairs from memory need a reread.
     pass.isMended ||= ok && !this.repairs.isSupplied;
     this.#goOn(replica, step, pass);
   }
 
-  /** Another member's changes: the one that is wanted is proved by its digest. */
+  /** Accepts the wanted change from another member if it matches its digest. */
   offer(replica: Replica, step: Step, records: readonly ChangeRecord[]): void {
     const { wanted } = this.repairs;
     if (!this.#pass || !wanted) return;
@@ -308,8 +308,8 @@ function planOf({ journal, store, configuration }: Replica, { share, shares, isE
 }
 
 /**
- * Passes begin at certain times of the wall clock, other ones at each member: so a server that is started again every
- * day is scrubbed as often as the others, without remembering anything, and members do not read all at once.
+ * Passes start at fixed wall-clock times that differ per member. A server that restarts daily is thus scrubbed as often
+ * as the others without keeping state, and members do not all read at once.
  */
 function untilNext({ self }: StateReplicaConfiguration, periodMs: number, wall: number): number {
   return periodMs - ((wall + periodMs * spreadOf(self)) % periodMs);

@@ -6,12 +6,12 @@ import type { Hasher, RecordNumber } from "../../core.ts";
 import { type Stretch, type SweepNews, SweepReader, type SweepStep } from "./sweep-reader.ts";
 import type { StateReplicaDurable, SweepEffect } from "../types.ts";
 
-/** Short, so that a journal of a few hundred records has many. */
+/** Small, so that a journal of a few hundred records has many ranges. */
 const STRETCH_RECORDS = 32;
 
 export class SweepHost {
   readonly #hasher: Hasher;
-  /** Undefined: damaged. */
+  /** Returns undefined for a corrupt record. */
   readonly #read: (number: RecordNumber) => StateReplicaDurable | undefined;
   #reader: SweepReader | undefined;
   #sweep = 0;
@@ -21,7 +21,7 @@ export class SweepHost {
     this.#read = read;
   }
 
-  /** Undefined where there is nothing to say. */
+  /** Returns undefined if the command has no result. */
   order({ sweep, order }: SweepEffect): SweepNews | undefined {
     if (order.kind === "begin") {
       this.#sweep = sweep;

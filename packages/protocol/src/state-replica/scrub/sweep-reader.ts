@@ -18,27 +18,27 @@ const OBJECTS_PER_REPORT = 256;
 export interface SweepPlan {
   /** Records below this number. */
   readonly through: RecordNumber;
-  /** Objects are dealt out among so many sweeps; this one recomputes C2 of those of one share. */
+  /** Objects are partitioned among `shares` sweeps. This one recomputes C2 for partition `share`. */
   readonly share: number;
   readonly shares: number;
   /** Object clusters whose changes have to be there; all where absent. */
   readonly keeps?: readonly ObjectClusterNumber[];
-  /** Not read: nothing rests on them. */
+  /** Skipped, because nothing depends on them. */
   readonly abandoned: readonly AbandonedRecords[];
-  /** There is so much time, and the machine has other things to do; absent: somebody waits for the end. */
+  /** Time over which to spread the work, to spare the machine. Absent if something is waiting for the result. */
   readonly withinMs?: number;
   readonly bytesPerSecondMax: number;
 }
 
 export type SweepOrder =
   | { readonly kind: "begin"; readonly plan: SweepPlan }
-  /** Take the records of the stretch; `again`: some were written anew since they were read. */
+  /** Process the range's records. `again`: some were rewritten since they were read. */
   | { readonly kind: "take"; readonly again: boolean }
-  /** The change that was lacking, as another member has it. */
+  /** The missing change, from another member. */
   | { readonly kind: "supply"; readonly record: ChangeRecord }
   /** The journal has grown. */
   | { readonly kind: "read"; readonly through: RecordNumber }
-  /** Tell C2 of some more objects. */
+  /** Return the C2 of the next objects. */
   | { readonly kind: "report" }
   | { readonly kind: "end" };
 
@@ -49,7 +49,7 @@ export interface ObjectChecksum {
 }
 
 export type SweepNews =
-  /** Read and checked; none of its records was taken yet. */
+  /** A range was read and checked, but not yet processed. */
   | {
       readonly kind: "stretch";
       readonly first: RecordNumber;
@@ -59,7 +59,7 @@ export type SweepNews =
     }
   /** A decision names a change that was not read. */
   | { readonly kind: "lacks"; readonly change: ChangeName }
-  /** By which requests the versions were written that the supplied change continues: as journalled with it. */
+  /** The requests that wrote the supplied change's parent versions, as journalled with it. */
   | { readonly kind: "supplied"; readonly parents: readonly (RequestId | null)[] }
   | { readonly kind: "reached"; readonly next: RecordNumber }
   | {
@@ -71,15 +71,15 @@ export type SweepNews =
     }
   /** There is no memory for so many objects. */
   | { readonly kind: "overfull" }
-  /** It is still there, and leaves the machine to others. */
+  /** A heartbeat while the reader is throttled. */
   | { readonly kind: "resting" }
-  /** The journal cannot be read, or its reader has ended. */
+  /** The journal cannot be read, or its reader has exited. */
   | { readonly kind: "failed"; readonly reason: string };
 
-/** Records that lie one behind the other, read and checked together. */
+/** A range of consecutive records, read and checked together. */
 export interface Stretch {
   readonly first: RecordNumber;
-  /** The number behind its last record. */
+  /** The number after its last record. */
   readonly next: RecordNumber;
   readonly bytes: number;
   readonly damaged: readonly RecordNumber[];
@@ -89,7 +89,7 @@ export interface Stretch {
 
 export type SweepStep =
   | { readonly kind: "told"; readonly news: SweepNews }
-  /** Wants the stretch that begins with this record and ends below `through`. */
+  /** Requests the range that starts at this record and ends below `through`. */
   | { readonly kind: "wants"; readonly from: RecordNumber; readonly through: RecordNumber };
 
 const told = (news: SweepNews): SweepStep => ({ kind: "told", news });
@@ -135,7 +135,7 @@ export class SweepReader {
     }
   }
 
-  /** What it wanted. */
+  /** Supplies the requested range. */
   take(stretch: Stretch): SweepStep {
     this.#stretch = stretch;
     const { first, next, bytes } = stretch;

@@ -18,7 +18,7 @@ import type { Hasher } from "../../core.ts";
 import { digestChange, extendC2, passDigest, summarize } from "../../digests.ts";
 import type { StateReplicaDurable } from "../types.ts";
 
-/** Where an object's chain of verified versions has come to. */
+/** The current end of an object's chain of verified versions. */
 export interface ObjectChain {
   readonly number: number;
   readonly c2: Digest;
@@ -31,19 +31,19 @@ interface PendingChange {
   readonly writes: readonly { readonly object: string; readonly number: number; readonly c1: Digest }[];
 }
 
-/** Changes read and not yet decided; twice what a member keeps undecided, so that only dead ones are forgotten. */
+/** Limit on pending changes: twice what a member keeps, so that only aborted ones are evicted. */
 const PENDING_MAX = 65_536;
 
 export type SweepStep =
   | { readonly kind: "taken" }
-  /** The record cannot be taken before this change is there: {@link Sweep.supply} it. */
+  /** The record cannot be processed without this change: {@link Sweep.supply} it. */
   | { readonly kind: "lacks"; readonly change: ChangeName };
 
 const TAKEN: SweepStep = { kind: "taken" };
 
 export interface SweepRules {
   readonly hasher: Hasher;
-  /** False: the objects' C2 is left to another sweep (what they hold is checked all the same). */
+  /** False if another sweep computes the object's C2. Its contents are checked anyway. */
   readonly isInShare: (object: string) => boolean;
   /** True for changes that this member has to hold. */
   readonly mustHold: (clusters: readonly number[]) => boolean;
@@ -51,7 +51,7 @@ export interface SweepRules {
 
 export class Sweep {
   readonly chains = new Map<string, ObjectChain>();
-  /** Some version's number does not follow: the decisions on this disk are not those that were made. */
+  /** A version number is out of sequence, so the decisions on this disk differ from those that were made. */
   isBroken = false;
   readonly #rules: SweepRules;
   readonly #pending = new Map<Digest, PendingChange>();
@@ -77,7 +77,7 @@ export class Sweep {
     this.#hold(record);
   }
 
-  /** By which requests the versions were written that the change continues, where this sweep knows: as journalled with it. */
+  /** The requests that wrote the change's parent versions, as journalled with it, as far as this sweep knows. */
   parentsOf(record: ChangeRecord): (RequestId | null)[] {
     return record.writes.map(({ object, parent }) =>
       parent.number === 0 ? null : (this.chains.get(object)?.writer ?? null),

@@ -29,7 +29,7 @@ export interface AbortedChange {
   readonly executionServer: ServerName;
   /** Milliseconds since 1970. */
   readonly admittedAt: number;
-  /** Where its bytes are. */
+  /** The journal record that holds its bytes. */
   readonly record: RecordNumber;
   readonly end: ChangeEnd;
   readonly writes: readonly VersionReference[];
@@ -65,14 +65,14 @@ class BoundedList {
 export class AbortedChanges {
   readonly #failed = new BoundedList();
   readonly #others = new BoundedList();
-  /** Changes that an epoch was opened to end, because acceptance tests found them wrong. */
+  /** Changes that failed acceptance tests, and for whose abort an epoch was opened. */
   readonly #condemned = new RecentKeys<Digest>(FAILED_MAX);
 
   condemn(changes: readonly ChangeName[]): void {
     for (const { digest } of changes) this.#condemned.add(digest);
   }
 
-  /** `dropped`: what one decision took away, last accepted first; `cause` is that of those that continue no other of them. */
+  /** `dropped`: the changes that one decision aborted, newest first. `cause` applies to those that follow no other. */
   add(dropped: readonly ChangeEntry[], cause: "unsettled" | "overtaken", { slot, at }: SlotDecisions): void {
     const gone = new Set<Digest>();
     for (const entry of [...dropped].reverse()) {

@@ -3,7 +3,7 @@ import type { ChangeRecord, ChangeSummary, Digest, RequestId, StoredVersion, Ver
 import type { Hasher, RecordNumber } from "../../core.ts";
 import { digestChange, summarize } from "../../digests.ts";
 
-/** Where a change was journalled, and by which requests the versions it continues were written. */
+/** A change's journal record number, and the requests that wrote its parent versions. */
 export interface ChangePlace {
   readonly number: RecordNumber;
   /** One per write; null where it creates the object, or where the object is not kept here. */
@@ -20,7 +20,7 @@ export interface ChangeEntry {
   readonly place: ChangePlace | undefined;
   /** Rough size in memory. */
   readonly bytes: number;
-  /** Dropped once verified; made again where it is needed. */
+  /** Dropped once verified, and recomputed on demand. */
   summary: ChangeSummary | undefined;
   status: "undecided" | "verified" | "dropped";
   verdict: Verdict | undefined;
@@ -51,13 +51,13 @@ export function newEntry(
   };
 }
 
-/** The same from a record alone: its digests are computed. */
+/** Builds an entry from a record alone, computing its digests. */
 export function entryOf(hasher: Hasher, record: ChangeRecord, place: ChangePlace | undefined): ChangeEntry {
   const summary = summarize(hasher, record);
   return newEntry(digestChange(hasher, summary), record, summary, place);
 }
 
-/** Of a record that was read back from behind the verified head. */
+/** Builds the entry of a verified change that was read back from the journal. */
 export function verifiedEntry(hasher: Hasher, record: ChangeRecord, place: ChangePlace): ChangeEntry {
   const entry = entryOf(hasher, record, place);
   entry.status = "verified";
@@ -76,7 +76,7 @@ export function versionAt(entry: ChangeEntry, index: number): StoredVersion | un
   return { object, number, epoch, parent, bytes, requestId: requestIdOf(entry), c1 };
 }
 
-/** Strings and objects of a record without its values. */
+/** Estimated memory overhead of a record, without its values. */
 const RECORD_BYTES = 4_096;
 const ITEM_BYTES = 512;
 

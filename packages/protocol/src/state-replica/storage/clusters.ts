@@ -11,7 +11,7 @@ export interface EpochDescription {
   readonly holder: ServerName;
   readonly members: readonly ServerName[];
   readonly faultsTolerated: number;
-  /** Whom the epoch was opened for, where that is not its members. */
+  /** The members wanted for the epoch, if they differ from the actual ones. */
   readonly wanted?: readonly ServerName[];
 }
 
@@ -21,7 +21,7 @@ export interface ClusterState {
   readonly cluster: ObjectClusterNumber;
   /** The newest epoch decided; changes of older epochs are refused from then on. */
   opened: EpochDescription;
-  /** The newest epoch whose settlement was taken in: the only one changes are accepted in. */
+  /** The newest epoch whose settlement was applied. Changes are accepted only in this one. */
   installed: EpochDescription;
   /** Nothing of an epoch below this is accepted any more. */
   promised: Epoch;
@@ -29,7 +29,7 @@ export interface ClusterState {
   readBarrier: Epoch;
   verifiedHead: Digest;
   undecided: Digest[];
-  /** Serial of the last change accepted or passed over in the installed epoch. */
+  /** Serial of the last change accepted or skipped in the installed epoch. */
   lastSerial: number;
 }
 
@@ -44,7 +44,7 @@ export class ClusterTable {
   readonly #self: ServerName;
   readonly #keepsEverything: boolean;
 
-  /** `keepsEverything`: whoever the members are, this replica gathers the state of all clusters, so that it can become one. */
+  /** `keepsEverything`: this replica keeps the state of all clusters, member or not, so that it can become one. */
   constructor(self: ServerName, keepsEverything = false) {
     this.#self = self;
     this.#keepsEverything = keepsEverything;
@@ -82,7 +82,7 @@ export class ClusterTable {
     return false;
   }
 
-  /** True when this replica is to become a member: of a newest epoch it is wanted in and has no seat. */
+  /** True if some cluster's newest epoch wants this replica as a member and does not have it yet. */
   isWanted(): boolean {
     let seen: EpochDescription | undefined;
     for (const { opened } of this.#states.values()) {
@@ -93,7 +93,7 @@ export class ClusterTable {
     return false;
   }
 
-  /** True when this replica keeps the cluster: as a member by its newest epoch or the one still installed, or anyway. */
+  /** True if this replica keeps the cluster: it is a member of the newest or installed epoch, or keeps everything. */
   isMine(cluster: ObjectClusterNumber): boolean {
     if (this.#keepsEverything) return true;
     const state = this.#states.get(cluster);
@@ -102,14 +102,14 @@ export class ClusterTable {
     );
   }
 
-  /** The clusters of which that is so; undefined: all there are. */
+  /** The clusters that it keeps; undefined means all. */
   kept(): ObjectClusterNumber[] | undefined {
     return this.#keepsEverything ? undefined : [...this.#states.keys()].filter((cluster) => this.isMine(cluster));
   }
 
   /**
-   * At the start: what was judged in the epochs installed so far is forgotten, so that read-only requests are not
-   * confirmed in them, and their holders' changes are held until the next epoch.
+   * A restart forgets what was judged in the installed epochs. Read-only requests are therefore not confirmed in them,
+   * and their holders' changes are held until the next epoch.
    */
   restarted(): void {
     for (const state of this.#states.values()) {

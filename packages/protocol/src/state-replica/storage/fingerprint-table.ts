@@ -25,7 +25,7 @@ const WORD = 0x1_0000_0000;
 /** Numbers have 40 bits. */
 const NUMBER_MAX = 256 * WORD - 1;
 
-/** The hash of a digest (64 hexadecimal digits) is its beginning. */
+/** The hash of a digest (64 hexadecimal digits) is its prefix. */
 export const hashOfDigest = (digest: string): Hash => ({
   high: numberInDigest(digest, 0, 8),
   low: numberInDigest(digest, 8, 8),
@@ -37,7 +37,7 @@ const fingerprintOf = ({ low }: Hash): number => low >>> 8 || 1;
 /** Slots of 64 bits: fingerprint (24) and number (8 + 32). A slot whose fingerprint is 0 is free. */
 class Partition {
   count = 0;
-  /** Somebody else reads the bytes: they are copied before the next write. */
+  /** The bytes are shared, and must be copied before the next write. */
   shared = false;
   #tags: Uint32Array;
   #lows: Uint32Array;
@@ -62,7 +62,7 @@ class Partition {
     this.count++;
   }
 
-  /** Moves everything into arrays of its own of this capacity. */
+  /** Rehashes into new, unshared arrays of this capacity. */
   #become(capacity: number): void {
     const tags = this.#tags;
     const lows = this.#lows;
@@ -87,7 +87,7 @@ class Partition {
     this.#lows[slot] = low;
   }
 
-  /** Appends the numbers under this fingerprint, oldest or not. */
+  /** Appends the numbers under this fingerprint, in no particular order. */
   collect(fingerprint: number, into: number[]): void {
     let slot = this.#homeOf(fingerprint);
     for (let tag = this.#tags[slot]; tag !== 0 && tag !== undefined; tag = this.#tags[slot]) {
@@ -101,7 +101,7 @@ export class FingerprintTable {
   readonly #partitions: Partition[];
   #size = 0;
 
-  /** `parts`: what {@link parts} gave once. They are copied. */
+  /** `parts`: an earlier result of {@link parts}. They are copied. */
   constructor(parts?: readonly Uint8Array[]) {
     if (!parts) {
       this.#partitions = Array.from({ length: PARTITIONS }, () => new Partition());
@@ -143,7 +143,7 @@ export class FingerprintTable {
     return this.#partitions[high >>> 24] as Partition;
   }
 
-  /** The table as bytes that stay as they are while the table goes on. */
+  /** A copy-on-write snapshot of the table's bytes. */
   parts(): Uint8Array[] {
     return this.#partitions.map((partition) => {
       partition.shared = true;

@@ -28,7 +28,7 @@ export interface ObjectVersion {
   readonly status: VersionStatus;
 }
 
-/** Records that are needed and not in memory. Whoever leaves something here has done nothing else. */
+/** Records that are needed but not in memory. Code that adds one must have had no other effect. */
 export type Needs = Set<RecordNumber>;
 
 /** Undefined: needed records are missing. */
@@ -39,7 +39,7 @@ interface Pending {
   readonly stored: StoredVersion;
 }
 
-/** Strings of a version without its value. */
+/** Estimated memory overhead of a version, without its value. */
 const VERSION_BYTES = 1_024;
 
 export const referenceTo = ({ object, number, epoch, c1 }: StoredVersion): VersionReference => ({
@@ -105,7 +105,7 @@ export class ObjectStore {
     return { version: stored };
   }
 
-  /** What a change written now must name as the parent. Nothing has to be read for it. */
+  /** The parent that a change written now must name. Needs no disk read. */
   newestReference(object: string): VersionReference {
     const version = this.#pending.get(object)?.at(-1)?.stored ?? this.#heads.get(object);
     if (version) return referenceTo(version);
@@ -123,7 +123,7 @@ export class ObjectStore {
     return row === undefined ? undefined : this.#table.writerOf(row);
   }
 
-  /** Back within the budget. */
+  /** Evicts cached versions beyond the budget. */
   trim(): void {
     this.#heads.trim();
   }
@@ -133,7 +133,7 @@ export class ObjectStore {
     return this.#pending.get(object)?.map(({ stored }) => stored) ?? [];
   }
 
-  /** The version that this change makes lies over the others now. What it continues was checked by whoever accepted it. */
+  /** Appends the change's version as the newest. Admission has already checked its parent. */
   append(entry: ChangeEntry, index: number): void {
     const stored = versionAt(entry, index);
     assert(stored, "a change has this write");
@@ -145,7 +145,7 @@ export class ObjectStore {
     else this.#pending.set(stored.object, [{ entry, stored }]);
   }
 
-  /** The change's version, the oldest pending one, is the newest verified one now. `verdict`: {@link passDigest} of the change. */
+  /** Marks the change's version, the oldest pending one, as verified. `verdict`: the change's {@link passDigest}. */
   verify(entry: ChangeEntry, index: number, verdict: Digest): void {
     const { object } = entry.record.writes[index] ?? {};
     assert(object !== undefined && entry.place, "a journalled change has this write");
@@ -173,7 +173,7 @@ export class ObjectStore {
     if (pending.length === 0) this.#pending.delete(object);
   }
 
-  /** The same with who made them. */
+  /** Like {@link pendingOf}, with the change and server that made each version. */
   undecidedOf(object: string): ObjectVersion[] {
     return (this.#pending.get(object) ?? []).map(({ entry, stored }) => ({
       stored,

@@ -17,7 +17,7 @@ import {
 import type { RecordNumber } from "../../core.ts";
 import { FingerprintTable, hashOfDigest } from "./fingerprint-table.ts";
 
-/** Number of a row, from 0; stays the object's. */
+/** A row number, from 0. An object keeps its row permanently. */
 export type Row = number;
 
 /** The newest verified version of an object. */
@@ -79,7 +79,9 @@ export class ObjectTable {
   readonly #pages: Page[];
   #size: number;
 
-  /** `parts`: what {@link parts} gave once, with `size`. They are kept and not written to: a page is copied at its first write. */
+  /**
+   * `parts`: an earlier result of {@link parts}, taken at `size`. Pages are shared, and copied on their first write.
+   */
   constructor(size = 0, parts: readonly Uint8Array[] = []) {
     this.#size = size;
     this.#rows = new FingerprintTable(parts.length > 0 ? parts.slice(0, FingerprintTable.partCount) : undefined);
@@ -138,7 +140,7 @@ export class ObjectTable {
     return row;
   }
 
-  /** This is now the newest verified version of the object. `known`: its row, where the caller has found it. */
+  /** Sets the object's newest verified version. `known`: its row, if the caller has already found it. */
   set(id: Digest, { record, version, epoch, c1, c2, writer }: NewestVersion, known = this.find(id)): void {
     const row = known ?? this.#add(id);
     const page = this.#writable(row);
@@ -178,14 +180,14 @@ export class ObjectTable {
     return readDigest(this.#page(row).writers, row % ROWS_PER_PAGE) as string as RequestId;
   }
 
-  /** The table as bytes that stay as they are while the table goes on; to be restored with today's {@link size}. */
+  /** A copy-on-write snapshot of the table's bytes. Restore it with the current {@link size}. */
   parts(): Uint8Array[] {
     for (const page of this.#pages) page.shared = true;
     return [...this.#rows.parts(), ...this.#pages.map((page) => page.bytes)];
   }
 }
 
-/** Bytes that begin their buffer, as the columns of a page do. */
+/** Returns bytes that span their whole buffer, as a page's columns require. Copies only if necessary. */
 const ownBytes = (part: Uint8Array): Uint8Array<ArrayBuffer> =>
   part.buffer instanceof ArrayBuffer && part.byteOffset === 0 && part.buffer.byteLength === part.length
     ? new Uint8Array(part.buffer)

@@ -4,11 +4,7 @@
  * periodic rehashing.
  */
 
-/**
- * A cache with a budget: what was used longest ago goes first. It forgets only when told to, at the end of a step, so that
- * what was found in memory once is there for the whole step. The order of use is a list beside the map: to move an entry within a
- * map is to build the map anew every so often.
- */
+/** A cache entry, linked into the list in order of use. */
 interface Slot<Key, Value> {
   readonly key: Key;
   value: Value;

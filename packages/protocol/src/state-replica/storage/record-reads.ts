@@ -11,13 +11,13 @@ import type { StateReplicaDurable } from "../types.ts";
 import type { Needs } from "./object-store.ts";
 import type { KnownRecord } from "./store.ts";
 
-/** Work whose records are being read at the same time. */
+/** Maximum tasks whose records are being read at the same time. */
 const ACTIVE_MAX = 256;
-/** Bytes of records held for waiting work above which no more work is begun. */
+/** No further task starts while this many bytes are pinned for waiting tasks. */
 const PINNED_BYTES_MAX = 64 * 1024 * 1024;
 const WAITING_MAX = 16_384;
 const WAITING_PER_SENDER_MAX = 1_024;
-/** Records one piece of work may need. */
+/** Maximum records per task. */
 const NEEDS_MAX = 4_096;
 const OTHER_RECORD_BYTES = 4_096;
 
@@ -32,9 +32,9 @@ interface Work {
 }
 
 export interface ReadOptions {
-  /** Whose work this is, if it is to be limited. */
+  /** The sender that the task counts against, if it is limited. */
   readonly sender?: ServerName;
-  /** A record could not be read, or there is too much waiting. */
+  /** Called if a record could not be read, or too many tasks are waiting. */
   readonly failed?: (step: Step) => void;
 }
 
@@ -56,14 +56,14 @@ export class RecordReads {
     return this.#active + this.#queue.size;
   }
 
-  /** Reads from the disk, whatever is in memory; `reading` is called with the record, or undefined if it is damaged. */
+  /** Reads from disk, bypassing caches. `reading` gets the record, or undefined if it is corrupt. */
   readFresh(step: Step, number: RecordNumber, reading: Reading): void {
     const token = `fresh ${++this.#tokens}`;
     this.#fresh.set(token, reading);
     put(step, { kind: "readRecord", number, token, fresh: true });
   }
 
-  /** False: too much is waiting, or too much is needed; nothing will happen. */
+  /** Returns false, and does nothing, if too many tasks are waiting or too many records are needed. */
   wait(
     replica: Replica,
     step: Step,
@@ -167,8 +167,8 @@ export class RecordReads {
 }
 
 /**
- * Does `work` once all records it needs are in memory. It is called again from its beginning each time some have come;
- * whenever it leaves something in `needs` it must have done nothing else.
+ * Runs `work` once all records that it needs are in memory. It is restarted whenever records arrive, so a call that
+ * adds to `needs` must have no other effect.
  */
 export function withRecords(
   replica: Replica,

@@ -27,11 +27,11 @@ import { FingerprintTable, hashOfDigest } from "./fingerprint-table.ts";
 import { type Needs, ObjectStore } from "./object-store.ts";
 import { RecentlyUsed } from "./recently-used.ts";
 
-/** What the masters decide about undecided changes in a settlement must fit into one message among them. */
+/** A settlement's command, which lists the pending changes, must fit in one message between masters. */
 const UNDECIDED_SETTLED_BYTES_MAX = 3_600_000;
-/** Undecided changes are in memory as a whole. */
+/** Pending changes are held in memory in full. */
 const UNDECIDED_BYTES_MAX = 128 * 1024 * 1024;
-/** Digests of changes verified lately: what an execution server may still believe to be a tip. */
+/** Digests of recently verified changes, which an execution server may still take for a tip. */
 const VERIFIED_DIGESTS_MAX = 16_384;
 const FENCES_MAX = 16_384;
 
@@ -58,7 +58,7 @@ export type KnownRecord = ChangeEntry | Exclude<StateReplicaDurable, { readonly 
 
 const isChange = (record: KnownRecord | undefined): record is ChangeEntry => record !== undefined && "digest" in record;
 
-/** What was put where, so that it is taken away from there whatever the membership is then. */
+/** Where a change was inserted, so that it is removed from the same places even if the membership changes. */
 interface Insertion {
   readonly clusters: readonly ObjectClusterNumber[];
   readonly writes: readonly number[];
@@ -68,11 +68,11 @@ export class ReplicaStore {
   readonly clusters: ClusterTable;
   readonly objects: ObjectStore;
   readonly ended = new AbortedChanges();
-  /** Records that somebody's work in hand needs (`record-reads.ts`). */
+  /** Records that a waiting task needs (`record-reads.ts`). */
   readonly pinned = new Map<RecordNumber, KnownRecord>();
   readonly #hasher: Hasher;
   readonly #application: Pick<ApplicationPort, "clusterOf">;
-  /** Request ids of verified changes, and fenced ones → the records that say so. */
+  /** Request IDs of verified changes and fences → their journal records. */
   #requests = new FingerprintTable();
   /** In the order of acceptance. */
   readonly #undecided = new Map<Digest, ChangeEntry>();
@@ -119,7 +119,7 @@ export class ReplicaStore {
     return this.pinned.get(number) ?? this.#recent.get(number);
   }
 
-  /** A record that was read back; undefined when it is none that is looked up by number. */
+  /** Converts a record read from disk to its in-memory form, and caches it if it is a change. */
   adopt(number: RecordNumber, durable: StateReplicaDurable): KnownRecord {
     if (durable.kind !== "accepted" && durable.kind !== "fetched") return durable;
     const known = this.known(number);
@@ -129,7 +129,7 @@ export class ReplicaStore {
     return entry;
   }
 
-  /** At the end of a step: caches go back within their budgets. What a step found in memory stays there until then. */
+  /** Evicts beyond the cache budgets at the end of a step. Until then, whatever the step found stays in memory. */
   trim(): void {
     this.#recent.trim();
     this.objects.trim();
@@ -189,7 +189,7 @@ export class ReplicaStore {
     return false;
   }
 
-  /** `number`: the record that says so. */
+  /** `number` is the fence's journal record. */
   fence(requestId: RequestId, number: RecordNumber): void {
     this.#recentFences.add(requestId);
     this.#requests.add(hashOfDigest(requestId), number);
@@ -272,7 +272,7 @@ export class ReplicaStore {
     this.#keep(entry.place.number, entry);
   }
 
-  /** Drops these changes and whatever follows them in any cluster; returns all that went, last accepted first. */
+  /** Aborts these changes and their successors in any cluster. Returns all of them, newest first. */
   drop(digests: Iterable<Digest>): ChangeEntry[] {
     const doomed = this.#withFollowers(digests);
     if (doomed.size === 0) return [];

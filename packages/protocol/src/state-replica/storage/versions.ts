@@ -7,7 +7,7 @@ import { type ChangeEntry, versionAt } from "./change-entry.ts";
 import type { Needs, Newest, ObjectVersion } from "./object-store.ts";
 import type { ReplicaStore } from "./store.ts";
 
-/** Versions a walk goes back; what lies further back is asked for by nobody honest. */
+/** Maximum versions to walk back. No honest server asks for older ones. */
 const WALK_MAX = 64;
 /** Index objects are rewritten by many requests, also while a shadow run's worker starts. */
 const INDEX_WALK_MAX = 512;
@@ -16,8 +16,8 @@ const isVersion = (stored: StoredVersion, reference: VersionReference): boolean 
   stored.number === reference.number && stored.epoch === reference.epoch && stored.c1 === reference.c1;
 
 /**
- * The version of exactly this identity and C1, whatever its status; `version: undefined` when it is not stored here (or
- * lies far back). Undefined: records are missing.
+ * The version with exactly this identity and C1, whatever its status. `version` is undefined if it is not stored here
+ * or is too old. The result is undefined if records must be loaded first.
  */
 export function findVersion(store: ReplicaStore, reference: VersionReference, needs: Needs): Newest {
   const { object, number } = reference;
