@@ -9,7 +9,7 @@ const idOf = (client: string, key: string, operation = "put", input: Digest = in
   computeRequestId(nodeHasher, client, key, operation, input);
 
 describe("a request id", () => {
-  it("of one client is never that of another, however the texts are cut", () => {
+  it("of one client never equals another's, however the strings are split", () => {
     expect(idOf("a", "bc")).not.toBe(idOf("ab", "c"));
     expect(idOf("alice", "k", "put")).not.toBe(idOf("alice", "kput", ""));
     const text = fc.string({ maxLength: 12, unit: fc.constantFrom("a", "b", "\u0000", "\u0001", "ä") });
@@ -23,7 +23,7 @@ describe("a request id", () => {
     );
   });
 
-  it("is another with another input, operation or key", () => {
+  it("differs for another input, operation or key", () => {
     const ids = [
       idOf("alice", "k"),
       idOf("alice", "k", "get"),

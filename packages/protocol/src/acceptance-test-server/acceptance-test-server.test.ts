@@ -96,7 +96,7 @@ function deposit(key = "a"): { record: ChangeRecord; before: StoredVersion[] } {
 }
 
 describe("an acceptance test server", () => {
-  it("tests what t+1 members name, on versions that prove right, and tells regulator and masters", () => {
+  it("tests a change that t+1 members name, on checked versions, and reports to regulator and masters", () => {
     const server = new Server();
     const { record, before } = deposit();
     const digest = digestOf(record);
@@ -117,7 +117,7 @@ describe("an acceptance test server", () => {
     ]);
   });
 
-  it("gives the test what t+1 members say was fetched from them, and nothing that one says alone", () => {
+  it("passes the test only the accesses that t+1 members report", () => {
     const server = new Server();
     const { record, before } = deposit();
     const digest = digestOf(record);
@@ -138,7 +138,7 @@ describe("an acceptance test server", () => {
     ]);
   });
 
-  it("takes no forged record, input, or version, and asks the next member after 100 ms", () => {
+  it("rejects a forged record, input or version, and asks the next member after 100 ms", () => {
     const server = new Server();
     const { record, before } = deposit();
     const digest = digestOf(record);
@@ -164,7 +164,7 @@ describe("an acceptance test server", () => {
     expect(server.tests()).toHaveLength(1);
   });
 
-  it("believes the masters about who the members are, not a ticket", () => {
+  it("takes the membership from the masters, not from a ticket", () => {
     const server = new Server();
     const { record } = deposit();
     const clusters = record.ticket.body.clusters.map((entry) => ({
@@ -216,7 +216,7 @@ describe("an acceptance test server", () => {
     expect(server.core.candidateCount).toBe(0);
   });
 
-  it("tests for an audit whatever the masters have decided, tells the regulator alone, and forgets it then", () => {
+  it("runs an audit despite the masters' decision, reports only to the regulator, then forgets it", () => {
     const server = new Server();
     const { record, before } = deposit();
     const digest = digestOf(record);
@@ -236,7 +236,7 @@ describe("an acceptance test server", () => {
     expect(server.core.candidateCount).toBe(0);
   });
 
-  it("tells the masters, too, once members vote to it for another reason than the audit (simulator seed 574)", () => {
+  it("also reports to the masters once members vote outside the audit (simulator seed 574)", () => {
     const server = new Server();
     const { record, before } = deposit();
     const digest = digestOf(record);
@@ -250,7 +250,7 @@ describe("an acceptance test server", () => {
     expect(server.sent("state-master", "report").length).toBeGreaterThan(0);
   });
 
-  it("asks for an audited record only so often: one member's word begins an audit, and no decision ends it", () => {
+  it("limits fetches for an audit, which one member can start and no decision ends", () => {
     const server = new Server();
     const { record } = deposit();
     const vote = {
@@ -267,7 +267,7 @@ describe("an acceptance test server", () => {
     expect(server.sent("state-replica", "fetchRecord").length).toBeLessThanOrEqual(50);
   });
 
-  it("keeps only so much of what one member names, whatever it votes for, and all that others do", () => {
+  it("limits the memory that one member's votes use, and keeps the others' votes", () => {
     const server = new Server();
     const { record, before } = deposit();
     server.vote(MEMBERS[0], record);
@@ -304,7 +304,7 @@ describe("an acceptance test server", () => {
     expect(server.core.candidateCount).toBe(1);
   });
 
-  it("tests again when the test died, but not for ever", () => {
+  it("retries a crashed test a limited number of times", () => {
     const server = new Server();
     const { record, before } = deposit();
     const digest = digestOf(record);
@@ -317,7 +317,7 @@ describe("an acceptance test server", () => {
     expect(server.sent("traffic-regulator", "acceptance")).toMatchObject([{ verdict: { kind: "unable" } }]);
   });
 
-  it("lets a faulty member push out only its own votes", () => {
+  it("lets a faulty member evict only its own votes", () => {
     const server = new Server();
     const { record } = deposit("honest");
     server.vote(MEMBERS[0], record);

@@ -3,7 +3,7 @@ import { planDegreeChange } from "./degree-plan.ts";
 import { countForFaults, degreeStatus } from "./degree-status.ts";
 import { type Placement, placeServers, type ServerComponent } from "./placement.ts";
 
-describe("what a degree is worth", () => {
+describe("the fault tolerance of a degree", () => {
   test("masters tolerate f of 2f+1 crashes and need a majority", () => {
     expect(degreeStatus("state-master", 3, 3, true)).toMatchObject({
       quorum: 2,
@@ -14,17 +14,17 @@ describe("what a degree is worth", () => {
     expect(degreeStatus("state-master", 5, 2, true)).toMatchObject({ faultsToleratedNow: 0, live: 2 });
   });
 
-  test("replicas tolerate t of 2t+1 in any way and need t+1", () => {
+  test("replicas tolerate t of 2t+1 Byzantine faults and need t+1", () => {
     expect(degreeStatus("state-replica", 5, 5, true)).toMatchObject({ quorum: 3, faultsToleratedNow: 2 });
     expect(degreeStatus("state-replica", 3, 2, true)).toMatchObject({ quorum: 2, faultsToleratedNow: 0 });
   });
 
-  test("acceptance tests count like the replicas they run beside, and like a farm where they have servers", () => {
+  test("acceptance tests count like replicas when collocated, and like a pool on their own servers", () => {
     expect(degreeStatus("acceptance-test-server", 3, 3, true)).toMatchObject({ quorum: 2, faultsToleratedNow: 1 });
     expect(degreeStatus("acceptance-test-server", 3, 3, false)).toMatchObject({ quorum: 1, faultsToleratedNow: 2 });
   });
 
-  test("a farm without quorum works with one", () => {
+  test("a pool without a quorum works with one server", () => {
     expect(degreeStatus("execution-server", 3, 1, true)).toMatchObject({ quorum: 1, faultsToleratedNow: 0 });
     expect(degreeStatus("execution-server", 3, 0, true).faultsToleratedNow).toBe(0);
   });
@@ -54,7 +54,7 @@ describe("a plan", () => {
   const plan = (target: number, live = 3) =>
     planDegreeChange({ component: "execution-server", target, nodes, wanted, placement, live, collocated: true });
 
-  test("upwards starts what is missing and touches nothing else", () => {
+  test("to scale up starts the missing servers and touches nothing else", () => {
     const { steps, availability, blockers } = plan(5);
     expect(steps.map(({ action, server, liveAfter }) => `${action} ${server} ${liveAfter}`)).toEqual([
       "start execution-server-4 4",
@@ -64,14 +64,14 @@ describe("a plan", () => {
     expect(blockers).toEqual([]);
   });
 
-  test("downwards drains before it stops, the highest numbers", () => {
+  test("to scale down drains the highest-numbered servers before it stops them", () => {
     expect(plan(2).steps.map(({ action, server, liveAfter }) => `${action} ${server} ${liveAfter}`)).toEqual([
       "drain execution-server-3 3",
       "stop execution-server-3 2",
     ]);
   });
 
-  test("without slots has no steps and says how many are missing and what helps", () => {
+  test("without free slots has no steps, and reports the shortfall and the remedy", () => {
     const { steps, blockers, availability } = plan(8);
     expect(steps).toEqual([]);
     expect(availability.ok).toBe(false);
@@ -79,11 +79,11 @@ describe("a plan", () => {
     expect(blockers[0]?.remedy).toContain("ask for 6");
   });
 
-  test("that would leave nobody working is blocked", () => {
+  test("that would leave no working server is blocked", () => {
     expect(plan(1, 1).blockers).toHaveLength(1);
   });
 
-  test("may take away exactly the one that does not work, and not the one that does", () => {
+  test("may remove the failed server, but not the working one", () => {
     const managers = { "configuration-manager": 2 };
     const placed = placeServers(nodes, managers, []);
     if (!placed.ok) throw new Error("two managers fit");
@@ -108,7 +108,7 @@ describe("a plan", () => {
     expect(plan(3).warnings[0]).toContain("nothing would change");
   });
 
-  describe("of servers that keep state", () => {
+  describe("for stateful servers", () => {
     const replicas = { "state-replica": 5 };
     const placed = placeServers(nodes, replicas, []);
     if (!placed.ok) throw new Error("five servers fit");
@@ -124,14 +124,14 @@ describe("a plan", () => {
         down,
       });
 
-    test("takes no working member from a group with a dead one, and says who is dead", () => {
+    test("removes no working member from a group with a failed one, and names the failed one", () => {
       expect(planFor(3, []).blockers).toEqual([]);
       const [blocker] = planFor(3, ["state-replica-2"]).blockers;
       expect(blocker?.sentence).toMatch(/^state-replica-2 does not work: without state-replica-4, state-replica-5 /);
       expect(blocker?.remedy).toBe("Have state-replica-2 running first: redoubt server start state-replica-2");
     });
 
-    test("may take the dead ones away, and add others beside them", () => {
+    test("may remove failed members, or add others beside them", () => {
       expect(planFor(3, ["state-replica-5"]).blockers).toEqual([]);
       expect(planFor(6, ["state-replica-1"]).blockers).toEqual([]);
     });

@@ -82,8 +82,8 @@ const facts: RegulatorFact[] = [
   { kind: "quarantineChanged", requestId, state: "released", order: "1/ada" },
 ];
 
-describe("what facts mean for people", () => {
-  test("every event of every fact is in the catalogue, whatever text a client put into it", () => {
+describe("the outcome of a regulator event", () => {
+  test("is always a catalogued feed event, whatever text a client supplied", () => {
     for (const fact of facts)
       for (const event of outcome(fact).events) {
         const parsed = feedEventSchema.safeParse({ ...event, number: 1, at: "2026-01-01T00:00:00.000Z" });
@@ -91,7 +91,7 @@ describe("what facts mean for people", () => {
       }
   });
 
-  test("a discarded server opens one incident for its process, and its conviction closes that one", () => {
+  test("a discarded server opens one incident per process, closed when the fault is confirmed", () => {
     const opened = outcome(discard).report;
     expect(opened).toMatchObject({ severity: "warning", subject: "execution-server-1" });
     const closed = outcome({
@@ -119,7 +119,7 @@ describe("what facts mean for people", () => {
     expect(outcome(quarantined).exonerates?.requestId).toBe(requestId);
   });
 
-  test("an acceptance test that is suspect blames nobody and calls for people", () => {
+  test("a suspect acceptance test blames nobody and raises a critical incident", () => {
     const { report, events } = outcome(tripped);
     expect(report?.severity).toBe("critical");
     expect(report?.text).toContain("redoubt app rollback (to version bbbbbbbbbbbb)");

@@ -17,8 +17,8 @@ const failed = (number: number, minutes: number, change: Partial<CountedFailures
   ...change,
 });
 
-describe("what failures recommend", () => {
-  test("as many faults as there were within an hour, with who and when", () => {
+describe("the recommended fault tolerance", () => {
+  test("is the most failures within one hour, with the servers and the time", () => {
     expect(adviseDegree([failed(1, 50), failed(3, 70), failed(2, 300)], 7)).toEqual({
       faults: 2,
       together: ["state-replica-1", "state-replica-3"],
@@ -27,7 +27,7 @@ describe("what failures recommend", () => {
     });
   });
 
-  test("one where nothing failed, or never two within an hour, however often one did", () => {
+  test("is one if nothing failed, or no two servers failed within an hour", () => {
     expect(adviseDegree([], 7)).toMatchObject({
       faults: 1,
       sentence: "No failures so far: tolerate 1.",
@@ -45,7 +45,7 @@ describe("what failures recommend", () => {
     expect(adviseDegree([often, failed(2, 116)], 7).faults).toBe(1);
   });
 
-  test("no more than is possible, and says so", () => {
+  test("is capped at the maximum, and says so", () => {
     const { faults, sentence } = adviseDegree([failed(1, 0), failed(2, 1), failed(3, 2)], 2);
     expect(faults).toBe(2);
     expect(sentence).toBe(
@@ -53,7 +53,7 @@ describe("what failures recommend", () => {
     );
   });
 
-  test("nothing for those that were discarded: an attacker would decide how many servers run", () => {
+  test("ignores discarded servers, so that an attacker cannot control the cluster's size", () => {
     const discarded = [1, 2, 3].map((number) => failed(number, number, { cause: DISCARDED }));
     expect(adviseDegree(discarded, 7).faults).toBe(1);
   });

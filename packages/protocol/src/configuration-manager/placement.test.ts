@@ -39,7 +39,7 @@ describe("placement", () => {
     expect(nodeOf("traffic-regulator-1")).not.toBe(nodeOf("configuration-manager-1"));
   });
 
-  it("moves nothing that runs when a degree grows, and takes the highest numbers away when it shrinks", () => {
+  it("moves no running server on scale-up, and removes the highest numbers on scale-down", () => {
     const before = place(wanted);
     const grown = place({ ...wanted, "execution-server": 5 }, before);
     expect(grown).toEqual(expect.arrayContaining(before));
@@ -53,7 +53,7 @@ describe("placement", () => {
     expect(result).toEqual({ ok: false, error: { component: "execution-server", missing: 3 } });
   });
 
-  it("places again what ran on a node that is gone", () => {
+  it("reassigns the servers of a node that is gone", () => {
     const before = place(wanted);
     const after = place(wanted, before, nodes.slice(1));
     expect(after).toHaveLength(11);

@@ -42,7 +42,7 @@ const next = ({ asked = [], periodHours = 24, leeway, without }: Options) =>
   });
 
 describe("the next process to be replaced", () => {
-  it("has somebody stand in first, where its group would tolerate no fault without it", () => {
+  it("gets a temporary server first if its group would otherwise tolerate no fault", () => {
     expect(next({})).toEqual({ kind: "standIn", component: "state-replica" });
     const there: Leeway = { now: 2, byDesign: 2, standIns: "there" };
     expect(next({ leeway: { "state-replica": there } })).toEqual({ kind: "renew", server: "state-replica-2" });
@@ -50,7 +50,7 @@ describe("the next process to be replaced", () => {
     expect(next({ leeway: { "state-replica": away } })).toMatchObject({ server: "configuration-manager-1" });
   });
 
-  it("is one that a person asked for, whatever its age, and the manager last", () => {
+  it("is one that an administrator requested, whatever its age, with the manager last", () => {
     expect(next({ asked: ["execution-server-1"] })).toEqual({ kind: "renew", server: "execution-server-1" });
     const single = { asked: ["configuration-manager-1", "traffic-regulator-1"], periodHours: 0 };
     expect(next(single)).toEqual({ kind: "standIn", component: "traffic-regulator" });
@@ -60,7 +60,7 @@ describe("the next process to be replaced", () => {
     });
   });
 
-  it("is a backup of the manager before the manager itself, which knows what was asked for", () => {
+  it("is a backup manager before the active one, which holds the requests", () => {
     const managers = [of("configuration-manager", 1, 50), of("configuration-manager", 2, 40)];
     const asked = new Set(managers.map(({ server }) => server));
     const leewayOf = (): Leeway => ({ now: 1, byDesign: 1, standIns: "possible" });
@@ -73,13 +73,13 @@ describe("the next process to be replaced", () => {
     });
   });
 
-  it("is of the component for which others stand in, until that is through; then they go", () => {
+  it("belongs to the component with temporary servers until it is done; then they are removed", () => {
     const leeway: Record<string, Leeway> = { "state-replica": { now: 2, byDesign: 2, standIns: "there" } };
     expect(next({ leeway, asked: ["execution-server-1"] })).toMatchObject({ server: "state-replica-2" });
     expect(next({ leeway, periodHours: 50 })).toEqual({ kind: "standDown", component: "state-replica" });
   });
 
-  it("goes without anybody standing in where there is no room, while one may be missing", () => {
+  it("gets no temporary server if there is no capacity and the group can spare one", () => {
     const standIns = { because: "2 more slots are needed than the nodes have free." };
     const full = { "state-replica": { now: 1, byDesign: 1, standIns } };
     expect(next({ leeway: full })).toEqual({ kind: "renew", server: "state-replica-2" });
@@ -91,7 +91,7 @@ describe("the next process to be replaced", () => {
     });
   });
 
-  it("waits for a person where there is a single one and nobody to stand in", () => {
+  it("waits for an administrator if it is the only server and no temporary one is possible", () => {
     const leeway = { "traffic-regulator": { ...SINGLE, standIns: { because: "there is no free slot" } } };
     const options = { leeway, periodHours: 10, without: "configuration-manager" } as const;
     const regulator = [of("traffic-regulator", 1, 20)];
@@ -104,7 +104,7 @@ describe("the next process to be replaced", () => {
     expect(next({ ...options, asked: ["traffic-regulator-1"] })).toMatchObject({ server: "traffic-regulator-1" });
   });
 
-  it("is none while all are young or nothing is to be replaced by age", () => {
+  it("is none if all are young or replacement by age is off", () => {
     expect(next({ periodHours: 100 })).toEqual({ kind: "nothing" });
     expect(next({ periodHours: 0 })).toEqual({ kind: "nothing" });
   });

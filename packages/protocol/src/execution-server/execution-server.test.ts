@@ -5,7 +5,7 @@ import { digestOf, genesisOrder, MEMBERS, order } from "../testing/toy.test-supp
 import { deposit, serverWith } from "./server.test-support.ts";
 
 describe("an execution", () => {
-  it("gets everything declared from the members, t+1 of them, and its change goes to every member", () => {
+  it("fetches every declared object from t+1 members, and sends its change to every member", () => {
     const server = serverWith(1, 2);
     server.dispatch(order({ from: 1, to: 2, amount: 5 }));
     server.answerFetches([MEMBERS[0]]);
@@ -53,7 +53,7 @@ describe("an execution", () => {
     });
   });
 
-  it("believes no single member, and no bytes that do not have their C1", () => {
+  it("trusts no single member, and no bytes that do not match their C1", () => {
     const server = serverWith(1);
     server.dispatch(deposit(1, "a"));
     const fetch = server.sent("state-replica", "fetch")[0]?.message.fetch ?? "";
@@ -76,7 +76,7 @@ describe("an execution", () => {
     expect(server.executions()).toMatchObject([{ provided: [{ bytes: "100" }] }]);
   });
 
-  it("asks members again every 100 ms, and gives up when nobody waits for it any more", () => {
+  it("retries a fetch every 100 ms, and gives up after the timeout", () => {
     const server = serverWith(1);
     server.dispatch(deposit(1, "a"));
     server.wait(250);
@@ -86,7 +86,7 @@ describe("an execution", () => {
     expect(server.failures()).toMatchObject([{ reason: "stale" }]);
   });
 
-  it("that lost a conflict runs again, in line", () => {
+  it("that lost a conflict is queued and runs again", () => {
     const server = serverWith(1);
     server.dispatch(deposit(1, "a"));
     server.answerFetches();
@@ -99,7 +99,7 @@ describe("an execution", () => {
     expect(others).toHaveLength(3);
     server.finish(first, { "account/1": 101 });
     for (const execution of others) server.finish(execution, { "account/1": 101 });
-    // One runs again at a time, on what the one before it wrote.
+    // They rerun one at a time, each on the previous one's writes.
     expect(server.executions()).toHaveLength(5);
     for (const value of [102, 103, 104]) server.finish(server.last(), { "account/1": value });
     expect(server.executions()).toHaveLength(7);
@@ -107,7 +107,7 @@ describe("an execution", () => {
     expect(server.changes().map((record) => record.serial)).toEqual([1, 2, 3, 4]);
   });
 
-  it("ends without writes when it is refused by the application, and is journalled all the same", () => {
+  it("that the application refuses has no writes, but is still journalled", () => {
     const server = serverWith(1);
     server.dispatch(deposit(1, "a"));
     server.answerFetches();
@@ -149,7 +149,7 @@ describe("an execution", () => {
     expect(server.changes()).toEqual([]);
   });
 
-  it("too large fails as oversize", () => {
+  it("that is too large fails as oversize", () => {
     const server = serverWith(1);
     server.dispatch(deposit(1, "a"));
     server.answerFetches();
@@ -167,7 +167,7 @@ describe("an execution", () => {
 });
 
 describe("a dispatch", () => {
-  it("that comes again changes nothing: one ticket, one change", () => {
+  it("that is repeated changes nothing: one ticket, one change", () => {
     const server = serverWith(1);
     const request = deposit(1, "a");
     server.dispatch(request);
@@ -178,11 +178,11 @@ describe("a dispatch", () => {
     server.finish(server.last(), { "account/1": 101 });
     server.dispatch(request);
     expect(server.changes()).toHaveLength(1);
-    // On its way a moment ago to three members, it is not sent again.
+    // It was just sent to three members, so it is not resent.
     expect(server.sent("state-replica", "change")).toHaveLength(3);
   });
 
-  it("that failed says so again when it comes again", () => {
+  it("that failed reports the failure again when repeated", () => {
     const server = serverWith(1);
     const request = deposit(1, "a");
     server.dispatch(request);
@@ -210,7 +210,7 @@ describe("a dispatch", () => {
     ]);
   });
 
-  it("is taken although the own clock is an hour ahead of the regulator's", () => {
+  it("is accepted although the local clock is an hour ahead of the regulator's", () => {
     const server = serverWith(1);
     server.now = 1_000_000 + 3_600_000;
     server.dispatch(deposit(1, "a"));
@@ -219,7 +219,7 @@ describe("a dispatch", () => {
     expect(server.executions()).toHaveLength(1);
   });
 
-  it("of a newer epoch ends what was going on in the older one", () => {
+  it("of a newer epoch aborts the executions of the older one", () => {
     const server = serverWith(1);
     server.dispatch(deposit(1, "a"));
     server.answerFetches();
@@ -233,8 +233,8 @@ describe("a dispatch", () => {
   });
 });
 
-describe("a regulator whose place another one has taken", () => {
-  it("gets nothing done any more, and is told so", () => {
+describe("a deposed regulator", () => {
+  it("has its dispatches refused, and is notified", () => {
     const server = serverWith(1);
     server.dispatch(deposit(1, "a", { regulatorEpoch: 8 }));
     server.effects = [];

@@ -6,7 +6,7 @@ import { Server } from "./server.test-support.ts";
 
 const DEPTH = 6;
 
-/** Each request walks down pages of its own, and learns the next one only when it has the one before. */
+/** Each request walks its own pages, and learns of the next one only from the previous one. */
 const indexed: ApplicationPort = {
   ...toyApplication,
   clusterOf: () => 1,

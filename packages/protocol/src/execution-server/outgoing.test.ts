@@ -26,7 +26,7 @@ describe("a change", () => {
     expect(server.core.outgoingCount).toBe(0);
   });
 
-  it("is sent more and more rarely to a member that acknowledges nothing, and often again to one that does", () => {
+  it("is resent with back-off to a silent member, and promptly again once it acknowledges", () => {
     const { server } = sentChange();
     const times: number[] = [];
     for (let round = 1; round <= 20; round++) {
@@ -41,13 +41,13 @@ describe("a change", () => {
     expect(server.sent("state-replica", "change").map(({ to }) => to)).toEqual([MEMBERS[1]]);
   });
 
-  it("is sent again on demand, but no member can make a flood of it", () => {
+  it("is resent on demand, with a rate limit per member", () => {
     const { server } = sentChange();
     for (let count = 0; count < 100; count++) server.receive(MEMBERS[1], { kind: "resend", epoch: 2, fromSerial: 1 });
     expect(server.sent("state-replica", "change")).toHaveLength(1);
   });
 
-  it("refused by one member is not given up; by t+1 it is, and the clusters are fetched again", () => {
+  it("survives one refusal; after t+1 it is abandoned and the clusters are fetched again", () => {
     const { server, record } = sentChange();
     const { requestId } = record.ticket.body;
     const refusal = { kind: "refused", requestId, attempt: 1, reason: "obsolete-request" } as const;
@@ -68,7 +68,7 @@ describe("a change", () => {
     });
   });
 
-  it("is signed for within 20 ms, once for all that were sent meanwhile", () => {
+  it("is signed within 20 ms, in one batch with all changes sent meanwhile", () => {
     const { server, digest } = sentChange();
     server.dispatch(deposit(1, "b"));
     server.finish(server.last(), { "account/1": 102 });
@@ -99,7 +99,7 @@ describe("a shadow run", () => {
     expect(server.sent("state-replica", "fetch")).not.toEqual([]);
   });
 
-  it("that crashes tells the run's name", () => {
+  it("that crashes reports the run's name", () => {
     const server = serverWith(1);
     const { ticket, input } = deposit(1, "a");
     server.receive(REGULATOR, { kind: "shadowRun", run: "r", ticket, input, reads: [] });

@@ -25,7 +25,7 @@ const tallyOf = (...answers: (StoredVersion | null)[]): FetchTally => {
   return tally;
 };
 
-test("a version that t+1 members lack is not to be had any more (simulator seed 488): it became void", () => {
+test("a version that t+1 members lack is unavailable because it was aborted (simulator seed 488)", () => {
   expect(tallyOf(null).isHopeless).toBe(false);
   expect(tallyOf(null, null).isHopeless).toBe(true);
 });

@@ -5,7 +5,7 @@ import { endedBetween } from "./report-changes.ts";
 import { judgeServer, type ServerEvidence } from "./server-state.ts";
 
 describe("silence", () => {
-  test("of three periods makes suspect, of six down", () => {
+  test("means suspect after three periods and down after six", () => {
     expect([0, 1_499, 1_500, 2_999, 3_000].map((ms) => livenessAfter(ms, 500))).toEqual([
       "up",
       "up",
@@ -15,7 +15,7 @@ describe("silence", () => {
     ]);
   });
 
-  test("does not grow while the observer itself stood still", () => {
+  test("does not grow while the observer itself is paused", () => {
     const clock = new ObserverClock(250);
     const heardAt = clock.beat(1_000);
     clock.beat(1_250);
@@ -30,7 +30,7 @@ describe("silence", () => {
     expect(clock.beat(400) - start).toBe(400);
   });
 
-  test("is measured the same between two beats, and no further than the observer can know", () => {
+  test("is measured between beats too, up to the limit that the observer can know", () => {
     const clock = new ObserverClock(250);
     clock.beat(0);
     expect(clock.at(100)).toBe(100);
@@ -48,14 +48,14 @@ describe("a server", () => {
   });
   const stateOf = (change: Partial<ServerEvidence>): string => judgeServer(evidence(change)).state;
 
-  test("is up only when its process runs and says itself that it is ready", () => {
+  test("is up only when its process runs and reports that it is ready", () => {
     expect(stateOf({})).toBe("up");
     expect(stateOf({ health: { ready: false, silentMs: 0, periodMs: 1_000 } })).toBe("starting");
     expect(stateOf({ health: undefined, runningMs: 1_000 })).toBe("starting");
     expect(stateOf({ report: undefined })).toBe("unknown");
   });
 
-  test("that was stopped by a signal and one that was cut off or frozen are told apart", () => {
+  test("that was killed by a signal is distinguished from one that is partitioned or frozen", () => {
     const lastExit = { incarnation: "1", at: 0, cause: "signal SIGKILL" };
     expect(judgeServer(evidence({ report: { state: "exited", lastExit } }))).toEqual({
       state: "down",
@@ -68,17 +68,17 @@ describe("a server", () => {
     expect(stateOf({ health: { ready: true, silentMs: 4_000, periodMs: 1_000 } })).toBe("suspect");
   });
 
-  test("that was discarded is not up, whatever it says, until its process has ended", () => {
+  test("that was discarded is not up, whatever it reports, and is down once its process exits", () => {
     expect(stateOf({ discarded: true })).toBe("discarded");
     expect(stateOf({ discarded: true, report: { state: "exited" } })).toBe("down");
   });
 
-  test("that never reports is down in the end", () => {
+  test("that never reports is eventually down", () => {
     expect(stateOf({ health: undefined, runningMs: 60_000 })).toBe("down");
   });
 });
 
-describe("ends of processes", () => {
+describe("process exits", () => {
   const report = (change: Partial<ServerReport>): ServerReport => ({
     server: "execution-server-1",
     component: "execution-server",
@@ -110,12 +110,12 @@ describe("ends of processes", () => {
     expect(endedBetween(report({}), next)).toMatchObject([{ incarnation: "1.a", serial: "AA" }]);
   });
 
-  test("include every process in a row of quick ends, as far as reports tell", () => {
+  test("include every exit in a quick series, as far as the reports show", () => {
     const next = report({ incarnation: "1.c", lastExit: { ...lastExit, incarnation: "1.b" } });
     expect(endedBetween(report({}), next).map(({ incarnation }) => incarnation)).toEqual(["1.a", "1.b"]);
   });
 
-  test("are none while a process only changes its state", () => {
+  test("are not reported when a process only changes its state", () => {
     expect(endedBetween(report({}), report({ state: "isolated" }))).toEqual([]);
     expect(endedBetween(undefined, report({}))).toEqual([]);
   });

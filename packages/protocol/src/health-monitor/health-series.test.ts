@@ -4,14 +4,14 @@ import { HEALTH_RANGES, type HealthRange, type HealthRow, seriesOf, stepsOf } fr
 const noon = Date.UTC(2026, 0, 2, 12, 0, 30);
 const unknown = { cpu: null, memoryBytes: null, diskBytes: null, writeMs: null, requestMs: null, lagMs: null };
 
-test.each(Object.keys(HEALTH_RANGES) as HealthRange[])("%s ends with the last step that is over", (range) => {
+test.each(Object.keys(HEALTH_RANGES) as HealthRange[])("%s ends with the last complete step", (range) => {
   const { from, step, count } = stepsOf(range, noon);
   expect(from % step).toBe(0);
   expect(from + count * step).toBe(Math.floor(noon / 1_000 / step) * step);
   expect(count).toBeLessThanOrEqual(720);
 });
 
-test("a step of which nothing is known is a gap, between others and at both ends", () => {
+test("a step without data is a gap, in the middle and at both ends", () => {
   const steps = { from: 600, step: 60, count: 5 };
   const row = (subject: string, second: number, cpu: number): HealthRow => ({
     subject,

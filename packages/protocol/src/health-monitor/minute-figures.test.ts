@@ -5,7 +5,7 @@ const replica: HealthSubject = { subject: "state-replica-1", component: "state-r
 const nothing = { cpu: null, memoryBytes: null, diskBytes: null, writeMs: null, requestMs: null, lagMs: null };
 const calm = { ...replica, ...nothing, restarts: 0, renewals: 0 };
 
-test("a counter's figure is what it grew by, over the end of a minute as well", () => {
+test("a counter's figure is its increase, also across a minute boundary", () => {
   const figures = new MinuteFigures();
   figures.takeCounted(replica, "cpu", 1_000, 50_000);
   expect(figures.end()).toEqual([]);
@@ -17,7 +17,7 @@ test("a counter's figure is what it grew by, over the end of a minute as well", 
   expect(figures.end()).toEqual([]);
 });
 
-test("a process that began anew does not count backwards", () => {
+test("a restarted process does not count backwards", () => {
   const figures = new MinuteFigures();
   figures.takeCounted(replica, "writeMs", 900, 100);
   figures.takeCounted(replica, "writeMs", 930, 110);
@@ -26,14 +26,14 @@ test("a process that began anew does not count backwards", () => {
   expect(figures.end()).toEqual([{ ...calm, writeMs: 4 }]);
 });
 
-test("of values the highest of the minute, of requests the average", () => {
+test("gauges report the minute's maximum, and requests the average", () => {
   const figures = new MinuteFigures();
   for (const lagMs of [3, 41, 2]) figures.takeValue(replica, "lagMs", lagMs);
   for (const latencyMs of [10, 20, 60]) figures.takeRequests(replica, latencyMs);
   expect(figures.end()).toEqual([{ ...calm, lagMs: 41, requestMs: 30 }]);
 });
 
-test("a process that took the place of one that ended is told from one that was ordered", () => {
+test("a restart after an exit is distinguished from a planned replacement", () => {
   const figures = new MinuteFigures();
   for (const [order, name] of [
     ["a", "a.1"],
@@ -48,7 +48,7 @@ test("a process that took the place of one that ended is told from one that was 
   expect(figures.end()).toEqual([]);
 });
 
-test("what is no amount is not taken, whoever says it", () => {
+test("negative and non-finite values are ignored", () => {
   const figures = new MinuteFigures();
   for (const value of [Number.NaN, Number.POSITIVE_INFINITY, -1]) {
     figures.takeValue(replica, "diskBytes", value);
@@ -58,7 +58,7 @@ test("what is no amount is not taken, whoever says it", () => {
   expect(figures.end()).toEqual([]);
 });
 
-test("who is gone is forgotten, and there is an end to how many are known", () => {
+test("removed subjects are forgotten, and the number tracked is bounded", () => {
   const figures = new MinuteFigures();
   for (let number = 1; number <= 600; number++)
     figures.takeValue({ ...replica, subject: `state-replica-${number}` }, "lagMs", 1);

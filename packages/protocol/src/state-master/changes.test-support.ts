@@ -1,4 +1,4 @@
-/** Summaries of changes as members would make them, with right digests and masters' entries. */
+/** Change summaries as members would make them, with valid digests and masters' entries. */
 import {
   type ChangeSummary,
   type Digest,

@@ -11,7 +11,7 @@ const decision: Decision = {
 };
 
 describe("the decision stream", () => {
-  test("packed as its newest slots says where it begins, and has nothing older afterwards", () => {
+  test("packed as its newest slots records where it begins, and restores nothing older", () => {
     const stream = new DecisionStream();
     for (const slot of [2, 3, 5, 8]) stream.add(slot, slot, [decision]);
     stream.add(9, 9, []);
@@ -23,7 +23,7 @@ describe("the decision stream", () => {
     expect(restored.chunk(3)?.slots.map(({ slot }) => slot)).toEqual([5, 8]);
   });
 
-  test("packed with room for all its slots is the same afterwards", () => {
+  test("packed in full restores unchanged", () => {
     const stream = new DecisionStream();
     for (const slot of [2, 3, 5]) stream.add(slot, slot, [decision]);
     const restored = new DecisionStream();

@@ -34,7 +34,7 @@ interface Flight {
   readonly message: AnyMessage;
 }
 
-/** A member: accepts what the test gives it, reports it until labelled, promises, fences, follows. */
+/** A scripted member: accepts the test's changes, reports them until decided, promises, fences and follows. */
 export class ScriptedMember {
   readonly server: ServerName;
   isSilent = false;
@@ -214,7 +214,7 @@ export class MasterCluster {
     if (host.core) this.#step(host, { kind: "database", now: this.now, wall: this.now, appliedThrough });
   }
 
-  /** As the process around the core does: rows in order, those that are not here from a peer's database. */
+  /** Writes rows in order as the driver does, copying missing ones from a peer's database. */
   #runDatabase(host: MasterHost): void {
     if (!this.#hasDatabases || !host.isDatabaseUp || !host.core || this.now < host.databaseAt) return;
     host.databaseAt = this.now + 10;
@@ -324,7 +324,7 @@ export class MasterCluster {
       this.#fly(self, { component: effect.component, server: effect.to }, effect.message);
   }
 
-  // ---- what tests ask ----
+  // ---- queries for tests ----
 
   /** Opens an epoch for everything with the usual holder and members, and waits for its settlement. */
   openEpoch(wish: { readonly holder?: string; readonly epochMax?: number } = {}): number {
@@ -355,7 +355,7 @@ export class MasterCluster {
     return this.primary()?.placement()[0]?.settledEpoch ?? 0;
   }
 
-  /** Everybody up has applied the same slots, and they agree on everything. */
+  /** True if all running masters have applied the same slots and agree on everything. */
   hasConverged(): boolean {
     const cores = [...this.masters.values()].flatMap(({ core }) => (core ? [core] : []));
     const [first] = cores;

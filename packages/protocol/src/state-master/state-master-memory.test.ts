@@ -35,7 +35,7 @@ describe("outcomes of request ids", () => {
     expect([...other]).toEqual([...table]);
   });
 
-  test("closed before anything was verified are not taken for old", () => {
+  test("closed before anything was verified do not expire early", () => {
     const table = new OutcomeTable();
     table.set(digest(1), { kind: "closed", admittedAt: 0 });
     table.set(digest(2), { ...verified(2), admittedAt: 1_700_000_000_000 });
@@ -50,7 +50,7 @@ describe("outcomes of request ids", () => {
     expect(table.has(digest(199))).toBe(true);
   });
 
-  test("of ids that are none are unknown", () => {
+  test("are unknown for invalid ids", () => {
     const table = new OutcomeTable();
     table.set(digest(1), { kind: "closed" });
     expect(table.get("" as RequestId)).toBeUndefined();
@@ -58,7 +58,7 @@ describe("outcomes of request ids", () => {
   });
 });
 
-test("a pass over objects that began before the state was restored says nothing of their number", () => {
+test("a pass that began before the state was restored cannot confirm the number of objects", () => {
   const context = new MasterContext(createMetadataState(nodeHasher), () => 0);
   const audit = new ChecksumAudit(context);
   const head = { number: 1, epoch: 1, slot: 9, c1: digest(1), c2: digest(2) };
@@ -116,7 +116,7 @@ describe("with small windows and databases", () => {
     return cluster.runUntil(() => cluster.isVerifiedEverywhere(chain.at(-1) as TestChange), 8000);
   };
 
-  test("a member that was away for longer than the stream's window gets the rest out of the database", () => {
+  test("a member that lags beyond the stream's window catches up from the database", () => {
     const cluster = begin();
     const chain = makeChain(
       Array.from({ length: 40 }, (_, number) => `r${number}`),
@@ -157,7 +157,7 @@ describe("with small windows and databases", () => {
     expect(cluster.core(victim)?.status().snapshotBytes).toBeGreaterThan(0);
   });
 
-  test("a database restored from an old backup is filled up by a peer before its master votes again", () => {
+  test("a database restored from an old backup catches up from a peer before its master votes again", () => {
     const cluster = begin();
     const chain = makeChain(
       Array.from({ length: 30 }, (_, number) => `r${number}`),
@@ -175,7 +175,7 @@ describe("with small windows and databases", () => {
     ).toBe(true);
   });
 
-  test("masters without databases go on voting; what they decide waits", () => {
+  test("masters whose databases are down keep voting, and their decisions are buffered", () => {
     const cluster = begin();
     const chain = makeChain(
       Array.from({ length: 20 }, (_, number) => `r${number}`),

@@ -50,7 +50,7 @@ describe("verification", () => {
     expect(cluster.runUntil(() => cluster.isVerifiedEverywhere(change))).toBe(true);
   });
 
-  test("counts no reports of servers that are no members, and none whose digest is not the summary's", () => {
+  test("ignores reports from non-members, and those whose digest does not match the summary", () => {
     const { cluster, epoch } = begin();
     const [change, other] = [makeChange({ request: "a", epoch }), makeChange({ request: "b", epoch })];
     cluster.give([change], [0]);
@@ -82,7 +82,7 @@ describe("verification", () => {
     expect(decisionsOf(cluster).at(-1)).toMatchObject({ testers: ["acceptance-test-server-1"] });
   });
 
-  test("and of 2a+1 that the ticket names a+1, whoever repeats itself", () => {
+  test("needs a+1 of the ticket's 2a+1 acceptance test servers, ignoring repeats", () => {
     const { cluster, epoch } = begin();
     for (const index of [0, 1, 2]) cluster.member(index).tests = false;
     const names = [1, 2, 3].map((number) => `acceptance-test-server-${number}`);
@@ -132,7 +132,7 @@ describe("verification", () => {
 describe("settlement after the holder crashed", () => {
   const holder = "execution-server-2";
 
-  test("keeps what t+1 members hold, ends what they lack, and goes on with the survivors", () => {
+  test("keeps what t+1 members hold, aborts what they lack, and continues from the survivors", () => {
     const { cluster, epoch } = begin();
     for (const index of [0, 1, 2]) cluster.member(index).tests = false;
     const [kept, lost] = makeChain(["kept", "lost"], epoch) as [TestChange, TestChange];
@@ -266,7 +266,7 @@ describe("closed against verified", () => {
     expect(seen).toEqual(new Set(["closed", "verified"]));
   });
 
-  test("an undecided record that stays is decided by a new epoch, then the request is closed", () => {
+  test("a record that stays pending is decided by a new epoch, then the request is closed", () => {
     const { cluster, epoch } = begin();
     for (const index of [0, 1, 2]) cluster.member(index).tests = false;
     const [change] = makeChain(["stuck"], epoch) as [TestChange];

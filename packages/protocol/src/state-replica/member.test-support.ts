@@ -94,7 +94,7 @@ export class Member {
     this.step({ kind: "start", durable: [...this.journal], now: this.now, wall: this.now });
   }
 
-  /** The same with other settings, and with these records damaged on the disk. */
+  /** Restarts with other settings, and with these records corrupt on disk. */
   restartWith(settings: Partial<StateReplicaConfiguration>, damaged: ReadonlySet<number>): void {
     const clock = { now: this.now, wall: this.now };
     this.#settings = { ...this.#settings, ...settings };
@@ -105,7 +105,7 @@ export class Member {
     this.step({ kind: "start", durable: [], ...clock });
   }
 
-  /** The same from a checkpoint, of now or of before. */
+  /** Restarts from a current or earlier checkpoint. */
   restartFrom(checkpoint: Checkpoint): void {
     const clock = { now: this.now, wall: this.now };
     this.core = this.#create();

@@ -8,7 +8,7 @@ const MASTER = MASTERS[0];
 export const SERVERS = ["execution-server-1", "execution-server-2"] as const;
 const EVERYTHING = [{ from: 0, to: 1023 }];
 
-/** What the master needs of the room it is in. */
+/** What the master needs from its test network. */
 export interface MasterRoom {
   transmit(from: string, to: string, message: AnyMessage): void;
   later(delay: number, run: () => void): void;

@@ -135,7 +135,7 @@ export class TestNetwork {
     this.#offerKey(server, this.#lives.get(server) ?? 0);
   }
 
-  /** As a regulator does when the link comes up, until the member has surely got it. */
+  /** Resends the key, as a regulator does when the link comes up, until the member must have it. */
   #offerKey(server: string, life: number): void {
     if (this.#lives.get(server) !== life) return;
     this.transmit(REGULATOR, server, { kind: "ticketKey", regulatorEpoch: 1, key: keyOf(server) });
@@ -210,7 +210,7 @@ export class TestNetwork {
     this.regulate();
   }
 
-  /** Dispatches what is not under way in the current settlement, repeats what is. */
+  /** Dispatches the requests not yet in flight in the current epoch, and resends the others. */
   regulate(): void {
     const { master } = this;
     if (!master || master.settledEpoch !== master.epoch || master.epoch === 0) return;
@@ -252,7 +252,7 @@ export class TestNetwork {
     }
   }
 
-  /** docs/PROTOCOL.md §3.4, all members well. */
+  /** The release rule of docs/PROTOCOL.md §3.4, with all members healthy. */
   #release(): void {
     for (let progress = true; progress; ) {
       progress = false;

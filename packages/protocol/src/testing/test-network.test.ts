@@ -56,11 +56,11 @@ describe("three members and an execution server", () => {
   }
 
   for (let seed = 101; seed <= 112; seed++) {
-    it(`end so with lost and repeated messages too (seed ${seed})`, () => check(play(seed, 0.05, () => undefined)));
+    it(`converge with lost and duplicated messages (seed ${seed})`, () => check(play(seed, 0.05, () => undefined)));
   }
 
   for (let seed = 201; seed <= 224; seed++) {
-    it(`end so through changes of epoch and holder and crashes of members (seed ${seed})`, () => {
+    it(`converge through changes of epoch and holder and crashes of members (seed ${seed})`, () => {
       const room = play(seed, 0.03, (disturbed) => {
         for (let count = 0; count < 4; count++) {
           const holder = SERVERS[Math.floor(disturbed.random() * 2)] as string;

@@ -171,7 +171,7 @@ const history = fc.array(
   { maxLength: 60 },
 );
 
-/** A started regulator that has taken in this journal, from this checkpoint on. It is alone, and time stands still. */
+/** A started regulator that has replayed this journal from this checkpoint. It has no peers, and time is frozen. */
 function regulatorOf(journal: readonly RegulatorRecord[], checkpoint?: Checkpoint) {
   const core = createTrafficRegulator(
     { hasher, random: () => 0.5, verifySignature: () => false, makeKey: () => digestText(hasher, "key", "one") },
@@ -201,14 +201,14 @@ describe("a regulator started from a checkpoint", () => {
         const restored = checkpointOf(regulatorOf(journal, checkpoint));
         const replayed = checkpointOf(regulatorOf(journal));
         expect(isSameState(restored, replayed)).toBe(true);
-        // What it is only more careful by is the same here, too: time stood still.
+        // The unjournalled state is equal here too, because time was frozen.
         expect(restored).toEqual(replayed);
       }),
       { numRuns: 300 },
     );
   });
 
-  test.each(KINDS)("has taken in the record %s: another one leads to another state", (kind) => {
+  test.each(KINDS)("includes the record %s: a different one leads to a different state", (kind) => {
     const base = [
       admitted(1),
       admitted(2),
@@ -234,7 +234,7 @@ describe("a regulator started from a checkpoint", () => {
     expect(withoutNumber(checkpointOf(after))).not.toEqual(withoutNumber(checkpointOf(before)));
   });
 
-  test("refuses a checkpoint of another place and a journal with a hole", () => {
+  test("refuses a checkpoint for another position, and a journal with a gap", () => {
     const journal = [admitted(1), admitted(2), admitted(3)];
     const checkpoint = checkpointOf(regulatorOf(journal.slice(0, 2)));
     expect(() => regulatorOf(journal, { ...checkpoint, through: 1 })).toThrow("which records it stands for");
@@ -243,7 +243,7 @@ describe("a regulator started from a checkpoint", () => {
   });
 });
 
-describe("exactly once does not end with the journal below a checkpoint", () => {
+describe("exactly-once holds after the journal is truncated below a checkpoint", () => {
   test("a verified request gets its reply again, a rejected one its 403, a reused key 422, an expired one 410", () => {
     const windowMs = 60_000;
     const stage = new Stage({}, { windowMs });
@@ -277,7 +277,7 @@ describe("exactly once does not end with the journal below a checkpoint", () => 
     expect(core.logs).toMatchObject({ L1: 1, L3: 1 });
   });
 
-  test("ids are remembered as seen for seven windows at least, and the memory of them does not grow", () => {
+  test("ids are remembered as seen for at least seven windows, in bounded memory", () => {
     const windowMs = LIMITS.idempotencyWindowMs;
     const filter = new SeenFilter(2 ** 16);
     filter.age(WALL, 7 * windowMs);

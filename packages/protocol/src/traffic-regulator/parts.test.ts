@@ -20,7 +20,7 @@ const id = (number: number): RequestId => number.toString(16).padStart(8, "0").r
 const digest = (letter: string): Digest => letter.repeat(64) as Digest;
 
 describe("addresses", () => {
-  test("have one spelling per host, an IPv6 host being its /64", () => {
+  test("have one canonical form per host, an IPv6 host being its /64", () => {
     expect(normaliseAddress("::ffff:127.9.0.7")).toBe("127.9.0.7");
     expect(normaliseAddress("2001:DB8:0:1:aaaa::1")).toBe(normaliseAddress("2001:db8::1:2:3:4:5".replace("::", ":0:")));
     expect(normaliseAddress("::1")).toBe("0:0:0:0::/64");
@@ -57,10 +57,10 @@ test("a request id once seen is never taken for new", () => {
   expect(new SeenFilter().mayHave(id(1))).toBe(false);
 });
 
-describe("facts", () => {
+describe("events", () => {
   const fact: RegulatorFact = { kind: "requestExonerated", requestId: id(1), clientId: "a" };
 
-  test("are repeated until acknowledged, and numbered without holes", () => {
+  test("are resent until acknowledged, and numbered without gaps", () => {
     const ledger = new EventOutbox();
     expect(ledger.add(fact, 0).number).toBe(1);
     expect(ledger.add(fact, 0).number).toBe(2);
@@ -81,7 +81,7 @@ describe("facts", () => {
   });
 });
 
-test("ancestors wake who waits for them, and heads stay known however old", () => {
+test("ancestors wake their waiters, and heads stay known however old", () => {
   const ancestors = new Ancestors<string>();
   ancestors.waitFor(digest("a"), "first");
   ancestors.waitFor(digest("a"), "second");
@@ -93,7 +93,7 @@ test("ancestors wake who waits for them, and heads stay known however old", () =
   expect(ancestors.isHead(digest("b"), [5])).toBe(false);
 });
 
-describe("the bond with the masters", () => {
+describe("the link to the masters", () => {
   const masters = ["state-master-1", "state-master-2"];
   const stream = (after: number, through: number, slots: number[] = []) => ({
     kind: "stream" as const,
@@ -103,7 +103,7 @@ describe("the bond with the masters", () => {
     primary: "state-master-2",
   });
 
-  test("takes decisions in order, once, and notices holes", () => {
+  test("takes decisions in order, once, and detects gaps", () => {
     const link = new MastersLink(masters, "nonce");
     expect(link.receive(stream(0, 3, [1, 3]), 0).slots.map(({ slot }) => slot)).toEqual([1, 3]);
     expect(link.receive(stream(0, 3, [1, 3]), 0).slots).toEqual([]);
@@ -112,7 +112,7 @@ describe("the bond with the masters", () => {
     expect(link.through).toBe(5);
   });
 
-  test("speaks to the primary while it is heard, to all when it is silent", () => {
+  test("sends to the primary while it is reachable, and to all when it is silent", () => {
     const link = new MastersLink(masters, "nonce");
     expect(link.addressees(0)).toEqual(masters);
     link.receive(stream(0, 1), 10);
@@ -195,7 +195,7 @@ test("testers: t+1 home members in rotation, everybody in the suspect lane, one 
   expect(first.size).toBe(3);
 });
 
-test("quarantine: blocks and signatures are found, and taken back by what caused them", () => {
+test("quarantine: blocks and signatures are found, and revoked by their cause", () => {
   const quarantine = new Quarantine();
   quarantine.block({ principal: "mallory", address: "127.9.0.7", requestId: id(1), reason: "leak" });
   quarantine.learn({
@@ -214,7 +214,7 @@ test("quarantine: blocks and signatures are found, and taken back by what caused
   expect(quarantine.match({ operation: "put", inputDigest: digest("a") })).toBeUndefined();
 });
 
-describe("the suspect lane is left again", () => {
+describe("leaving the suspect lane", () => {
   const convict = (suspects: Suspects, now: number): void => {
     for (const process of ["one", "two", "three"]) suspects.convicted("a", `${process} ${now}`, now);
   };
@@ -224,13 +224,13 @@ describe("the suspect lane is left again", () => {
     return passes;
   };
 
-  test("one process convicted with many requests of a principal is one conviction", () => {
+  test("one faulty process counts once, however many of a principal's requests it ran", () => {
     const suspects = new Suspects();
     for (let request = 0; request < 10; request++) suspects.convicted("a", "the same", request);
     expect(suspects.has("a", 10)).toBe(false);
   });
 
-  test("after sixteen requests that passed there, twice as many the next time, and so on", () => {
+  test("takes sixteen passing requests, twice as many the next time, and so on", () => {
     const suspects = new Suspects();
     convict(suspects, 1);
     expect(passesUntilFree(suspects, 2)).toBe(16);
@@ -242,7 +242,7 @@ describe("the suspect lane is left again", () => {
     expect(passesUntilFree(suspects, 700_001)).toBe(16);
   });
 
-  test("counted anew after each process that is convicted meanwhile: good requests do not pay for bad ones", () => {
+  test("restarts the count after each confirmed fault, so good requests do not offset bad ones", () => {
     const suspects = new Suspects();
     convict(suspects, 1);
     for (let round = 0; round < 50; round++) {
@@ -255,7 +255,7 @@ describe("the suspect lane is left again", () => {
     expect(passesUntilFree(suspects, 61)).toBe(1);
   });
 
-  test("twice as many as long as convictions go on, however long ago the first was", () => {
+  test("keeps doubling while faults continue, however long ago the first was", () => {
     const suspects = new Suspects();
     const lengths: number[] = [];
     for (let round = 0; round < 8; round++) {
@@ -266,14 +266,14 @@ describe("the suspect lane is left again", () => {
     expect(lengths).toEqual([16, 32, 64, 128, 256, 512, 1_024, 2_048]);
   });
 
-  test("is over for anybody ten minutes after the last conviction", () => {
+  test("happens for any principal ten minutes after the last confirmed fault", () => {
     const suspects = new Suspects();
     for (let round = 0; round < 20; round++) convict(suspects, 1 + round);
     expect(suspects.has("a", 500_000)).toBe(true);
     expect(suspects.has("a", 600_030)).toBe(false);
   });
 
-  test("what passes outside of it, or before, counts for nothing", () => {
+  test("does not count requests that passed before or outside the lane", () => {
     const suspects = new Suspects();
     for (let request = 0; request < 100; request++) suspects.passed("a");
     convict(suspects, 1);
@@ -282,7 +282,7 @@ describe("the suspect lane is left again", () => {
   });
 });
 
-test("suspects: from the first failure until attribution ends, and after repeated convictions", () => {
+test("suspects: from the first failure until attribution ends, and after repeated confirmed faults", () => {
   const suspects = new Suspects();
   suspects.open("a");
   suspects.open("a");
@@ -295,14 +295,14 @@ test("suspects: from the first failure until attribution ends, and after repeate
   expect(suspects.has("a", 700_000)).toBe(false);
 });
 
-test("unqualified requests cannot fill the disk: what is left out is counted", () => {
+test("invalid requests cannot fill the disk, and omitted ones are counted", () => {
   const limiter = new InvalidRequestLimiter();
   const written = Array.from({ length: 1_000 }, () => limiter.take(0)).filter((omitted) => omitted !== undefined);
   expect(written).toHaveLength(200);
   expect(limiter.take(10_000)).toBe(800);
 });
 
-test("traffic is news only when requests caused it", () => {
+test("traffic counts as changed only when requests caused it", () => {
   const traffic = new TrafficCounters();
   traffic.countEdge("state-master", "traffic-regulator");
   expect(traffic.changed).toBe(false);
@@ -327,7 +327,7 @@ describe("an application's reply", () => {
     expect(splitReply('{"status":422,"body":{"title":"no"}}')).toEqual({ status: 422, bodyText: '{"title":"no"}' });
   });
 
-  test("is refused as a value when it is none, whatever it says", () => {
+  test("yields undefined instead of throwing when it is malformed", () => {
     for (const text of ["", "null", "[]", '{"body":1,"status":302}', '{"body":1,"status":"200"}', '{"status":200}'])
       expect(splitReply(text)).toBeUndefined();
     expect(splitReply('{"body":1,"x":2,"status":200}')).toEqual({ status: 200, bodyText: "1" });

@@ -70,7 +70,7 @@ class Review {
     ].sort();
   }
 
-  /** By the journal, which is what a restart restores. */
+  /** According to the journal, which is what a restart restores. */
   get signatures(): string[] {
     const active = new Set<string>();
     for (const record of this.stage.journal) {
@@ -80,7 +80,7 @@ class Review {
     return [...active].sort();
   }
 
-  /** By the facts, which is what the manager shows. */
+  /** According to the events, which is what the manager shows. */
   get reported(): { blocked: string[]; signatures: string[] } {
     let blocks: { name: unknown; requestId: unknown }[] = [];
     const signatures = new Set<unknown>();

@@ -1,28 +1,28 @@
 /** The CPU readings that node agents take of late processes in scripted regulator tests. */
 import type { ProcessorReading } from "@redoubt/shared";
 
-/** Since the process was there, by the time now. */
+/** The process's cumulative counters at time `now`. */
 export type ProcessorScript = (now: number) => Omit<ProcessorReading, "atMs">;
 
-/** A machine with room, and a process that has little to do. */
+/** A mostly idle process on a machine with spare CPU. */
 export const idling: ProcessorScript = (now) => ({
   usedMs: now / 100,
   waitedMs: 0,
   pulse: now / 100,
   crowdedMs: 0,
 });
-/** Alone on a machine with room, and computing all the time. */
+/** A process that computes constantly, alone on a machine with spare CPU. */
 export const computing: ProcessorScript = (now) => ({ ...idling(now), usedMs: now });
-/** Ready to run nearly all the time, on a machine where many are. */
+/** A process that is nearly always runnable, on a machine with many runnable tasks. */
 export const starving: ProcessorScript = (now) => ({
   usedMs: now / 20,
   waitedMs: 0.9 * now,
   pulse: 0.9 * now,
   crowdedMs: now,
 });
-/** It has little to do, on a machine that has no room. */
+/** A mostly idle process on a machine without spare CPU. */
 export const crowded: ProcessorScript = (now) => ({ ...idling(now), crowdedMs: now });
-/** Stopped: it neither runs nor wants to, however busy the machine is. */
+/** A stopped process: neither running nor runnable, however busy the machine is. */
 export const stopped: ProcessorScript = (now) => ({
   usedMs: 0,
   waitedMs: 0,

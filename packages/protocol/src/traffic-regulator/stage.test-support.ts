@@ -68,7 +68,7 @@ export class Stage {
   /** The masters answer `requestEpoch` and `claimPrimary` at once. */
   mastersAnswer = true;
   random: () => number = () => 0.5;
-  /** What agents read of each process since it was there, by the time now; undefined: they do not answer. */
+  /** The node agents' cumulative CPU readings of each process; undefined if they do not answer. */
   processor: ProcessorScript | undefined = idling;
   #queued: (() => void)[] = [];
 
@@ -100,7 +100,7 @@ export class Stage {
     );
   }
 
-  /** kill -9 and a new process on the same journal, from a checkpoint where one is given: what is below it is cut. */
+  /** kill -9, then a new process on the same journal. With a checkpoint, the records below it are truncated. */
   restart(checkpoint?: Checkpoint): void {
     this.transcript.push("-- regulator restarts");
     this.core = this.#create();
@@ -142,7 +142,7 @@ export class Stage {
     this.now = end;
   }
 
-  /** Everybody sends a sign of life, as they do on a real cluster. */
+  /** Every server sends a heartbeat, as on a real cluster. */
   heartbeat(): void {
     this.decide();
     for (const member of MEMBERS) this.signOfLife(member);

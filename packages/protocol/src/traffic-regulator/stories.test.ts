@@ -2,8 +2,8 @@ import type { Decision } from "@redoubt/shared";
 import { describe, expect, test } from "vitest";
 import { changeOf, fails, MEMBERS, PASS, Stage, TESTERS } from "./stage.test-support.ts";
 
-describe("the paper's stories, as transcripts", () => {
-  test("all members well: the reply leaves without any decision of the masters, L2 before it", () => {
+describe("the paper's scenarios, as transcripts", () => {
+  test("all members healthy: the reply is logged in L2, then released without a decision of the masters", () => {
     const stage = new Stage();
     const request = stage.dispatch("alice", { object: "a" });
     stage.answerAll(request);
@@ -22,7 +22,7 @@ describe("the paper's stories, as transcripts", () => {
     });
   });
 
-  test("server guilty: the client still gets its 200 and nobody is blamed", () => {
+  test("server faulty: the client still gets its 200 and is not blamed", () => {
     const stage = new Stage();
     const request = stage.dispatch("alice", { object: "a" });
     stage.answerAll(request, { verdict: fails() });
@@ -100,7 +100,7 @@ describe("the paper's stories, as transcripts", () => {
     expect(stage.factsOf("quarantined")).toMatchObject([{ check: "conserves", clientId: "alice", host: "127.9.0.7" }]);
   });
 
-  test("crash with three inside: each is run alone, only the one that fails alone is condemned", () => {
+  test("crash with three co-residents: each runs alone, and only the one that fails alone is malformed", () => {
     const stage = new Stage();
     const poison = stage.dispatch("alice", { object: "a" });
     const second = stage.dispatch("bob", { object: "b" });
@@ -144,7 +144,7 @@ describe("the paper's stories, as transcripts", () => {
     expect(stage.core.isBlocked({ principal: "bob" })).toBe(false);
   });
 
-  test("too much CPU time: its server is discarded in these words, and the request is tried alone elsewhere", () => {
+  test("too much CPU time: the server is discarded with that reason, and a shadow run follows elsewhere", () => {
     const stage = new Stage();
     const request = stage.dispatch("alice", { object: "a" });
     stage.executionFailed(request, "cpu");
@@ -156,7 +156,7 @@ describe("the paper's stories, as transcripts", () => {
     expect(stage.factsOf("quarantined")).toMatchObject([{ reason: "repeated-timeout", check: "cpu" }]);
   });
 
-  test("equivocation: two signatures for one ticket convict the server without a shadow run", () => {
+  test("equivocation: two signatures for one ticket prove the server faulty without a shadow run", () => {
     const stage = new Stage();
     const request = stage.dispatch("alice", { object: "a" });
     stage.answer("state-replica-1", request, { change: "one", verdict: PASS });
@@ -226,7 +226,7 @@ describe("the paper's stories, as transcripts", () => {
     expect([first, second].map(({ exchange }) => stage.status(exchange))).toEqual([200, 200]);
   });
 
-  test("regulator restart: nothing is dispatched before a new epoch, a survivor is waited for, a dead attempt made again", () => {
+  test("regulator restart: no dispatch before a new epoch; a survivor is awaited, an aborted one retried", () => {
     const stage = new Stage();
     const survivor = stage.dispatch("alice", { object: "a" }, { key: "k1" });
     const dead = stage.dispatch("bob", { object: "b" }, { key: "k2" });
@@ -282,7 +282,7 @@ describe("the paper's stories, as transcripts", () => {
     expect(stage.core.isBlocked({ principal: "alice", address: "127.9.0.1" })).toBe(true);
   });
 
-  test("basic profile: the designated acceptance test server's word, and the next one when it is silent", () => {
+  test("basic profile: the designated acceptance test server decides, or the next one if it is silent", () => {
     const stage = new Stage({ profile: "basic" });
     const request = stage.dispatch("alice", { object: "a" });
     const [designated] = request.ticket.body.testers;
@@ -302,7 +302,7 @@ describe("the paper's stories, as transcripts", () => {
     expect(stage.status(request.exchange)).toBe(200);
   });
 
-  test("a wrong change that no member has named may be of the regulator before, and ends no server", () => {
+  test("a wrong change that no member named may stem from the previous regulator, and discards no server", () => {
     const discardedAfter = (isNamed: boolean): unknown[] => {
       const stage = new Stage({ profile: "basic" });
       const request = stage.dispatch("alice", { object: "a" });

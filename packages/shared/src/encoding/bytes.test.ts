@@ -39,7 +39,7 @@ function check(bytes: Uint8Array): void {
 }
 
 describe("ByteWriter", () => {
-  it("gives the same bytes whatever room it was given at first, and they can be read back", () => {
+  it("produces the same bytes for any initial capacity, and they can be read back", () => {
     const expected = Buffer.from(write(new ByteWriter(65_536)).finish()).toString("hex");
     for (const capacity of [0, 1, 7, 64, 1_024, 4_096, 4_097, 100_000]) {
       const bytes = write(new ByteWriter(capacity)).finish();
@@ -55,7 +55,7 @@ describe("ByteWriter", () => {
     }
   });
 
-  it("uses room that is given back again, unless another writer has begun behind it", () => {
+  it("reuses released space, unless another writer has allocated after it", () => {
     const first = new ByteWriter().text("first");
     const bytes = first.finish();
     first.giveBack();
@@ -90,14 +90,14 @@ describe("ByteWriter", () => {
     for (const { bytes, text } of finished) expect(Buffer.from(bytes).toString("latin1")).toBe(text);
   });
 
-  it("gives every digest back as it was", () => {
+  it("round-trips every digest", () => {
     for (let byte = 0; byte < 256; byte++) {
       const digest = byte.toString(16).padStart(2, "0").repeat(16) + DIGEST.slice(32);
       expect(new ByteReader(new ByteWriter().digest(digest).finish()).digest()).toBe(digest);
     }
   });
 
-  it("refuses what is no digest and no whole number", () => {
+  it("refuses invalid digests and integers", () => {
     for (const text of ["X".repeat(64), "a".repeat(63), "a".repeat(66), `${"a".repeat(63)}ł`, "A".repeat(64), ""])
       expect(() => new ByteWriter().digest(text), text).toThrow(RangeError);
     expect(() => new ByteWriter().integer(-1)).toThrow(RangeError);
@@ -105,7 +105,7 @@ describe("ByteWriter", () => {
   });
 });
 
-it("a text that begins with byte order marks is read as it was written", () => {
+it("a string that begins with byte order marks round-trips", () => {
   for (const text of ["\uFEFF", "\uFEFF\uFEFF{}", `\uFEFF${"x".repeat(200)}`])
     expect(new ByteReader(new ByteWriter().text(text).finish()).text()).toBe(text);
 });

@@ -12,7 +12,7 @@ test("stored bytes give back value and schema version, whatever the value", () =
   );
 });
 
-test("bytes of the first schema are the plain text, so what was written before versions reads as it did", () => {
+test("the first schema version is stored as plain text, so unversioned values read unchanged", () => {
   expect(composeStored(1, '{"a":1}')).toBe('{"a":1}');
   expect(parseStored("12")).toEqual({ schemaVersion: 1, text: "12" });
 });

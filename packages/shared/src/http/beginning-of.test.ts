@@ -1,7 +1,7 @@
 import { expect, test, vi } from "vitest";
 import { beginningOf } from "./beginning-of.ts";
 
-test("an answer without end is read to the limit, and let go", async () => {
+test("an endless response is read to the limit, then cancelled", async () => {
   const letGo = vi.fn();
   const endless = new ReadableStream({
     pull: (controller) => controller.enqueue(Buffer.from("abc")),
@@ -11,7 +11,7 @@ test("an answer without end is read to the limit, and let go", async () => {
   expect(letGo).toHaveBeenCalledOnce();
 });
 
-test("what is shorter is read whole, and nothing is the empty text", async () => {
+test("a shorter body is read completely, and a missing one is the empty string", async () => {
   expect(await beginningOf(new Response("short"), 7)).toBe("short");
   expect(await beginningOf(new Response(null), 7)).toBe("");
 });

@@ -25,7 +25,7 @@ describe("who may send what", () => {
     for (const { kind } of sentBy("execution-server")) expect([kind, hasLayout(kind)]).toEqual([kind, true]);
   });
 
-  it("lets only the regulator hand out work and ticket keys, and only the manager give it orders", () => {
+  it("lets only the regulator hand out work and ticket keys, and only the manager send it commands", () => {
     const sendersOf = (kind: string) => rows.filter((row) => row.kind === kind).map(({ sender }) => sender);
     for (const kind of ["dispatch", "shadowRun", "ticketKey", "answerAgain", "requestEpoch", "close"])
       expect([kind, sendersOf(kind)]).toEqual([kind, ["traffic-regulator"]]);
@@ -47,7 +47,7 @@ describe("who may send what", () => {
     for (const { kind } of rows) expect([kind, isControlKind(kind)]).toEqual([kind, false]);
   });
 
-  it("leaves orders to processes and certificates to the manager", () => {
+  it("lets only the manager send process commands and certificates", () => {
     for (const kind of ["directory", "membership", "certificate", "processOrder"] as const)
       expect(MAY_SEND_CONTROL[kind].from).toEqual(["configuration-manager"]);
     for (const kind of ["certify", "healthReport"] as const)

@@ -1,4 +1,4 @@
-/** Frames of the request path: what an execution server may send is the first thing a trusted process reads of an attacker. */
+/** Frames on the request path. An execution server's frame is the first attacker input that a trusted process reads. */
 import { createHash } from "node:crypto";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
@@ -120,7 +120,7 @@ describe.each(messages.map((message) => [message.kind, message] as const))("a fr
   });
 });
 
-/** Reading never ends in anything but a value that can be written again, or a RangeError. */
+/** Decoding always yields either a value that can be encoded again or a RangeError. */
 function expectTotal(frame: Uint8Array): void {
   let read: AnyMessage;
   try {
@@ -132,7 +132,7 @@ function expectTotal(frame: Uint8Array): void {
   expect(decodeLaidOut(encode(read))).toEqual(read);
 }
 
-/** As 47233a7 writes the messages above: servers of two versions talk to each other while a running cluster is upgraded. */
+/** The first release's encoding of the messages above. Two versions must interoperate during a rolling upgrade. */
 const released = [
   "change 06ededcd2658ad23",
   "shadowResult 2df76841600fffe3",
@@ -152,13 +152,13 @@ it("a frame has the bytes that the first release gave it", () => {
   expect(messages.map((message) => `${message.kind} ${digestOf(message)}`)).toEqual(released);
 });
 
-describe("frames of nobody's making", () => {
+describe("malformed frames", () => {
   it("are refused: empty, of the general codec's tag, of an unknown tag", () => {
     for (const frame of [new Uint8Array(), Uint8Array.of(GENERAL_TAG, 1, 2), Uint8Array.of(200)])
       expect(() => decodeLaidOut(frame)).toThrow(RangeError);
   });
 
-  it("of random bytes are read to a value or refused, never more", () => {
+  it("of random bytes are either decoded or refused", () => {
     fc.assert(
       fc.property(fc.integer({ min: 0, max: 12 }), fc.uint8Array({ maxLength: 400 }), (tag, bytes) => {
         expectTotal(Uint8Array.of(tag, ...bytes));
@@ -167,7 +167,7 @@ describe("frames of nobody's making", () => {
     );
   });
 
-  it("that announce more than they bring are refused before anything is made of them", () => {
+  it("that declare more data than they hold are refused before any allocation", () => {
     const list = new ByteWriter().u8(4).u32(0xffff_ffff).finish();
     expect(() => decodeLaidOut(list)).toThrow(/at most 256/);
     const text = new ByteWriter().u8(2).u32(0xffff_fff0).finish();

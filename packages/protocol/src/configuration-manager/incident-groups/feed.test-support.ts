@@ -8,7 +8,7 @@ import { messageOf } from "./messages.ts";
 export const START_MS = Date.parse("2026-03-01T12:00:00Z");
 export const MINUTE = 60;
 
-/** A feed whose events come at given seconds, and what people are told meanwhile. */
+/** A feed with events at given seconds, and the notifications that they cause. */
 export class Told {
   readonly notices: { stage: string; key: string; subject: string; text: string; atSecond: number }[] = [];
   readonly saved = new Map<string, string>();
@@ -34,7 +34,7 @@ export class Told {
     return this;
   }
 
-  /** Time goes on as a manager lets it: from one thing that is due to the next. */
+  /** Advances time as the manager does, from one due time to the next. */
   pass(second: number): this {
     const untilMs = START_MS + second * 1000;
     for (let next = this.grouping.nextAtMs; next !== null && next <= untilMs; next = this.grouping.nextAtMs) {

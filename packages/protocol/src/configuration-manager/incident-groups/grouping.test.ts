@@ -21,7 +21,7 @@ describe("an attack", () => {
   const attack = () =>
     new Told().at(0, discard("e-1")).at(1, discard("e-2")).at(2, discard("e-3")).at(3, quarantine(), block());
 
-  test("with its discarded servers, its quarantine and its block is told once, and once more when it is decided", () => {
+  test("is notified once with its discards, quarantine and block, and once more when it is decided", () => {
     const told = attack()
       .at(300, decide("confirmed"))
       .pass(10 * MINUTE);
@@ -38,7 +38,7 @@ describe("an attack", () => {
     ]);
   });
 
-  test("of several requests of one client is one incident, over when all are decided", () => {
+  test("with several requests from one client is one incident, resolved when all are decided", () => {
     const told = attack().at(4, discard("e-4", "b")).at(6, quarantine("b")).at(60, decide("confirmed"));
     expect(told.stages).toEqual(["opened"]);
     expect(told.at(70, decide("confirmed", "b")).pass(71).stages).toEqual(["opened", "over"]);
@@ -54,7 +54,7 @@ describe("an attack", () => {
     expect(told.pass(92 * MINUTE).stages).toEqual(["opened", "over"]);
   });
 
-  test("by somebody else, or much later, is another one", () => {
+  test("by another client, or much later, is a separate incident", () => {
     expect(attack().at(5, quarantine("b", "oscar")).pass(6).stages).toEqual(["opened", "opened"]);
     expect(
       attack()
@@ -63,17 +63,17 @@ describe("an attack", () => {
     ).toEqual(["opened", "opened"]);
   });
 
-  test("does not make news of the processes it ends, in whatever order that is seen", () => {
+  test("raises no separate alert for the processes it kills, in any order of events", () => {
     const told = new Told().at(0, server("e-1", "up", "down"), discard("e-1")).at(1, discard("e-2"));
     told
       .at(2, server("e-2", "up", "down"), server("e-2", "down", "up"), server("e-1", "down", "up"))
       .at(3, quarantine());
     expect(told.pass(5 * MINUTE).stages).toEqual(["opened"]);
-    // The next process of that name is nobody's part.
+    // The next process of that name is not part of the attack.
     expect(told.at(6 * MINUTE, server("e-1", "up", "down")).pass(7 * MINUTE).stages).toEqual(["opened", "opened"]);
   });
 
-  test("that turns out to be a fault of the server is told as that", () => {
+  test("that turns out to be a server fault is reported as one", () => {
     const convicted: FeedFact = { ...discard("e-1"), verdict: "convicted", severity: "critical" } as FeedFact;
     const told = new Told()
       .at(0, discard("e-1"))
@@ -85,7 +85,7 @@ describe("an attack", () => {
 });
 
 describe("a server", () => {
-  test("that is killed three times in a minute is told once, and once when it has stayed up", () => {
+  test("that is killed three times in a minute is notified once, and again when it stays up", () => {
     const told = new Told();
     for (const second of [0, 20, 40]) {
       told.at(second, server("e-1", "up", "down")).at(second + 1, server("e-1", "down", "starting"));
@@ -97,7 +97,7 @@ describe("a server", () => {
     ]);
   });
 
-  test("that falls with its node is part of that", () => {
+  test("that fails with its node is part of the node's incident", () => {
     const told = new Told().at(0, server("e-1", "up", "down"), node("down"), server("e-2", "up", "down"));
     told.at(60, node("up"), server("e-1", "down", "up"));
     expect(told.pass(5 * MINUTE).notices).toMatchObject([
@@ -107,8 +107,8 @@ describe("a server", () => {
   });
 });
 
-describe("anything else that went wrong", () => {
-  test("is told again only when it gets worse", () => {
+describe("any other incident", () => {
+  test("is notified again only when it escalates", () => {
     const finding = (id: string, severity?: "critical") => opened(id, "intrusion-suspected", severity, "node-1");
     const told = new Told().at(0, finding("r-1")).at(5, finding("r-2"));
     expect(told.stages).toEqual(["opened"]);
@@ -119,7 +119,7 @@ describe("anything else that went wrong", () => {
     expect(told.at(700, closed("r-3")).pass(800).stages).toEqual(["opened", "worse", "over"]);
   });
 
-  test("is told when its silence ends, if it is not over by then", () => {
+  test("is notified when its silence ends, unless it is resolved by then", () => {
     const until = START_MS + 10 * MINUTE * 1000;
     const silence: Silence = ({ subjects }) => (subjects.includes("r-1") ? until : null);
     expect(new Told(silence).at(0, opened("r-1", "disk-full")).at(60, closed("r-1")).pass(3600).stages).toEqual([]);
@@ -128,7 +128,7 @@ describe("anything else that went wrong", () => {
     expect(told.pass(11 * MINUTE).stages).toEqual(["opened", "opened"]);
   });
 
-  test("is not told when its silence ends just after it has", () => {
+  test("is not notified if it was resolved just before its silence ends", () => {
     let until: number | null = START_MS + 3_600_000;
     const told = new Told(() => until).at(0, server("e-1", "up", "down")).at(5, server("e-1", "down", "up"));
     until = null;
@@ -138,7 +138,7 @@ describe("anything else that went wrong", () => {
   });
 });
 
-test("a manager that starts again with what was saved tells nothing twice and forgets nothing", () => {
+test("a manager restarted from saved state repeats no notification and loses none", () => {
   const whole = new Told().at(0, discard("e-1")).at(3, quarantine(), block()).at(300, decide("released")).pass(400);
   const first = new Told().at(0, discard("e-1")).at(3, quarantine(), block());
   for (const saved of first.saved.values()) {
@@ -148,7 +148,7 @@ test("a manager that starts again with what was saved tells nothing twice and fo
   expect(first.at(300, decide("released")).pass(400).notices).toEqual(whole.notices);
 });
 
-test("words of a client stay in their line", () => {
+test("a client's text cannot break out of its line", () => {
   const told = new Told().at(0, quarantine("a", "x\r\nBcc: everybody@example.org\u202e")).pass(1);
   expect(told.notices[0]?.subject).toContain("from x Bcc: everybody@example.org");
 });

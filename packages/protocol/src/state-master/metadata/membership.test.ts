@@ -32,7 +32,7 @@ function apply(...commands: MasterCommand[]): Decision[] {
 
 const terms = () => state.clusters[0]?.opened ?? { members: [], faultsTolerated: 0, vacant: 0, epoch: 0 };
 
-/** Opens and settles an epoch for these members; returns who was seated. */
+/** Opens and settles an epoch for these members; returns the actual members. */
 function open(members: readonly ServerName[], faultsTolerated = 1): readonly ServerName[] {
   const epochMax = terms().epoch;
   apply({
@@ -51,13 +51,13 @@ function open(members: readonly ServerName[], faultsTolerated = 1): readonly Ser
 const identify = (server: ServerName, identity: string) => apply({ kind: "identify", server, identity });
 const admit = (server: ServerName, identity: string) => apply({ kind: "admit", server, identity });
 
-describe("seats of a new epoch", () => {
-  test("are those wanted, when nothing was there before", () => {
+describe("the members of a new epoch", () => {
+  test("are the wanted ones in the first epoch", () => {
     expect(open(ALL)).toEqual(ALL);
     expect(terms().vacant).toBe(0);
   });
 
-  test("are not given to a member whose journal has another name than before", () => {
+  test("exclude a member whose journal identity has changed", () => {
     for (const server of ALL) identify(server, `${server} first`);
     open(ALL);
     identify(TWO, "second");
@@ -65,14 +65,14 @@ describe("seats of a new epoch", () => {
     expect(terms().vacant).toBe(1);
   });
 
-  test("are vacant when a wanted server had lost its journal before the first epoch", () => {
+  test("leave a slot vacant if a wanted server lost its journal before the first epoch", () => {
     for (const server of ALL) identify(server, `${server} first`);
     identify(TWO, "second");
     expect(open(ALL)).toEqual([ONE, THREE]);
     expect(terms().vacant).toBe(1);
   });
 
-  test("are given back once it was admitted with that journal, and not with another", () => {
+  test("include it again once it is admitted with that journal, but not with another", () => {
     for (const server of ALL) identify(server, `${server} first`);
     open(ALL);
     identify(TWO, "second");
@@ -84,7 +84,7 @@ describe("seats of a new epoch", () => {
     expect(terms().vacant).toBe(0);
   });
 
-  test("stay taken while an admitted replica has lost its journal again", () => {
+  test("exclude an admitted replica that has lost its journal again", () => {
     for (const server of ALL) identify(server, `${server} first`);
     open(ALL);
     identify(TWO, "second");
@@ -105,7 +105,7 @@ describe("seats of a new epoch", () => {
     expect(terms().epoch).toBe(epoch);
   });
 
-  test("remain vacant through later epochs until they are filled", () => {
+  test("leave a slot vacant through later epochs until it is filled", () => {
     for (const server of ALL) identify(server, `${server} first`);
     open(ALL);
     identify(TWO, "second");
@@ -114,7 +114,7 @@ describe("seats of a new epoch", () => {
     expect(terms()).toMatchObject({ members: [ONE, THREE], vacant: 1 });
   });
 
-  test("tell everybody whom they were opened for, where that differs", () => {
+  test("are announced with the wanted members, if those differ", () => {
     open(ALL);
     identify(TWO, "first");
     identify(TWO, "second");
@@ -135,7 +135,7 @@ describe("seats of a new epoch", () => {
 describe("a larger group", () => {
   const FIVE_OF_THEM = [ONE, TWO, THREE, FOUR, FIVE];
 
-  test("seats new servers only when they were admitted, and grows t only when all are seated", () => {
+  test("adds new servers only once admitted, and raises t only when all are members", () => {
     open(ALL);
     identify(FOUR, "four");
     identify(FIVE, "five");
@@ -149,7 +149,7 @@ describe("a larger group", () => {
     expect(terms().faultsTolerated).toBe(2);
   });
 
-  test("becomes a smaller one at once, and who leaves is not taken for faulty", () => {
+  test("shrinks at once, and a leaving member does not count as faulty", () => {
     open(FIVE_OF_THEM, 2);
     expect(open(ALL, 1)).toEqual(ALL);
     expect(terms()).toMatchObject({ faultsTolerated: 1, vacant: 0 });
@@ -157,7 +157,7 @@ describe("a larger group", () => {
     expect(isEvicted(state, ending, { wanted: { members: ALL, faultsTolerated: 1 } }, FIVE)).toBe(false);
   });
 
-  test("does not seat again who left and fell behind", () => {
+  test("does not take back a member that left and is lagging", () => {
     for (const server of FIVE_OF_THEM) identify(server, server);
     open(FIVE_OF_THEM, 2);
     open(ALL, 1);
@@ -167,7 +167,7 @@ describe("a larger group", () => {
 });
 
 describe("a replaced member", () => {
-  test("keeps its seat until the one that replaces it holds everything", () => {
+  test("stays until its replacement has caught up", () => {
     open(ALL);
     identify(FOUR, "four");
     expect(open([ONE, TWO, FOUR])).toEqual([ONE, TWO, THREE]);
@@ -187,8 +187,8 @@ describe("a replaced member", () => {
   });
 });
 
-describe("the name of a journal", () => {
-  test("first heard of a member is believed; of a server that was never one it counts for nothing", () => {
+describe("a journal identity", () => {
+  test("is trusted at first for a member, but not for a server that never was one", () => {
     open(ALL);
     identify(ONE, "first");
     identify(FOUR, "first");

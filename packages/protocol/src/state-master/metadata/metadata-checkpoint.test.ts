@@ -4,7 +4,7 @@ import { packJson } from "./checkpoint-blocks.ts";
 import { MetadataRun, opening } from "./metadata.test-support.ts";
 import { packMetadata, unpackMetadata } from "./metadata-checkpoint.ts";
 
-/** Ten clusters are settled and opened again, the others never. */
+/** Ten clusters are settled and opened again; the others were never opened. */
 function begun(): MetadataRun {
   const run = new MetadataRun();
   run.apply(opening(0, { clusters: [{ from: 0, to: 9 }] }));

@@ -13,7 +13,7 @@ describe("part of a domain", () => {
   const part = (epochMax: number, wish: Partial<OpenEpochCommand> = {}) =>
     opening(epochMax, { clusters: [{ from: 5, to: 9 }], holder: "execution-server-2", part: true, ...wish });
 
-  test("gets an epoch and a holder of its own; the rest keeps what it has", () => {
+  test("gets its own epoch and holder, and the rest is unchanged", () => {
     const epoch = run.begin();
     expect(run.apply(part(epoch)).decisions).toMatchObject([
       { kind: "epochOpened", clusters: [{ from: 5, to: 9 }], holder: "execution-server-2" },
@@ -28,7 +28,7 @@ describe("part of a domain", () => {
     ).toMatchObject([{ clusters: [{ from: 5, to: 9 }] }]);
   });
 
-  test("comes together with the rest again under one holder", () => {
+  test("rejoins the rest under one holder", () => {
     const epoch = run.begin();
     run.apply(part(epoch));
     run.apply(run.settle(run.slot));
@@ -37,7 +37,7 @@ describe("part of a domain", () => {
     ]);
   });
 
-  test("only out of the settled epoch that is named, and for a holder of nothing else", () => {
+  test("is split only from the named settled epoch, and for a holder of nothing else", () => {
     const epoch = run.begin();
     expect(run.apply(part(epoch + 5)).decisions).toEqual([]);
     expect(run.apply(part(epoch, { holder: HOLDER })).decisions).toEqual([]);
@@ -45,7 +45,7 @@ describe("part of a domain", () => {
     expect(run.apply(part(run.slot)).decisions).toEqual([]);
   });
 
-  test("not while a survivor touches both sides of the cut", () => {
+  test("is not split while a survivor spans both parts", () => {
     run.begin();
     const spanning = makeChange({ request: "spanning", epoch: 1, clusters: [4, 5] });
     const inside = makeChange({ request: "inside", epoch: 1, clusters: [6, 7] });

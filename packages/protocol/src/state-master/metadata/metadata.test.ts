@@ -63,11 +63,11 @@ describe("opening an epoch", () => {
     for (const wish of wrong) expect(kinds(run.apply(opening(0, wish)))).toEqual([]);
   });
 
-  test("twice in one run.slot happens once: the run.slot names the epoch", () => {
+  test("twice in one slot happens once, because the slot identifies the epoch", () => {
     expect(kinds(run.apply(opening(0), opening(9, { holder: "execution-server-2" })))).toEqual(["epochOpened"]);
   });
 
-  test("a second opening of other clusters in one slot has no effect: its epoch would have two holders (simulator seed 1120)", () => {
+  test("twice in one slot for different clusters happens once: one holder per epoch (simulator seed 1120)", () => {
     run.begin();
     const other = { epoch: 2, holder: "execution-server-2", members: MEMBERS, faultsTolerated: 1 };
     for (const record of run.state.clusters.slice(512)) Object.assign(record, { opened: other, settled: other });
@@ -114,7 +114,7 @@ describe("opening an epoch", () => {
 });
 
 describe("verifying", () => {
-  test("extends heads and C2 with the pass verdict and names the object's run.slot before", () => {
+  test("extends heads and C2 with the pass verdict, and names the object's previous slot", () => {
     const epoch = run.begin();
     const one = makeChange({ request: "a", epoch, writes: [writeOf("account/1", 1, epoch)] });
     const two = makeChange({ request: "b", epoch, follows: one.digest, writes: [writeOf("account/1", 2, epoch)] });
@@ -168,7 +168,7 @@ describe("verifying", () => {
     expect(run.state.heads.size).toBe(0);
   });
 
-  test("of a read-only request takes its outcome and leaves the head", () => {
+  test("of a read-only request records its outcome and leaves the head unchanged", () => {
     const epoch = run.begin();
     const read = makeChange({ request: "r", epoch, readOnly: true });
     const [a] = makeChain(["a"], epoch) as [TestChange];
@@ -196,7 +196,7 @@ describe("verifying", () => {
 });
 
 describe("settling", () => {
-  test("ends everything that is not listed (I7)", () => {
+  test("aborts everything that is not listed (I7)", () => {
     const epoch = run.begin();
     const [a, b] = makeChain(["a", "b"], epoch) as [TestChange, TestChange];
     run.apply(opening(1));
@@ -207,7 +207,7 @@ describe("settling", () => {
     expect(verifiedDigests(run.apply(verify(a), verify(b)))).toEqual([a.digest]);
   });
 
-  test("ends refusals and reads, too, which write nothing: reported late they take no outcome and no place in the chain", () => {
+  test("aborts refusals and reads too: reported late, they get no outcome and no place in the chain", () => {
     const epoch = run.begin();
     const refusal = makeChange({ request: "refusal", epoch });
     const read = makeChange({ request: "read", epoch, readOnly: true });
@@ -250,7 +250,7 @@ describe("settling", () => {
     expect(settledOf(run.apply(run.settle(3, [b])))?.survivors).toMatchObject([{ digest: b.digest }]);
   });
 
-  test("keeps of the survivors only those that continue the verified chain", () => {
+  test("keeps only the survivors that continue the verified chain", () => {
     const epoch = run.begin();
     const [a, b, c] = makeChain(["a", "b", "c"], epoch) as [TestChange, TestChange, TestChange];
     const fork = makeChange({ request: "fork", epoch });
@@ -293,7 +293,7 @@ describe("closing", () => {
     expect(b.change.requestId).toBe(other.change.requestId);
   });
 
-  test("waits while a change of the request is an undecided survivor", () => {
+  test("waits while a change of the request is a pending survivor", () => {
     const epoch = run.begin();
     const [a] = makeChain(["a"], epoch) as [TestChange];
     run.apply(opening(1));
@@ -316,7 +316,7 @@ describe("primary leases", () => {
     ...(replaces === undefined ? {} : { replaces }),
   });
 
-  test("are granted once per nonce, with the run.slot as epoch, and remember the masters' key", () => {
+  test("are granted once per nonce, with the slot as epoch, and remember the masters' key", () => {
     expect(run.apply(claim("one")).decisions).toMatchObject([{ kind: "primary", epoch: 1, nonce: "one" }]);
     expect(kinds(run.apply(claim("one")))).toEqual([]);
     expect(run.apply(claim("two", "traffic-regulator-2", 1)).decisions).toMatchObject([{ epoch: 3 }]);
@@ -335,7 +335,7 @@ describe("primary leases", () => {
     expect(run.state.leases.get("traffic-regulator")).toMatchObject({ server: second, epoch: 3 });
   });
 
-  test("two claims in one run.slot grant one", () => {
+  test("two claims in one slot grant one", () => {
     expect(kinds(run.apply(claim("one"), claim("two")))).toEqual(["primary"]);
   });
 
@@ -370,14 +370,14 @@ describe("outcomes of request ids", () => {
     const second = makeChange({ request: "second", epoch, follows: first.digest, admittedAt: start + windowsMs });
     run.apply(verify(second));
     expect(run.state.outcomes.size).toBe(3);
-    // They go a generation at a time: up to half a window later.
+    // They expire a generation at a time, so up to half a window later.
     const thirdAt = start + windowsMs + LIMITS.idempotencyWindowMs / 2 + 1;
     const third = makeChange({ request: "third", epoch, follows: second.digest, admittedAt: thirdAt });
     run.apply(verify(third));
     expect([...run.state.outcomes.keys()]).toEqual([second.change.requestId, third.change.requestId]);
   });
 
-  test("of a change whose ticket is of an earlier time make nothing older", () => {
+  test("do not age when a change with an earlier ticket is verified", () => {
     const epoch = run.begin();
     const late = makeChange({ request: "late", epoch, admittedAt: windowsMs });
     const early = makeChange({ request: "early", epoch, follows: late.digest, admittedAt: 5 });

@@ -4,12 +4,12 @@ import { CALM, PaxosNetwork, seededRandom } from "./paxos-network.test-support.t
 import { PAXOS_LIMITS } from "./timing.ts";
 
 const ROUGH = { lossRate: 0.1, duplicateRate: 0.1, delayMsMax: 40, syncMsMax: 12 };
-/** Entries are forgotten, journals cut and snapshots needed all the time. */
+/** A window so small that entries are dropped, journals truncated and snapshots needed constantly. */
 const SMALL = { keptSlotsMax: 12, truncateSlots: 5, markRecords: 4 };
 
 const faultsTolerated = (masters: number): number => (masters - 1) / 2;
 
-/** Servers but `except` whose journal has no seat yet: one that f+1 others know. */
+/** Servers other than `except` whose journal has no voter ID yet that f+1 others know. */
 function unseated(network: PaxosNetwork, except?: ServerName): ServerName[] {
   const all = [...network.masters.values()].filter(({ name }) => name !== except);
   const knows = (paxos: (typeof all)[number]["paxos"], server: ServerName, identity: string) =>
@@ -30,8 +30,8 @@ interface Totals {
 }
 
 /**
- * All faults of paxos.test.ts, with journals lost besides: at most f at a time that have not been replaced. Agreement is
- * checked at every decision, against everything anybody ever decided, also those that have lost their memory since.
+ * All faults of paxos.test.ts, plus lost journals: at most f unreplaced ones at a time. Every decision is checked for
+ * agreement with all earlier ones, including those of masters that have since lost their state.
  */
 function runSeed(seed: number, totals: Totals): void {
   const random = seededRandom(seed);
@@ -79,19 +79,19 @@ function runSeed(seed: number, totals: Totals): void {
   totals.snapshots += network.transcript.filter((line) => line.endsWith("snapshotOffer")).length;
 }
 
-/** A master that waits for a snapshot counts as lost as long as it does. */
+/** A master counts as lost while it waits for a snapshot. */
 const isHollowSomewhere = (network: PaxosNetwork, except: ServerName): boolean =>
   [...network.masters.values()].some(({ name, isUp, paxos }) => name !== except && (!isUp || !paxos.isVoter));
 
-describe("with journals lost, cut and replaced, under loss, crashes and partitions", () => {
-  test("300 seeds agree on every slot for ever, seat the new journals and decide again once healed", () => {
+describe("with journals lost, truncated and replaced, under loss, crashes and partitions", () => {
+  test("300 seeds always agree on every slot, admit the new journals and decide again once healed", () => {
     const totals: Totals = { wipes: 0, cuts: 0, readmissions: 0, snapshots: 0 };
     for (let seed = 1; seed <= 300; seed++) runSeed(seed, totals);
     for (const [kind, count] of Object.entries(totals)) expect(count, kind).toBeGreaterThan(100);
   }, 180_000);
 });
 
-describe("with a calm network", () => {
+describe("with a reliable network", () => {
   const elect = (count: number): [PaxosNetwork, string] => {
     const network = new PaxosNetwork(count, seededRandom(11), SMALL);
     expect(network.runUntilTrue(() => network.leaders().length === 1, 2000)).toBe(true);
@@ -106,7 +106,7 @@ describe("with a calm network", () => {
     }
   };
 
-  test("a wiped master votes only after it has learned everything and has got a new seat", () => {
+  test("a wiped master votes only after it has caught up and has a new voter ID", () => {
     const [network, leader] = elect(3);
     decide(network, 40);
     const [victim, third] = others(network, leader) as [string, string];
@@ -114,7 +114,7 @@ describe("with a calm network", () => {
     network.crash(third);
     network.startMaster(victim);
     decide(network, 5);
-    // Leader and wiped master are two of three, but the wiped one's vote is nobody's.
+    // The leader and the wiped master are two of three, but the wiped one's vote does not count.
     expect(network.agreed.size).toBeLessThan(45);
     expect(network.master(victim).paxos.isVoter).toBe(false);
     const before = network.agreed.size;
@@ -125,7 +125,7 @@ describe("with a calm network", () => {
     expect(network.agreed.size).toBeGreaterThan(before + 10);
   });
 
-  test("a ballot's seat is never given again: two journals of one server never propose under one ballot", () => {
+  test("a voter ID is never reused: two journals of one server never propose under one ballot", () => {
     const [network, leader] = elect(3);
     for (let time = 0; time < 3; time++) {
       const victim = others(network, network.leaders()[0] ?? leader)[0] as string;
@@ -172,7 +172,7 @@ describe("with a calm network", () => {
     expect(network.agreed.size).toBeGreaterThan(before);
   });
 
-  test("a leader that ends hands over without anybody waiting for its silence", () => {
+  test("a stopping leader transfers leadership without an election timeout", () => {
     const [network, leader] = elect(3);
     decide(network, 5);
     const at = network.now;
@@ -181,7 +181,7 @@ describe("with a calm network", () => {
     expect(network.now - at).toBeLessThan(PAXOS_LIMITS.electionTimeoutMs / 3);
   });
 
-  test("leadership is confirmed by a majority, and not to a leader that is cut off", () => {
+  test("leadership is confirmed by a majority, and never for a partitioned leader", () => {
     const [network, leader] = elect(3);
     const asked = network.confirm(leader);
     expect(network.master(leader).paxos.confirmed).toBeLessThan(asked);
@@ -196,7 +196,7 @@ describe("with a calm network", () => {
     expect(network.master(leader).paxos.confirmed).toBeLessThan(again);
   });
 
-  test("nothing is truncated before a majority has it in its databases, nor before the own database has it", () => {
+  test("nothing is truncated before a majority of databases, including the local one, has it", () => {
     const [network, leader] = elect(3);
     const [away, third] = others(network, leader) as [string, string];
     network.master(away).hasDatabase = false;

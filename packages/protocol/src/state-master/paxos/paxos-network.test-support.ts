@@ -1,8 +1,8 @@
 /**
- * A seeded network of consensus machines with disks: messages are lost, doubled, delayed and reordered; a crash keeps
- * what was durable and a random part of what was not; sends wait for the appends in front of them, as the driver does.
- * Machines make checkpoints, cut their journals, start from a checkpoint or without one, and may lose everything. What
- * they decide leads to a state of its own: the list of decided entries, which travels in snapshots.
+ * A seeded network of consensus machines with disks. Messages are lost, duplicated, delayed and reordered. A crash
+ * keeps what was durable and a random part of the rest. Sends wait for earlier appends, as in the driver. Machines take
+ * checkpoints, truncate their journals, start with or without a checkpoint, and may lose everything. Their applied
+ * state is the list of decided entries, which snapshots carry.
  */
 import type { PaxosEntry, PaxosMessage, ServerName } from "@redoubt/shared";
 import type { Random } from "../../core.ts";
@@ -35,15 +35,15 @@ interface Master {
   isUp: boolean;
   incarnation: number;
   durable: PaxosRecord<string>[];
-  /** Number of the first record in `durable`: those before were cut. */
+  /** Number of the first record in `durable`. Earlier ones were truncated. */
   cutBefore: number;
   /** The newest two, as a process keeps them. */
   checkpoints: SavedCheckpoint[];
-  /** Of its journal. */
+  /** The identity of its journal. */
   identity: string | undefined;
-  /** False: its database takes nothing in. */
+  /** False if its database applies nothing. */
   hasDatabase: boolean;
-  /** Effects in order; everything before a pending append's end of sync waits with it. */
+  /** Effects in order. Those after a pending append wait for its sync. */
   pending: PaxosEffect<string>[];
   syncAt: number;
   decided: PaxosEntry<string>[];
@@ -75,7 +75,7 @@ export class PaxosNetwork {
   #flights: Flight[] = [];
   #order = 0;
 
-  /** Small, for tests: then entries are forgotten and journals cut all the time. */
+  /** A small window makes tests drop entries and truncate journals constantly. */
   readonly window: PaxosWindow | undefined;
 
   constructor(count: number, random: Random, window?: PaxosWindow) {
@@ -116,10 +116,10 @@ export class PaxosNetwork {
     });
   }
 
-  /** Servers that every master is configured with; those behind the first are learners until they are ordered in. */
+  /** The servers that every master is configured with. Later ones are learners until they are added. */
   readonly #first: readonly ServerName[];
 
-  /** A server that is no member yet: it learns. */
+  /** Adds a server that is not a member yet. */
   addLearner(name: ServerName): void {
     const identity = `journal of ${name}`;
     const paxos = this.#create(name, this.#first);
@@ -140,7 +140,7 @@ export class PaxosNetwork {
     this.startMaster(name);
   }
 
-  /** Everything on its disk is gone; it comes back as another journal. */
+  /** Erases its disk, so that it comes back with a new journal. */
   wipe(name: ServerName): void {
     this.crash(name);
     const master = this.master(name);
@@ -150,7 +150,7 @@ export class PaxosNetwork {
     master.identity = `journal ${master.incarnation} of ${name}`;
   }
 
-  /** As a process does now and then: only when every record is durable. */
+  /** Takes a checkpoint as a process does: only when every record is durable. */
   checkpoint(name: ServerName): void {
     const master = this.master(name);
     if (!master.isUp || master.pending.length > 0) return;
@@ -200,12 +200,12 @@ export class PaxosNetwork {
     this.#perform(master, master.paxos.start([], { now: this.now, wall: this.now }));
   }
 
-  /** Any of those kept, or none at all: what was cut off is got from a peer then. */
+  /** Picks any kept checkpoint, or none, in which case the truncated part must come from a peer. */
   #pickCheckpoint(master: Master): SavedCheckpoint | undefined {
     const dice = this.random();
     if (dice < 0.6) return master.checkpoints.at(-1);
     if (dice < 0.8) return master.checkpoints[0];
-    // Both unreadable and the journal cut: a loss of state, so only while nobody else has lost his.
+    // Two unreadable checkpoints and a truncated journal lose the state, so only if no other master has.
     const others = [...this.masters.values()].filter((other) => other !== master);
     const mayLose = master.cutBefore === 0 || others.every(({ isUp, paxos }) => isUp && paxos.isVoter);
     return mayLose ? undefined : master.checkpoints[0];

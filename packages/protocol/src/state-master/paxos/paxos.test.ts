@@ -6,7 +6,7 @@ import { PAXOS_LIMITS } from "./timing.ts";
 
 const ROUGH = { lossRate: 0.15, duplicateRate: 0.1, delayMsMax: 60, syncMsMax: 12 };
 
-/** A leader cut off like this keeps proposing to nobody while others decide: the entries that must not win later. */
+/** An isolated leader keeps proposing while the others decide. Its entries must not win later. */
 function isolate(network: PaxosNetwork, name: string): void {
   for (const other of network.masters.keys()) {
     network.cut.add(`${name}>${other}`);
@@ -42,7 +42,7 @@ function runSeed(seed: number): void {
     `leader after healing, seed ${seed}`,
   ).toBe(true);
   const decidedBefore = network.agreed.size;
-  // Whoever leads is asked again until it is done, as callers do: a leader about to be replaced may drop a proposal.
+  // Retries until decided, as callers do, because a leader about to be replaced may drop a proposal.
   const isEverywhere = () => {
     for (const leader of network.leaders()) network.propose(leader, ["last"]);
     return names.every((name) => network.master(name).decided.some(({ commands }) => commands.includes("last")));
@@ -62,7 +62,7 @@ describe("agreement, durability and liveness under loss, duplication, reordering
   }, 120_000);
 });
 
-describe("with a calm network", () => {
+describe("with a reliable network", () => {
   const elect = (count: number): [PaxosNetwork, string] => {
     const network = new PaxosNetwork(count, seededRandom(7));
     expect(network.runUntilTrue(() => network.leaders().length === 1, 2000)).toBe(true);
@@ -111,7 +111,7 @@ describe("with a calm network", () => {
     expect(network.master(follower).paxos.leader).toBe(leader);
   });
 
-  test("a leader without a majority stands down and another takes over with all that was decided", () => {
+  test("a leader without a majority steps down, and another takes over with all decisions", () => {
     const [network, leader] = elect(3);
     network.propose(leader, ["kept"]);
     expect(network.runUntilTrue(() => network.agreed.size === 1, 1000)).toBe(true);
@@ -144,7 +144,7 @@ describe("with a calm network", () => {
     return [network, leader];
   };
 
-  test("a leader with nothing to decide shows more rarely that it is there, and leads on", () => {
+  test("an idle leader sends heartbeats less often and stays leader", () => {
     const [network, leader] = rested();
     network.transcript.length = 0;
     network.runUntil(network.now + 10_000);
@@ -155,7 +155,7 @@ describe("with a calm network", () => {
     expect(network.runUntilTrue(() => network.agreed.size === 1, 20)).toBe(true);
   });
 
-  test("a resting leader whose process ends is replaced as soon as a busy one", () => {
+  test("an idle leader whose process exits is replaced as quickly as a busy one", () => {
     const [network, leader] = rested();
     network.crash(leader);
     for (const { name, isUp, paxos } of network.masters.values())
@@ -165,14 +165,14 @@ describe("with a calm network", () => {
     );
   });
 
-  test("a resting leader that falls silent without a word is replaced within two seconds", () => {
+  test("an idle leader that goes silent is replaced within two seconds", () => {
     const [network, leader] = rested();
     network.crash(leader);
     expect(network.runUntilTrue(() => network.leaders().length === 1, 2_000)).toBe(true);
   });
 
   test.each([1, 2, 3])(
-    "masters too busy to answer within an election's time keep their leader in the end (seed %i)",
+    "masters too busy to answer within the election timeout eventually keep their leader (seed %i)",
     (seed) => {
       const network = new PaxosNetwork(3, seededRandom(seed));
       network.faults = { ...CALM, delayMsMax: 500 };
@@ -184,7 +184,7 @@ describe("with a calm network", () => {
     },
   );
 
-  test("a connection that breaks off and is made again costs no leader its term", () => {
+  test("a dropped and restored connection does not end the leader's term", () => {
     const [network, leader] = rested();
     const follower = [...network.masters.keys()].find((name) => name !== leader) as string;
     network.master(follower).paxos.lostContact(leader, { now: network.now, wall: network.now });
@@ -192,7 +192,7 @@ describe("with a calm network", () => {
     expect(network.leaders()).toEqual([leader]);
   });
 
-  test("a master that was down learns everything from its peers, in several messages when it is much", () => {
+  test("a master that was down catches up from its peers, in several messages if necessary", () => {
     const [network, leader] = elect(3);
     const follower = [...network.masters.keys()].find((name) => name !== leader) as string;
     network.crash(follower);
@@ -266,7 +266,7 @@ describe("an acceptor", () => {
     ]);
   });
 
-  test("writes promise and entry down before it answers", () => {
+  test("persists its promise and entry before it answers", () => {
     const paxos = create([]);
     const entry = { slot: 1, ballot: low, commands: ["new"], at: 0 };
     const effects = paxos.receive(
@@ -293,7 +293,7 @@ describe("an acceptor", () => {
     expect(effects[0]).toMatchObject({ kind: "append", record: { kind: "promised", ballot: high } });
   });
 
-  test("as a candidate takes over, of different entries for a slot, the one of the highest ballot", () => {
+  test("as a candidate adopts the entry with the highest ballot for each slot", () => {
     const paxos = create([{ kind: "accepted", entry: { slot: 1, ballot: low, commands: ["outdated"], at: 0 } }]);
     const own = { round: 6, master: 0 };
     const votes = { ballot: own, granted: true, promised: low } as const;
@@ -305,7 +305,7 @@ describe("an acceptor", () => {
     expect(effects[0]).toMatchObject({ record: { entry: { slot: 1, ballot: own, commands: ["decided"] } } });
   });
 
-  test("ignores strangers", () => {
+  test("ignores servers outside the membership", () => {
     expect(create([]).receive("state-master-9", { kind: "prepare", ballot: high, fromSlot: 1 }, at)).toEqual([]);
   });
 });

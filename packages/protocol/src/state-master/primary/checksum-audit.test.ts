@@ -64,7 +64,7 @@ describe("a pass over a replica's checksums", () => {
     verified("account/1", 2);
   });
 
-  test("is whole when every object is as the masters verified it", () => {
+  test("is complete when every object matches what the masters verified", () => {
     const entries = [entry("account/1", 2), entry("account/2", 1)];
     expect(audit.take(REPLICA, message({ entries, end: endOf(2) }))).toEqual({
       identity: "journal",
@@ -84,18 +84,18 @@ describe("a pass over a replica's checksums", () => {
     expect(audit.take(REPLICA, message({ entries, end: endOf(2) }))).toBeDefined();
   });
 
-  test("is not whole with one other C2, and the replica is told what is right", () => {
+  test("fails on one differing C2, and the replica gets the correct one", () => {
     const entries = [entry("account/1", 2, digestOf("rotten")), entry("account/2", 1)];
     expect(audit.take(REPLICA, message({ entries, end: endOf(2) }))).toBeUndefined();
     expect(differing()).toEqual([entry("account/1", 2)]);
   });
 
-  test("is not whole with a version that was never verified", () => {
+  test("fails on a version that was never verified", () => {
     const entries = [entry("account/1", 3), entry("account/2", 1)];
     expect(audit.take(REPLICA, message({ entries, end: endOf(2) }))).toBeUndefined();
   });
 
-  test("is not whole when a message was lost or an object is missing", () => {
+  test("fails when a message was lost or an object is missing", () => {
     expect(audit.take(REPLICA, message({ entries: [entry("account/1", 2)], end: endOf(2) }))).toBeUndefined();
     expect(audit.take(REPLICA, message({ pass: 2, entries: [entry("account/1", 2)], end: endOf(1) }))).toBeUndefined();
   });
@@ -107,7 +107,7 @@ describe("a pass over a replica's checksums", () => {
     expect(audit.take(REPLICA, message({ since, entries, end: endOf(2) }))).toBeDefined();
   });
 
-  test("is begun anew by another pass, another journal, and counts for its sender alone", () => {
+  test("restarts with another pass or journal, and counts only for its sender", () => {
     audit.take(REPLICA, message({ entries: [entry("account/1", 2)] }));
     const last = { entries: [entry("account/2", 1)], end: endOf(2) };
     expect(audit.take(REPLICA, message({ pass: 2, ...last }))).toBeUndefined();

@@ -5,13 +5,13 @@ import { MEMBERS, makeChain, makeChange, requestIdOf, type TestChange } from "..
 import { createStateMaster } from "../index.ts";
 import { MASTERS, type MasterCluster, REGULATOR } from "../master-cluster.test-support.ts";
 
-describe("epochs of the primary's own accord", () => {
+describe("epochs that the primary opens itself", () => {
   const follow = (cluster: MasterCluster, after: number) => {
     const member = { component: "state-replica", server: MEMBERS[0] as string } as const;
     for (const master of MASTERS) cluster.transmit(member, master, { kind: "follow", after, restarted: true });
   };
 
-  test("a member that restarted gets an epoch newer than what it had, once, however often it says so", () => {
+  test("a restarted member gets one newer epoch, however often it reports the restart", () => {
     const { cluster, epoch } = begin();
     const after = cluster.member(0).appliedThrough;
     follow(cluster, after);
@@ -62,8 +62,8 @@ describe("epochs of the primary's own accord", () => {
   });
 });
 
-describe("a member whose list is no possible state", () => {
-  test("is told to the regulator once, and the epoch is settled with the others' lists", () => {
+describe("a member whose list is impossible", () => {
+  test("is reported to the regulator once, and the epoch is settled with the others' lists", () => {
     const { cluster, epoch } = begin();
     const member = { component: "state-replica", server: MEMBERS[0] as string } as const;
     const [first] = makeChain(["a"], epoch) as [TestChange];
@@ -194,7 +194,7 @@ describe("the decision stream", () => {
     expect(verifiedOrder(cluster)).toEqual(chain.map(({ digest }) => digest));
   });
 
-  test("shows life every 200 ms and names the primary", () => {
+  test("sends a heartbeat every 200 ms that names the primary", () => {
     const { cluster } = begin();
     const primary = cluster.primaryName();
     cluster.sent.length = 0;

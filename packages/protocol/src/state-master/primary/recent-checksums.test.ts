@@ -4,7 +4,7 @@ import { RecentChecksums } from "./recent-checksums.ts";
 
 const c2Of = (number: number) => number.toString(16).padStart(64, "0") as Digest;
 
-test("exactly the newest so many are known, while it grows and when it has gone round", () => {
+test("exactly the newest entries are kept, both while growing and after wrapping around", () => {
   const recent = new RecentChecksums(300);
   const placeOf = (number: number) => [number % 7, Math.floor(number / 7)] as const;
   for (let count = 1; count <= 1_500; count++) {
@@ -17,7 +17,7 @@ test("exactly the newest so many are known, while it grows and when it has gone 
   }
 });
 
-test("versions of two objects that share their number in the index are told apart", () => {
+test("versions of two objects that collide in the index are distinguished", () => {
   const recent = new RecentChecksums(10);
   recent.add(0, 40_504, c2Of(1));
   expect(recent.get(1, 1)).toBeUndefined();

@@ -70,7 +70,7 @@ describe("reports", () => {
     expect(collector.successorsOf(change.change.links[0]?.follows as TestChange["digest"])).toEqual([]);
   });
 
-  test("of epochs that do not count, or that break the shape, are not acknowledged", () => {
+  test("of obsolete epochs, or that are malformed, are not acknowledged", () => {
     const { context, collector } = create();
     const early = makeChange({ request: "early", epoch: EPOCH + 8 });
     const broken = makeChange({ request: "broken", epoch: EPOCH });

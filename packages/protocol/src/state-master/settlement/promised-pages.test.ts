@@ -14,7 +14,7 @@ const paged = (name: string, index: number, count: number, serials: readonly num
   promised(serials, { listing: listingOf(name), index, count });
 
 describe("pages of a promised list", () => {
-  it("are a list when all are here, in their order, however they came", () => {
+  it("form the list, in page order, once all have arrived", () => {
     const pages = new PromisedPages();
     expect(pages.take("a", paged("1", 2, 3, [5]))).toBeUndefined();
     expect(pages.take("a", paged("1", 0, 3, [1, 2]))).toBeUndefined();
@@ -31,7 +31,7 @@ describe("pages of a promised list", () => {
     expect(pages.take("a", paged("1", 0, 2, [1]))?.map(({ serial }) => serial)).toEqual([1, 2]);
   });
 
-  it("that cannot be are nothing, and a list in one message stands for itself", () => {
+  it("that are invalid are ignored, and a list in one message needs no pages", () => {
     const pages = new PromisedPages();
     for (const [index, count] of [
       [0, 0],

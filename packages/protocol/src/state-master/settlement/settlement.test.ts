@@ -51,7 +51,7 @@ describe("promises", () => {
     expect(settle({ lists: { [ONE]: [first] } })).toEqual({ kind: "wait", undecided: [] });
   });
 
-  test("t+1 empty lists settle: what nobody of them shows is dead", () => {
+  test("t+1 empty lists settle, and what none of them lists is aborted", () => {
     expect(settle({ lists: { [ONE]: [], [TWO]: [] } })).toEqual({ kind: "settled", survivors: [], voided: [] });
   });
 
@@ -73,43 +73,43 @@ describe("one change", () => {
     expect(survivorsOf(settle({ lists: { [ONE]: [first], [TWO]: [first] } }))).toEqual([first.digest]);
   });
 
-  test("that t+1 promised members lack is void", () => {
+  test("that t+1 promised members lack is aborted", () => {
     const settlement = settle({ lists: { [ONE]: [first], [TWO]: [], [THREE]: [] } });
     expect(survivorsOf(settlement)).toEqual([]);
     expect(voidedOf(settlement)).toEqual([first.digest]);
   });
 
-  test("with one copy and one lack waits for the third member", () => {
+  test("that one member holds and one lacks waits for the third", () => {
     const lists = { [ONE]: [first], [TWO]: [] };
     expect(settle({ lists })).toEqual({ kind: "wait", undecided: [first.digest] });
     expect(survivorsOf(settle({ lists: { ...lists, [THREE]: [first] } }))).toEqual([first.digest]);
   });
 
-  test("t−s+1 lacks are enough when the third member is struck off", () => {
+  test("is aborted by t−s+1 members that lack it when the third is evicted", () => {
     const settlement = settle({ lists: { [ONE]: [first], [TWO]: [] }, struckOff: [THREE] });
     expect(voidedOf(settlement)).toEqual([first.digest]);
   });
 
-  test("a struck-off member that did promise counts like any other", () => {
+  test("an evicted member that did promise counts like any other", () => {
     const lists = { [ONE]: [first], [TWO]: [], [THREE]: [first] };
     expect(survivorsOf(settle({ lists, struckOff: [THREE] }))).toEqual([first.digest]);
   });
 
-  test("a member whose list was impossible counts as struck off", () => {
+  test("a member whose list was impossible counts as evicted", () => {
     expect(voidedOf(settle({ lists: { [ONE]: [first], [TWO]: [] }, faulty: [THREE] }))).toEqual([first.digest]);
   });
 
-  test("found invalid is void however many hold it", () => {
+  test("found invalid is aborted however many hold it", () => {
     const settlement = settle({ lists: { [ONE]: [first], [TWO]: [first] }, invalid: [first.digest] });
     expect(voidedOf(settlement)).toEqual([first.digest]);
   });
 
-  test("of an epoch settled without it is void (I7)", () => {
+  test("of an epoch settled without it is aborted (I7)", () => {
     const settlement = settle({ lists: { [ONE]: [first], [TWO]: [first] }, stale: [first.digest] });
     expect(voidedOf(settlement)).toEqual([first.digest]);
   });
 
-  test("of a request decided already is neither survivor nor named void", () => {
+  test("of an already decided request is listed neither as a survivor nor as aborted", () => {
     const decided = [first.change.requestId];
     expect(settle({ lists: { [ONE]: [first], [TWO]: [first] }, decided })).toEqual({
       kind: "settled",
@@ -118,12 +118,12 @@ describe("one change", () => {
     });
   });
 
-  test("on something that is neither head nor survivor is void", () => {
+  test("that follows neither the head nor a survivor is aborted", () => {
     const head = digestOf("other head");
     expect(voidedOf(settle({ lists: { [ONE]: [first], [TWO]: [first] }, head }))).toEqual([first.digest]);
   });
 
-  test("outside the clusters of the epoch is void", () => {
+  test("outside the clusters of the epoch is aborted", () => {
     const outside = makeChange({ request: "x", epoch: EPOCH, clusters: [5, 77] });
     expect(voidedOf(settle({ lists: { [ONE]: [outside], [TWO]: [outside] } }))).toEqual([outside.digest]);
   });
@@ -134,7 +134,7 @@ describe("several clusters", () => {
   const members = (cluster: number) => (cluster === 7 ? others : MEMBERS);
   const both = makeChange({ request: "both", epoch: EPOCH, clusters: [5, 7] });
 
-  test("a change lacked in one of its clusters is void in all: void wins", () => {
+  test("a change that is missing in one of its clusters is aborted in all", () => {
     const lists = { [ONE]: [both], [TWO]: [both], "state-replica-4": [], "state-replica-5": [] };
     expect(voidedOf(settle({ lists, members }))).toEqual([both.digest]);
   });
@@ -153,14 +153,14 @@ describe("chains", () => {
     expect(survivorsOf(settlement)).toEqual([first.digest, second.digest, third.digest]);
   });
 
-  test("what follows a void change is void, over any distance", () => {
+  test("all successors of an aborted change are aborted", () => {
     const lists = { [ONE]: [first, second, third], [TWO]: [first, second, third] };
     const settlement = settle({ lists, invalid: [first.digest] });
     expect(survivorsOf(settlement)).toEqual([]);
     expect(new Set(voidedOf(settlement))).toEqual(new Set([first.digest, second.digest, third.digest]));
   });
 
-  test("what follows through another cluster is void too", () => {
+  test("successors through another cluster are aborted too", () => {
     const left = makeChange({ request: "left", epoch: EPOCH, clusters: [1] });
     const joint = makeChange({ request: "joint", epoch: EPOCH, clusters: [1, 2], follows: { 1: left.digest } });
     const right = makeChange({ request: "right", epoch: EPOCH, clusters: [2], follows: joint.digest });
@@ -169,7 +169,7 @@ describe("chains", () => {
     expect(survivorsOf(settle({ lists: { [ONE]: all, [TWO]: all }, invalid: [left.digest] }))).toEqual([]);
   });
 
-  test("what follows a change that waits, waits with it", () => {
+  test("a successor of a waiting change waits too", () => {
     const lists = { [ONE]: [first, second], [TWO]: [second] };
     expect(settle({ lists })).toEqual({ kind: "wait", undecided: [first.digest, second.digest] });
   });
@@ -197,7 +197,7 @@ describe("a member's list", () => {
       changes.map(({ summary }) => summary),
     );
 
-  test("that is possible is taken, doubles once", () => {
+  test("that is valid is accepted, without duplicates", () => {
     expect(check([first, second, first])).toEqual({ kind: "list", changes: [first.change, second.change] });
   });
 
@@ -230,12 +230,12 @@ describe("a member's list", () => {
     expect(check([forged])).toEqual({ kind: "impossible", reason: "masters' entry" });
   });
 
-  test("with a ticket of a regulator epoch whose key is gone is taken", () => {
+  test("with a ticket of a regulator epoch whose key is gone is accepted", () => {
     const old = makeChange({ request: "z", epoch: EPOCH, regulatorEpoch: 2, mastersKey: "cd".repeat(32) });
     expect(check([old]).kind).toBe("list");
   });
 
-  test("with a summary that breaks the shape is impossible", () => {
+  test("with a malformed summary is impossible", () => {
     const summary = { ...first.summary, links: [] };
     expect(
       checkList(

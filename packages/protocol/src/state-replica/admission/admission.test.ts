@@ -27,7 +27,7 @@ function withAccounts(member: Member): ToyHolder {
 }
 
 describe("a member accepts", () => {
-  it("a well-formed change in its turn: journals it, answers and reports it, and acknowledges it when the masters know", () => {
+  it("a valid change in sequence: journals, answers and reports it, and acknowledges once masters know", () => {
     const member = readyMember();
     const holder = withAccounts(member);
     const record = holder.change(order({ from: 1, to: 2, amount: 5 }), { "account/1": 95, "account/2": 105 });
@@ -109,7 +109,7 @@ describe("a member holds", () => {
     expect(member.accepted().slice(1)).toEqual([first, second]);
   });
 
-  it("a change behind a gap, and tells the masters of the gap after 200 ms, not before", () => {
+  it("a change behind a gap, and reports the gap to the masters after 200 ms, not before", () => {
     const member = readyMember();
     const holder = withAccounts(member);
     holder.change(deposit(1, "a"), { "account/1": 101 });
@@ -303,7 +303,7 @@ describe("a member refuses", () => {
     expect(member.refusals()).toEqual(["stale-epoch"]);
   });
 
-  it("a second change for a known request, tells the regulator what it holds, and goes on with the next serial", () => {
+  it("a second change for a known request, reports the one it holds, and accepts the next serial", () => {
     const member = readyMember();
     const holder = withAccounts(member);
     const first = holder.change(deposit(1, "same"), { "account/1": 101 });
@@ -337,7 +337,7 @@ describe("a member refuses", () => {
     expect(member.refusals()).toEqual(["obsolete-request", "not-newest"]);
   });
 
-  it("both of two records for one ticket but the first (equivocation), and keeps the chain of the first", () => {
+  it("the second of two records for one ticket (equivocation), and keeps the chain of the first", () => {
     const member = readyMember();
     const holder = withAccounts(member);
     const ticket = deposit(1, "two faces");

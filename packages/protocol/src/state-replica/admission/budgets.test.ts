@@ -12,13 +12,13 @@ const body = (name: string) => ({
   clusters: [{ cluster: 1, epoch: 1 as never, members: MEMBERS }],
 });
 
-/** Messages in one moment until something else than `pass` comes. */
+/** Counts the messages that pass at one instant before the budget runs out. */
 function passedAtOnce(budgets: Budgets, name: string, now: number): number {
   for (let count = 0; ; count++) if (budgets.take(EXECUTION_SERVER, body(name), step(now)) !== "pass") return count;
 }
 
-describe("what an execution server may send", () => {
-  it("is a budget per genuine ticket, whatever is left for others", () => {
+describe("an execution server's message budget", () => {
+  it("is separate for each authentic ticket", () => {
     const budgets = new Budgets();
     budgets.grant(EXECUTION_SERVER, body("a"), step(0));
     budgets.grant(EXECUTION_SERVER, body("b"), step(0));
@@ -26,13 +26,13 @@ describe("what an execution server may send", () => {
     expect(passedAtOnce(budgets, "b", 0)).toBe(96);
   });
 
-  it("without a genuine ticket, is what one certificate has, and then a few a second", () => {
+  it("without an authentic ticket is one burst per certificate, then a fixed rate", () => {
     const budgets = new Budgets();
     expect(passedAtOnce(budgets, "forged", 0)).toBe(512);
     expect(passedAtOnce(budgets, "forged", 1_000)).toBe(200);
   });
 
-  it("without a ticket, is hardly more for one that has served thousands of requests", () => {
+  it("without a ticket barely grows after thousands of requests", () => {
     const budgets = new Budgets();
     for (let request = 0; request < 5_000; request++) {
       budgets.take(EXECUTION_SERVER, body(`${request}`), step(request));
@@ -43,7 +43,7 @@ describe("what an execution server may send", () => {
     expect(passed).toBeLessThanOrEqual(1_024);
   });
 
-  it("leaves room for one message of evidence over each change that comes after a long silence", () => {
+  it("allows one evidence message per change after a long silence", () => {
     const budgets = new Budgets();
     const decisions = new Set<string>();
     for (let request = 0; request < 4_000; request++) {
@@ -54,7 +54,7 @@ describe("what an execution server may send", () => {
     expect([...decisions]).toEqual(["pass"]);
   });
 
-  it("suffices an honest one whose every message was delivered at once after five seconds of silence", () => {
+  it("covers an honest server whose messages all arrive at once after five seconds of silence", () => {
     const budgets = new Budgets();
     const decisions = new Set<string>();
     for (let round = 0; round < 50; round++)
@@ -65,7 +65,7 @@ describe("what an execution server may send", () => {
     expect([...decisions]).toEqual(["pass"]);
   });
 
-  it("is told once a second when it is far beyond, and of one sender it takes nothing from another", () => {
+  it("is reported once a second when far exceeded, and does not affect other senders", () => {
     const budgets = new Budgets();
     const told = Array.from({ length: 2_000 }, () => budgets.take(EXECUTION_SERVER, body("x"), step(0)));
     expect(told.filter((decision) => decision === "tell")).toHaveLength(1);
@@ -76,7 +76,7 @@ describe("what an execution server may send", () => {
 });
 
 describe("a member", () => {
-  it("drops what is beyond unread, and reports the flood to the regulator", () => {
+  it("drops excess messages unread, and reports the flood to the regulator", () => {
     const member = readyMember(MEMBERS[0]);
     for (let count = 0; count < 700; count++)
       member.receive(EXECUTION_SERVER, { kind: "evidence", digests: [], signature: "" });
@@ -84,7 +84,7 @@ describe("a member", () => {
     expect(reports).toMatchObject([{ executionServer: EXECUTION_SERVER, reason: "flood", act: "flood" }]);
   });
 
-  it("is flooded also by what it lacks the key for, and keeps only so much of that", () => {
+  it("detects a flood of messages whose key it lacks, and holds a limited number of them", () => {
     const member = readyMember(MEMBERS[0]);
     const { ticket } = order({ to: 1, amount: 1 }, { operation: "deposit", regulatorEpoch: 77 });
     const input = "x".repeat(LIMITS.inputBytesMax);

@@ -24,7 +24,7 @@ const eachWrite =
   (alter: (write: ChangeRecord["writes"][number]) => Partial<ChangeRecord["writes"][number]>): Alter =>
   (record) => ({ ...record, writes: record.writes.map((write) => ({ ...write, ...alter(write) })) });
 
-describe("what no right execution server sends is refused and named to the regulator with its digests", () => {
+describe("what no correct execution server sends is refused and reported with its digests", () => {
   const cases: readonly [MisbehaviourAct, Alter][] = [
     ["version-jump", eachWrite(({ parent }) => ({ number: 8, parent: { ...parent, number: 7 } }))],
     ["version-jump", eachWrite(() => ({ number: 9 }))],
@@ -65,8 +65,8 @@ describe("what no right execution server sends is refused and named to the regul
   });
 });
 
-describe("what convicts a server", () => {
-  it("is reported however much else of it is refused at the same time", () => {
+describe("evidence that proves a server faulty", () => {
+  it("is reported however many of its other messages are refused at the same time", () => {
     const member = readyMember();
     const holder = withAccounts(member);
     const served = holder.change(deposit(1, "served"), { "account/1": 102 });
@@ -87,7 +87,7 @@ describe("messages without a genuine ticket", () => {
     ticket: { ...record.ticket, mastersEntry: "0".repeat(64) as never },
   });
 
-  it("raise an alarm only when there are many, and one per so many", () => {
+  it("raise an alarm only when a threshold is reached, and once per threshold", () => {
     const member = readyMember();
     const record = forged(withAccounts(member).change(deposit(1), { "account/1": 102 }));
     for (let count = 1; count < FORGED_TICKETS_ALARM; count++) member.change(record);
@@ -99,7 +99,7 @@ describe("messages without a genuine ticket", () => {
     ]);
   });
 
-  it("count as results of shadow runs, too", () => {
+  it("include results of shadow runs", () => {
     const member = readyMember();
     const record = forged(withAccounts(member).change(deposit(1), { "account/1": 102 }));
     const { executionServer } = record.ticket.body;
@@ -108,7 +108,7 @@ describe("messages without a genuine ticket", () => {
     expect(reports(member)).toMatchObject([{ act: "forged-ticket", reason: "ticket" }]);
   });
 
-  it("count too when they name a regulator epoch that nobody makes known", () => {
+  it("include those of a regulator epoch that was never announced", () => {
     const member = readyMember();
     const holder = withAccounts(member);
     for (let count = 0; count < FORGED_TICKETS_ALARM; count++)
@@ -118,7 +118,7 @@ describe("messages without a genuine ticket", () => {
     expect(reports(member)).toMatchObject([{ act: "forged-ticket", reason: "unknown-key" }]);
   });
 
-  it("do not count when their regulator epoch is there and only this member's key of it is missing", () => {
+  it("exclude those whose regulator epoch exists when only this member's key is missing", () => {
     const member = readyMember();
     const holder = withAccounts(member);
     member.restart();
@@ -140,7 +140,7 @@ describe("two changes for one ticket", () => {
   const sign = (member: Member, ...records: ChangeRecord[]) =>
     member.receive(EXECUTION_SERVER, { kind: "evidence", digests: records.map(digestOf), signature: "signed" });
 
-  it("are shown to the regulator with both signatures as soon as they are there", () => {
+  it("are reported to the regulator as soon as both signatures have arrived", () => {
     const member = readyMember();
     const { one, other } = faces(member);
     member.change(one);
@@ -156,7 +156,7 @@ describe("two changes for one ticket", () => {
     ]);
   });
 
-  it("are shown when the signatures came first", () => {
+  it("are reported when the signatures arrived first", () => {
     const member = readyMember();
     const { one, other } = faces(member);
     member.change(one);

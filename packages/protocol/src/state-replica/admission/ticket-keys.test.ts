@@ -4,7 +4,7 @@ import { type Member, readyMember } from "../member.test-support.ts";
 
 const asked = (member: Member) => member.sent("traffic-regulator", "askTicketKey");
 
-it("are asked of the regulator by a member that started again, until they come (simulator seed 1665)", () => {
+it("are requested from the regulator by a restarted member until they arrive (simulator seed 1665)", () => {
   const member = readyMember();
   const holder = new ToyHolder();
   member.change(holder.change(genesisOrder(["account/1"]), { "account/1": 100 }));

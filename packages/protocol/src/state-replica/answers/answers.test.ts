@@ -32,7 +32,7 @@ function withAccount(member: Member, options = {}): ToyHolder {
 }
 
 describe("a tester", () => {
-  it("tests on the versions it stores itself, answers once, after its test, the first one with the reply", () => {
+  it("tests on its own stored versions and answers once afterwards; the first tester adds the reply", () => {
     const member = readyMember(MEMBERS[0]);
     const holder = withAccount(member);
     const record = holder.change(deposit(1, "a"), { "account/1": 101 });
@@ -84,7 +84,7 @@ describe("a tester", () => {
     expect(member.answers()).toMatchObject([{ verdict: { kind: "fail", check: "genesis" } }]);
   });
 
-  it("whose test died tests again when asked", () => {
+  it("whose test crashed tests again when asked", () => {
     const member = readyMember(MEMBERS[0]);
     const holder = withAccount(member);
     const record = holder.change(deposit(1, "a"), { "account/1": 101 });
@@ -170,7 +170,7 @@ describe("in the basic profile a member", () => {
     expect(asked()).toHaveLength(1);
   });
 
-  it("answers at once and votes towards the designated server, again when asked, and towards another on order", () => {
+  it("answers at once and votes to the designated server, again when asked, and to another on request", () => {
     const member = readyMember(MEMBERS[0], false);
     const holder = withAccount(member, basic);
     const record = holder.change(deposit(1, "a", basic), { "account/1": 101 });
@@ -193,7 +193,7 @@ describe("in the basic profile a member", () => {
     ]);
   });
 
-  it("votes towards a+1 of the 2a+1 designated servers, and says so when an audit orders it, whatever is decided", () => {
+  it("votes to a+1 of the 2a+1 designated servers, and for an audit regardless of the decision", () => {
     const member = readyMember(MEMBERS[0], false);
     const names = [1, 2, 3].map((number) => `acceptance-test-server-${number}`);
     const three = { profile: "basic", testers: names } as const;
@@ -302,7 +302,7 @@ describe("a shadow result", () => {
     expect(member.sent("traffic-regulator", "shadowVerdict")).toHaveLength(2);
   });
 
-  it("of another server than the ticket's is not tested, and its sender is told of (A26)", () => {
+  it("from another server than the ticket's is not tested, and its sender is reported (A26)", () => {
     const member = readyMember(MEMBERS[0]);
     const shadow = withAccount(member).change(deposit(1, "a"), { "account/1": 101 }, undefined, true);
     const run = shadowRunName(shadow.ticket.body);
@@ -314,7 +314,7 @@ describe("a shadow result", () => {
     ]);
   });
 
-  it("under an invented name is a fabricated reply, told to the regulator and not tested (drill A22)", () => {
+  it("under an invented name is reported as a fabricated reply and not tested (drill A22)", () => {
     const member = readyMember(MEMBERS[0]);
     const shadow = withAccount(member).change(deposit(1, "a"), { "account/1": 101 }, undefined, true);
     member.receive(EXECUTION_SERVER, { kind: "shadowResult", run: "invented/1", record: shadow });

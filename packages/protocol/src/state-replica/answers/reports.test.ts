@@ -30,7 +30,7 @@ it("a change without a decision is reported again after 500 ms, to all masters, 
   expect(member.sent("state-master", "report")).toEqual([]);
 });
 
-it("changes are reported when the time of day is a multiple of 80 ms, or after 2 ms while the regulator says that a client waits for the masters", () => {
+it("changes are reported at wall-clock multiples of 80 ms, or after 2 ms while a client is waiting", () => {
   const member = readyMember();
   const holder = new ToyHolder();
   const reported = () => member.sent("state-master", "report").flatMap(({ changes }) => changes).length;
@@ -54,7 +54,7 @@ it("changes are reported when the time of day is a multiple of 80 ms, or after 2
   expect(reported()).toBe(0);
 });
 
-it("a primary that has a report hears it again ever more seldom, one that has said nothing every 500 ms", () => {
+it("reports are resent with back-off to a primary that has them, and every 500 ms to a silent one", () => {
   const reportsAgain = (heardFrom: string | undefined): number => {
     const member = readyMember();
     const record = genesis(new ToyHolder());
@@ -64,14 +64,14 @@ it("a primary that has a report hears it again ever more seldom, one that has sa
     member.wait(81);
     member.clear();
     member.wait(4_000);
-    // Repetitions go to all masters; one report more, to the primary, brings the verdict.
+    // Repeats go to all masters. One more report, to the primary, carries the verdict.
     return Math.floor(member.sent("state-master", "report").length / MASTERS.length);
   };
   const [primary, backup] = MASTERS;
   expect([reportsAgain(primary), reportsAgain(backup), reportsAgain(undefined)]).toEqual([4, 8, 8]);
 });
 
-it("much is reported again in parts, each when the masters have answered the one before", () => {
+it("a large backlog is resent in parts, each after the masters have answered the previous one", () => {
   const member = readyMember();
   const holder = new ToyHolder();
   const records = Array.from({ length: 3 }, (_, part) => {
@@ -93,7 +93,7 @@ it("much is reported again in parts, each when the masters have answered the one
   expect(repeated()).toEqual([third]);
 });
 
-it("a verdict lost with a tester's process is brought again by a new test, by the other home members if need be", () => {
+it("a verdict lost with a tester's process is replaced by a retest, by other home members if needed", () => {
   const record = (() => {
     const holder = new ToyHolder();
     genesis(holder);

@@ -23,7 +23,7 @@ const genesis = (holder: ToyHolder, ...numbers: number[]): ChangeRecord =>
     Object.fromEntries(numbers.map((number) => [`account/${number}`, 100])),
   );
 const everything = [{ from: 0, to: 1023 }];
-/** In the chain in ascending order; then what ended, newest first. */
+/** The chain in ascending order, then the aborted versions, newest first. */
 const statuses = (member: Member, object: string) => [
   ...member.core.versionsOf(object).map(({ stored, status }) => `${stored.number}:${status}`),
   ...member.core.endedChanges.flatMap(({ writes }) =>
@@ -38,7 +38,7 @@ describe("following the stream", () => {
     expect(member.sent("state-master", "follow")[0]).toEqual({ kind: "follow", after: 3, restarted: false });
   });
 
-  it("asks at once when something is missing before what came, and takes nothing in out of order", () => {
+  it("resubscribes at once on a gap, and applies nothing out of order", () => {
     const member = new Member();
     member.clear();
     member.receive(MASTERS[1], {
@@ -52,7 +52,7 @@ describe("following the stream", () => {
     expect(member.sent("state-master", "follow")).toHaveLength(1);
   });
 
-  it("takes a slot in once, however often it comes", () => {
+  it("applies a slot once, however often it arrives", () => {
     const member = readyMember();
     const record = genesis(new ToyHolder(), 1);
     member.change(record);
@@ -88,7 +88,7 @@ describe("following the stream", () => {
     expect(statuses(member, "account/1")).toEqual(["1:verified", "2:verified"]);
   });
 
-  it("takes no change from another member that it did not ask for, nor one with another input text", () => {
+  it("rejects a change from another member that was not requested or has another input", () => {
     const member = readyMember();
     const record = genesis(new ToyHolder(), 1);
     member.receive(MEMBERS[0], { kind: "changes", records: [record] });
@@ -157,7 +157,7 @@ describe("a verified change that conflicts with held ones", () => {
 });
 
 describe("promises", () => {
-  it("list what is undecided in the order it was accepted, and end the older epoch durably", () => {
+  it("list the pending changes in order of acceptance, and end the older epoch durably", () => {
     const member = readyMember();
     const holder = new ToyHolder();
     const records = [genesis(holder, 1), holder.change(deposit(1, "a"), { "account/1": 101 })];
@@ -189,7 +189,7 @@ describe("promises", () => {
     expect(member.sent("state-master", "promised")).toEqual([]);
   });
 
-  it("given once more when asked again, without journalling again", () => {
+  it("are repeated on request without being journalled again", () => {
     const member = readyMember();
     member.decide(slot(4, opened(4)));
     for (let count = 0; count < 3; count++)
@@ -200,7 +200,7 @@ describe("promises", () => {
 });
 
 describe("settlement", () => {
-  it("drops what does not survive, keeps and tests what does, starts serials anew", () => {
+  it("drops what does not survive, keeps and tests what does, and resets the serials", () => {
     const member = readyMember();
     const holder = new ToyHolder();
     const survivor = genesis(holder, 1);
@@ -226,7 +226,7 @@ describe("settlement", () => {
     expect(member.core.cluster(1)).toMatchObject({ installedEpoch: 4, tip: digestOf(survivor) });
   });
 
-  it("replaces a change by a survivor of the same place", () => {
+  it("replaces a change with a survivor in the same position", () => {
     const member = readyMember();
     const holder = new ToyHolder();
     const survivor = holder.change(genesisOrder(["account/1"], { key: "one" }), { "account/1": 100 }, undefined, true);
@@ -313,7 +313,7 @@ describe("after a restart from the journal", () => {
     expect(member.answers()).toHaveLength(1);
   });
 
-  it("says `restarted` again although the primary is never silent: the first word may be lost (simulator seed 19)", () => {
+  it("resends `restarted` even while the primary is active, in case it was lost (simulator seed 19)", () => {
     const member = readyMember();
     member.restart();
     member.clear();
@@ -325,7 +325,7 @@ describe("after a restart from the journal", () => {
     expect(member.sent("state-master", "follow").some((message) => message.restarted)).toBe(true);
   });
 
-  it("says `restarted` until the primary answers, and again while reads stay unconfirmed", () => {
+  it("sends `restarted` until the primary answers, and again while reads stay unconfirmed", () => {
     const member = readyMember();
     member.restart();
     member.wait(301);
@@ -356,7 +356,7 @@ describe("after a restart from the journal", () => {
   });
 });
 
-it("a fence tells of a record that is there", () => {
+it("a fence reports an existing record", () => {
   const member = readyMember();
   const record = genesis(new ToyHolder(), 1);
   member.change(record);

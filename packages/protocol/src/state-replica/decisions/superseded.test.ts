@@ -18,7 +18,7 @@ const first = holder.change(genesisOrder(["account/1"]), { "account/1": 100 });
 const second = holder.change(order({ to: 1, amount: 1 }, { operation: "deposit", key: "a" }), { "account/1": 101 });
 
 describe("survivors that a later settlement dropped", () => {
-  it("are dead, unless they were verified or listed again", () => {
+  it("are aborted, unless they were verified or listed again", () => {
     const named = slot(5, settled(4, [first, second]));
     expect(deadSurvivors(named, [])).toEqual(new Set());
     expect(deadSurvivors(named, [slot(7, settled(6))])).toEqual(new Set([digestOf(first), digestOf(second)]));
@@ -29,13 +29,13 @@ describe("survivors that a later settlement dropped", () => {
     expect(deadSurvivors(named, [slot(3, settled(2))])).toEqual(new Set());
   });
 
-  it("do not hold up a member that is behind (simulator seed 192): it passes them over with their epoch", () => {
+  it("do not block a lagging member, which skips them and their epoch (simulator seed 192)", () => {
     const member = readyMember();
     member.decide(slot(4, opened(4)), slot(5, settled(4, [first, second])));
     expect(member.core.appliedThrough).toBe(4);
     member.decide(slot(6, opened(6)));
     expect(member.core.appliedThrough).toBe(4);
-    // Only one of the two can still be had; it follows the other in the chain, so it is passed over too.
+    // Only one of the two is still available. It follows the other in the chain, so it is skipped too.
     member.receive(MEMBERS[0], { kind: "changes", records: [second] });
     member.decide(slot(7, settled(6)));
     expect(member.core.appliedThrough).toBe(7);
@@ -43,7 +43,7 @@ describe("survivors that a later settlement dropped", () => {
     expect(member.core.versionsOf("account/1")).toEqual([]);
   });
 
-  it("are passed over again when the journal is read after a crash", () => {
+  it("are skipped again when the journal is replayed after a crash", () => {
     const member = readyMember();
     member.decide(slot(4, opened(4)), slot(5, settled(4, [first])), slot(6, opened(6)), slot(7, settled(6)));
     member.restart();

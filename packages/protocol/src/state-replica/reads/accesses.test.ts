@@ -23,7 +23,7 @@ const fetch = (member: Member, objects: readonly string[], order = deposit(1), f
 const journalled = (member: Member) => member.journal.filter(({ kind }) => kind === "accesses");
 
 describe("a fetch gives what the operation may touch with the ticket's input, nothing else", () => {
-  it("of an object in the ticket's object clusters that the operation does not name is denied whole, and reported", () => {
+  it("of an undeclared object in the ticket's object clusters is denied entirely, and reported", () => {
     const member = readyMember();
     withAccounts(member);
     const transfer = order({ from: 1, to: 2, amount: 1 });
@@ -39,7 +39,7 @@ describe("a fetch gives what the operation may touch with the ticket's input, no
     ]);
   });
 
-  it("of a version by its name is held to the same", () => {
+  it("of a specific version obeys the same rule", () => {
     const member = readyMember();
     const at = [withAccounts(member).reference("account/2")];
     member.receive(EXECUTION_SERVER, { kind: "fetch", fetch: "f", ...deposit(1), objects: [], at });
@@ -71,7 +71,7 @@ describe("the access log", () => {
     ]);
   });
 
-  it("tells the test of a denied fetch, though the change itself is in order", () => {
+  it("passes a denied fetch to the test, even if the change itself is valid", () => {
     const member = readyMember(MEMBERS[0]);
     const holder = withAccounts(member);
     fetch(member, ["account/9"]);
@@ -80,7 +80,7 @@ describe("the access log", () => {
     expect(journalled(member)).toMatchObject([{ accesses: [{ object: "account/9", granted: false }] }]);
   });
 
-  it("of a change served from its server's cache is the change, and takes no record of its own", () => {
+  it("needs no record for a change served from its server's cache", () => {
     const member = readyMember(MEMBERS[0]);
     const holder = withAccounts(member);
     member.change(holder.change(deposit(1), { "account/1": 101 }));
@@ -96,7 +96,7 @@ describe("the access log", () => {
     expect(member.tests()).toMatchObject([{ accesses: [{ mode: "read" }, { mode: "write" }] }]);
   });
 
-  it("survives its loss: after a restart the change is tested without it", () => {
+  it("may be lost: after a restart the change is tested without it", () => {
     const member = readyMember(MEMBERS[0]);
     const holder = withAccounts(member);
     fetch(member, ["account/9"]);
@@ -139,7 +139,7 @@ describe("the log of a ticket", () => {
     expect(new Set(heads).size).toBe(5);
   });
 
-  it("has an access that is repeated once", () => {
+  it("lists a repeated access once", () => {
     expect(logOf([access("a")], [access("a")])).toEqual(logOf([access("a")]));
   });
 
@@ -157,7 +157,7 @@ describe("the log of a ticket", () => {
     expect(logs.of({ ...body, regulatorEpoch: body.regulatorEpoch + 1 })).toBeUndefined();
   });
 
-  it("of the oldest tickets goes when there are too many", () => {
+  it("is evicted, oldest first, when there are too many", () => {
     const logs = new AccessLogs();
     for (let attempt = 1; attempt <= 9_000; attempt++) logs.add(nodeHasher, { ...body, attempt }, start, [access("a")]);
     expect(logs.of({ ...body, attempt: 1 })).toBeUndefined();

@@ -6,7 +6,7 @@ import { genesisOrder, order, slot, ToyHolder, verified } from "../../testing/to
 import { isSameState } from "./checkpoint.ts";
 import { readyMember } from "../member.test-support.ts";
 
-/** Made by commit 47233a7 of the same two changes as below. */
+/** A checkpoint in format 1 of the same two changes as below. */
 const FORMAT_1 = join(import.meta.dirname, "fixtures/checkpoint-format-1.json.gz");
 
 test("a checkpoint of format 1 opens, and gives the state that its journal gives", () => {

@@ -20,8 +20,8 @@ function memberWithHistory(): { readonly member: Member; readonly changes: reado
   return { member, changes };
 }
 
-describe("a damaged record met at the start", () => {
-  it("and what follows it is given up: the state is that before, under a new name that goes out with everything", () => {
+describe("a corrupt record found at startup", () => {
+  it("is abandoned with all later ones: the replica resumes from the earlier state with a new identity", () => {
     const { member, changes } = memberWithHistory();
     const [, , third = 0] = changes;
     const through = member.journal.length;
@@ -37,7 +37,7 @@ describe("a damaged record met at the start", () => {
     expect(member.sent("state-master", "follow")[0]).toMatchObject({ after: 4, identity: "second", restarted: true });
   });
 
-  it("is passed over by later starts, too, which take in what came after the new name", () => {
+  it("is skipped by later starts too, which replay the records after the new identity", () => {
     const { member, changes } = memberWithHistory();
     const damaged = new Set([changes[2] ?? 0]);
     member.restartWith({ journalIdentity: "second" }, damaged);
@@ -52,7 +52,7 @@ describe("a damaged record met at the start", () => {
     expect(member.core.identity).toBe("second");
   });
 
-  it("before one that was met earlier gives up more", () => {
+  it("that precedes an earlier one abandons more records", () => {
     const { member, changes } = memberWithHistory();
     const [, second = 0, third = 0] = changes;
     member.restartWith({ journalIdentity: "second" }, new Set([third]));
@@ -62,13 +62,13 @@ describe("a damaged record met at the start", () => {
     expect(member.core.appliedThrough).toBe(3);
   });
 
-  it("ends the process of a replica that has no other name to take", () => {
+  it("crashes a replica that has no new identity to take", () => {
     const { member, changes } = memberWithHistory();
     expect(() => member.restartWith({ journalIdentity: "first" }, new Set(changes))).toThrow("without its journal");
     expect(DAMAGED.kind).toBe("damaged");
   });
 
-  it("is not met with a checkpoint that stands for it", () => {
+  it("is not read if a checkpoint covers it", () => {
     const { member } = memberWithHistory();
     const checkpoint = member.checkpoint();
     member.damaged.add(4);

@@ -22,7 +22,7 @@ import type { StateReplicaConfiguration, StateReplicaDurable } from "../types.ts
 
 const PERIOD_MS = 5_000;
 
-/** A member with a disk: answers reads, repairs and the scrub's orders as a server would. */
+/** A member with a disk, which answers reads, repairs and scrub commands as a server would. */
 class ScrubbedMember extends Member {
   readonly repaired: number[] = [];
   readonly plans: SweepPlan[] = [];
@@ -32,7 +32,7 @@ class ScrubbedMember extends Member {
   });
   /** Records read from the disk by scrubs. */
   readCount = 0;
-  /** Whoever reads for its scrub is not done yet. */
+  /** True while its scrub's reader has not finished. */
   isReading = false;
 
   constructor(settings: Partial<StateReplicaConfiguration> = {}) {
@@ -66,7 +66,7 @@ class ScrubbedMember extends Member {
     }
   }
 
-  /** What was put out besides. */
+  /** All other effects. */
   readonly kept: (typeof this.effects)[number][] = [];
 
   /** Lets time pass, with a disk that answers at once. */
@@ -162,19 +162,19 @@ describe("a pass over the disk", () => {
     expect(member.now - now).toBe(PERIOD_MS);
   });
 
-  test("leaves undecided changes out of C2", () => {
+  test("leaves pending changes out of C2", () => {
     fill({}, 1);
     member.scrub();
     expect(member.checksums()[0]?.entries).toContainEqual(expect.objectContaining({ object: "account/1", number: 2 }));
   });
 
-  test("has its period's time, at no more than its rate", () => {
+  test("is spread over its period, within its rate limit", () => {
     fill({ scrubBytesPerSecond: 1_000 });
     member.pass(PERIOD_MS);
     expect(member.plans).toMatchObject([{ withinMs: PERIOD_MS, bytesPerSecondMax: 1_000 }]);
   });
 
-  test("waits half a period after a restart, at most one: others wait for what this member serves", () => {
+  test("starts half a period to one period after a restart, so that serving comes first", () => {
     member.pass(PERIOD_MS / 5);
     member.restart();
     member.readCount = 0;
@@ -185,12 +185,12 @@ describe("a pass over the disk", () => {
     expect(member.checksums().length).toBeGreaterThanOrEqual(MASTERS.length);
   });
 
-  test("comes also to a server that is started again more often than once in a period", () => {
+  test("also runs on a server that restarts more than once per period", () => {
     member.pass(PERIOD_MS);
     const { now } = member;
     while (member.now - now < 8 * PERIOD_MS) {
       member.restart();
-      // Less than a period, more than the time in which nothing is begun.
+      // Less than a period, but more than the delay after a start.
       member.pass(0.75 * PERIOD_MS);
     }
     expect(member.plans.length).toBeGreaterThanOrEqual(4);
@@ -211,7 +211,7 @@ describe("a damaged record", () => {
     member.serveDisk();
   };
 
-  test("of a verified change is fetched from another member and written again, and the administrator hears of both", () => {
+  test("of a verified change is fetched from another member and rewritten, and both events are reported", () => {
     const number = member.numberOf("accepted", 1);
     member.damaged.add(number);
     member.scrub();
@@ -227,7 +227,7 @@ describe("a damaged record", () => {
     expect(member.core.scrub).toMatchObject({ found: 1, repaired: 1 });
   });
 
-  test("makes no pass whole before it is repaired; then the pass is", () => {
+  test("keeps the pass from completing until it is repaired", () => {
     member.damaged.add(member.numberOf("accepted", 1));
     member.scrub();
     expect(member.checksums()).toEqual([]);
@@ -246,7 +246,7 @@ describe("a damaged record", () => {
     expect(member.damaged.size).toBe(1);
   });
 
-  test("is asked of one member after the other while nobody answers, and again in the next pass", () => {
+  test("is requested from each member in turn while none answers, and again in the next pass", () => {
     member.damaged.add(member.numberOf("accepted", 1));
     member.scrub();
     member.pass(PERIOD_MS - 500);
@@ -270,7 +270,7 @@ describe("a damaged record", () => {
     expect(member.checksums()[0]?.end).toBeDefined();
   });
 
-  test("that somebody needed is looked for at once, not at the next period", () => {
+  test("that a read needed triggers a scrub at once, not at the next period", () => {
     member.pass(1_000);
     member.damaged.add(member.numberOf("accepted", 1));
     member.receive("configuration-manager-1", { kind: "describeObject", query: "q", object: "account/1" });
@@ -279,7 +279,7 @@ describe("a damaged record", () => {
     expect(member.core.scrub.found).toBe(1);
   });
 
-  test("that somebody needed does not wait for the end of a pass that may take days", () => {
+  test("that a read needed does not wait for the end of a pass that may take days", () => {
     member.isReading = true;
     while (member.plans.length === 0) member.pass(100);
     member.isReading = false;
@@ -291,7 +291,7 @@ describe("a damaged record", () => {
     expect(member.core.scrub.found).toBe(1);
   });
 
-  test("that nobody could mend is tried again within minutes, however long the period is", () => {
+  test("that could not be repaired is retried within minutes, however long the period is", () => {
     fill({ scrubPeriodMs: 7 * 24 * 3_600_000, memory: { headBytesMax: 1, recordBytesMax: 1 } });
     member.damaged.add(member.numberOf("accepted", 1));
     member.receive("configuration-manager-1", { kind: "describeObject", query: "q", object: "account/1" });
@@ -303,7 +303,7 @@ describe("a damaged record", () => {
     expect(member.plans.length).toBeGreaterThan(before);
   });
 
-  test("of an undecided change is written again from memory", () => {
+  test("of a pending change is rewritten from memory", () => {
     fill({}, 1);
     const number = member.numberOf("accepted", 2);
     member.damaged.add(number);
@@ -311,7 +311,7 @@ describe("a damaged record", () => {
     expect(member.repaired).toEqual([number]);
   });
 
-  test("that names the journal is written again", () => {
+  test("that holds the journal's identity is rewritten", () => {
     member.damaged.add(member.numberOf("identity"));
     member.scrub();
     expect(member.repaired).toEqual([0]);

@@ -42,8 +42,8 @@ function ask(member: Member, about: Record<string, unknown> = {}): readonly Chan
   return member.sent("configuration-manager", "changesDescription")[0]?.changes ?? [];
 }
 
-describe("what a captured server wrote is told after it was voided", () => {
-  it("with the decision that ended it, and what fell with it told apart", () => {
+describe("a compromised server's aborted writes are listed", () => {
+  it("with the decision that aborted them, and distinguished from their successors", () => {
     const { member, poison, follower } = afterAttack();
     expect(ask(member)).toMatchObject([
       { digest: digestOf(follower), status: "invalid", end: { cause: "follows", slot: 6 } },
@@ -103,7 +103,7 @@ describe("what a captured server wrote is told after it was voided", () => {
     expect(ask(member, { limit: 1 })).toHaveLength(1);
   });
 
-  it("beside undecided changes, and with what verified ones read, from the disk", () => {
+  it("beside pending changes, and with the reads of verified ones from disk", () => {
     const member = readyMember(MEMBERS[2], true, { memory: { headBytesMax: 1, recordBytesMax: 1 } });
     const holder = new ToyHolder();
     const base = holder.change(genesisOrder(["account/1"]), { "account/1": 100 });
@@ -121,7 +121,7 @@ describe("what a captured server wrote is told after it was voided", () => {
   });
 });
 
-it("a checkpoint made before ended changes were kept is read", () => {
+it("a checkpoint that predates the list of aborted changes can be restored", () => {
   const member = readyMember();
   const holder = new ToyHolder();
   const base = holder.change(genesisOrder(["account/1"]), { "account/1": 100 });
@@ -129,7 +129,7 @@ it("a checkpoint made before ended changes were kept is read", () => {
   member.decide(slot(4, verified(base)));
   const { through, parts } = member.checkpoint();
   const [head = new Uint8Array(), ...tables] = parts;
-  // Three empty lists less before the last number, and the number of the format before.
+  // Remove three empty lists before the last number, and set the previous format number.
   const older = new Uint8Array([...head.slice(0, -20), ...head.slice(-8)]);
   const digit = Buffer.from(older).indexOf("checkpoint 5") + "checkpoint ".length;
   older[digit] = "4".charCodeAt(0);
@@ -138,7 +138,7 @@ it("a checkpoint made before ended changes were kept is read", () => {
   expect(member.core.endedChanges).toEqual([]);
 });
 
-it("however many changes fall with a poisoned one, it stays on record, within a bound", () => {
+it("a poisoned change stays on record however many are aborted with it, and the list is bounded", () => {
   const { member, poison } = afterAttack();
   const [, failed] = member.core.endedChanges;
   const ended = new AbortedChanges();

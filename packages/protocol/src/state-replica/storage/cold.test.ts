@@ -160,7 +160,7 @@ describe("what is not in memory is read before it is judged or served", () => {
     expect(member.sent("state-replica", "changes")).toHaveLength(1);
   });
 
-  it("a fence says that there is a record; without one it is journalled, and holds when it is forgotten again", () => {
+  it("a fence reports an existing record; otherwise it is journalled, and holds after eviction", () => {
     const { member, holder, first } = coldMember();
     const fence = (requestId: ReturnType<typeof requestIdOf>) => ({ kind: "fence", requestId, home: 1 }) as const;
     member.receive(MASTERS[0], fence(requestIdOf(first)));
@@ -177,7 +177,7 @@ describe("what is not in memory is read before it is judged or served", () => {
     expect(member.journal.filter(({ kind }) => kind === "fence")).toHaveLength(1);
   });
 
-  it("an object's history is read from the disk, newest first, and told oldest first with C1 computed anew", () => {
+  it("an object's history is read from disk newest first, and returned oldest first with C1 recomputed", () => {
     const { member, holder } = coldMember();
     const third = holder.change(deposit(1, "b"), { "account/1": 102 });
     member.change(third);
@@ -198,7 +198,7 @@ describe("what is not in memory is read before it is judged or served", () => {
 });
 
 describe("a record that cannot be read", () => {
-  it("is given to nobody, and to whoever asks again once it was repaired", () => {
+  it("is not served until it is repaired", () => {
     const { member, second } = coldMember();
     const damaged = member.journal.findIndex((entry) => entry.kind === "accepted" && entry.record === second);
     member.damaged.add(damaged);
@@ -216,7 +216,7 @@ describe("a record that cannot be read", () => {
     expect(member.sent("execution-server", "fetched")).toHaveLength(1);
   });
 
-  it("delays nothing that continues its versions: these are judged by what is known of them", () => {
+  it("does not delay changes on top of its versions, which are judged from metadata", () => {
     const { member, holder, second } = coldMember();
     const damaged = member.journal.findIndex((entry) => entry.kind === "accepted" && entry.record === second);
     member.damaged.add(damaged);
@@ -229,7 +229,7 @@ describe("a record that cannot be read", () => {
     });
   });
 
-  it("does not stop the stream: a decided version that continues it is taken in at once", () => {
+  it("does not stop the stream: a decided version on top of it is applied at once", () => {
     const { member, holder, second } = coldMember();
     const damaged = member.journal.findIndex((entry) => entry.kind === "accepted" && entry.record === second);
     member.damaged.add(damaged);
@@ -248,7 +248,7 @@ describe("a record that cannot be read", () => {
     ]);
   });
 
-  it("makes an acceptance test say that it was unable, so that it is run again when somebody asks", () => {
+  it("makes an acceptance test report `unable`, so that it is rerun on request", () => {
     const { member, holder, second } = coldMember(MEMBERS[0]);
     const third = holder.change(deposit(1, "b"), { "account/1": 102 });
     member.change(third);
@@ -272,10 +272,10 @@ describe("a record that cannot be read", () => {
 });
 
 describe("limits of waiting work", () => {
-  it("one execution server cannot have more than its share wait for the disk", () => {
+  it("one execution server's waiting disk reads are limited to its share", () => {
     const { member } = coldMember();
     for (let count = 0; count < 3_000; count++) {
-      // Each request has a budget of its own: a flood under one ticket would not come so far.
+      // Each request has its own budget. A flood under one ticket would be dropped earlier.
       const { ticket, input } = deposit(1, `r${count}`);
       const fetch = `f${count}`;
       member.receive(EXECUTION_SERVER, { kind: "fetch", fetch, ticket, input, objects: ["account/1"], at: [] });
@@ -322,7 +322,7 @@ describe("a checkpoint", () => {
     expect(isSameState(checkpoints[0] as never, checkpoints[3] as never)).toBe(false);
   });
 
-  it("holds nothing that the journal does not bear: neither hearsay of the regulator nor slots without decisions", () => {
+  it("holds only journalled state: neither the regulator's claims nor slots without decisions", () => {
     const member = readyMember();
     const before = member.checkpoint();
     member.receive("traffic-regulator-2", { kind: "ticketKey", regulatorEpoch: 99, key: "a".repeat(64) });

@@ -7,7 +7,7 @@ import { type NewestVersion, ObjectTable } from "./object-table.ts";
 
 const digestOf = (text: string): Digest => nodeHasher.sha256(new TextEncoder().encode(text));
 
-/** Few distinct hashes, so that they meet; the whole range of partitions and homes, so that probing wraps around. */
+/** Few distinct hashes, so that they collide, across all partitions and home slots, so that probing wraps around. */
 const hashes = fc.record({
   high: fc.oneof(fc.constantFrom(0, 0xff_00_00_00, 0xff_ff_ff_ff), fc.nat({ max: 0xffff_ffff })),
   low: fc.oneof(fc.constantFrom(0, 0xff, 0x100, 0xffff_ff00, 0xffff_ffff), fc.nat({ max: 0xffff_ffff })),
@@ -41,7 +41,7 @@ describe("the fingerprint table", () => {
     );
   });
 
-  it("is the same after it was given away as parts, which nothing added later changes", () => {
+  it("restores unchanged from its parts, which later additions do not modify", () => {
     fc.assert(
       fc.property(entries, entries, (before, after) => {
         const table = fill(new FingerprintTable(), before);
@@ -56,7 +56,7 @@ describe("the fingerprint table", () => {
     );
   });
 
-  it("keeps 100 000 digests in at most 13 bytes each and finds hardly anything else", () => {
+  it("keeps 100 000 digests in at most 13 bytes each, with few false positives", () => {
     const table = new FingerprintTable();
     for (let index = 0; index < 100_000; index++) table.add(hashOfDigest(digestOf(`id ${index}`)), index);
     for (let index = 0; index < 100_000; index += 97)
@@ -97,7 +97,7 @@ const readRow = (table: ObjectTable, row: number): NewestVersion => ({
 });
 
 describe("the object table", () => {
-  it("keeps of every object what was set last, and so does what is made of its parts", () => {
+  it("keeps the last value set for every object, also after a restore from its parts", () => {
     const sets = fc.array(fc.tuple(fc.nat({ max: 40 }), fc.nat(), fc.integer({ min: 1, max: 1e9 })), {
       maxLength: 300,
     });

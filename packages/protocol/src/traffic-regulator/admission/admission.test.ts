@@ -4,12 +4,12 @@ import { fails, MEMBERS, PASS, Stage } from "../stage.test-support.ts";
 const typeOf = (stage: Stage, exchange: string): string =>
   (JSON.parse(stage.responses.get(exchange)?.bodyText ?? "{}") as { type?: string }).type?.split("/").at(-1) ?? "";
 
-test("says which configuration it has, so that the manager does not repeat it for ever", () => {
+test("reports its configuration version, so that the manager stops resending it", () => {
   expect(new Stage({ version: 7 }).core.configurationVersion).toBe(7);
 });
 
 describe("screening", () => {
-  test("a wrong or absent credential gets 401, is logged as unqualified, and reaches nobody", () => {
+  test("a wrong or absent credential gets 401, is logged as invalid, and is not dispatched", () => {
     const stage = new Stage();
     const wrong = stage.admit("alice", { object: "a" }, { credentialDigest: "f".repeat(64) });
     const absent = stage.admit("alice", { object: "a" }, { credentialDigest: undefined });
@@ -28,7 +28,7 @@ describe("screening", () => {
     expect([stage.status(forbidden), typeOf(stage, forbidden)]).toEqual([403, "forbidden"]);
   });
 
-  test("an input that is not as the contract wants it is 400 and names field and expectation", () => {
+  test("an input that violates the contract gets 400 with the field and the expectation", () => {
     const stage = new Stage();
     const exchange = stage.admit("alice", { object: 7 });
     expect(JSON.parse(stage.responses.get(exchange)?.bodyText ?? "")).toMatchObject({
@@ -39,7 +39,7 @@ describe("screening", () => {
     });
   });
 
-  test("what the driver found wrong with the text comes after authentication", () => {
+  test("an input problem found by the driver is reported only after authentication", () => {
     const stage = new Stage();
     const inputProblem = { status: 413 as const, detail: "too large", errors: [] };
     expect(stage.status(stage.admit("alice", {}, { inputText: "", inputProblem }))).toBe(413);
@@ -53,7 +53,7 @@ describe("screening", () => {
   });
 });
 
-describe("repeats", () => {
+describe("retries", () => {
   test("of a verified request get the same bytes again, marked, without a second execution", () => {
     const stage = new Stage();
     const request = stage.dispatch("alice", { object: "a" }, { key: "k" });
@@ -92,7 +92,7 @@ describe("repeats", () => {
     expect(stage.dispatch("bob", { object: "a" }, { key: "k" }).requestId).not.toBe(first.requestId);
   });
 
-  test("of a reply no longer in memory are asked of the masters and fetched from the members", () => {
+  test("of a reply no longer in memory are checked with the masters and fetched from the members", () => {
     const stage = new Stage({}, { verifiedInMemoryMax: 1 });
     const first = stage.dispatch("alice", { object: "a" }, { key: "k1" });
     stage.answerAll(first);
@@ -123,7 +123,7 @@ describe("limits", () => {
       expect(stage.responses.get(exchange)?.headers).toHaveProperty("retry-after");
   });
 
-  test("a client that waited long enough gets 504 while its request goes on", () => {
+  test("a client that times out gets 504 while its request continues", () => {
     const stage = new Stage({}, { clientDeadlineMs: 300 });
     const request = stage.dispatch("alice", { object: "a" }, { key: "k" });
     stage.pass(350);
@@ -132,7 +132,7 @@ describe("limits", () => {
     expect(stage.status(stage.admit("alice", { object: "a" }, { key: "k" }))).toBe(200);
   });
 
-  test("a client that has gone away is not answered, and its request goes on", () => {
+  test("a disconnected client is not answered, and its request continues", () => {
     const stage = new Stage();
     const request = stage.dispatch("alice", { object: "a" });
     stage.input({ kind: "abandoned", exchange: request.exchange });
@@ -158,8 +158,8 @@ function condemn(stage: Stage, client: string, object: string, address = "127.9.
   return request;
 }
 
-describe("what was learned", () => {
-  test("the same request of another client is rejected at the door, and its sender treated like the first", () => {
+describe("blocks and signatures", () => {
+  test("the same request from another client is rejected at admission, and its sender is sanctioned too", () => {
     const stage = new Stage();
     condemn(stage, "alice", "a");
     const dispatched = stage.dispatches.length;
@@ -170,7 +170,7 @@ describe("what was learned", () => {
     expect(stage.core.isBlocked({ principal: "bob", address: "127.9.0.8" })).toBe(true);
   });
 
-  test("the block of an exempt address is withheld, the principal's is not", () => {
+  test("an exempt address is not blocked, but the principal is", () => {
     const stage = new Stage();
     condemn(stage, "alice", "a", "127.0.0.1");
     expect(stage.core.isBlocked({ address: "127.0.0.1" })).toBe(false);
@@ -236,8 +236,8 @@ describe("a request is looked up", () => {
   });
 });
 
-describe("persistence", () => {
-  test("is asked for again every time something is missing: answers after 100 ms, closings until decided", () => {
+describe("retransmission", () => {
+  test("missing answers are requested again after 100 ms, and closings until decided", () => {
     const stage = new Stage();
     const request = stage.dispatch("alice", { object: "a" });
     stage.answer("state-replica-1", request, { verdict: PASS });
@@ -262,7 +262,7 @@ describe("persistence", () => {
     expect(escalated || stage.status(request.exchange) === 200).toBe(true);
   });
 
-  test("with a member silent, one request in half a second has the others report to the masters at once", () => {
+  test("with a silent member, one request every half second expedites the others' reports", () => {
     const stage = new Stage();
     const escalatedBy = (object: string): number => {
       const request = stage.dispatch("alice", { object }, { operation: "put" });
@@ -278,7 +278,7 @@ describe("persistence", () => {
     expect(escalatedBy("c")).toBe(2);
   });
 
-  test("a server that holds a request past its deadline is discarded when the rest is well", () => {
+  test("a server that holds a request past its deadline is discarded if the rest is healthy", () => {
     const stage = new Stage();
     const request = stage.dispatch("alice", { object: "a" });
     for (let waited = 0; waited < 1_200; waited += 200) {
@@ -297,7 +297,7 @@ describe("persistence", () => {
     expect(stage.factsOf("discardServer")).toHaveLength(0);
   });
 
-  test("facts reach the manager again and again until acknowledged, also after a restart", () => {
+  test("events are resent to the manager until acknowledged, also after a restart", () => {
     const stage = new Stage();
     condemn(stage, "alice", "a");
     let sends = stage.sentOf("regulatorFacts").length;
@@ -336,7 +336,7 @@ describe("logs", () => {
   });
 });
 
-test("a server that has proved nothing gets a few requests at once, and one more with each that ends well", () => {
+test("a new server gets a few requests at once, and one more for each that succeeds", () => {
   const stage = new Stage();
   const before = stage.dispatches.length;
   for (let number = 0; number < 100; number++) stage.admit("alice", { object: `object-${number}` });

@@ -21,7 +21,7 @@ const standing = (quarantine: Quarantine, wall = 0) => ({
 });
 
 describe("only what was named is lifted", () => {
-  it("an address without the client that attacked from it, and the other way round", () => {
+  it("an address without the client that attacked from it, and vice versa", () => {
     const quarantine = afterTwoAttacks();
     quarantine.unblock({ address: MALLORY.address });
     expect(standing(quarantine)).toEqual({ mallory: true, trudy: true, address: false });
@@ -38,7 +38,7 @@ describe("only what was named is lifted", () => {
     expect(quarantine.blocksOf(id(2))).toBeUndefined();
   });
 
-  it("also after the state was saved and restored, in the form of before there were several causes too", () => {
+  it("also after a save and restore, including from the older single-cause format", () => {
     const quarantine = new Quarantine();
     quarantine.restore(JSON.parse(JSON.stringify(afterTwoAttacks().export())));
     quarantine.unblock(quarantine.blocksOf(id(2)) ?? {});
@@ -67,7 +67,7 @@ describe("a block of a network", () => {
     expect(isBlocked(inside)).toBe(false);
   });
 
-  it("is known to reach the cluster's own addresses", () => {
+  it("is detected when it covers the cluster's own addresses", () => {
     expect(exemptWithin("10.0.0.0/8", ["10.1.2.3"])).toBe("10.1.2.3");
     expect(exemptWithin("127.0.0.0/8", [])).toBe("127.0.0.0/16");
     expect(exemptWithin("10.1.2.0/24", ["10.0.0.0/8"])).toBe("10.0.0.0/8");
@@ -76,18 +76,18 @@ describe("a block of a network", () => {
 });
 
 describe("a block", () => {
-  it("ends by itself, but not while another one of the same name stands", () => {
+  it("expires, but the name stays blocked while another block holds", () => {
     const quarantine = new Quarantine();
     quarantine.block({ principal: "mallory", requestId: id(1), reason: "x", until: 1_000 });
     expect([999, 1_000].map((wall) => standing(quarantine, wall).mallory)).toEqual([true, false]);
     quarantine.block({ principal: "mallory", reason: "by hand", until: 2_000 });
     expect([1_999, 2_000].map((wall) => standing(quarantine, wall).mallory)).toEqual([true, false]);
-    // The later order of a person counts.
+    // An administrator's later command replaces the earlier one.
     quarantine.block({ principal: "mallory", reason: "by hand", until: 1_500 });
     expect(standing(quarantine, 1_500).mallory).toBe(false);
   });
 
-  it("keeps out nobody on the allow list, and counts again when the name is taken off it", () => {
+  it("does not apply to a name on the allow list, and applies again when the name is removed", () => {
     const quarantine = afterTwoAttacks();
     quarantine.allow({ principals: ["mallory"], addresses: ["198.51.100.0/24"] });
     expect(standing(quarantine)).toEqual({ mallory: false, trudy: true, address: false });

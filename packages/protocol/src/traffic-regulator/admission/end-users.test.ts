@@ -47,7 +47,7 @@ describe("roles", () => {
     expect(statusOf(stage, as("a/../b"))).toBe(401);
   });
 
-  test("end users cannot call what is for every client with a key, and no client is a user", () => {
+  test("end users cannot call operations for clients with a key, and no client is a user", () => {
     const clients = [{ id: "alice", name: "alice", keyHash: credentialOf("alice"), roles: ["user"] }];
     const stage = new Stage({ clients }, { application: site });
     expect(statusOf(stage, as(null, { operation: "get" }))).toBe(401);
@@ -123,7 +123,7 @@ describe("L3", () => {
     expect([statusOf(stage, as("ann")), statusOf(stage, as("bob"))]).toEqual([429, undefined]);
   });
 
-  test("is not filled by the users of one address, and keeps room for clients", () => {
+  test("is not filled by the users of one address, and keeps capacity for clients", () => {
     const stage = open(64);
     for (let user = 0; user < 64; user++) statusOf(stage, as(`u${user}`));
     expect(stage.core.logs.L3).toBe(24);

@@ -71,7 +71,7 @@ test("a checkpoint without key tables opens", () => {
 });
 
 describe("a request that the masters have forgotten", () => {
-  test("is replayed on the word of t+1 members, not of one", () => {
+  test("is replayed when t+1 members report it, but not one", () => {
     const { stage, first } = evicted();
     const { requestId } = first;
     stage.now += 10;

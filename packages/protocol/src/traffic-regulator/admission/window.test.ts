@@ -19,7 +19,7 @@ function outcomeOf(stage: Stage, request: ReturnType<Stage["dispatch"]>, admitte
   stage.message("state-master-1", { kind: "outcomes", outcomes: [{ requestId: request.requestId, outcome }] });
 }
 
-/** Time without the ticks between: only clocks go on. */
+/** Advances the clocks without delivering ticks. */
 const later = (stage: Stage, ms: number): void => {
   stage.now += ms;
 };
@@ -54,7 +54,7 @@ describe("a key within the window gets its reply again, one that is older 410", 
     expect(stage.dispatches).toHaveLength(1);
   });
 
-  test("also after a restart, and the repetition leaves nothing behind", () => {
+  test("also after a restart, and the retry leaves no state behind", () => {
     const stage = new Stage({}, { windowMs });
     const request = stage.dispatch("alice", { object: "a" }, { key: "k" });
     stage.answerAll(request);
@@ -106,7 +106,7 @@ describe("a client's quota of requests within the window", () => {
     expect(stage.status(stage.admit("alice", { object: "d" }))).toBe(429);
   });
 
-  test("is there again when the requests have left the window", () => {
+  test("is restored when the requests have left the window", () => {
     const quota = new KeyQuota(24 * HOUR_MS, 3);
     for (const hour of [0, 1, 1]) quota.add("alice", hour * HOUR_MS);
     expect([quota.isUsedUp("alice", 2 * HOUR_MS), quota.isUsedUp("bob", 2 * HOUR_MS)]).toEqual([true, false]);
@@ -117,7 +117,7 @@ describe("a client's quota of requests within the window", () => {
     expect(quota.isUsedUp("alice", 1_000 * HOUR_MS)).toBe(false);
   });
 
-  test("a clock that goes back takes nothing off, and what is older than the window does not count", () => {
+  test("a clock that goes backwards expires nothing, and requests older than the window do not count", () => {
     const quota = new KeyQuota(24 * HOUR_MS, 1);
     quota.add("alice", 100 * HOUR_MS);
     expect(quota.isUsedUp("alice", 50 * HOUR_MS)).toBe(true);
@@ -127,7 +127,7 @@ describe("a client's quota of requests within the window", () => {
     expect(quota.isUsedUp("carol", 124 * HOUR_MS)).toBe(false);
   });
 
-  test("leaves room for any one client between the limits of pending and of remembered requests", () => {
+  test("is larger than a client's limit on pending requests", () => {
     expect(LIMITS.requestsPerClientPerWindowMax).toBeGreaterThan(LIMITS.pendingRequestsPerClientMax);
   });
 });

@@ -32,23 +32,23 @@ describe("a shadow run", () => {
     expect(shadow({ m1: [PASS, "a"], m2: [PASS, "b"] }).kind).toBe("pending");
   });
 
-  test("condemns it when t+1 testers fail the same result; one liar decides nothing", () => {
+  test("finds it malformed when t+1 testers fail the same result; one liar decides nothing", () => {
     expect(shadow({ m1: [FAIL], m2: [FAIL] })).toMatchObject({ kind: "malformed", check: "conserves" });
     expect(shadow({ m1: [FAIL], m2: [PASS], m3: [PASS] }).kind).toBe("innocent");
   });
 
-  test("condemns it when the run crashes or times out as well", () => {
+  test("finds it malformed when the run also crashes or times out", () => {
     for (const failure of ["crash", "timeout", "cpu", "thrown", "oversize"] as const)
       expect(shadow({}, { failure })).toMatchObject({ kind: "malformed", check: failure });
   });
 
-  test("says nothing when members refused it, testers disagree, or nobody answered", () => {
+  test("is inconclusive when members refused it, testers disagree, or nobody answered", () => {
     expect(shadow({}, { failure: "stale" })).toMatchObject({ kind: "inconclusive", serverFailed: false });
     expect(shadow({ m1: [PASS, "a"], m2: [PASS, "b"], m3: [FAIL, "c"] })).toMatchObject({ serverFailed: true });
     expect(shadow({ m1: [PASS] }, { timedOut: true })).toMatchObject({ kind: "inconclusive", why: "timeout" });
   });
 
-  test("blames nobody when the acceptance test dies on it", () => {
+  test("blames nobody when the acceptance test crashes on it", () => {
     const unable: Verdict = { kind: "unable", detail: "out of memory" };
     expect(shadow({ m1: [unable], m2: [unable] }).kind).toBe("untestable");
   });
@@ -71,20 +71,20 @@ describe("a missed deadline", () => {
       mastersHeard,
     });
 
-  test("is the server's when it held the request while the rest was well", () => {
+  test("is the server's fault if it held the request while the rest was healthy", () => {
     expect(judge({}, TESTERS)).toBe("held");
   });
 
-  test("is nobody's when too few members or no masters are in hearing", () => {
+  test("is nobody's fault if too few members or no masters are reachable", () => {
     expect(judge({}, ["m1"])).toBe("infrastructure");
     expect(judge({}, TESTERS, false)).toBe("infrastructure");
   });
 
-  test("is the server's when it sent its change to t members only (A5)", () => {
+  test("is the server's fault if it sent its change to only t members (A5)", () => {
     expect(judge({ m1: vote("a") }, TESTERS)).toBe("incomplete");
   });
 
-  test("is not the server's once t+1 members hold its change", () => {
+  test("is not the server's fault once t+1 members hold its change", () => {
     expect(judge({ m1: vote("a"), m2: vote("a") }, [])).toBe("delivered");
   });
 });
@@ -94,7 +94,7 @@ describe("diverging answers", () => {
     judgeDivergence(new Map(Object.entries(votes)), new Set(signed.map(digest)), 1).kind;
   const twoAgainstOne = { m1: vote("a"), m2: vote("a"), m3: vote("b") };
 
-  test("convict the server that signed two changes for one ticket", () => {
+  test("prove a server faulty that signed two changes for one ticket", () => {
     expect(judge(twoAgainstOne, ["a", "b"])).toBe("equivocated");
   });
 

@@ -4,7 +4,7 @@ import { configurationOf, type Dispatched, fails, PASS, SERVERS, Stage } from ".
 
 const CLIENTS = ["bob", "carol", "dave"];
 
-/** The manager: a discarded process is replaced by another of its name, facts are acknowledged. */
+/** Plays the manager: replaces discarded processes and acknowledges events. */
 class Manager {
   readonly #stage: Stage;
   readonly #incarnations = new Map<ServerName, number>(SERVERS.map((server) => [server, 1]));
@@ -30,7 +30,9 @@ class Manager {
   }
 }
 
-/** Plays the execution servers: good requests are answered, the poison ends what it is in, a discarded process is replaced. */
+/**
+ * Plays the execution servers: good requests succeed, the poison crashes its host, discarded processes are replaced.
+ */
 class Farm {
   readonly stage = new Stage();
   readonly #ends: "worker" | "process";
@@ -52,7 +54,7 @@ class Farm {
     }
   }
 
-  /** Until nothing is on its way any more. */
+  /** Runs until nothing is in flight. */
   run(): void {
     for (let round = 0; round < 400; round++) {
       const { dispatches, shadowRuns } = this.stage;
@@ -68,7 +70,7 @@ class Farm {
     throw new Error("requests are left in L3");
   }
 
-  /** What came in one turn of the event loop is inside together; the poison is met before any of the others is answered. */
+  /** Requests from one turn of the event loop are co-resident. The poison crashes before the others are answered. */
   #deliver(dispatches: readonly Dispatched[], runs: readonly Dispatched[]): void {
     const ended = new Set<Dispatched>();
     for (const poisonous of dispatches.filter(({ requestId }) => requestId === this.poison)) {
@@ -118,11 +120,11 @@ class Farm {
   }
 }
 
-describe.each(["worker", "process"] as const)("poison that ends its %s", (ends) => {
-  test.each([4, 200])("among %i good requests is condemned on three processes, and nobody else is", (count) => {
+describe.each(["worker", "process"] as const)("poison that crashes its %s", (ends) => {
+  test.each([4, 200])("among %i good requests is rejected after three processes, and no other is", (count) => {
     const farm = new Farm(ends);
     const { stage } = farm;
-    // A server that has proved itself is given much at a time.
+    // A server that has served many requests gets a high concurrency limit.
     farm.admitGood(200);
     farm.run();
     farm.admitGood(count / 2);
@@ -144,7 +146,7 @@ describe.each(["worker", "process"] as const)("poison that ends its %s", (ends) 
   });
 });
 
-test("an attack aimed at one client, a thousand times: each convicts its server, the client is always served (A31)", () => {
+test("1000 attacks on one client each confirm a faulty server, and the client is always served (A31)", () => {
   const stage = new Stage();
   const manager = new Manager(stage);
   let convictions = 0;
@@ -168,7 +170,7 @@ test("an attack aimed at one client, a thousand times: each convicts its server,
   expect(stage.core.isBlocked({ principal: "alice" })).toBe(false);
 }, 60_000);
 
-test("one request is attacked more often than a request may fail by itself: it is served in the end", () => {
+test("a request that is attacked more often than its failure limit is eventually served", () => {
   const stage = new Stage();
   const manager = new Manager(stage);
   const { exchange, ...first } = stage.dispatch("alice", { object: "a" });
@@ -185,7 +187,7 @@ test("one request is attacked more often than a request may fail by itself: it i
   expect(stage.status(exchange)).toBe(200);
 });
 
-describe("a process that the manager ends", () => {
+describe("a process that the manager stops", () => {
   const end = (stage: Stage, manager: Manager, server: ServerName, isOrdered: boolean): void => {
     const incarnation = manager.incarnationOf(server);
     stage.message("configuration-manager-1", {
@@ -209,7 +211,7 @@ describe("a process that the manager ends", () => {
     return run;
   };
 
-  test("says nothing of what was inside, however often that happens", () => {
+  test("does not count against its requests, however often that happens", () => {
     const stage = new Stage();
     const manager = new Manager(stage);
     const request = stage.dispatch("alice", { object: "a" });
@@ -225,7 +227,7 @@ describe("a process that the manager ends", () => {
     expect(stage.core.logs).toMatchObject({ L1: 0, L3: 0 });
   });
 
-  test("has its requests carried out elsewhere without a run of each alone", () => {
+  test("has its requests executed elsewhere without shadow runs", () => {
     const stage = new Stage();
     const manager = new Manager(stage);
     const request = stage.dispatch("alice", { object: "a" });

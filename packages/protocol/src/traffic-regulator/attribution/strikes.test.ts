@@ -18,13 +18,13 @@ test("five processes are enough, in whatever ways it failed there", () => {
   expect(struck("deadline", "acceptance-test", "crash", "acceptance-test", "crash")).toBe(true);
 });
 
-test("a worker that ended and a process that is gone are one way of failing", () => {
+test("a worker crash and a process crash are one kind of failure", () => {
   expect(strikeKind("crash", "process-gone")).toBe(strikeKind("crash", "crash"));
   expect(strikeKind("crash", "thrown")).not.toBe(strikeKind("crash", "crash"));
   expect(strikeKind("deadline", "timeout")).toBe(strikeKind("deadline", "deadline"));
 });
 
-test("too long and too much computed are one way of failing: which of them comes first is chance", () => {
+test("a timeout and a CPU limit are one kind of failure, since either may come first", () => {
   expect(strikeKind(detectorOf("cpu"), "cpu")).toBe(strikeKind(detectorOf("timeout"), "timeout"));
   expect(strikeKind(detectorOf("cpu"), "cpu")).not.toBe(strikeKind(detectorOf("crash"), "crash"));
 });

@@ -10,8 +10,8 @@ const nextRun = (stage: Stage): Dispatched => {
   return run;
 };
 
-describe("a request on which the acceptance test dies (A36)", () => {
-  test("is closed when it died on the results of two processes; nobody is blamed, blocked or ended", () => {
+describe("a request that crashes the acceptance test (A36)", () => {
+  test("is closed after crashing it on two processes' results; nobody is blamed, blocked or discarded", () => {
     const stage = new Stage();
     const request = stage.dispatch("alice", { object: "a" }, { address: "127.9.0.7" });
     const bystander = stage.dispatch("bob", { object: "b" });
@@ -35,7 +35,7 @@ describe("a request on which the acceptance test dies (A36)", () => {
     expect(stage.status(again.exchange)).toBe(200);
   });
 
-  test("and whose result of another process can be tested is made again: once, it was the machine", () => {
+  test("is retried if another process's result can be tested: a single crash was the machine's fault", () => {
     const stage = new Stage();
     const request = stage.dispatch("alice", { object: "a" });
     stage.answerAll(request, { verdict: DIED });
@@ -47,7 +47,7 @@ describe("a request on which the acceptance test dies (A36)", () => {
     expect(stage.factsOf("discardServer")).toEqual([]);
   });
 
-  test("because a captured server makes it die every time is served, and the server is convicted", () => {
+  test("only because of a compromised server is served, and the server is confirmed faulty", () => {
     const stage = new Stage();
     const request = stage.dispatch("alice", { object: "a" });
     stage.answerAll(request, { verdict: DIED });
@@ -65,7 +65,7 @@ describe("a request on which the acceptance test dies (A36)", () => {
     expect(stage.factsOf("quarantined")).toEqual([]);
   });
 
-  test("keeps its client's others to workers of their own, two at a time, and nobody else's, while it is tried", () => {
+  test("limits only its own client to dedicated workers, two at a time, during attribution", () => {
     const stage = new Stage();
     const request = stage.dispatch("alice", { object: "a" });
     stage.answerAll(request, { verdict: DIED });

@@ -18,7 +18,7 @@ describe("a backup", () => {
     expect(decide({ isPrimaryHeard: true, lease: { server: BACKUP.self, epoch: 9 } })).toEqual({ kind: "wait" });
   });
 
-  test("takes over only when the clients' address is its own, and names the lease that ends", () => {
+  test("takes over only after binding the client address, and names the lease that it replaces", () => {
     expect(decide({})).toEqual({ kind: "takeDoor" });
     expect(decide({ hasListener: true })).toEqual({ kind: "lead", logs: "copied", replaces: 7 });
   });
@@ -35,8 +35,8 @@ describe("a backup", () => {
   });
 });
 
-describe("at a start of everything", () => {
-  test("whoever held the lease last goes on with its own logs", () => {
+describe("when the whole cluster starts", () => {
+  test("the last lease holder continues with its own logs", () => {
     const lease = { server: BACKUP.self, epoch: 7 };
     expect(decide({ lease, copied: undefined, hasListener: true })).toEqual({
       kind: "lead",
@@ -45,7 +45,7 @@ describe("at a start of everything", () => {
     });
   });
 
-  test("of a new cluster the first one leads", () => {
+  test("the first regulator of a new cluster leads", () => {
     const fresh = { lease: { server: "", epoch: 0 }, copied: undefined, hasListener: true };
     expect(decide(fresh)).toEqual({ kind: "wait" });
     expect(decide({ ...fresh, self: "traffic-regulator-1" })).toEqual({

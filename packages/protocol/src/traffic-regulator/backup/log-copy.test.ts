@@ -35,7 +35,7 @@ class Pair {
     this.feed.appended(new TextEncoder().encode(record));
   }
 
-  /** False: the primary has nothing to say yet. */
+  /** Returns false if the primary has no response yet. */
   ask(): boolean {
     const answer = this.feed.answer(BACKUP, this.copy.question, this.now);
     if (answer) this.take(answer);
@@ -60,7 +60,7 @@ class Pair {
 }
 
 describe("the copy of a regulator's logs", () => {
-  test("has the state first, then every record, and says what it lacks", () => {
+  test("gets the snapshot first, then every record, and reports its lag", () => {
     const pair = new Pair();
     pair.append("before");
     expect(pair.copy.epoch).toBeUndefined();
@@ -77,7 +77,7 @@ describe("the copy of a regulator's logs", () => {
     expect(pair.copy.lag).toBe(0);
   });
 
-  test("of a state larger than a message comes in pieces, records meanwhile are not lost", () => {
+  test("gets a large snapshot in chunks, and loses no records meanwhile", () => {
     const pair = new Pair();
     pair.append("x".repeat(2_500_000));
     pair.ask();
@@ -87,7 +87,7 @@ describe("the copy of a regulator's logs", () => {
     expect(pair.taken).toEqual(pair.journal);
   });
 
-  test("begins anew under another lease, and for a backup that was away too long", () => {
+  test("restarts under another lease, and after the backup was down too long", () => {
     const pair = new Pair();
     pair.append("one");
     pair.catchUp();
@@ -101,7 +101,7 @@ describe("the copy of a regulator's logs", () => {
     expect(pair.taken).toEqual(["one", "nobody listens"]);
   });
 
-  test("is the journal's beginning at every moment, whatever messages are lost or come twice", () => {
+  test("is always a prefix of the journal, whatever messages are lost or duplicated", () => {
     const act = fc.constantFrom("append", "ask", "lose", "repeat", "news");
     fc.assert(
       fc.property(fc.array(act, { maxLength: 60 }), (acts) => {

@@ -57,7 +57,7 @@ test("a backup has what the primary knew, on a journal of its own, and claims th
   expect(successor.core.logs.L3).toBe(stage.core.logs.L3);
 });
 
-test("whoever is refused the lease says whose it is; so does the former primary", () => {
+test("a regulator that is refused the lease reports its holder, and so does the former primary", () => {
   const backup = new Backup();
   backup.step({ kind: "succeed", epoch: 7, records: 0 });
   backup.step({ kind: "start", durable: [] });
@@ -68,7 +68,7 @@ test("whoever is refused the lease says whose it is; so does the former primary"
   expect(claimsOf(backup.step({ kind: "tick" }))[0]).toMatchObject({ replaces: 9 });
 });
 
-test("the manager can tell what a successor says from all that others said before it, whatever its copy lacks", () => {
+test("a successor's event numbers follow all earlier ones, whatever its copy lacks", () => {
   const manager = { component: "configuration-manager", server: "configuration-manager-1" } as const;
   const factNumberOf = (successor: Backup): number => {
     const action = { kind: "block", address: "192.0.2.7", reason: "" } as const;

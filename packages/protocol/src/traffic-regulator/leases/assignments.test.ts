@@ -20,7 +20,7 @@ function judge(stage: Stage, request: Dispatched): void {
 }
 
 describe("a wrong change that outlived the regulator's process", () => {
-  test("ends the server that made it, which is convicted by the shadow run", () => {
+  test("discards the server that made it, which the shadow run confirms faulty", () => {
     const stage = new Stage();
     const request = stage.dispatch("alice", { object: "a" });
     restartWithSurvivor(stage, request);
@@ -41,7 +41,7 @@ describe("a wrong change that outlived the regulator's process", () => {
     expect(stage.factsOf("discardServer")).toMatchObject([{ server: request.server, incarnation: "1" }]);
   });
 
-  test("ends nobody where its domain has changed hands since the request was admitted", () => {
+  test("discards nobody if its domain has changed holders since the request was admitted", () => {
     const stage = new Stage();
     const request = stage.dispatch("alice", { object: "a" });
     stage.settle("execution-server-2", undefined, [request]);

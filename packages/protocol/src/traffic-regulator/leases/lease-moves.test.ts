@@ -24,7 +24,7 @@ const parts = (stage: Stage) =>
     .sentOf("requestEpoch")
     .flatMap(({ message }) => (message.kind === "requestEpoch" && message.part ? [message] : []));
 
-/** The domain's new epoch before the cut, settled without survivors. */
+/** Opens the domain's new epoch before the split, and settles it without survivors. */
 function close(stage: Stage): number {
   const epoch = stage.open("execution-server-1");
   stage.decide({ kind: "settled", clusters: [ALL], epoch, survivors: [], voided: [] });
@@ -39,7 +39,7 @@ const openPart = (stage: Stage, message: ReturnType<typeof parts>[number]) => {
 };
 
 describe("part of an overloaded domain goes to an idle server", () => {
-  test("drained, after a settlement of the whole, and nothing is dispatched in between", () => {
+  test("after draining and settling the whole domain, with no dispatch in between", () => {
     const { stage, epoch } = overloaded();
     const before = stage.dispatches.length;
     stage.admit("bob", { object: "e" });
@@ -90,7 +90,7 @@ describe("part of an overloaded domain goes to an idle server", () => {
     ).toEqual([]);
   });
 
-  test("is given up when the masters do not answer; nothing is dispatched in the epoch that was named until it is over", () => {
+  test("is abandoned if the masters do not answer, and nothing is dispatched in the named epoch", () => {
     const { stage } = overloaded();
     stage.pass(200);
     const closed = close(stage);
@@ -118,7 +118,7 @@ describe("part of an overloaded domain goes to an idle server", () => {
     expect(stage.dispatches.at(-1)?.server).toBe("execution-server-2");
   });
 
-  test("and comes together again for a request that needs both", () => {
+  test("and is joined again for a request that needs both parts", () => {
     const { stage } = overloaded();
     stage.pass(200);
     close(stage);

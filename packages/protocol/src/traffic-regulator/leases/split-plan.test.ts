@@ -5,7 +5,7 @@ const everywhere = () => true;
 const times = (count: number, ...clusters: number[]) => Array.from({ length: count }, () => clusters);
 
 describe("a split of a domain", () => {
-  test("moves about half of the load, and no request of late needs both parts", () => {
+  test("moves about half of the load, and no recent request needs both parts", () => {
     const touches = [...times(30, 1, 2), ...times(20, 3), ...times(20, 4), ...times(30, 9, 8)];
     const part = planSplit(touches, everywhere, 100);
     expect(part).toEqual([4, 8, 9]);
@@ -15,12 +15,12 @@ describe("a split of a domain", () => {
     }
   });
 
-  test("is none where everything hangs together, however loosely", () => {
+  test("is not planned if all clusters are connected, however loosely", () => {
     const ring = Array.from({ length: 100 }, (_, index) => [index % 10, (index + 1) % 10]);
     expect(planSplit(ring, everywhere, 1)).toBeUndefined();
   });
 
-  test("is none for one hot object cluster, for too little to judge by, and for other domains' requests", () => {
+  test("is not planned for one hot object cluster, too few requests, or other domains' requests", () => {
     expect(planSplit([...times(90, 1), ...times(10, 2)], everywhere, 1)).toBeUndefined();
     expect(planSplit([...times(5, 1), ...times(5, 2)], everywhere, 11)).toBeUndefined();
     expect(planSplit([...times(50, 1), ...times(50, 2)], (cluster) => cluster === 1, 1)).toBeUndefined();

@@ -6,7 +6,7 @@ import { planGenesis } from "./genesis.ts";
 const OBJECTS = Array.from({ length: 300 }, (_, index) => `account/${index}`);
 const withObjects = { ...application, genesisObjects: OBJECTS };
 
-describe("the first objects", () => {
+describe("the initial objects", () => {
   test("are split into one request per object cluster, each object once", () => {
     const plan = planGenesis(withObjects);
     const objects = plan.flatMap(({ inputText }) => (JSON.parse(inputText) as { objects: string[] }).objects);
@@ -18,7 +18,7 @@ describe("the first objects", () => {
     expect(new Set(plan.map(({ key }) => key)).size).toBe(plan.length);
   });
 
-  test("are verified before anybody is admitted, and not made again after a restart", () => {
+  test("are verified before any client is admitted, and not created again after a restart", () => {
     const stage = new Stage({}, { application: withObjects });
     expect(stage.status(stage.admit("alice", { object: "a" }))).toBe(503);
     let answered = 0;
@@ -37,7 +37,7 @@ describe("the first objects", () => {
     expect(stage.dispatches).toHaveLength(answered);
   });
 
-  test("go on where they stood when the regulator crashes among them", () => {
+  test("resume where they stopped if the regulator crashes during genesis", () => {
     const stage = new Stage({}, { application: withObjects });
     const first = stage.dispatches.slice(0, 10);
     for (const dispatched of first) stage.answerAll(dispatched, { verdict: PASS, reply: GENESIS_REPLY });

@@ -7,7 +7,7 @@ type Condemned = Dispatched & { readonly exchange: string };
 const ADDRESS = "127.9.0.7";
 const savesOf = (object: string) => ({ address: ADDRESS, key: `key-${object}`, operation: "save" });
 
-/** A request of an operation that is held, condemned by a failed test and its shadow runs. */
+/** Makes a request of a holdable operation malformed, by failing its test and its shadow runs. */
 function condemn(stage: Stage, client = "alice", object = "a", options: Record<string, unknown> = {}): Condemned {
   const request = stage.dispatch(client, { object }, { ...savesOf(object), ...options });
   stage.answerAll(request, { verdict: fails() });
@@ -51,7 +51,7 @@ function look(stage: Stage, client: string, { requestId }: Dispatched): string {
 const attemptsAfter = (stage: Stage, before: number): Dispatched[] => stage.dispatches.slice(before);
 
 describe("a quarantined request of an operation that is held", () => {
-  test("is answered 202 with the place to ask again, and no word about the rule", () => {
+  test("gets 202 with a status URL, and nothing about the rule", () => {
     const stage = new Stage();
     const request = condemn(stage);
     const answer = stage.responses.get(request.exchange);
@@ -75,7 +75,7 @@ describe("a quarantined request of an operation that is held", () => {
     expect(stage.sentOf("close")).toEqual([]);
   });
 
-  test("blocks its sender and teaches its signature like any other", () => {
+  test("blocks its sender and yields a signature like any other", () => {
     const stage = new Stage();
     condemn(stage);
     expect(stage.core.isBlocked({ principal: "alice", address: ADDRESS })).toBe(true);
@@ -101,7 +101,7 @@ describe("a quarantined request of an operation that is held", () => {
     expect(stage.status(stage.admit("alice", { object: "b" }, savesOf("a")))).toBe(403);
   });
 
-  test("is shown to its owner only; anybody else gets 404 in the words of a request that never was", () => {
+  test("is shown only to its owner; others get the same 404 as for an unknown request", () => {
     const stage = new Stage();
     const request = condemn(stage);
     expect(look(stage, "alice", request)).toMatch(/^200 .*"state":"held","heldUntil":1/);
@@ -115,7 +115,7 @@ describe("a quarantined request of an operation that is held", () => {
     expect(look(stage, "bob", request)).toBe(look(stage, "bob", nobodys));
   });
 
-  test("is rejected as ever, after closing, where the operation says nothing of holding", () => {
+  test("is closed and rejected as usual if the operation does not ask for holding", () => {
     const stage = new Stage();
     const put = condemn(stage, "bob", "p", { operation: "put", address: "127.9.0.8" });
     expect(stage.status(put.exchange)).toBeUndefined();
@@ -132,7 +132,7 @@ describe("a quarantined request of an operation that is held", () => {
     expect(stage.core.isBlocked({ principal: "alice" })).toBe(false);
   });
 
-  test("is held at the door too when a signature knows it, without being executed", () => {
+  test("is also held at admission when it matches a signature, without being executed", () => {
     const stage = new Stage();
     const first = condemn(stage);
     const before = stage.dispatches.length;
@@ -169,7 +169,7 @@ describe("released by an administrator, a held request", () => {
     expect(stage.factsOf("quarantineChanged")).toMatchObject([{ state: "released", order: "o1" }]);
   });
 
-  test("runs once however often that is ordered: a double click, two tabs, a repeated call, a re-run", () => {
+  test("runs once however often it is released: a double click, two tabs, a repeated call, a re-run", () => {
     const stage = new Stage();
     const request = condemn(stage);
     const before = stage.dispatches.length;
@@ -225,7 +225,7 @@ describe("released by an administrator, a held request", () => {
 });
 
 describe("not released, a held request", () => {
-  test("is rejected when its time is over: closed by the masters first, and never released after", () => {
+  test("is rejected on expiry, after the masters close it, and can never be released afterwards", () => {
     const stage = new Stage();
     const request = condemn(stage);
     stage.pass(HOLD_MS + 500);
@@ -303,7 +303,7 @@ describe("after a restart of the regulator", () => {
       expect(attemptsAfter(stage, before)[0]?.attempt).toBeGreaterThan(request.attempt);
     });
 
-    test(`from ${from} a released one goes on, once, with a number of its own, and the order is known`, () => {
+    test(`from ${from} a released one runs once, with a new attempt number, and the command is known`, () => {
       const stage = new Stage();
       const request = condemn(stage);
       release(stage, request);
@@ -337,7 +337,7 @@ describe("after a restart of the regulator", () => {
       expect(look(stage, "alice", request)).not.toContain("held");
     });
 
-    test(`from ${from} one whose time passed meanwhile is rejected`, () => {
+    test(`from ${from} one that expired meanwhile is rejected`, () => {
       const stage = new Stage();
       condemn(stage);
       const checkpoint = from === "a checkpoint" ? stage.checkpoint() : undefined;
@@ -358,7 +358,7 @@ describe("what is held is bounded", () => {
     expect(Number(heldUntil)).toBe(1_700_000_000_000 + stage.now + HOLD_MS / 2);
   });
 
-  test("who does not fit is rejected as if the operation were not held", () => {
+  test("in size: a request that does not fit is rejected as if the operation were not held", () => {
     const stage = new Stage({}, { windowMs: 1 });
     const request = condemn(stage);
     expect(stage.status(request.exchange)).toBeUndefined();

@@ -31,9 +31,9 @@ function hold(stage: Stage, part: number, holder: string): void {
 }
 
 interface Load {
-  /** Requests that ended well there before: a process may hold more the more it has proved. */
+  /** Earlier successful requests there, which raise the process's concurrency limit. */
   readonly served: number;
-  /** Of what it may hold, more than 1 where requests wait. */
+  /** Its load as a share of its capacity; above 1 if requests are waiting. */
   readonly share: number;
 }
 
@@ -80,7 +80,7 @@ test("with loads of 0.9 and 0.1, what a failing server held goes to the lightly 
   expect(chosen.filter((each) => each === "light").length / RUNS).toBeGreaterThanOrEqual(0.95);
 }, 120_000);
 
-test("what waits for a server counts, though it does not run there yet", () => {
+test("requests waiting for a server count towards its load", () => {
   const [waitedFor, proven] = [
     { served: 0, share: 3 },
     { served: 80, share: 0.3 },

@@ -18,11 +18,11 @@ describe("the state machine of a request", () => {
     }
   });
 
-  test("never leaves the end", () => {
+  test("never leaves the final state", () => {
     for (const event of REQUEST_EVENTS) expect(nextState("ended", event)).toBe("ended");
   });
 
-  test("can reach the end from everywhere", () => {
+  test("can reach the final state from every state", () => {
     for (const state of REQUEST_STATES) {
       const reached = new Set<RequestState>([state]);
       for (const each of reached) for (const event of REQUEST_EVENTS) reached.add(nextState(each, event));
@@ -30,7 +30,7 @@ describe("the state machine of a request", () => {
     }
   });
 
-  test("dispatches only what waits, so a second attempt never starts beside a living one", () => {
+  test("dispatches only from waiting, so a second attempt never starts beside a live one", () => {
     for (const state of REQUEST_STATES)
       expect(nextState(state, "dispatched")).toBe(state === "waiting" ? "running" : state);
   });
@@ -43,7 +43,7 @@ describe("the state machine of a request", () => {
     }
   });
 
-  test("rejects only by closing: what is condemned waits for the masters, or is held before they are asked", () => {
+  test("rejects only by closing: a malformed request waits for the masters, or is held first", () => {
     expect(nextState("doomed", "deadCondemned")).toBe("closing");
     expect(nextState("shadowing", "malformed")).toBe("closing");
     for (const event of REQUEST_EVENTS)

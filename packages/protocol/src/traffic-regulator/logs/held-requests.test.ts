@@ -35,12 +35,12 @@ describe("held requests are bounded", () => {
   const many = (count: number, changes: Partial<HeldEntry> = {}): HeldEntry[] =>
     Array.from({ length: count }, (_, number) => entryOf(number, changes));
 
-  test("in number, in all and for each client", () => {
+  test("in number, in total and per client", () => {
     expect(fill(many(300))).toBe(256);
     expect(fill(many(300, { clientId: "alice" }))).toBe(16);
   });
 
-  test("in bytes, and room comes back when one is decided", () => {
+  test("in bytes, and capacity is freed when one is decided", () => {
     const inputText = "x".repeat(LIMITS.inputBytesMax);
     const held = new HeldRequests();
     const entries = many(300, { inputText });

@@ -3,7 +3,7 @@ import { describe, expect, test } from "vitest";
 import { fails, MEMBERS, PASS, Stage } from "../stage.test-support.ts";
 import { RequestTrace } from "./traces.ts";
 
-/** As the configuration manager is told about one request. */
+/** The trace of one request, as the configuration manager receives it. */
 function traceOf(stage: Stage, log: "L1" | "L2" | "L3", requestId: RequestId): RequestTraceSeen {
   stage.message("configuration-manager-1", { kind: "readLog", query: "q", log, limit: 1, requestId });
   const page = stage.sentOf("logPage").at(-1)?.message;
@@ -28,8 +28,8 @@ const wordsOf = (hop: RequestHop): string => {
   }
 };
 
-describe("what is remembered of a request", () => {
-  test("every hop of one that went well, with its time since admission, the masters' decision after its release too", () => {
+describe("a request's trace", () => {
+  test("has every hop of a success with its time since admission, including a decision after release", () => {
     const stage = new Stage();
     const request = stage.dispatch("alice", { object: "a" }, { key: "k" });
     const { testers } = request.ticket.body;
@@ -55,7 +55,7 @@ describe("what is remembered of a request", () => {
     expect(hops.find(({ kind }) => kind === "decided")?.ms).toBe(5);
   });
 
-  test("a member that answers when the masters have decided: once, and only one that was asked", () => {
+  test("records a member's answer after the decision once, and only if the member was asked", () => {
     const stage = new Stage();
     const request = stage.dispatch("alice", { object: "a" });
     const [last, ...others] = MEMBERS as [string, string, string];
@@ -69,7 +69,7 @@ describe("what is remembered of a request", () => {
     expect(said.at(-1)).toBe(last);
   });
 
-  test("while it is under way, what has happened so far", () => {
+  test("shows the hops so far while the request is pending", () => {
     const stage = new Stage();
     const request = stage.dispatch("alice", { object: "a" });
     const [member] = MEMBERS;
@@ -82,7 +82,7 @@ describe("what is remembered of a request", () => {
     ]);
   });
 
-  test("a member that repeats its word is remembered once; one that changes it, twice", () => {
+  test("records a member's repeated answer once, and a changed one twice", () => {
     const stage = new Stage();
     const request = stage.dispatch("alice", { object: "a" });
     const [member] = MEMBERS as [string];
@@ -93,7 +93,7 @@ describe("what is remembered of a request", () => {
     expect(said).toHaveLength(2);
   });
 
-  test("who failed, what the shadow runs showed, and how it ended; the fact of the quarantine carries it", () => {
+  test("shows who failed, the shadow runs and the outcome, and is attached to the quarantine event", () => {
     const stage = new Stage();
     const request = stage.dispatch("alice", { object: "a" }, { key: "k" });
     stage.answerAll(request, { verdict: fails() });
@@ -114,7 +114,7 @@ describe("what is remembered of a request", () => {
     expect(fact).toMatchObject({ evidence: { blamed: true, trace: { hops } } });
   });
 
-  test("a server convicted because the shadow run passed", () => {
+  test("shows a server confirmed faulty because the shadow run passed", () => {
     const stage = new Stage();
     const request = stage.dispatch("alice", { object: "a" });
     stage.answerAll(request, { verdict: fails() });
@@ -125,14 +125,14 @@ describe("what is remembered of a request", () => {
     expect(hops.find(({ kind }) => kind === "convicted")).toMatchObject({ server: request.server });
   });
 
-  test("after a restart it begins again, and says so", () => {
+  test("starts again after a restart, and says so", () => {
     const stage = new Stage();
     const request = stage.dispatch("alice", { object: "a" });
     stage.restart();
     expect(traceOf(stage, "L3", request.requestId).hops[0]?.kind).toBe("restored");
   });
 
-  test("pages of a whole log do not carry it", () => {
+  test("is not included in pages of a whole log", () => {
     const stage = new Stage();
     stage.answerAll(stage.dispatch("alice", { object: "a" }), { verdict: PASS });
     stage.message("configuration-manager-1", { kind: "readLog", query: "q", log: "L2", limit: 10 });

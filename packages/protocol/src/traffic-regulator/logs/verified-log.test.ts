@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { nodeHasher } from "../../testing/hasher.test-support.ts";
 import { type VerifiedEntry, VerifiedLog } from "./verified-log.ts";
 
-/** Ten ids at a time begin alike. */
+/** Each ID prefix is shared by ten entries. */
 const entries = Array.from(
   { length: 400 },
   (_, number): VerifiedEntry => ({
@@ -34,7 +34,7 @@ function saved(log: VerifiedLog): Uint8Array {
 }
 
 test.each([0, 1, 63, 64, 65, 399, 400])(
-  "with %i forgotten the others are found by id and by key, after a checkpoint too",
+  "with %i evicted the others are found by id and by key, after a checkpoint too",
   (forgotten) => {
     const log = logOf(entries, forgotten);
     const restored = logOf([]);
@@ -52,7 +52,7 @@ test.each([0, 1, 63, 64, 65, 399, 400])(
   },
 );
 
-test("a checkpoint with many entries in each text is read whole", () => {
+test("a checkpoint with many entries per string is read completely", () => {
   const writer = new ByteWriter();
   writer.list([entries.slice(0, 399), entries.slice(399)], (some) => writer.text(JSON.stringify(some)));
   const log = logOf([]);

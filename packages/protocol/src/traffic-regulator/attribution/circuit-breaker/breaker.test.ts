@@ -38,7 +38,7 @@ describe("the breaker", () => {
     ]);
   });
 
-  test("is not tripped by newcomers, and while open blames nobody, newcomers neither", () => {
+  test("is not tripped by new principals, and blames nobody while open, including them", () => {
     const breaker = new Breaker();
     for (const principal of ["a", "b", "c", "d"])
       expect(breaker.count(failure(principal, { inGoodStanding: false }), START).tripped).toBe(false);
@@ -59,7 +59,7 @@ describe("the breaker", () => {
     expect(seen.some(({ tripped }) => tripped)).toBe(false);
   });
 
-  test("adds up the failures of a trial however far apart they are", () => {
+  test("adds up the failures of a canary period however far apart they are", () => {
     const breaker = new Breaker();
     const onTrial = { onTrial: true };
     const seen = outcomes(
@@ -71,7 +71,7 @@ describe("the breaker", () => {
     expect(seen[2]).toMatchObject({ tripped: true, since: 0 });
   });
 
-  test("is opened by one failure of an operation on trial, and not kept open by one client afterwards", () => {
+  test("opens on one failure in the canary period, and is not kept open by one client afterwards", () => {
     const breaker = new Breaker();
     const unproven = { isUnproven: true, inGoodStanding: false };
     const seen = outcomes(

@@ -1,4 +1,4 @@
-/** An operation on trial: its failures are the application's, whoever asked; told as stories. */
+/** Scenarios for an operation in its canary period, when failures count against the application and not the sender. */
 import { describe, expect, test } from "vitest";
 import { application, configurationOf, type Dispatched, fails, PASS, Stage } from "../../stage.test-support.ts";
 import type { RegulatedApplication } from "../../types.ts";
@@ -8,7 +8,7 @@ const second: RegulatedApplication = { ...application, version: "second" };
 const from = (key: string) => ({ address: "127.9.0.65", key });
 const trial = (isDevelopment = true) => ({ trial: { answers: ANSWERS, isDevelopment } });
 
-/** It fails on its server and in as many shadow runs as are asked for. */
+/** Fails the request on its server and in every shadow run that follows. */
 function failEverywhere(stage: Stage, dispatched: Dispatched, check = "conserves"): void {
   stage.answerAll(dispatched, { verdict: fails(check) });
   stage.pass(50);
@@ -44,7 +44,7 @@ const replaceBy = (stage: Stage, order: number, rules = trial()) =>
 const bodyOf = (stage: Stage, exchange: string) => JSON.parse(stage.responses.get(exchange)?.bodyText ?? "{}");
 
 describe("in development", () => {
-  test("a failure is told to the client with its check; nobody is blocked, nothing is learned, the server is replaced", () => {
+  test("the client gets the failed check; nobody is blocked, nothing is learned, the server is replaced", () => {
     const stage = new Stage(trial());
     const failed = stage.dispatch("alice", { object: "account/1" }, from("k"));
     failEverywhere(stage, failed);
@@ -68,7 +68,7 @@ describe("in development", () => {
     ]);
   });
 
-  test("the corrected version carries the same request out under its old key", () => {
+  test("the corrected version executes the same request under its old key", () => {
     const stage = new Stage(trial(), { otherVersions: [second] });
     failEverywhere(stage, stage.dispatch("alice", { object: "account/1" }, from("k")));
     // Writing the correction takes longer than the breaker keeps other circuits open.
@@ -83,7 +83,7 @@ describe("in development", () => {
     expect(stage.status(stage.admit("alice", { object: "account/1" }, from("k")))).toBe(200);
   });
 
-  test("one captured process alone cannot say that the application is at fault", () => {
+  test("one compromised process alone cannot put the fault on the application", () => {
     const stage = new Stage(trial());
     const asked = stage.dispatch("alice", { object: "account/1" }, from("k"));
     stage.answerAll(asked, { verdict: fails() });
@@ -95,7 +95,7 @@ describe("in development", () => {
     expect(stage.factsOf("serverConvicted")).toHaveLength(1);
   });
 
-  test(`after ${ANSWERS} answers of the operation whoever fails it is blocked, also after a restart`, () => {
+  test(`after ${ANSWERS} successes of the operation a failing sender is blocked, also after a restart`, () => {
     const stage = new Stage(trial());
     serve(stage, ANSWERS);
     stage.restart();
@@ -107,8 +107,8 @@ describe("in development", () => {
   });
 });
 
-describe("elsewhere", () => {
-  test("the first version is not on trial, and a new one tells no client what its checks are", () => {
+describe("in production", () => {
+  test("the first version has no canary period, and a new one does not reveal its checks to clients", () => {
     const stage = new Stage(trial(false), { otherVersions: [second] });
     replaceBy(stage, 1, trial(false));
     const failed = stage.dispatch("alice", { object: "account/1" }, from("k"));
@@ -118,7 +118,7 @@ describe("elsewhere", () => {
     expect(stage.core.isBlocked({ principal: "alice" })).toBe(false);
   });
 
-  test("an input that the version before condemned is tried alone, and forgiven with its sender when it passes", () => {
+  test("an input malformed under the previous version gets a shadow run, and is cleared if it passes", () => {
     const stage = new Stage({}, { otherVersions: [second] });
     failEverywhere(stage, stage.dispatch("alice", { object: "account/1" }, from("k")));
     for (const { message } of stage.sentOf("close"))

@@ -89,7 +89,7 @@ describe("a thrown error", () => {
     expect(stage.factsOf("hostBlocked")).toEqual([]);
   });
 
-  test("blocks who keeps causing it, across a restart, and nobody else who sends the same input", () => {
+  test("blocks a principal that keeps causing it, across a restart, but no other sender of the input", () => {
     const stage = stageOf();
     for (let time = 1; time < THROWN_MAX; time++)
       expect(stage.status(failEverywhere(stage, `k${time}`, "thrown"))).toBe(500);
@@ -128,7 +128,7 @@ describe("a thrown error", () => {
 });
 
 describe.each(["oversize", "thrown"] as const)("servers that falsely report %s", (reason) => {
-  test.each([0, 1])("are convicted and discarded, and the client is served (%i accomplices)", (accomplices) => {
+  test.each([0, 1])("are found faulty and discarded, and the client is served (%i accomplices)", (accomplices) => {
     const stage = stageOf();
     const asked = stage.dispatch("alice", { object: "account/1" });
     const liars = [asked.server];

@@ -1,4 +1,4 @@
-/** Versions of the application at the regulator, and a wrong acceptance test deployed as a new one, told as stories. */
+/** Scenarios for application versions at the regulator, including a faulty acceptance test in a new version. */
 import type { ApplicationChoice } from "@redoubt/shared";
 import { describe, expect, test } from "vitest";
 import { application, configurationOf, type Dispatched, fails, PASS, Stage } from "../../stage.test-support.ts";
@@ -82,7 +82,7 @@ describe("versions side by side", () => {
     expect(stage.status(after.exchange)).toBe(200);
   });
 
-  test("a version whose bundle is not here yet admits nothing; it does as soon as it has come", () => {
+  test("a version admits nothing until its bundle is loaded", () => {
     const stage = new Stage();
     choose(stage, choice("second", 1, "application"));
     expect(stage.dispatch("alice", { object: "account/1" }, from("alice")).ticket.body.applicationVersion).toBe(
@@ -122,7 +122,7 @@ describe("versions side by side", () => {
 });
 
 describe("a wrong acceptance test deployed as a new version", () => {
-  test("the third client trips the breaker: 503, nobody stays blocked, nothing stays learned, the incident names the way back", () => {
+  test("the third client trips the breaker: 503, sanctions are revoked, the incident names the rollback", () => {
     const stage = onSecondVersion();
     const exchanges = CLIENTS.map((client) => {
       const dispatched = stage.dispatch(
@@ -173,7 +173,7 @@ describe("a wrong acceptance test deployed as a new version", () => {
     expect(stage.factsOf("breakerClosed")).toHaveLength(1);
   });
 
-  test("while it is tripped requests of the operation are tried in shadow first; other operations are not", () => {
+  test("while it is open, the operation's requests start with a shadow run, and others do not", () => {
     const stage = onSecondVersion();
     for (const client of CLIENTS) {
       failsEverywhere(stage, stage.dispatch(client, { object: `account/${client}/x` }, from(client)));

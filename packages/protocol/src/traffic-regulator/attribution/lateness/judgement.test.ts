@@ -15,13 +15,13 @@ const question = (
 });
 
 describe("a server that is late", () => {
-  test("could have answered when it did nothing on a machine with room", () =>
+  test("could have answered if it was idle on a machine with spare CPU", () =>
     expect(judgeLateness(question({}))).toBe("stood-still"));
 
   test("was starved when its threads waited for a CPU", () =>
     expect(judgeLateness(question({ waitedMs: 1_200 }))).toBe("starved"));
 
-  test("was starved when its machine had no room, since others may have kept it waiting", () =>
+  test("was starved if its machine had no spare CPU, since others may have kept it waiting", () =>
     expect(judgeLateness(question({ crowdedShare: 0.9 }))).toBe("starved"));
 
   test("is not judged by a regulator that was late itself", () => {
@@ -32,10 +32,10 @@ describe("a server that is late", () => {
   test("is known to be stopped however busy the machine is", () =>
     expect(judgeLateness(question({ stoppedMs: 1_300, waitedMs: 0, crowdedShare: 1 }))).toBe("frozen"));
 
-  test("is held to its deadline where nobody can look at it", () =>
+  test("is held to its deadline if there are no CPU readings", () =>
     expect(judgeLateness(question(undefined))).toBe("stood-still"));
 
-  test("is waited for long, but not for ever, on a busy machine where it gets nothing done", () => {
+  test("gets a long but bounded wait on a busy machine where it makes no progress", () => {
     const busy = { crowdedShare: 1 };
     expect(judgeLateness(question(busy, { elapsedMs: 19_000 }))).toBe("starved");
     expect(judgeLateness(question(busy, { elapsedMs: 21_000 }))).toBe("stood-still");

@@ -1,4 +1,4 @@
-/** The regulator's ways with what is late: scripted agents say what processes could do. */
+/** How the regulator handles late attempts. Scripted node agents supply the CPU readings. */
 import { expect, test } from "vitest";
 import { computing, crowded, type Dispatched, idling, Stage, starving, stopped } from "../../stage.test-support.ts";
 import { AdmissionControl } from "./admission-control.ts";
@@ -11,7 +11,7 @@ function passAlive(stage: Stage, ms: number): void {
   }
 }
 
-test("a server that waited for a processor is not discarded, and its answer counts however late it is", () => {
+test("a server that waited for a CPU is not discarded, and its answer counts however late it is", () => {
   const stage = new Stage();
   stage.processor = starving;
   const request = stage.dispatch("alice", { object: "a" });
@@ -31,7 +31,7 @@ test("a stopped server is found on the busiest machine, and the request is serve
   ]);
 });
 
-test("a server that takes a request and does nothing is found on the busiest machine, later; so is one that takes a shadow run", () => {
+test("a server that ignores a request or a shadow run is detected on the busiest machine, but later", () => {
   const stage = new Stage();
   stage.processor = crowded;
   const request = stage.dispatch("alice", { object: "a" });
@@ -44,7 +44,7 @@ test("a server that takes a request and does nothing is found on the busiest mac
   expect(stage.factsOf("discardServer")[1]).toMatchObject({ server: run?.server, check: "shadow-run" });
 });
 
-test("several late requests in turn are one finding about the machine, and fewer are admitted at a time until it is over", () => {
+test("consecutive late requests are one overload event, and fewer are admitted until it ends", () => {
   const stage = new Stage();
   stage.processor = starving;
   const requests = Array.from({ length: 20 }, (_, index) => stage.admit("alice", { object: `a${index}` }));
@@ -61,14 +61,14 @@ test("several late requests in turn are one finding about the machine, and fewer
   expect(stage.dispatch("bob", { object: "c" }).requestId).toBeDefined();
 });
 
-/** Its attempt and its shadow runs all end so. */
+/** Fails the request's attempt and all its shadow runs for this reason. */
 function failEverywhere(stage: Stage, reason: "timeout" | "cpu") {
   const request = stage.dispatch("alice", { object: "a" });
   stage.pass(500);
   stage.executionFailed(request, reason);
   const ended = new Set<string | undefined>();
   for (let run = stage.shadowRuns.shift(); run; run = stage.shadowRuns.shift()) {
-    // Orders are repeated while nothing is heard of a run.
+    // A shadow run is resent until there is a response.
     if (ended.has(run.run)) continue;
     ended.add(run.run);
     passAlive(stage, 600);
@@ -82,7 +82,7 @@ test.each([
   ["with room", idling],
   ["without", starving],
 ])(
-  "a request that hangs wherever it runs is rejected, its sender neither blocked nor learned from, on machines %s",
+  "a request that hangs wherever it runs is rejected without a block or signature, on machines %s",
   (_, processor) => {
     const stage = new Stage();
     stage.processor = processor;
@@ -94,7 +94,7 @@ test.each([
   },
 );
 
-test("one that uses up its CPU time, alone on machines with room, is a poison", () => {
+test("a request that uses up its CPU time, alone on machines with spare CPU, is malformed", () => {
   const stage = new Stage();
   stage.processor = computing;
   const request = failEverywhere(stage, "cpu");
@@ -113,7 +113,7 @@ test.each([
   expect(stage.core.isBlocked({ principal: "alice" })).toBe(false);
 });
 
-test("limits follow what an operation takes, between its deadline and a ceiling, and come back", () => {
+test("timeouts follow an operation's latency, between its deadline and a ceiling, and recover", () => {
   const attemptTimeouts = new AttemptTimeouts();
   const limit = () => attemptTimeouts.limitMs("v1", "put", 2_000);
   expect(limit()).toBe(2_000);
@@ -126,7 +126,7 @@ test("limits follow what an operation takes, between its deadline and a ceiling,
   expect(limit()).toBe(2_000);
 });
 
-test("servers that are late in turn are replaced after growing pauses, unless somebody was served", () => {
+test("consecutive late servers are replaced with back-off, unless a request was served", () => {
   const admissionControl = new AdmissionControl();
   const replacedAt: number[] = [];
   for (let now = 0; now <= 120_000; now += 1_000) if (admissionControl.mayReplace(now)) replacedAt.push(now);
@@ -135,7 +135,7 @@ test("servers that are late in turn are replaced after growing pauses, unless so
   expect(admissionControl.mayReplace(121_000)).toBe(true);
 });
 
-test("what another regulator found before this one is over once no request has been late for half a minute", () => {
+test("a previous regulator's overload ends once no request has been late for half a minute", () => {
   const admissionControl = new AdmissionControl();
   const overAt: number[] = [];
   for (let now = 0; now <= 120_000; now += 1_000) if (admissionControl.isOver(now)) overAt.push(now);

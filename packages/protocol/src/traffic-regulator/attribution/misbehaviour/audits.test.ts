@@ -43,8 +43,8 @@ function next(stage: Stage, key: string) {
   return { request, say, asked, testers, others: SERVERS.filter((server) => !testers.includes(server)) };
 }
 
-describe("a change the masters do not decide although its reply has left", () => {
-  it("is shown to one acceptance test server after the other, however many members ask", () => {
+describe("a change that the masters do not decide although its reply was released", () => {
+  it("goes to each acceptance test server in turn, however many members ask", () => {
     const { stage, request, say, testers } = held({ auditPercent: 0 });
     say(testers[0] as string, PASS);
     expect(stage.status(request.exchange)).toBe(200);
@@ -61,7 +61,7 @@ describe("a change the masters do not decide although its reply has left", () =>
     expect([...new Set(named)].sort()).toEqual(SERVERS);
   });
 
-  it("is asked about by members only, with ids that can be ids, and by each for a share of 256 at a time", () => {
+  it("is retested only for members and valid ids, and each member gets a share of 256 at a time", () => {
     const { stage, request, say, testers } = held({ auditPercent: 0 });
     say(testers[0] as string, PASS);
     const before = stage.sentOf("redesignate").length;
@@ -84,7 +84,7 @@ describe("a change the masters do not decide although its reply has left", () =>
     expect(asked()).toBe(88);
   });
 
-  it("is shown although a faulty member asks for an attempt that there is not, as often as it likes", () => {
+  it("is retested even if a faulty member keeps asking about a nonexistent attempt", () => {
     const { stage, request, say, testers } = held({ auditPercent: 0 });
     say(testers[0] as string, PASS);
     const { requestId, attempt } = request;
@@ -102,7 +102,7 @@ describe("a change the masters do not decide although its reply has left", () =>
     expect(right).toHaveLength(2 * MEMBERS.length);
   });
 
-  it("is no accusation of whoever tests it, also while its reply has not left", () => {
+  it("does not count against its new tester, even while its reply is pending", () => {
     const stage = new Stage({ profile: "basic", acceptanceTestServers: SERVERS, auditPercent: 0 });
     const { request, say, testers, asked } = next(stage, "a");
     const { requestId, attempt } = request;
@@ -116,7 +116,7 @@ describe("a change the masters do not decide although its reply has left", () =>
 });
 
 describe("of 2a+1 designated acceptance test servers", () => {
-  it("a+1 test at once, and a reply leaves on their equal word", () => {
+  it("a+1 test at once, and a reply is released when they agree", () => {
     const { stage, request, say, testers, asked } = held({ acceptanceFaultsTolerated: 1, auditPercent: 0 });
     expect(testers).toHaveLength(3);
     say(testers[0] as string, PASS);
@@ -126,7 +126,7 @@ describe("of 2a+1 designated acceptance test servers", () => {
     expect(asked()).toEqual([]);
   });
 
-  it("the last one tests first when the masters decide nothing: one of the others told them something else", () => {
+  it("the last one retests first if the masters do not decide, since another may have misled them", () => {
     const { stage, request, say, testers, asked } = held({ acceptanceFaultsTolerated: 1, auditPercent: 0 });
     for (const tester of testers.slice(0, 2)) say(tester, PASS);
     const { requestId, attempt } = request;
@@ -134,7 +134,7 @@ describe("of 2a+1 designated acceptance test servers", () => {
     expect(asked()).toEqual([testers[2]]);
   });
 
-  it("the last one tests as soon as two disagree; who is alone is told, and designated no more", () => {
+  it("the last one tests as soon as two disagree; the dissenter is reported and no longer designated", () => {
     const { stage, request, say, testers, asked } = held({ acceptanceFaultsTolerated: 1, auditPercent: 0 });
     say(testers[0] as string, PASS);
     say(testers[1] as string, fails());
@@ -149,7 +149,7 @@ describe("of 2a+1 designated acceptance test servers", () => {
     for (const key of ["x", "y", "z", "w"]) expect(next(stage, key).testers).not.toContain(testers[1]);
   });
 
-  it("one that passes what a+1 fail is told too, and nothing leaves", () => {
+  it("one that passes what a+1 fail is reported too, and no reply is released", () => {
     const { stage, request, say, testers } = held({ acceptanceFaultsTolerated: 1, auditPercent: 0 });
     say(testers[0] as string, PASS);
     say(testers[1] as string, fails());
@@ -159,7 +159,7 @@ describe("of 2a+1 designated acceptance test servers", () => {
     expect(stage.facts).toContainEqual(expect.objectContaining({ kind: "discardServer" }));
   });
 
-  it("a silent one is made up for by the next", () => {
+  it("a silent one is replaced by the next", () => {
     const { stage, request, say, testers, asked } = held({ acceptanceFaultsTolerated: 1, auditPercent: 0 });
     say(testers[0] as string, PASS);
     stage.pass(400);
@@ -170,7 +170,7 @@ describe("of 2a+1 designated acceptance test servers", () => {
 });
 
 describe("re-audit of released replies", () => {
-  it("has another server test again, after the reply has left; agreement ends it", () => {
+  it("has another server retest after the release, and ends if they agree", () => {
     const { stage, request, say, testers, asked } = held({ auditPercent: 100 });
     say(testers[0] as string, PASS);
     expect(stage.status(request.exchange)).toBe(200);
@@ -184,7 +184,7 @@ describe("re-audit of released replies", () => {
     expect(wrongVerdicts(stage)).toEqual([]);
   });
 
-  it("that contradicts asks all others, and the majority says who was wrong: the one that let a wrong reply out", () => {
+  it("that disagrees asks all others, and the majority identifies the tester that passed a wrong reply", () => {
     const { stage, say, testers, asked } = held({ auditPercent: 100 });
     say(testers[0] as string, PASS);
     say(asked()[0] as string, fails());
@@ -194,7 +194,7 @@ describe("re-audit of released replies", () => {
     expect(wrongVerdicts(stage)).toMatchObject([{ server: testers[0], confirmed: true, count: 1 }]);
   });
 
-  it("or the auditor, that slanders", () => {
+  it("identifies an auditor that gave a false verdict", () => {
     const { stage, say, testers, asked } = held({ auditPercent: 100 });
     say(testers[0] as string, PASS);
     const [auditor] = asked();
@@ -203,7 +203,7 @@ describe("re-audit of released replies", () => {
     expect(wrongVerdicts(stage)).toMatchObject([{ server: auditor, confirmed: true }]);
   });
 
-  it("over a leak, which only those know who were shown the secret, convicts nobody", () => {
+  it("confirms no fault over a leak, which only testers that saw the secret can detect", () => {
     const { stage, say, testers, asked } = held({ auditPercent: 100 });
     say(testers[0] as string, PASS);
     for (let index = 0; index < 4; index++) say(asked()[index] as string, fails("confidentiality"));
@@ -211,7 +211,7 @@ describe("re-audit of released replies", () => {
     expect(next(stage, "again").testers.length).toBeGreaterThan(0);
   });
 
-  it("is asked for again while nobody answers, and ends", () => {
+  it("is retried while nobody answers, then expires", () => {
     const { stage, say, testers } = held({ auditPercent: 100 });
     say(testers[0] as string, PASS);
     const first = stage.sentOf("redesignate").length;
@@ -225,7 +225,7 @@ describe("re-audit of released replies", () => {
     expect(wrongVerdicts(stage)).toEqual([]);
   });
 
-  it("nobody asked for is a verdict of an undesignated server, and none happens in the optimized profile", () => {
+  it("ignores an unsolicited verdict, and does not happen in the optimized profile", () => {
     const { stage, say, others, testers } = held({ auditPercent: 0 });
     say(testers[0] as string, PASS);
     say(others[0] as string, fails());

@@ -32,7 +32,7 @@ function refusal(stage: Stage, member: string, server: string, act: Misbehaviour
 const misbehaviours = (stage: Stage) => stage.factsOf("misbehaviour");
 
 describe("what members report of an execution server", () => {
-  it("is a fact at once, again when t+1 members confirm it, and then only when there is much more of it", () => {
+  it("is an event at once, again when t+1 members confirm it, then only when it is far more frequent", () => {
     const stage = new Stage();
     for (let count = 0; count < 5; count++) refusal(stage, "state-replica-1", "execution-server-1", "rollback");
     expect(misbehaviours(stage)).toMatchObject([
@@ -45,7 +45,7 @@ describe("what members report of an execution server", () => {
     expect(stage.factsOf("discardServer")).toEqual([]);
   });
 
-  it("counts for each process and act by itself, and for no server there is not", () => {
+  it("is counted per process and act, and not for unknown servers", () => {
     const stage = new Stage();
     refusal(stage, "state-replica-1", "execution-server-1", "rollback");
     refusal(stage, "state-replica-2", "execution-server-1", "overwrite");
@@ -59,7 +59,7 @@ describe("what members report of an execution server", () => {
     ]);
   });
 
-  it("discards a server of which t+1 members saw many forged tickets, not one of which a single member says so", () => {
+  it("discards a server when t+1 members saw many forged tickets, but not when only one did", () => {
     const stage = new Stage();
     for (let count = 0; count < 9; count++)
       refusal(stage, "state-replica-1", "execution-server-1", "forged-ticket", "ticket");
@@ -68,7 +68,7 @@ describe("what members report of an execution server", () => {
     expect(stage.factsOf("discardServer")).toMatchObject([{ server: "execution-server-1", check: "ticket" }]);
   });
 
-  it("counts although a faulty member reports ever so much else between the words of two right ones", () => {
+  it("counts even if a faulty member floods other reports between those of two correct ones", () => {
     const stage = new Stage();
     const report = (member: string, requestId: RequestId) =>
       stage.message(member, {
@@ -87,7 +87,7 @@ describe("what members report of an execution server", () => {
     expect(stage.factsOf("discardServer")).toMatchObject([{ server: "execution-server-1", check: "scope" }]);
   });
 
-  it("tells of a server that still writes long after it lost its lease, not of one whose change was under way", () => {
+  it("flags a server that writes long after losing its lease, but not one whose change was in flight", () => {
     const stage = new Stage();
     const late = () =>
       stage.message("state-replica-1", {
@@ -127,7 +127,7 @@ describe("signatures over changes", () => {
     });
   }
 
-  it("two for one ticket convict their server although all members hold the same change, even by one member's showing", () => {
+  it("two for one ticket prove the server faulty, even from one member and with all members agreeing", () => {
     const stage = new Stage();
     const request = stage.dispatch("alice", { object: "a" });
     stage.answerAll(request);
@@ -147,7 +147,7 @@ describe("signatures over changes", () => {
     expect(stage.status(request.exchange)).toBe(200);
   });
 
-  it("by two processes, one after the other under one name, convict neither; nor does a member's word against the second", () => {
+  it("by two successive processes of one name prove neither faulty, nor does a member's claim", () => {
     const stage = new Stage();
     const request = stage.dispatch("alice", { object: "a" });
     stage.answerAll(request);
@@ -174,7 +174,7 @@ describe("signatures over changes", () => {
     expect([...misbehaviours(stage), ...stage.factsOf("serverConvicted")]).toEqual([]);
   });
 
-  it("of two tickets convict nobody, although a faulty member passes one off as the other's", () => {
+  it("of two tickets prove nothing, even if a faulty member passes one off as the other's", () => {
     const stage = new Stage();
     const request = stage.dispatch("alice", { object: "a" });
     const other = stage.dispatch("bob", { object: "b" });
@@ -204,7 +204,7 @@ describe("signatures over changes", () => {
 });
 
 describe("a shadow run is judged by its own server's result under its own ticket only", () => {
-  it("others are told as fabrications", () => {
+  it("other results are reported as fabrications", () => {
     const stage = new Stage();
     const request = stage.dispatch("alice", { object: "a" });
     stage.answerAll(request, { verdict: fails() });
@@ -224,7 +224,7 @@ describe("a shadow run is judged by its own server's result under its own ticket
   });
 });
 
-it("a tester that invents results of an innocent server is named as the one who saw them, and confirms nothing alone", () => {
+it("a tester that invents an innocent server's results is named as reporter, and confirms nothing", () => {
   const stage = new Stage();
   const failing = stage.dispatch("alice", { object: "a" });
   stage.answerAll(failing, { verdict: fails() });
@@ -246,7 +246,7 @@ it("a tester that invents results of an innocent server is named as the one who 
 });
 
 describe("a member whose list in a settlement is impossible", () => {
-  it("is told to people as the masters say, and no server that is no member", () => {
+  it("is reported on the masters' word, unless the server is not a member", () => {
     const stage = new Stage();
     for (const member of ["state-replica-2", "state-replica-2", "state-replica-9"])
       stage.message("state-master-1", { kind: "memberMisbehaved", member, epoch: 7, reason: "broken chain" });
@@ -256,15 +256,15 @@ describe("a member whose list in a settlement is impossible", () => {
   });
 });
 
-it("a member whose checksum is not the masters' is told to people as one with a corrupt copy", () => {
+it("a member whose checksum differs from the masters' is reported as having a corrupt copy", () => {
   const stage = new Stage();
   const told = { kind: "memberMisbehaved", member: "state-replica-1", epoch: 0, act: "corrupt-copy" } as const;
   stage.message("state-master-1", { ...told, reason: "1 of its checksums differ, the first that of account/7" });
   expect(misbehaviours(stage)).toMatchObject([{ server: "state-replica-1", act: "corrupt-copy", confirmed: true }]);
 });
 
-describe("words nobody asked for", () => {
-  it("an execution server's about a request that was never dispatched", () => {
+describe("unsolicited messages", () => {
+  it("an execution server's report on a request that was never dispatched discards it", () => {
     const stage = new Stage();
     stage.message("execution-server-1", {
       kind: "executionFailed",
@@ -280,7 +280,7 @@ describe("words nobody asked for", () => {
     expect(stage.factsOf("discardServer")).toMatchObject([{ server: "execution-server-1", check: "fabricated-reply" }]);
   });
 
-  it("are no fabrications for a regulator that may have lost its last admissions with the power", () => {
+  it("are not fabrications if the regulator may have lost its last admissions in a power cut", () => {
     const stage = new Stage();
     stage.dispatch("alice", { object: "a" });
     stage.restart();
@@ -300,7 +300,7 @@ describe("words nobody asked for", () => {
     expect(misbehaviours(stage)).toMatchObject([{ act: "fabricated-reply" }]);
   });
 
-  it("and all that it says after it was discarded is dropped, about genuine requests too", () => {
+  it("everything that a discarded server sends is dropped, even about genuine requests", () => {
     const stage = new Stage();
     const genuine = stage.dispatch("alice", { object: "a" });
     const invented = { ...genuine, requestId: NOBODY };
@@ -317,7 +317,7 @@ describe("words nobody asked for", () => {
     expect(stage.status(genuine.exchange)).toBe(200);
   });
 
-  it("a result of a run that was never ordered: t+1 testers that show it end its server, one does not", () => {
+  it("a result of an unrequested run discards its server if t+1 testers report it, but not one", () => {
     const stage = new Stage();
     const request = stage.dispatch("alice", { object: "a" });
     const run = `${request.requestId}/${request.attempt}`;
@@ -337,7 +337,7 @@ describe("words nobody asked for", () => {
     expect(stage.factsOf("discardServer")).toMatchObject([{ server: request.server, check: "fabricated-reply" }]);
   });
 
-  it("the same told by one member and one acceptance test server ends nobody: both may be the ones that lie", () => {
+  it("reports from one member and one acceptance test server discard nobody, since both may lie", () => {
     const stage = new Stage({ profile: "basic" });
     const request = stage.dispatch("alice", { object: "a" });
     const tell = (witness: string): void =>
@@ -356,7 +356,7 @@ describe("words nobody asked for", () => {
     expect(stage.factsOf("discardServer")).toMatchObject([{ server: request.server, check: "fabricated-reply" }]);
   });
 
-  it("far more failures than a server can have: it is ended, and nobody else is", () => {
+  it("a flood of failure reports discards its sender and nobody else", () => {
     const stage = new Stage();
     const request = stage.dispatch("alice", { object: "a" });
     const flooder = SERVERS.find((server) => server !== request.server) as string;
@@ -367,7 +367,7 @@ describe("words nobody asked for", () => {
     expect(stage.status(request.exchange)).toBe(200);
   });
 
-  it("a verdict of an acceptance test server that was not designated, and the client gets one reply", () => {
+  it("a verdict from an undesignated acceptance test server is reported, and the client gets one reply", () => {
     const stage = new Stage({ profile: "basic" });
     const request = stage.dispatch("alice", { object: "a" });
     const other = TESTERS.find((tester) => !request.ticket.body.testers.includes(tester)) ?? "";

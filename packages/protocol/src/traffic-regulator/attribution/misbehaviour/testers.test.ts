@@ -6,7 +6,7 @@ import { changeOf, fails, PASS, Stage } from "../../stage.test-support.ts";
 
 const misbehaviours = (stage: Stage) => stage.factsOf("misbehaviour");
 
-describe("a verdict against those of t+1 others is told", () => {
+describe("a verdict that contradicts t+1 others is reported", () => {
   it("when it passes what they fail", () => {
     const stage = new Stage();
     const request = stage.dispatch("alice", { object: "a" });
@@ -20,7 +20,7 @@ describe("a verdict against those of t+1 others is told", () => {
     expect(stage.factsOf("discardServer")).toHaveLength(1);
   });
 
-  it("when it fails what they pass, and the reply leaves", () => {
+  it("when it fails what they pass, and the reply is released", () => {
     const stage = new Stage();
     const request = stage.dispatch("alice", { object: "a" });
     stage.answer("state-replica-2", request, { verdict: fails() });
@@ -31,7 +31,7 @@ describe("a verdict against those of t+1 others is told", () => {
     expect(stage.factsOf("discardServer")).toEqual([]);
   });
 
-  it("not at once for checks by what each member saw for itself: right testers can differ there", () => {
+  it("but not at once for checks on a member's own observations, where correct testers can differ", () => {
     const stage = new Stage();
     const requests = Array.from({ length: 9 }, (_, index) => stage.dispatch("alice", { object: `a${index}` }));
     const oppose = (count: number): void => {
@@ -48,7 +48,7 @@ describe("a verdict against those of t+1 others is told", () => {
   });
 });
 
-it("a tester that passes what t+1 others fail for an access they logged has left its log out, or has seen less", () => {
+it("as an omitted log, unconfirmed, when it passes what t+1 others fail for a logged access", () => {
   const stage = new Stage();
   const request = stage.dispatch("alice", { object: "a" });
   stage.answer("state-replica-1", request, { verdict: PASS });
@@ -57,10 +57,10 @@ it("a tester that passes what t+1 others fail for an access they logged has left
   expect(misbehaviours(stage)).toMatchObject([{ server: "state-replica-1", act: "omitted-log", confirmed: false }]);
 });
 
-describe("a verdict that does not come", () => {
+describe("a missing verdict", () => {
   const ASKED = 15;
 
-  it("is told of a tester that holds the change and goes on saying nothing", () => {
+  it("is reported for a tester that holds the change and repeatedly gives none", () => {
     const stage = new Stage();
     const requests = Array.from({ length: ASKED }, (_, index) => stage.dispatch("alice", { object: `a${index}` }));
     for (const request of requests)
@@ -71,7 +71,7 @@ describe("a verdict that does not come", () => {
     expect(misbehaviours(stage)).toMatchObject([{ server: "state-replica-1", act: "withheld-verdict", count: 5 }]);
   });
 
-  it("is not told of one that all testers are late with", () => {
+  it("is not reported when all testers are late", () => {
     const stage = new Stage();
     const requests = Array.from({ length: ASKED }, (_, index) => stage.dispatch("alice", { object: `a${index}` }));
     for (const request of requests) for (const tester of request.ticket.body.testers) stage.answer(tester, request, {});
@@ -81,7 +81,7 @@ describe("a verdict that does not come", () => {
 });
 
 describe("a reply's text", () => {
-  it("that has not the digest beside it is proof against its sender, and does not leave", () => {
+  it("that does not match its digest proves its sender faulty, and is not released", () => {
     const stage = new Stage();
     const request = stage.dispatch("alice", { object: "a" });
     const { requestId, attempt } = request;
@@ -104,7 +104,7 @@ describe("a reply's text", () => {
   });
 });
 
-describe("a result for a shadow run that is not under way", () => {
+describe("a result for a shadow run that is not active", () => {
   const result = (run: string, executionServer = "execution-server-2"): ShadowVerdictMessage => ({
     kind: "shadowVerdict",
     run,
@@ -114,7 +114,7 @@ describe("a result for a shadow run that is not under way", () => {
     ticketDigest: ZERO_DIGEST,
   });
 
-  it("is told by the word of the member that tested it, confirmed by t+1", () => {
+  it("is reported on one member's claim, and confirmed by t+1", () => {
     const stage = new Stage();
     stage.message("state-replica-1", result("invented"));
     expect(misbehaviours(stage)).toMatchObject([
@@ -126,7 +126,7 @@ describe("a result for a shadow run that is not under way", () => {
     expect(misbehaviours(stage)).toHaveLength(2);
   });
 
-  it("may be late for a run that was", () => {
+  it("is tolerated when it is merely late", () => {
     const stage = new Stage();
     const request = stage.dispatch("alice", { object: "a" });
     for (let count = 0; count < 32; count++) stage.message("state-replica-1", result(`${request.requestId}/1`));

@@ -24,7 +24,7 @@ function stageWithSpares(): { readonly stage: Stage; readonly replace: () => voi
 
 const last = (stage: Stage): Dispatched => stage.dispatches.at(-1) as Dispatched;
 
-/** One request that its server misses the deadline with and another server does well: a busy machine does that. */
+/** A request that times out on its server and succeeds on another, as happens on a busy machine. */
 function missDeadline(stage: Stage, object: string): void {
   const request = stage.dispatch("alice", { object });
   stage.executionFailed(request, "timeout");
@@ -52,6 +52,6 @@ test("a client whose requests missed deadlines on a slow machine leaves the susp
     stage.answerAll(request);
     expect(stage.status(request.exchange)).toBe(200);
   }
-  // With the last one that had failed, which was made again in a worker of its own.
+  // The extra one is the last failed request, which was retried in a dedicated worker.
   expect(alone + 1).toBe(16);
 });

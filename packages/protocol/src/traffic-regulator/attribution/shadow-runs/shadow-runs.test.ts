@@ -4,7 +4,7 @@ import { type Dispatched, fails, MEMBERS, PASS, Stage } from "../../stage.test-s
 
 const READ = { object: "a", number: 1, epoch: 1, c1: ZERO_DIGEST };
 
-/** A request fails its acceptance test, and its first shadow run has been ordered. */
+/** A request has failed its acceptance test, and its first shadow run has been sent. */
 function failing(): { stage: Stage; request: ReturnType<Stage["dispatch"]>; nextRun: () => Dispatched } {
   const stage = new Stage();
   const request = stage.dispatch("alice", { object: "a" });
@@ -13,7 +13,7 @@ function failing(): { stage: Stage; request: ReturnType<Stage["dispatch"]>; next
   return { stage, request, nextRun };
 }
 
-test("a request that passes on the versions it failed on before convicts the server", () => {
+test("a request that passes on the versions it failed on before confirms the server faulty", () => {
   const { stage, request, nextRun } = failing();
   stage.shadowVerdicts(nextRun(), PASS);
   expect(stage.factsOf("serverConvicted")).toMatchObject([{ server: request.server }]);
@@ -38,7 +38,7 @@ test.each([
   },
 );
 
-test("one that passes on newer versions only is served, and nobody is convicted", () => {
+test("a request that passes only on newer versions is served, and no fault is confirmed", () => {
   const { stage, request, nextRun } = failing();
   stage.executionFailed(nextRun(), "refused");
   stage.pass(150);

@@ -35,7 +35,7 @@ const question = (votes: Record<string, Vote>, changes: Partial<ReleaseQuestion>
   ...changes,
 });
 
-describe("a reply leaves when", () => {
+describe("a reply is released when", () => {
   test("t+1 members passed one change and every member holds it", () => {
     expect(judgeRelease(question({ m1: vote(PASS), m2: vote(PASS), m3: vote() }))).toEqual({
       kind: "release",
@@ -51,7 +51,7 @@ describe("a reply leaves when", () => {
   });
 });
 
-describe("a reply stays when", () => {
+describe("a reply is not released when", () => {
   test("only t members passed it", () => {
     expect(judgeRelease(question({ m1: vote(PASS), m2: vote(), m3: vote() })).kind).toBe("needVerdicts");
   });
@@ -109,7 +109,7 @@ describe("an attempt fails when", () => {
     expect(judgeRelease(differing)).toMatchObject({ reads: [] });
   });
 
-  test("nobody is blamed when the acceptance test itself dies at t+1 members", () => {
+  test("nobody is blamed when the acceptance test itself crashes at t+1 members", () => {
     expect(judgeRelease(question({ m1: vote(UNABLE), m2: vote(UNABLE) })).kind).toBe("untestable");
   });
 });
@@ -201,7 +201,7 @@ test("whatever members say, nothing is released without t+1 equal passes, every 
   );
 });
 
-test("divergence and vouched predecessors are seen through single liars", () => {
+test("a single liar can neither hide divergence nor forge predecessors", () => {
   const votes = new Map([
     ["m1", vote(undefined, { follows: [ANCESTOR] })],
     ["m2", vote(undefined, { follows: [ANCESTOR] })],

@@ -66,7 +66,7 @@ describe("a lost message", () => {
   });
 });
 
-test("strikes of servers that were convicted do not count against the request afterwards (docs/PROTOCOL.md §6)", () => {
+test("strikes from servers confirmed faulty no longer count against the request (docs/PROTOCOL.md §6)", () => {
   const stage = new Stage();
   const request = stage.dispatch("alice", { object: "a" });
   stage.answerAll(request, { verdict: fails() });
@@ -77,7 +77,7 @@ test("strikes of servers that were convicted do not count against the request af
   if (!second || second.run === first.run) throw new Error("no second shadow run");
   stage.shadowVerdicts(second, PASS);
   expect(stage.factsOf("serverConvicted")).toHaveLength(2);
-  // Those that were convicted come back as new processes.
+  // The servers confirmed faulty come back as new processes.
   const executionServers = SERVERS.map((server) => {
     const incarnation = server === second.server ? "1" : "2";
     return { server, incarnation, publicKey: `key of ${server}` };

@@ -21,7 +21,7 @@ function start() {
 }
 
 describe("a change that only one replica holds", () => {
-  test("counts against the server when another replica was there all the time", () => {
+  test("counts against the server if another replica was reachable throughout", () => {
     const { stage, request } = start();
     stage.answer(FIRST, request, { verdict: PASS });
     pass(stage, 3_000, [FIRST, SECOND]);

@@ -4,7 +4,7 @@ import { STALLED_MS } from "./quorum.ts";
 
 const MORE_THAN_STALLED_MS = STALLED_MS + 600;
 
-/** A released write: from here on the regulator has something to ask silent members for. */
+/** Releases a write, so that the regulator has a request with which to probe silent members. */
 function stageAtWork(): Stage {
   const stage = new Stage();
   const first = stage.dispatch("alice", { object: "a" });
@@ -13,7 +13,7 @@ function stageAtWork(): Stage {
   return stage;
 }
 
-/** Lets time pass in which these members give signs of life, and the masters decide or do not. */
+/** Lets time pass while these members send heartbeats and the masters optionally decide. */
 function passWith(stage: Stage, ms: number, members: readonly string[], mastersDecide: boolean): void {
   for (let passed = 0; passed < ms; passed += 100) {
     if (mastersDecide) stage.decide();
@@ -22,8 +22,8 @@ function passWith(stage: Stage, ms: number, members: readonly string[], mastersD
   }
 }
 
-describe("when so many servers are missing that nothing can be decided", () => {
-  test("more than t silent members: who waits is answered 503 before the deadline, and the request stays in L3", () => {
+describe("when quorum is lost", () => {
+  test("more than t silent members: waiting clients get 503 before the deadline; the request stays in L3", () => {
     const stage = stageAtWork();
     const waiting = stage.dispatch("alice", { object: "a" }, { key: "k" });
     stage.answer("state-replica-1", waiting, { verdict: PASS });
@@ -37,7 +37,7 @@ describe("when so many servers are missing that nothing can be decided", () => {
     expect(stage.core.logs.L3).toBe(1);
   });
 
-  test("new requests are answered 503 at once and not taken in; a repeat of one that was is answered 503, too", () => {
+  test("new requests get 503 at once and are not admitted; a retry of an admitted one gets 503 too", () => {
     const stage = stageAtWork();
     stage.dispatch("alice", { object: "a" }, { key: "k" });
     passWith(stage, MORE_THAN_STALLED_MS, [], true);
@@ -50,7 +50,7 @@ describe("when so many servers are missing that nothing can be decided", () => {
     expect(stage.status(repeat)).toBe(503);
   });
 
-  test("when the members are back the request is answered to whoever repeats it, and new ones are taken in", () => {
+  test("when the members return, a retry gets the reply and new requests are admitted", () => {
     const stage = stageAtWork();
     const waiting = stage.dispatch("alice", { object: "a" }, { key: "k" });
     passWith(stage, MORE_THAN_STALLED_MS, [], true);
@@ -63,7 +63,7 @@ describe("when so many servers are missing that nothing can be decided", () => {
     expect(stage.status(next.exchange)).toBe(200);
   });
 
-  test("no execution server is held responsible for members that ended in the moment it was given a request", () => {
+  test("no execution server is blamed for members that crashed just as it was given a request", () => {
     const stage = stageAtWork();
     stage.dispatch("alice", { object: "a" });
     passWith(stage, MORE_THAN_STALLED_MS, [], true);
@@ -83,7 +83,7 @@ describe("when so many servers are missing that nothing can be decided", () => {
   });
 });
 
-describe("what is no missing quorum", () => {
+describe("quorum is not lost with", () => {
   test("t members missing while the masters decide, however long it takes", () => {
     const stage = stageAtWork();
     const two = ["state-replica-1", "state-replica-2"];
@@ -94,7 +94,7 @@ describe("what is no missing quorum", () => {
     expect(stage.core.isBelowQuorum).toBe(false);
   });
 
-  test("masters that are away while all members are there: replies leave without them", () => {
+  test("masters down while all members are up: replies are released without them", () => {
     const stage = stageAtWork();
     passWith(stage, MORE_THAN_STALLED_MS, ["state-replica-1", "state-replica-2", "state-replica-3"], false);
     const request = stage.dispatch("alice", { object: "a" });
@@ -102,7 +102,7 @@ describe("what is no missing quorum", () => {
     expect(stage.status(request.exchange)).toBe(200);
   });
 
-  test("a quiet hour: nobody asks, nobody is missed", () => {
+  test("an idle hour without any requests", () => {
     const stage = stageAtWork();
     stage.pass(10 * STALLED_MS);
     expect(stage.core.isBelowQuorum).toBe(false);

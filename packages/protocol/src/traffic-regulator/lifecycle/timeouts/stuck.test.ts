@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import { changeOf, type Dispatched, fails, MEMBERS, PASS, Stage } from "../../stage.test-support.ts";
 
-/** Lets up to 10 s pass, with everybody's signs of life, until the request is dispatched once more. */
+/** Lets up to 10 s pass, with heartbeats from all servers, until the request is dispatched again. */
 function nextAttempt(stage: Stage, request: Dispatched): Dispatched {
   for (let waited = 0; waited < 10_000; waited += 100) {
     const last = stage.dispatches.at(-1);
@@ -12,7 +12,7 @@ function nextAttempt(stage: Stage, request: Dispatched): Dispatched {
   throw new Error("not dispatched again");
 }
 
-describe("a read that cannot be released is made again", () => {
+describe("a read that cannot be released is retried", () => {
   test("when a lying verdict and a refusing member leave it unjudged (simulator seed 938)", () => {
     const stage = new Stage();
     const request = stage.dispatch("alice", { object: "a" }, { operation: "get" });
@@ -23,7 +23,7 @@ describe("a read that cannot be released is made again", () => {
     expect(stage.status(request.exchange)).toBe(200);
   });
 
-  test("when the masters decided it and its reply is lost with the members' memories (simulator seed 927)", () => {
+  test("when the masters decided it and the members have lost its reply (simulator seed 927)", () => {
     const stage = new Stage();
     const request = stage.dispatch("alice", { object: "a" }, { operation: "get" });
     stage.decide(stage.verified(request));
@@ -33,7 +33,7 @@ describe("a read that cannot be released is made again", () => {
   });
 });
 
-test("a change that is neither released nor dead for long gets a new epoch, whose settlement decides it", () => {
+test("a change that stays neither released nor aborted gets a new epoch, whose settlement decides it", () => {
   const stage = new Stage();
   const request = stage.dispatch("alice", { object: "a" });
   stage.answer("state-replica-1", request, { verdict: PASS });
@@ -64,7 +64,7 @@ test("members that held a rival of a survivor are asked again, though they have 
   expect(stage.sentOf("requestEpoch").at(-1)?.message).toMatchObject({ invalid: [{ digest: changeOf(request) }] });
 });
 
-test("what the masters were asked to make invalid is released by their decision alone (simulator seed 269)", () => {
+test("a change whose abort was requested is released only by the masters' decision (simulator seed 269)", () => {
   const stage = new Stage();
   const request = stage.dispatch("alice", { object: "a" });
   const invalidated = () =>
@@ -77,7 +77,7 @@ test("what the masters were asked to make invalid is released by their decision 
   stage.answer("state-replica-2", request, { verdict: fails() });
   stage.answer("state-replica-3", request, { verdict: fails() });
   expect(invalidated()).toBe(1);
-  // Another epoch is opened first, and the settlement keeps the change; then a member's memory of its accesses is gone.
+  // Another epoch opens first and its settlement keeps the change. Then a member loses its access log.
   stage.settle("execution-server-2", undefined, [request]);
   expect(invalidated()).toBeGreaterThan(1);
   stage.answer("state-replica-2", request, { verdict: PASS });
