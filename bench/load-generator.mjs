@@ -16,6 +16,7 @@ import { workloads } from "./workloads.mjs";
  * @property {number} seconds no request begins later; 0: until the workload has no more requests
  * @property {string} workload a name of workloads.mjs
  * @property {any} [options] for the workload
+ * @property {boolean} [retries] after a 503, retry with the same idempotency key, as a client should
  *
  * @typedef {object} Result
  * @property {number} requests answered, with whatever status
@@ -29,12 +30,14 @@ import { workloads } from "./workloads.mjs";
 
 const HEADER_END = Buffer.from("\r\n\r\n");
 const WRONG_SHOWN = 3;
+const RETRY_MS = 1_000;
+const RETRY_LIMIT_MS = 60_000;
 /** Ids of requests of one process differ from those of all others. */
 const RUN = `${process.pid.toString(36)}-${Date.now().toString(36)}`;
 let requestsMade = 0;
 
 /** @param {Order} order @returns {Promise<Result>} */
-async function run({ url, key, paths, callers, seconds, workload: name, options }) {
+async function run({ url, key, paths, callers, seconds, workload: name, options, retries = false }) {
   const { hostname, port } = new URL(url);
   const workload = workloads[name]?.(options);
   if (workload === undefined) throw new Error(`no workload "${name}"`);
@@ -55,6 +58,7 @@ async function run({ url, key, paths, callers, seconds, workload: name, options 
       const socket = connect({ host: hostname.replace(/^\[|\]$/g, ""), port: Number(port), noDelay: true });
       /** @type {any} */
       let asked;
+      let sent = "";
       let sentAt = 0;
       /** @type {Buffer | undefined} */
       let received;
@@ -67,9 +71,8 @@ async function run({ url, key, paths, callers, seconds, workload: name, options 
           return;
         }
         const body = JSON.stringify(asked.input);
-        socket.write(
-          `POST ${pathOf(asked, paths)} HTTP/1.1\r\n${head}idempotency-key: ${RUN}-${++requestsMade}\r\ncontent-length: ${Buffer.byteLength(body)}\r\n\r\n${body}`,
-        );
+        sent = `POST ${pathOf(asked, paths)} HTTP/1.1\r\n${head}idempotency-key: ${RUN}-${++requestsMade}\r\ncontent-length: ${Buffer.byteLength(body)}\r\n\r\n${body}`;
+        socket.write(sent);
       };
       socket.on("connect", next);
       socket.on("data", (chunk) => {
@@ -77,8 +80,12 @@ async function run({ url, key, paths, callers, seconds, workload: name, options 
         const answer = answerIn(received);
         if (answer === undefined) return;
         received = undefined;
-        latencies.push(performance.now() - sentAt);
         statuses[answer.status] = (statuses[answer.status] ?? 0) + 1;
+        if (retries && answer.status === "503" && performance.now() - sentAt < RETRY_LIMIT_MS) {
+          setTimeout(() => socket.write(sent), RETRY_MS);
+          return;
+        }
+        latencies.push(performance.now() - sentAt);
         if (answer.status !== "200" || !workload.isRight(asked, answer.body)) {
           if (wrong.length < WRONG_SHOWN) wrong.push(`${answer.status} ${answer.body.slice(0, 300)}`);
         }

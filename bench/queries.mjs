@@ -72,7 +72,7 @@ async function start(name, ports) {
 }
 
 /**
- * Adds articles until there are `total`, by each author in turn. Any failed request ends the run.
+ * Adds articles until there are `total`, by each author in turn. A 503 is retried and reported; any other failure ends the run.
  * @param {"publish" | "import"} workload @param {string} name @param {string[]} tokens @param {number} from @param {number} total
  */
 async function add(workload, name, tokens, from, total) {
@@ -82,8 +82,16 @@ async function add(workload, name, tokens, from, total) {
   for (let done = from, turn = 0; done < total; turn++) {
     const options = { from: done, articles: Math.min(batch, total - done), perRequest: IMPORT_MAX };
     const key = tokens[turn % AUTHORS];
-    const { statuses, wrong } = await session.load(name, { key, callers, seconds: 0, workload, options });
+    const { statuses, wrong } = await session.load(name, {
+      key,
+      callers,
+      seconds: 0,
+      workload,
+      options,
+      retries: true,
+    });
     if (wrong.length > 0) throw new Error(`${name}: ${workload} failed, ${JSON.stringify(statuses)}: ${wrong[0]}`);
+    if (statuses[503] !== undefined) session.tell(`${name}: ${workload}, ${statuses[503]} retries after a 503`);
     done += options.articles;
     const rate = Math.round((1_000 * (done - from)) / (performance.now() - beganAt));
     if (batch === BATCH_MAX || done === total) session.tell(`${name}: ${workload}, ${done} articles, ${rate}/s`);

@@ -9,7 +9,7 @@ import { LoadGenerator, measurePoint, medianOf } from "./measure.mjs";
 
 /** @typedef {import("./measure.mjs").Point} Point */
 /** @typedef {import("./systems.mjs").System} System */
-/** @typedef {Pick<import("./load-generator.mjs").Order, "callers" | "seconds" | "workload" | "options"> & { key?: string }} Load */
+/** @typedef {Pick<import("./load-generator.mjs").Order, "callers" | "seconds" | "workload" | "options" | "retries"> & { key?: string }} Load */
 /** @typedef {(application: import("./systems.mjs").Application, place: import("./systems.mjs").Place) => Promise<System>} Start */
 
 export class Session {

@@ -57,12 +57,20 @@ export const workloads = {
     isRight: ({ input }, body) => JSON.parse(body).article.title === input.article.title,
   }),
 
-  /** The same articles, `perRequest` at a time (conduit-with-import.mjs). */
+  /**
+   * Articles with short bodies, `perRequest` at a time (conduit-with-import.mjs). Those of one request share their tags, so
+   * that it rewrites few index pages.
+   */
   import: ({ from, articles, perRequest }) => ({
     next() {
       const length = Math.min(perRequest, articles);
       articles -= length;
-      const rows = Array.from({ length }, () => ({ id: randomBytes(16).toString("hex"), ...articleOf(from++) }));
+      const shared = { tagList: articleOf(from).tagList, body: SENTENCE };
+      const rows = Array.from({ length }, () => ({
+        id: randomBytes(16).toString("hex"),
+        ...articleOf(from++),
+        ...shared,
+      }));
       return length > 0 ? { operation: "import", input: { articles: rows } } : undefined;
     },
     isRight: (_, body) => body === "{}",
