@@ -30,7 +30,7 @@ interface Database {
 const BATCH_MAX = 16;
 const WORK_MS_MAX = 25;
 /** The poll interval, as in a real master's driver. */
-const CPU_PROBE_MS = 250;
+const POLL_MS = 250;
 /** Rows this much older than the newest are reduced (docs/adr/0022-reduced-metadata.md). */
 const WHOLE_MS = 1_000;
 
@@ -109,7 +109,7 @@ export class MasterDatabases {
 
   /** Polls, because a state installed from a snapshot emits no rows that would trigger copying the earlier ones. */
   #lookLater(server: ServerName, database: Database): void {
-    this.#surroundings.later(CPU_PROBE_MS, () => {
+    this.#surroundings.later(POLL_MS, () => {
       if ((database.rows.at(-1)?.slot ?? 0) < this.#surroundings.rowsAfter(server)) this.#workLater(server, database);
       this.#lookLater(server, database);
     });

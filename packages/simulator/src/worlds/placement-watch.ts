@@ -9,7 +9,7 @@ import type { Host } from "../runtime/host.ts";
 
 const POLL_MS = 2;
 /** The time at which polling stops. */
-const CPU_PROBE_MS = 3_600;
+const WATCH_UNTIL_MS = 3_600;
 
 export const isPrimary = ({ running, core }: Host): boolean =>
   running && "isPrimary" in core && core.isPrimary === true;
@@ -30,7 +30,7 @@ export const isSettled = (placement: readonly PlacementEntry[]): boolean =>
   placement.every(({ epoch, settledEpoch }) => epoch === settledEpoch);
 
 /** Polls the condition and calls back when it holds. */
-export function when(stage: Stage, condition: () => boolean, act: () => void, untilMs = CPU_PROBE_MS): void {
+export function when(stage: Stage, condition: () => boolean, act: () => void, untilMs = WATCH_UNTIL_MS): void {
   if (condition()) act();
   else if (untilMs > 0) stage.later(POLL_MS, () => when(stage, condition, act, untilMs - POLL_MS));
 }

@@ -6,7 +6,7 @@ import { World } from "../../world.ts";
 import { firstLie, LIES, type Lie } from "./first-lie.ts";
 
 const TIMEOUT_MS = 60_000;
-const CPU_PROBE_MS = 5;
+const POLL_MS = 5;
 /** The time limit from the first lie until the process is killed. */
 const ENDED_WITHIN_MS = 2_000;
 
@@ -35,9 +35,9 @@ function watch(lie: Lie, seed: number): Seen {
       const { running, life } = world.host(server);
       if ((!running || life > 1) && !endedAfter.has(server)) endedAfter.set(server, world.time.now - at);
     }
-    world.time.later(CPU_PROBE_MS, look);
+    world.time.later(POLL_MS, look);
   };
-  world.time.later(CPU_PROBE_MS, look);
+  world.time.later(POLL_MS, look);
   world.run();
   return { liedAt, endedAfter, invented, world };
 }

@@ -6,7 +6,7 @@ import type { WorldPlan } from "../../world-plan.ts";
 import { type Absent, DOWN_MS, type Failure, oneDown } from "./one-down.ts";
 
 const TIMEOUT_MS = 60_000;
-const CPU_PROBE_MS = 50;
+const POLL_MS = 50;
 /** Work delayed by the outage completes within this time. */
 const AFTER_RETURN_MS = 5_000;
 const AT_ONCE_MS = 1_000;
@@ -39,9 +39,9 @@ function watch(absent: Absent, seed: number): Effects {
     if (attacker?.history[0]?.status === 403) seen.quarantined = Math.min(seen.quarantined, now);
     const host = failure && world.host(failure.server);
     if (host && (!host.running || host.life > 1)) seen.ended = Math.min(seen.ended, now);
-    world.time.later(CPU_PROBE_MS, look);
+    world.time.later(POLL_MS, look);
   };
-  world.time.later(CPU_PROBE_MS, look);
+  world.time.later(POLL_MS, look);
   world.run();
   if (!failure || told.size < 3) throw new Error("not everybody heard of the failure");
   return {

@@ -206,7 +206,7 @@ describe("fault attribution", () => {
 });
 
 describe("missing information is reported", () => {
-  const known = { found: { entry: {}, answered: true }, steps: [], trace: good, silent: false, recordsAway: false };
+  const known = { found: { entry: {}, answered: true }, steps: [], trace: good, silent: false, isDatabaseDown: false };
 
   test("nothing is missing when every source answered", () => {
     expect(unknownOf(known)).toEqual([]);
@@ -219,7 +219,7 @@ describe("missing information is reported", () => {
     ["the regulator restarted", { trace: traceOf({ kind: "restored", ms: 0 }) }, /restarted since/],
     ["no master answered", { steps: undefined }, /No state master/],
     ["no replica answered", { silent: true }, /No state replica/],
-    ["the manager's database is away", { recordsAway: true }, /manager's database/],
+    ["the manager's database is down", { isDatabaseDown: true }, /manager's database/],
   ])("%s", (_what, change, sentence) => {
     expect(unknownOf({ ...known, ...change }).join(" ")).toMatch(sentence);
   });

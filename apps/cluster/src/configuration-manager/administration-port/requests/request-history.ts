@@ -84,7 +84,7 @@ export class Requests {
       quarantine: recorded.quarantined ? recorded.quarantined.shown : null,
       verdict: verdictOf(log, entry, steps ?? []),
       trace: trace ?? null,
-      unknown: unknownOf({ found, steps, trace, silent: stored.silent, recordsAway: recorded.isAway, keptFrom }),
+      unknown: unknownOf({ found, steps, trace, silent: stored.silent, isDatabaseDown: recorded.isAway, keptFrom }),
     };
   }
 
@@ -269,11 +269,11 @@ export function unknownOf(known: {
   /** Replicas were asked, and none answered. */
   readonly silent: boolean;
   /** The manager's own database did not answer. */
-  readonly recordsAway: boolean;
+  readonly isDatabaseDown: boolean;
   /** The start of the masters' retention window; null if they still have all decisions. */
   readonly keptFrom?: string | null;
 }): string[] {
-  const { found, steps, trace, silent, recordsAway, keptFrom = null } = known;
+  const { found, steps, trace, silent, isDatabaseDown, keptFrom = null } = known;
   const sentences: string[] = [];
   if (!found.answered)
     sentences.push("The traffic regulator did not answer: client, host, attempts and answers may be missing.");
@@ -291,7 +291,7 @@ export function unknownOf(known: {
     sentences.push(
       `The masters keep full records since ${keptFrom}. If this request is older than their retention window, its versions and slots are no longer known.`,
     );
-  if (recordsAway)
+  if (isDatabaseDown)
     sentences.push("The manager's database is unavailable: quarantine and fault details may be missing.");
   if (silent) sentences.push("No state replica answered in time, so their stored versions are not shown.");
   return sentences;
