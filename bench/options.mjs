@@ -126,8 +126,9 @@ export function readOptions() {
       3_600,
     ),
     warmUpSeconds: flags.quick ? 1 : 3,
-    // Its dozen processes go on compiling their code for the first 10 000 requests, which cost up to three times what later ones do.
+    // A cluster's processes keep compiling their code during the first 10 000 requests, which cost up to three times as much.
     clusterWarmUpSeconds: flags.quick ? 1 : 25,
+    clusterWarmUpRequests: flags.quick ? 0 : 15_000,
     rounds: number("rounds", flags.rounds, WHOLE, 100),
     keep: flags.keep,
     kept,

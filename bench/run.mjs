@@ -39,8 +39,8 @@ const path = (/** @type {string} */ relative) => fileURLToPath(new URL(relative,
 
 const BANK = { folder: path("../examples/bank"), computes: false };
 
-const warmUpOf = (/** @type {string} */ name) =>
-  ["redoubt", "other"].includes(name) ? clusterWarmUpSeconds : warmUpSeconds;
+const isCluster = (/** @type {string} */ name) => name === "redoubt" || name === "other";
+const warmUpOf = (/** @type {string} */ name) => (isCluster(name) ? clusterWarmUpSeconds : warmUpSeconds);
 
 /** @param {string[]} names @returns {Record<string, import("./session.mjs").Start>} */
 function startsOf(names) {
@@ -83,8 +83,11 @@ async function measureTransfers(peers) {
   await startPeers(peers);
   const load = { workload: "transfer", options: { customers: CUSTOMERS } };
   for (const name of session.names) {
-    await session.load(name, { ...load, callers: mostCallers, seconds: warmUpOf(name) });
-    // What runs once for a batch gets hot only with few callers.
+    const { requests } = await session.load(name, { ...load, callers: mostCallers, seconds: warmUpOf(name) });
+    // On a slow machine, that time is too short to compile a cluster's code.
+    const rest = { ...load.options, requests: options.clusterWarmUpRequests - requests };
+    if (isCluster(name)) await session.load(name, { ...load, options: rest, callers: mostCallers, seconds: 0 });
+    // Code that runs once per batch gets hot only with few callers.
     const fewest = Math.min(...callers);
     if (fewest < mostCallers) await session.load(name, { ...load, callers: fewest, seconds: warmUpOf(name) });
   }

@@ -74,7 +74,8 @@ export class Session {
   }
 
   /**
-   * Every system under every load, round by round.
+   * Measures every system under every load, round by round. Even rounds take the systems in reverse order, so that none
+   * always runs first.
    * @param {string} part
    * @param {Record<string, Load>} loads by label
    * @param {number} rounds
@@ -85,7 +86,7 @@ export class Session {
     const runs = Object.fromEntries(this.names.map((name) => [name, {}]));
     for (let round = 1; round <= rounds; round++)
       for (const [label, load] of Object.entries(loads))
-        for (const [name, byLabel] of Object.entries(runs)) {
+        for (const [name, byLabel] of round % 2 === 0 ? Object.entries(runs).reverse() : Object.entries(runs)) {
           const point = await this.point(name, load);
           byLabel[label] = [...(byLabel[label] ?? []), point];
           const { requestsPerSecond, latencyMs, cpuMicrosecondsPerRequest } = point;
