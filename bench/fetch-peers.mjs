@@ -72,7 +72,7 @@ async function run(command, args, cwd) {
   const lines = output.split("\n").filter((line) => /\S/.test(line));
   const faults = lines.filter((line) => /^(E:|npm (error|ERR!))/.test(line));
   const said = (faults.length > 0 ? faults : lines.slice(-1)).join("; ").slice(0, REASON_LENGTH_MAX);
-  throw new Error(`${basename(command)} ended with code ${code}: ${said}`);
+  throw new Error(`${basename(command)} exited with code ${code}: ${said}`);
 }
 
 /** @param {Source} source @param {string} cache @param {(line: string) => void} tell @returns {Promise<Peer>} */
@@ -112,7 +112,7 @@ export async function fetchPeers(tell, names, cache = join(homedir(), ".cache", 
       found[name] = await peerOf(source, cache, tell);
     } catch (error) {
       missing[name] = error instanceof Error ? error.message : String(error);
-      tell(`peers: ${name} cannot be had here and is left out: ${missing[name]}`);
+      tell(`peers: ${name} is not available and is skipped: ${missing[name]}`);
     }
   return { found, missing };
 }

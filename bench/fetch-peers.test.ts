@@ -27,7 +27,7 @@ test("what cannot be had is named with its reason, and nothing half is left", as
     restate: "there is no npm on this machine",
     etcd: "there is no apt-get on this machine",
   });
-  expect(told).toContain("peers: etcd cannot be had here and is left out: there is no apt-get on this machine");
+  expect(told).toContain("peers: etcd is not available and is skipped: there is no apt-get on this machine");
   expect(readdirSync(cache)).toEqual([]);
 });
 

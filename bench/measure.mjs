@@ -25,7 +25,7 @@ export class LoadGenerator {
   /** @param {import("./load-generator.mjs").Order} order @returns {Promise<import("./load-generator.mjs").Result>} */
   run(order) {
     return new Promise((resolve, reject) => {
-      const onExit = () => reject(new Error("the load generator ended"));
+      const onExit = () => reject(new Error("the load generator exited"));
       this.#child.once("exit", onExit);
       this.#child.once("message", (/** @type {any} */ answer) => {
         this.#child.off("exit", onExit);
@@ -58,7 +58,7 @@ export async function measurePoint(generator, systems, name, load) {
   const result = await generator.run({ url, key, paths, ...load });
   const spent = Object.entries(cpuBetween(before, cpuOf(components)));
   const answered = result.statuses["200"] ?? 0;
-  if (answered === 0) throw new Error(`${name} answered no request rightly: ${JSON.stringify(result.statuses)}`);
+  if (answered === 0) throw new Error(`${name} answered no request correctly: ${JSON.stringify(result.statuses)}`);
   if (result.wrong.length > 0) process.stderr.write(`${name}, not as expected: ${result.wrong.join("\n  ")}\n`);
   const own = spent.filter(([component]) => component.startsWith(`${name}:`));
   const sum = (/** @type {[string, number][]} */ parts) => parts.reduce((total, [, part]) => total + part, 0);

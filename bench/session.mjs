@@ -31,7 +31,7 @@ export class Session {
   /** @param {string} name */
   system(name) {
     const system = this.#running.get(name);
-    if (system === undefined) throw new Error(`${name} does not run`);
+    if (system === undefined) throw new Error(`${name} is not running`);
     return system;
   }
 

@@ -84,7 +84,7 @@ class Replica {
     this.child.stdin.write(`${JSON.stringify(order)}\n`);
     for (;;) {
       const { value, done } = await this.lines.next();
-      if (done) throw new Error(`${this.what}: the process ended`);
+      if (done) throw new Error(`${this.what}: the process exited`);
       const answer = JSON.parse(value);
       if (answer.is !== "progress") return answer;
       tell(`  ${this.what}: ${answer.requests} of ${answer.of} requests, ${megabytes(answer.rssBytes)} MB`);

@@ -57,7 +57,7 @@ export async function measureHops(system, data, workload, count) {
     const found = hopsOf(hops);
     if (found) stories.push(found);
   }
-  if (stories.length === 0) throw new Error("no request's story was whole");
+  if (stories.length === 0) throw new Error("no request had a complete trace");
   const of = (/** @type {keyof Hops} */ name) => Number(median(stories.map((story) => story[name])).toFixed(3));
   return { executed: of("executed"), stored: of("stored"), tested: of("tested"), answered: of("answered") };
 }

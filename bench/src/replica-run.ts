@@ -96,7 +96,7 @@ async function open(
 
 async function bundle(folder: string): Promise<string> {
   const bundled = await bundleApplication(BANK, join(folder, "application"));
-  if (!bundled.ok) throw new Error("the bank's application is not in order");
+  if (!bundled.ok) throw new Error("the bank application could not be bundled");
   return bundled.value.hash;
 }
 

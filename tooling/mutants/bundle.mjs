@@ -33,5 +33,5 @@ export async function bundleSimulator(root, texts, outfile) {
       },
     ],
   });
-  for (const path of texts.keys()) if (!used.has(path)) throw new Error(`${path} is no part of the simulator`);
+  for (const path of texts.keys()) if (!used.has(path)) throw new Error(`${path} is not part of the simulator`);
 }

@@ -53,7 +53,7 @@ function runScenario(bundle, { world, from, through }, timeoutMs) {
       clearTimeout(timer);
       if (code === 0) resolve(/** @type {Outcome} */ (JSON.parse(output)));
       else if (signal === "SIGKILL") resolve({ seeds: 0 });
-      else reject(new Error(`${world}: the simulator ended with ${code ?? signal}\n${errors}`));
+      else reject(new Error(`${world}: the simulator exited with ${code ?? signal}\n${errors}`));
     });
   });
 }
@@ -143,8 +143,7 @@ async function main(names, withControl) {
   const all = readMutants(join(projectRoot, "tooling/mutants/patches"));
   const unknown = names.filter((name) => !all.some((mutant) => mutant.name === name));
   if (unknown.length > 0 || !(mutantMs > 0)) {
-    const wrong =
-      unknown.length > 0 ? `no mutant is called ${unknown.join(", ")}` : "--seconds: a number above 0 expected";
+    const wrong = unknown.length > 0 ? `unknown mutant ${unknown.join(", ")}` : "--seconds: a number above 0 expected";
     process.stderr.write(`npm run mutants: ${wrong}\n`);
     process.stdout.write(`${JSON.stringify({ error: wrong })}\n`);
     return 2;
@@ -155,7 +154,7 @@ async function main(names, withControl) {
   try {
     const failed = withControl ? await control(mutants, scratch) : [];
     if (failed.length > 0)
-      throw new Error(`the right sources fail in ${failed.join(", ")}: nothing can be said of mutants`);
+      throw new Error(`the unmodified sources fail in ${failed.join(", ")}, so mutants cannot be tested`);
     /** @type {string[]} */
     const missed = [];
     await eachOf(mutants, async (mutant) => {

@@ -22,7 +22,7 @@ const hasher = {
 
 const [world = "", from = "1", through = "1"] = process.argv.slice(2);
 const alter = WORLDS[world];
-if (!alter) throw new Error(`no world is called ${world}; there are ${Object.keys(WORLDS).join(", ")}`);
+if (!alter) throw new Error(`unknown world ${world}; expected one of ${Object.keys(WORLDS).join(", ")}`);
 let found;
 let seed = Number(from);
 for (; seed <= Number(through) && !found; seed++) [found] = runSeed(seed, hasher, { alter }).violations;

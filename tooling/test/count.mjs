@@ -34,10 +34,10 @@ export function countFromLastLine(output, code, reason) {
     return {
       passed: 0,
       failed: 1,
-      reason: reason ?? `ended with code ${code} and without a line of JSON with its counts`,
+      reason: reason ?? `exited with code ${code} and without a line of JSON with its counts`,
     };
   }
-  if (code !== 0 && failed === 0) return { passed, failed: 1, reason: reason ?? `ended with code ${code}` };
+  if (code !== 0 && failed === 0) return { passed, failed: 1, reason: reason ?? `exited with code ${code}` };
   if (passed + failed === 0) return { passed: 0, failed: 1, reason: "ran no test" };
   return reason === undefined ? { passed, failed } : { passed, failed: failed + 1, reason };
 }

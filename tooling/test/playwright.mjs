@@ -13,11 +13,11 @@
 export function countPlaywright(report, code, reason) {
   const stats = readStats(report);
   if (stats === undefined)
-    return { passed: 0, failed: 1, reason: reason ?? `Playwright ended with code ${code}, without a report` };
+    return { passed: 0, failed: 1, reason: reason ?? `Playwright exited with code ${code}, without a report` };
   const passed = stats.expected;
   const failed = stats.unexpected + stats.flaky + stats.skipped;
   if (failed > 0) return { passed, failed };
-  if (code !== 0) return { passed, failed: 1, reason: reason ?? `Playwright ended with code ${code}` };
+  if (code !== 0) return { passed, failed: 1, reason: reason ?? `Playwright exited with code ${code}` };
   return passed === 0 ? { passed, failed: 1, reason: "ran no test" } : { passed, failed };
 }
 

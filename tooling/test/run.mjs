@@ -46,11 +46,12 @@ function readFlags(args) {
   const names = partsAt === -1 ? undefined : (args[partsAt + 1] ?? "").split(",");
   const unknownName = names?.find((name) => !all.some((part) => part.name === name));
   if (unknownName !== undefined) {
-    throw new Error(`no part is called "${unknownName}"; there are ${all.map(({ name }) => name).join(", ")}`);
+    throw new Error(`unknown part "${unknownName}"; expected one of ${all.map(({ name }) => name).join(", ")}`);
   }
   const known = new Set(["--full", "--json", "--parts"]);
   const unknownFlag = args.find((arg, index) => !known.has(arg) && (partsAt === -1 || index !== partsAt + 1));
-  if (unknownFlag !== undefined) throw new Error(`unknown flag ${unknownFlag}; known are ${[...known].join(", ")}`);
+  if (unknownFlag !== undefined)
+    throw new Error(`unknown flag ${unknownFlag}; expected one of ${[...known].join(", ")}`);
   const isFull = args.includes("--full");
   const parts = names === undefined ? (isFull ? all : usualParts) : all.filter(({ name }) => names.includes(name));
   return { parts, isFull, isJson: args.includes("--json") };

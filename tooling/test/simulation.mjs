@@ -30,7 +30,7 @@ export const expectedFaults = [
 export function countSimulation(output, code, reason) {
   const report = lastJson(output);
   if (reason !== undefined || report === undefined || !Array.isArray(report.violations)) {
-    return { passed: 0, failed: 1, reason: reason ?? `ended with code ${code} and without a report` };
+    return { passed: 0, failed: 1, reason: reason ?? `exited with code ${code} and without a report` };
   }
   const faults = /** @type {Record<string, number>} */ (report.faults ?? {});
   const missing = expectedFaults.filter((kind) => !((faults[kind] ?? 0) > 0));

@@ -23,7 +23,7 @@ export function countTorture(output, code, reason) {
  * @returns {string | undefined}
  */
 function problemOf(report, code) {
-  if (report === undefined) return `ended with code ${code} and without a report`;
+  if (report === undefined) return `exited with code ${code} and without a report`;
   if (typeof report.error === "string") return `${report.error} (seed ${report.seed})`;
   const { lost, doubled, serializable, unanswered, harmed, seed } = report;
   const isRight = lost === 0 && doubled === 0 && serializable === true && unanswered === 0 && harmed === 0;

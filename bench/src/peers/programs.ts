@@ -53,7 +53,7 @@ export class Programs {
       } catch (error) {
         const ended = [...this.#running].find(([, child]) => hasEnded(child));
         if (ended === undefined && performance.now() < end) await pause(50);
-        else throw new Error(`${what} did not get ready: ${error}\n${this.#said(ended?.[0])}`);
+        else throw new Error(`${what} did not become ready: ${error}\n${this.#said(ended?.[0])}`);
       }
     }
   }

@@ -18,7 +18,9 @@ test("an older folder lists its migrations, a current one has none, and a newer 
     "migrating this data folder: checkpoints of state replicas are rebuilt to include invalid changes",
   );
   expect(migrationsOf(DATA_FORMAT)).toEqual([]);
-  expect(() => migrationsOf(DATA_FORMAT + 1)).toThrow(`format ${DATA_FORMAT + 1}, and this one knows ${DATA_FORMAT}`);
+  expect(() => migrationsOf(DATA_FORMAT + 1)).toThrow(
+    `format ${DATA_FORMAT + 1}, and this version supports up to ${DATA_FORMAT}`,
+  );
 });
 
 test("every migration of a database belongs to a format", () => {

@@ -41,17 +41,20 @@ describe("a later start of a data folder", () => {
   });
 
   test.each([
-    [{ portBase: 7400 }, "--port-base: 24400 expected, which this data folder was made with"],
+    [{ portBase: 7400 }, "--port-base: 24400 expected, which this data folder was created with"],
     [{ nodes: 5 }, "--nodes: 3 expected"],
     [{ profile: "optimized" }, "--profile: basic expected"],
     [{ settings: { scrubPeriodMs: "30000" } }, "--setting scrubPeriodMs=30000: 5000 expected"],
     [{ settings: { keepSegments: "9" } }, "--setting keepSegments=9: its default expected"],
     [{ degrees: { "execution-server": 3 } }, "--degree execution-server=3: 2 expected"],
     [{ degrees: { "state-master": 5 } }, "--degree state-master=5: 3 expected"],
-    [{ production: true, strictPaper: false }, "--strict-paper: this data folder was made with it"],
-    [{ application: frail }, "--app: bank expected, which this data folder was made with, not frail"],
+    [{ production: true, strictPaper: false }, "--strict-paper: this data folder was created with it"],
+    [{ application: frail }, "--app: bank expected, which this data folder was created with, not frail"],
     [{ application: join(bank, "nowhere") }, "--app: "],
-    [{ nodes: 5, profile: "optimized" }, "--profile: basic expected, which this data folder was made with; --nodes: 3"],
+    [
+      { nodes: 5, profile: "optimized" },
+      "--profile: basic expected, which this data folder was created with; --nodes: 3",
+    ],
   ])("refuses %j by name, and changes nothing", async (given, message) => {
     const failure = await prepareCluster(options(given), accept).catch((error: unknown) => error);
     expect(failure).toBeInstanceOf(UsageError);

@@ -17,7 +17,7 @@ import { dataLayout } from "../runtime/data-layout.ts";
 import { DATA_FORMAT } from "./data-format.ts";
 import type { LaunchOptions } from "./options.ts";
 
-const MADE_WITH = "which this data folder was made with";
+const MADE_WITH = "which this data folder was created with";
 
 /** The configuration for this start. Throws UsageError naming every flag that conflicts with the saved one. */
 export async function startAgain(previous: ClusterFile, given: LaunchOptions): Promise<ClusterFile> {
@@ -58,10 +58,10 @@ function contradictions(previous: ClusterFile, given: LaunchOptions): string[] {
     .filter(([, [asked, is]]) => asked !== undefined && asked !== is)
     .map(([flag, [, is]]) => `${flag}: ${is} expected, ${MADE_WITH}`);
   if (given.strictPaper !== undefined && given.strictPaper !== previous.strictPaper)
-    wrong.push(`--strict-paper: this data folder was made ${previous.strictPaper ? "with" : "without"} it`);
+    wrong.push(`--strict-paper: this data folder was created ${previous.strictPaper ? "with" : "without"} it`);
   if (given.drills !== undefined && given.drills !== previous.drills)
-    wrong.push(`--no-drills: this data folder was made ${previous.drills ? "without" : "with"} it`);
-  if (given.production && previous.development) wrong.push("--production: this data folder was made without it");
+    wrong.push(`--no-drills: this data folder was created ${previous.drills ? "without" : "with"} it`);
+  if (given.production && previous.development) wrong.push("--production: this data folder was created without it");
   for (const [name, value] of Object.entries(given.settings)) {
     const is = previous.settings[name];
     if (MAY_BE_SAID_AGAIN.has(name) || Number(value) === Number(is ?? Number.NaN)) continue;

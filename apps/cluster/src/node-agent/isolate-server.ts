@@ -29,7 +29,10 @@ export async function endServer(
       }
     });
   } catch (error) {
-    agent.log.error({ server, error: error instanceof Error ? error.message : error }, "nothing was kept of a server");
+    agent.log.error(
+      { server, error: error instanceof Error ? error.message : error },
+      "an isolated server could not be archived",
+    );
   }
 }
 

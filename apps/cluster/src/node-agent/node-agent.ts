@@ -129,10 +129,10 @@ class NodeAgent {
       lifeLine: layout.lifeLine,
       start: (name) => {
         const node = nodes.get(name);
-        if (!node) throw new Error(`${name} is no node of this cluster`);
+        if (!node) throw new Error(`${name} is not a node of this cluster`);
         return this.#supervisor.start(agentStart(environment.data, cluster, node, environment.logLevel));
       },
-      onRestart: (name) => log.warn({ node: name }, "the node agent has ended: started again"),
+      onRestart: (name) => log.warn({ node: name }, "a node agent exited and was restarted"),
       onFailure: (name, error) =>
         log.error({ node: name, error: error instanceof Error ? error.message : error }, "a node agent did not start"),
     });
@@ -140,7 +140,7 @@ class NodeAgent {
 
   #limitLogs(): void {
     this.#supervisor.limitLogs([this.#server.environment.server]).catch((error: unknown) => {
-      this.#server.log.warn({ error: String(error) }, "a log could not be set aside");
+      this.#server.log.warn({ error: String(error) }, "a log file could not be rotated");
     });
   }
 
@@ -155,7 +155,7 @@ class NodeAgent {
       if (message.node !== this.#server.environment.node || message.version <= (this.#membership?.version ?? -1))
         return;
       if (!isSignedMembership(message, this.#membershipKey)) {
-        this.#server.log.error("a membership that the manager did not sign was refused");
+        this.#server.log.error("rejected a membership list without the manager's signature");
         return;
       }
       // On a full disk no new process could start. The manager sends the membership again after each report.
@@ -228,7 +228,7 @@ class NodeAgent {
       const ask = (): void => {
         if (!isWanted()) {
           end();
-          reject(new Error(`${question.server} is not to run any more as it was ordered`));
+          reject(new Error(`${question.server} is no longer configured to run as requested`));
           return;
         }
         for (const peer of this.#server.peers)
@@ -256,7 +256,10 @@ class NodeAgent {
   /** Renews the agent's and its servers' certificates independently, each a third of the way through its lifetime. */
   #renewIdentities(): void {
     const onFailure = (error: unknown): void =>
-      this.#server.log.warn({ error: error instanceof Error ? error.message : error }, "a certificate is not renewed");
+      this.#server.log.warn(
+        { error: error instanceof Error ? error.message : error },
+        "a certificate could not be renewed",
+      );
     void this.#renewOwn().catch(onFailure);
     for (const runner of this.#runners.values()) void runner.renewIdentity().catch(onFailure);
   }
@@ -298,7 +301,7 @@ class NodeAgent {
     const authority = await openCertificateAuthority(layout.authority);
     await certifyHere(authority, environment, this.#identityFolder);
     this.#server.identityChanged();
-    log.warn("the certificate had ended, by a clock that was set or a long sleep: there is a new one");
+    log.warn("the certificate expired after a clock change or a suspend, and was replaced");
   }
 
   #environmentOf(order: ServerOrder, incarnation: string): Record<string, string> {

@@ -124,8 +124,8 @@ class AcceptanceThread implements AcceptanceWorker {
       } else this.#report(message);
       this.#handOver();
     });
-    thread.on("error", (error) => this.#died(thread, `the acceptance test died: ${error.message}`));
-    thread.on("exit", () => this.#died(thread, "the acceptance test ended its thread"));
+    thread.on("error", (error) => this.#died(thread, `the acceptance test crashed: ${error.message}`));
+    thread.on("exit", () => this.#died(thread, "the acceptance test's thread exited"));
   }
 
   #handOver(): void {

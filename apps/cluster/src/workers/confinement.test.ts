@@ -287,7 +287,7 @@ describe.each([...sandboxes])("under %s", (_, sandbox) => {
       expect(ending).toEqual({ body: "listens" });
       return;
     }
-    expect(ending).toMatchObject({ failed: "crash", detail: "the worker process ended with signal SIGSYS" });
+    expect(ending).toMatchObject({ failed: "crash", detail: "the worker process exited with signal SIGSYS" });
     expect(attempts).toMatchObject([
       { act: "system-call", witness: "kernel", operation: "probe", requestId: "request" },
     ]);

@@ -222,7 +222,7 @@ describe("limits", () => {
     const { probe } = poolOf(open);
     expect(await probe("process.exit(3);")).toMatchObject({
       reason: "crash",
-      detail: "the worker process ended with code 3",
+      detail: "the worker process exited with code 3",
     });
     expect(bodyOf(await probe("return 1;"))).toBe(1);
   });

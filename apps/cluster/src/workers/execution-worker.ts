@@ -89,7 +89,7 @@ export function startExecutionWorker(options: ExecutionWorkerOptions): Execution
     });
     child.once("exit", (code, signal) => {
       const end = endOf(code, signal);
-      gone("crash", `the worker process ended with ${end.signal ? `signal ${end.signal}` : `code ${code}`}`, end);
+      gone("crash", `the worker process exited with ${end.signal ? `signal ${end.signal}` : `code ${code}`}`, end);
       resolve();
     });
   });

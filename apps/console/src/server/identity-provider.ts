@@ -63,7 +63,7 @@ export class IdentityProvider {
       idTokenExpected: true,
     });
     const claims = tokens.claims();
-    if (claims === undefined) throw new Error("the provider said nothing about the person");
+    if (claims === undefined) throw new Error("the provider returned no claims about the user");
     const hasMore = description.serverMetadata().userinfo_endpoint !== undefined;
     const more = hasMore ? await openId.fetchUserInfo(description, tokens.access_token, claims.sub) : {};
     return personSchema.parse({ ...more, ...claims });

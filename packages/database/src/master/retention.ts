@@ -116,7 +116,7 @@ async function moveOn(transaction: Transaction, from: bigint, to: RetentionRow):
     VALUES (1, ${to.reducedThrough}, ${to.reducedAt}, ${to.chainDigest})
     ON CONFLICT ("id") DO UPDATE SET "reducedThrough" = EXCLUDED."reducedThrough", "reducedAt" = EXCLUDED."reducedAt",
       "chainDigest" = EXCLUDED."chainDigest" WHERE "Retention"."reducedThrough" = ${from}::bigint`;
-  if (moved !== 1) throw new Error(`rows were reduced from slot ${from} on by somebody else`);
+  if (moved !== 1) throw new Error(`rows were reduced from slot ${from} on by another process`);
 }
 
 async function rewrite(transaction: Transaction, rows: readonly Rewritten[]): Promise<void> {

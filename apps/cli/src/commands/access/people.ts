@@ -3,8 +3,8 @@ import { type Role, roles } from "@redoubt/shared";
 import { Argument, type Command, Option } from "commander";
 import { type Administration, administer } from "../../administration.ts";
 import { note, print, printJson, printTable } from "../../output.ts";
-import { registerConsoleAddress } from "./console-address.ts";
 import { type CommonOptions, duration, withCommonOptions } from "../shared-options.ts";
+import { registerConsoleAddress } from "./console-address.ts";
 import { registerSignOn } from "./sign-on.ts";
 
 type Person = Awaited<ReturnType<Administration["people"]["list"]["query"]>>[number];
@@ -114,7 +114,7 @@ function registerAccess(people: Command): void {
     async (email: string, options: CommonOptions) => {
       const answer = await administer(options.data, ({ people: orders }) => orders.endSessions.mutate({ email }));
       if (options.json) printJson({ email, ...answer });
-      else print(`${answer.ended} sessions of ${email} ended`);
+      else print(`revoked ${answer.ended} sessions of ${email}`);
     },
   );
 }

@@ -134,7 +134,7 @@ export class Detectors {
   async clear({ node, reason }: { node: string; reason: string }, { name }: Actor): Promise<void> {
     const open = await this.#open();
     if (!open.some(({ subject }) => subject === node))
-      throw new AdministrationError("not-found", `There is no suspicion of ${node}.`, "node");
+      throw new AdministrationError("not-found", `${node} is not under suspicion.`, "node");
     await this.#parts.incidents.closeAbout(KIND, node, `cleared by ${name}: ${reason}`);
   }
 

@@ -23,7 +23,7 @@ export const lagToneOf = (lag: number): Tone => (lag <= LAG_NOTABLE ? "good" : "
 
 export function databaseOf(isUp: boolean | null): { tone: Tone; word: string } {
   if (isUp === null) return { tone: "idle", word: "unknown" };
-  return isUp ? { tone: "good", word: "up" } : { tone: "warn", word: "down, votes go on" };
+  return isUp ? { tone: "good", word: "up" } : { tone: "warn", word: "down, still voting" };
 }
 
 const MS_PER_HOUR = 3_600_000;

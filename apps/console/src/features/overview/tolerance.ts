@@ -65,7 +65,7 @@ export function headlineOf(degrees: Partial<Record<FeedComponent, Degree>>): Hea
     });
   const lost = named("bad");
   if (lost.length > 0)
-    return { tone: "bad", sentence: `${listOf(lost)}: below what is needed to serve.`, groups: lost };
+    return { tone: "bad", sentence: `${listOf(lost)}: too few are available to serve requests.`, groups: lost };
   const short = named("warn");
   if (short.length > 0) {
     return { tone: "warn", sentence: `${listOf(short)}: serving with less tolerance than designed.`, groups: short };

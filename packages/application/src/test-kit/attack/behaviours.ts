@@ -318,7 +318,7 @@ const undeclaredAccess = ({ record }: HonestCase, { stranger, scope }: Surroundi
     { record: { ...record, reads: [...record.reads, { object, value }] }, what: `another ${type} read` },
     // Replicas compute the scope themselves and refuse fetches outside it.
     ...(scope ? [] : [{ record: log(true), what: `another ${type} fetched` }]),
-    { record: log(false), what: `another ${type} asked for in vain` },
+    { record: log(false), what: `a denied read of another ${type}` },
   ];
 };
 
@@ -342,7 +342,7 @@ export const BEHAVIOURS: readonly Behaviour[] = [
   { name: "leak", catalogue: "A12, A13", title: "another client's text, plain and encoded", forge: leakForgeries },
   { name: "extra-object", catalogue: "A9, A14", title: "an object written that is not declared", forge: extraObject },
   { name: "partial-update", catalogue: "A15, A17", title: "an object of the change left out", forge: partialUpdate },
-  { name: "refuse-everybody", catalogue: "A37", title: "refuses what is in order", forge: refuseEverybody },
+  { name: "refuse-everybody", catalogue: "A37", title: "refuses a valid request", forge: refuseEverybody },
   { name: "rows-left-out", catalogue: "A38", title: "rows of the reply left out or doubled", forge: rowsLeftOut },
   { name: "rows-moved", catalogue: "A38", title: "rows of the reply added or reordered", forge: forgedRows },
   {

@@ -138,7 +138,7 @@ function runWords({
   const name = kind === "shadow-run" ? `Shadow run ${attempt}` : `Attempt ${attempt}`;
   const words = {
     failed: `failed “${checkTitle(check)}”`,
-    inside: "ran in a process that ended",
+    inside: "ran in a process that exited",
     passed: "passed",
     inconclusive: "was inconclusive",
   }[outcome];

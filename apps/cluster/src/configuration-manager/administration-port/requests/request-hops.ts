@@ -39,7 +39,7 @@ const STATES: Readonly<Record<string, readonly [event: string, detail: string, t
     "warn",
   ],
   closing: ["condemned", "the masters close its ID, unless it is held for review", "bad"],
-  fetching: ["reply fetched", "verified already; members are asked for the reply's text", "plain"],
+  fetching: ["reply fetched", "already verified; the reply is fetched from the replicas", "plain"],
 };
 
 export function hopsOf(trace: RequestTraceSeen, names: HopNames): RequestHopTold[] {
@@ -129,7 +129,7 @@ function wordsOf(hop: RequestHop, { regulator, client }: HopNames): Words | unde
         detail: hop.decision === "verified" ? "final" : "no change with this ID can be verified any more",
       };
     case "repeated":
-      return { server: client, event: "repeated", detail: "the same request came again with its key" };
+      return { server: client, event: "repeated", detail: "the client retried with the same idempotency key" };
     case "answered":
       return {
         server: regulator,
@@ -197,7 +197,7 @@ export function attemptOf(run: AttributionRun): RequestAttempt {
     alone: kind === "shadow-run",
     testers: [...members, ...acceptance].flatMap((voice) => (voice.verdict === null ? [] : [voice.server])),
     members: members.map((voice) => voice.server),
-    outcome: failed ? `failed “${checkTitle(check)}”` : outcome === "inside" ? "ran in a process that ended" : outcome,
+    outcome: failed ? `failed “${checkTitle(check)}”` : outcome === "inside" ? "ran in a process that exited" : outcome,
     tone: failed ? "bad" : outcome === "passed" ? "good" : "warn",
     failure: failed ? { detector: "", check, detail } : null,
   };
