@@ -1,6 +1,6 @@
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdirSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { readProcessIdentity } from "../adapters/supervisor/index.ts";
@@ -58,4 +58,16 @@ test("the lock of a killed command blocks nobody", async () => {
   process.kill(first.pid, "SIGKILL");
   await first.ended;
   (await lockFolder(scratch.path, "up", ignore))();
+});
+
+test("on a full disk a stop proceeds, a start is refused, and neither leaves a file", async ({ skip }) => {
+  skip(!existsSync("/dev/full"), "needs /dev/full");
+  const run = join(scratch.path, "run");
+  mkdirSync(run);
+  const failNextWrite = (): void => symlinkSync("/dev/full", `${lock()}.${process.pid}`);
+  failNextWrite();
+  (await lockFolder(scratch.path, "down", ignore))();
+  failNextWrite();
+  await expect(lockFolder(scratch.path, "up", ignore)).rejects.toThrow("ENOSPC");
+  expect(readdirSync(run)).toEqual([]);
 });

@@ -6,7 +6,7 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { shellWord } from "@redoubt/shared";
 import { isSameProcess } from "../adapters/supervisor/index.ts";
-import { type LockHolder, takeLock } from "../adapters/supervisor/process-lock.ts";
+import { type LockAttempt, type LockHolder, lockHolder, takeLock } from "../adapters/supervisor/process-lock.ts";
 import { RefusedError, UsageError } from "../runtime/command-errors.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 
@@ -35,7 +35,7 @@ export async function lockFolder(data: string, command: Purpose, say: (line: str
   const limit = performance.now() + STOP_LIMIT_MS;
   let told: number | undefined;
   for (;;) {
-    const attempt = takeLock(join(run, "launch.lock"), command);
+    const attempt = attemptLock(join(run, "launch.lock"), command);
     if (attempt.taken) return attempt.release;
     const { holder } = attempt;
     const isStart = holder.purpose === "up";
@@ -52,6 +52,18 @@ export async function lockFolder(data: string, command: Purpose, say: (line: str
       if (isStart) interrupt(holder);
     }
     await new Promise((resume) => setTimeout(resume, LOOK_MS));
+  }
+}
+
+/** A stop must work on a full disk, so it then proceeds without the lock. No start can take the lock there either. */
+function attemptLock(path: string, command: Purpose): LockAttempt {
+  try {
+    return takeLock(path, command);
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (command !== "down" || (code !== "ENOSPC" && code !== "EDQUOT")) throw error;
+    const holder = lockHolder(path);
+    return holder === undefined ? { taken: true, release: () => undefined } : { taken: false, holder };
   }
 }
 

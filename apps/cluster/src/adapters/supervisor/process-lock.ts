@@ -55,8 +55,8 @@ function link(from: string, to: string): boolean {
 export function takeLock(path: string, purpose?: string): LockAttempt {
   const own: LockHolder = { ...ownProcessIdentity(), ...(purpose === undefined ? {} : { purpose }) };
   const draft = `${path}.${own.pid}`;
-  writeFileSync(draft, JSON.stringify(own), { mode: 0o600 });
   try {
+    writeFileSync(draft, JSON.stringify(own), { mode: 0o600 });
     for (let tries = 0; tries < TRIES_MAX; tries++) {
       if (link(draft, path)) return { taken: true, release: () => rmSync(path, { force: true }) };
       const holder = lockHolder(path);
