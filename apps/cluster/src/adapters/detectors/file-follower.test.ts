@@ -78,6 +78,33 @@ test("a renamed file is read to its end, then the new one of that name", async (
   expect(await readAll(follower)).toEqual(["one", "two", "three", "four"]);
 });
 
+test("a renamed file is followed until its writer has switched to the new one", async () => {
+  writeFileSync(file, "");
+  const follower = follow();
+  await readAll(follower);
+  renameSync(file, `${file}.1`);
+  writeFileSync(file, "");
+  await readAll(follower);
+  appendFileSync(`${file}.1`, "late\n");
+  appendFileSync(file, "new\n");
+  expect(await readAll(follower)).toEqual(["late", "new"]);
+});
+
+test("an unfinished line of the old file does not swallow the first line of the new one", async () => {
+  writeFileSync(file, "");
+  const follower = follow();
+  await readAll(follower);
+  appendFileSync(file, Buffer.alloc(512 * 1024, "x"));
+  await readAll(follower);
+  renameSync(file, `${file}.1`);
+  writeFileSync(file, "first\nhal");
+  expect(await readAll(follower)).toEqual(["first"]);
+  await follower.close();
+  rmSync(file);
+  writeFileSync(file, "second\n");
+  expect(await readAll(follower)).toEqual(["second"]);
+});
+
 test("a file that is truncated, or rewritten with more content, is read from its start", async () => {
   writeFileSync(file, "started 1\n");
   const follower = follow();

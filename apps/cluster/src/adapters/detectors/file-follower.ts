@@ -62,7 +62,7 @@ export class FileFollower {
     let read = 0;
     while (read < bytesMax) {
       const { bytesRead } = await handle.read(this.#chunk, 0, CHUNK_BYTES, this.#readTo);
-      if (bytesRead === 0) return this.#atEnd();
+      if (bytesRead === 0) return this.#atEnd(handle);
       this.#take(this.#chunk.subarray(0, bytesRead));
       read += bytesRead;
     }
@@ -83,11 +83,13 @@ export class FileFollower {
     const head = await headOf(handle);
     const isSame = isSameFile(position, head, size);
     this.#position = { ...position, head, offset: isSame ? position.offset : 0 };
-    if (!isSame) {
-      this.#rest = Buffer.alloc(0);
-      this.#isTooLong = false;
-    }
+    if (!isSame) this.#dropPartialLine();
     this.#skip(size);
+  }
+
+  #dropPartialLine(): void {
+    this.#rest = Buffer.alloc(0);
+    this.#isTooLong = false;
   }
 
   get #readTo(): number {
@@ -107,7 +109,10 @@ export class FileFollower {
     const { ino: inode, size } = await handle.stat();
     const head = await headOf(handle);
     const isKnown = known?.inode === inode && isSameFile(known, head, size);
-    if (!isKnown) this.#position = { inode, offset: known || this.#isNew ? 0 : size, head };
+    if (!isKnown) {
+      this.#position = { inode, offset: known || this.#isNew ? 0 : size, head };
+      this.#dropPartialLine();
+    }
     this.#isNew = true;
     this.#handle = handle;
     return handle;
@@ -152,11 +157,14 @@ export class FileFollower {
     this.#rest = Buffer.alloc(0);
   }
 
-  /** Checks for rotation at the end of the file. Returns true if there is a new file to read. */
-  async #atEnd(): Promise<boolean> {
+  /** Checks for rotation at the end of the file. Returns true if there is more to read. */
+  async #atEnd(handle: FileHandle): Promise<boolean> {
     const named = await stat(this.#parts.file).catch(() => undefined);
-    if (named === undefined || named.ino === this.#position?.inode) return false;
+    // logrotate creates the new file before the writer reopens it. Until then, lines still arrive in the old one.
+    if (named === undefined || named.ino === this.#position?.inode || named.size === 0) return false;
+    if ((await handle.stat()).size > this.#readTo) return true;
     if (this.#rest.length > 0) this.#take(Buffer.from("\n"));
+    this.#dropPartialLine();
     await this.close();
     this.#position = { inode: named.ino, offset: 0, head: "" };
     return true;
