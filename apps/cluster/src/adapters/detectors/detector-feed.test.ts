@@ -68,6 +68,22 @@ test("lines that are not understood are counted, and the last one is shown witho
   expect(report()).toMatchObject({ unreadable: 2, lastUnreadable: "password … here", found: undefined });
 });
 
+test("a file that was deleted is a problem, also after a restart, until it is back", async () => {
+  const file = join(folder, "eve.json");
+  writeFileSync(file, "");
+  follow("suricata", file);
+  await isLookedAt();
+  rmSync(file);
+  await waitUntil(() => report()?.problem === "the file no longer exists", "the problem");
+  feeds.close();
+  feeds = new DetectorFeeds(folder, () => undefined);
+  follow("suricata", file);
+  await isLookedAt();
+  expect(report()?.problem).toBe("the file no longer exists");
+  writeFileSync(file, alert("one"));
+  await waitUntil(() => report()?.problem === null && report()?.lines === 1, "the new file");
+});
+
 const hasAide = spawnSync("aide", ["--version"]).status === 0;
 
 test("AIDE itself finds a changed file", async ({ skip }) => {

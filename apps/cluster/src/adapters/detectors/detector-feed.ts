@@ -113,7 +113,9 @@ export class FollowedFeed {
     let hasMore = false;
     try {
       hasMore = await this.#follower.look(PORTION_BYTES);
-      this.#problem = this.#follower.position === undefined ? "the file does not exist yet" : null;
+      const absence =
+        this.#follower.position === undefined ? "the file does not exist yet" : "the file no longer exists";
+      this.#problem = this.#follower.isMissing ? absence : null;
     } catch (error) {
       this.#problem = error instanceof Error ? error.message : String(error);
       await this.#follower.close().catch(() => undefined);

@@ -44,6 +44,7 @@ export class FileFollower {
   #isTooLong = false;
   /** Content present at the first poll is skipped; a file that appears later is read from its start. */
   #isNew = false;
+  #isMissing = false;
 
   constructor(parts: FollowerParts) {
     this.#parts = parts;
@@ -54,9 +55,15 @@ export class FileFollower {
     return this.#position;
   }
 
+  /** True if no file had the configured name at the last poll. */
+  get isMissing(): boolean {
+    return this.#isMissing;
+  }
+
   /** Reads at most `bytesMax` bytes. Returns true if more remain. Throws if the file cannot be read. */
   async look(bytesMax: number): Promise<boolean> {
     const handle = this.#handle ?? (await this.#open());
+    this.#isMissing ||= handle === undefined;
     if (handle === undefined) return false;
     await this.#compare(handle);
     let read = 0;
@@ -106,6 +113,7 @@ export class FileFollower {
       this.#isNew = true;
       return undefined;
     }
+    this.#isMissing = false;
     const { ino: inode, size } = await handle.stat();
     const head = await headOf(handle);
     const isKnown = known?.inode === inode && isSameFile(known, head, size);
@@ -159,7 +167,11 @@ export class FileFollower {
 
   /** Checks for rotation at the end of the file. Returns true if there is more to read. */
   async #atEnd(handle: FileHandle): Promise<boolean> {
-    const named = await stat(this.#parts.file).catch(() => undefined);
+    const named = await stat(this.#parts.file).catch((error: unknown) => {
+      if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
+      return undefined;
+    });
+    this.#isMissing = named === undefined;
     // logrotate creates the new file before the writer reopens it. Until then, lines still arrive in the old one.
     if (named === undefined || named.ino === this.#position?.inode || named.size === 0) return false;
     if ((await handle.stat()).size > this.#readTo) return true;
