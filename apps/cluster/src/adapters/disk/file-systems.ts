@@ -25,6 +25,8 @@ const FAULTS: Readonly<Record<string, string>> = {
   EACCES: "is not writable for this user",
   EPERM: "is not writable for this user",
   EIO: "reports I/O errors",
+  ESTALE: "has a stale network mount",
+  ENOTCONN: "is disconnected",
 };
 /** Below this, a small test write may still succeed while real ones fail. */
 const FULL_BELOW_BYTES = 1024 * 1024;

@@ -1,5 +1,5 @@
 /** Watches every file system that holds a part of the data folder, and marks the servers whose journal cannot be written. */
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type FileSystemReading, readFileSystems } from "../../../adapters/disk/file-systems.ts";
 import { dataLayout } from "../../../runtime/data-layout.ts";
@@ -97,11 +97,23 @@ export class Disks implements ResourceCheck {
   }
 }
 
-/** A bundled database may lie outside the data folder, at the path in its file `location`. */
+/** What cannot be read is checked as a folder itself: one failed disk must not stop the check of all disks. */
 function databaseFolders(data: string): string[] {
-  const root = dataLayout(data).postgres("");
-  return (existsSync(root) ? readdirSync(root) : []).map((name) => {
-    const pointer = join(root, name, "location");
-    return existsSync(pointer) ? readFileSync(pointer, "utf8").trim() : join(root, name);
-  });
+  const root = dataLayout(data).postgresInstances;
+  try {
+    return readdirSync(root, { withFileTypes: true })
+      .filter((entry) => !entry.isFile())
+      .map(({ name }) => locationOf(join(root, name)));
+  } catch {
+    return [root];
+  }
+}
+
+/** A bundled database may lie outside the data folder, at the path in its file `location`. */
+function locationOf(folder: string): string {
+  try {
+    return readFileSync(join(folder, "location"), "utf8").trim();
+  } catch {
+    return folder;
+  }
 }
