@@ -47,14 +47,15 @@ export function checkCompleteness(
   unreadable: ReadonlyMap<string, string> = new Map(),
 ): Completeness {
   const { cluster, applications, journals } = inventory;
+  const keys = [...KEYS, ...(cluster.dataFormat >= USER_KEY_SINCE_FORMAT ? [names.userKey] : [])];
   const required = [
-    ...KEYS,
-    ...(cluster.dataFormat >= USER_KEY_SINCE_FORMAT ? [names.userKey] : []),
+    ...keys,
     ...applications.flatMap((hash) =>
       ["manifest.json", ...BUNDLE_FILES].map((name) => `${names.applications}/${hash}/${name}`),
     ),
   ];
   const fatal = required.filter((name) => !files.has(name)).map((name) => `${name} is missing`);
+  fatal.push(...keys.filter((name) => files.get(name)?.size === 0).map((name) => `${name} is empty`));
   const gaps = journals.flatMap((journal): Gap[] => {
     const problem = unreadable.get(journal.server) ?? journalProblem(journal, files);
     return problem === undefined ? [] : [{ journal, problem }];
@@ -104,6 +105,13 @@ function journalProblem({ component, folder, report }: ExpectedJournal, files: S
     .slice(0, -1)
     .find((number) => (files.get(pathOf(number))?.size ?? Infinity) < header.segmentBytes);
   if (short !== undefined) return `${pathOf(short)} is truncated`;
+  const empty = entries.find(
+    (name) =>
+      name.endsWith(".archive") &&
+      files.get(`${folder}/${name}`)?.size === 0 &&
+      !entries.includes(name.replace(".archive", ".segment")),
+  );
+  if (empty !== undefined) return `${folder}/${empty} is empty`;
   const reported = report?.records ?? 0;
   let records = header.firstRecord;
   for (const _record of scanRecords(bytes, header, undefined)) if (++records >= reported) break;

@@ -148,3 +148,14 @@ test.each(["secrets", "secrets/user-key", "applications", "nodes"])("a dangling 
   replaceWithLink(name, "/no/such/disk");
   expect(check).toThrow(`${at(name)} is a broken symbolic link`);
 });
+
+test("an empty key, and an empty compressed segment without its original, count as missing", () => {
+  put(data, `${JOURNAL}/0000000001.archive`, "");
+  expect(check()).toEqual({ fatal: [], gaps: [], warnings: [] });
+  rmSync(at(`${JOURNAL}/0000000001.segment`));
+  truncateSync(at("ca/key.pem"));
+  expect(check()).toMatchObject({
+    fatal: ["ca/key.pem is empty"],
+    gaps: [expect.stringContaining("0000000001.archive is empty")],
+  });
+});
