@@ -1,4 +1,13 @@
-import { existsSync, lstatSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import { type TemporaryDirectory, temporaryDirectory } from "../adapters/testing/temporary-directory.ts";
@@ -66,4 +75,19 @@ test("a dangling link and a link loop are refused by name", () => {
   expect(() => checkTarget(at("dangling/data"))).toThrow(`${at("dangling")} is a broken symbolic link`);
   symlinkSync(at("volume"), at("disk/loop"));
   expect(() => checkTarget(at("data"))).toThrow("nodes/loop leads to");
+});
+
+test("that clean-up works after somebody has deleted a prepared folder", () => {
+  killRestore();
+  rmSync(at("disk/node-1"), { recursive: true });
+  new RestoreTarget(at("data")).undo();
+  expect(readdirSync(at("disk"))).toEqual([]);
+});
+
+test("a marker that a power cut has left empty is refused by name, and nothing is deleted", () => {
+  killRestore();
+  writeFileSync(at("data/restore-incomplete"), "");
+  const before = everything();
+  expect(() => new RestoreTarget(at("data"))).toThrow("restore-incomplete is damaged");
+  expect(everything()).toEqual(before);
 });

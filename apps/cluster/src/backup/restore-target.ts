@@ -44,8 +44,13 @@ function preparedFolders(data: string, below = "", seen = new Set<string>()): st
 
 /** The folders that the marker's restore found prepared; they are stored as the purpose of its lock. */
 function preparedBefore(marker: string): string[] {
-  const { purpose = "[]" } = JSON.parse(readFileSync(marker, "utf8")) as { purpose?: string };
-  return JSON.parse(purpose) as string[];
+  const text = readFileSync(marker, "utf8");
+  try {
+    const { purpose = "[]" } = JSON.parse(text) as { purpose?: string };
+    return JSON.parse(purpose) as string[];
+  } catch {
+    throw new RefusedError(`${marker} is damaged; empty ${dirname(marker)} and restore again`);
+  }
 }
 
 const removeTree = (path: string): void =>
@@ -69,7 +74,8 @@ function removeRestored(data: string, prepared: readonly string[]): void {
   removeRelocatedDatabases(data);
   const remove = (name: string): void => {
     if (!prepared.includes(name)) removeTree(join(data, name));
-    else for (const entry of readdirSync(join(data, name))) if (entry !== LOST_AND_FOUND) remove(join(name, entry));
+    else if (existsSync(join(data, name)))
+      for (const entry of readdirSync(join(data, name))) if (entry !== LOST_AND_FOUND) remove(join(name, entry));
   };
   for (const name of CREATED) remove(name);
 }
