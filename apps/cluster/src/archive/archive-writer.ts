@@ -1,6 +1,16 @@
 /** Writes an archive as a stream. The file appears complete or not at all, and only its owner can read it. */
 import { createHash } from "node:crypto";
-import { createWriteStream, lstatSync, openSync, renameSync, rmSync, statSync, type WriteStream } from "node:fs";
+import {
+  closeSync,
+  createWriteStream,
+  fstatSync,
+  lstatSync,
+  openSync,
+  renameSync,
+  rmSync,
+  statSync,
+  type WriteStream,
+} from "node:fs";
 import { open } from "node:fs/promises";
 import { dirname } from "node:path";
 import { pipeline } from "node:stream/promises";
@@ -82,24 +92,51 @@ export async function writeArchive(
   signal?: AbortSignal,
   { key, check }: WriteOptions = {},
 ): Promise<number> {
-  const draft = draftOf(file);
-  let output: WriteStream | undefined;
   try {
     refuseExisting(file);
-    rmSync(draft, { force: true });
-    output = newFile(draft, 0o600);
-    const packed = createGzip({ level: constants.Z_BEST_SPEED });
-    const seal = (source: AsyncIterable<Uint8Array>) => (key ? encrypt(source, key) : source);
-    await pipeline(tarOf(contents), packed, seal, output, { ...(signal && { signal }) });
-    await check?.(draft);
-    refuseExisting(file);
-    renameSync(draft, file);
+    await withDraft(file, async (draft, output) => {
+      const packed = createGzip({ level: constants.Z_BEST_SPEED });
+      const seal = (source: AsyncIterable<Uint8Array>) => (key ? encrypt(source, key) : source);
+      await pipeline(tarOf(contents), packed, seal, output, { ...(signal && { signal }) });
+      await check?.(draft);
+    });
     await syncFolder(dirname(file));
     return statSync(file).size;
   } catch (error) {
-    if (output) rmSync(draft, { force: true });
     const { syscall = "" } = error as NodeJS.ErrnoException;
     // Errors of the sources are not the target's.
     throw syscall === "read" ? error : fileError(error, "write", file);
+  }
+}
+
+/** Renames the draft to `file` after the work, or removes it. A draft that another backup has put in its place is left alone. */
+async function withDraft(file: string, work: (draft: string, output: WriteStream) => Promise<void>): Promise<void> {
+  const draft = draftOf(file);
+  rmSync(draft, { force: true });
+  const output = newFile(draft, 0o600);
+  let isOwn = true;
+  try {
+    // While the draft is open, no other file can get its inode number.
+    const held = openSync(draft, "r");
+    try {
+      await work(draft, output);
+    } finally {
+      isOwn = isOpenAs(draft, held);
+      closeSync(held);
+    }
+    if (!isOwn) throw new RefusedError(`${draft} was removed or replaced, probably by another backup to the same file`);
+    refuseExisting(file);
+    renameSync(draft, file);
+  } catch (error) {
+    if (isOwn) rmSync(draft, { force: true });
+    throw error;
+  }
+}
+
+function isOpenAs(path: string, descriptor: number): boolean {
+  try {
+    return lstatSync(path, { bigint: true }).ino === fstatSync(descriptor, { bigint: true }).ino;
+  } catch {
+    return false;
   }
 }

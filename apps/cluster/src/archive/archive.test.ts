@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { afterEach, beforeEach, expect, test } from "vitest";
@@ -78,6 +78,15 @@ test("a draft that fails its check never gets the name of a backup", async () =>
   const check = (draft: string) => Promise.reject(new Error(`${statSync(draft).size > 0 && draft} is wrong`));
   await expect(writeArchive(file, [], undefined, { check })).rejects.toThrow(`${file}.part is wrong`);
   expect([existsSync(file), existsSync(`${file}.part`)]).toEqual([false, false]);
+});
+
+test("the draft of another backup to the same file is neither published nor removed", async () => {
+  const check = async (draft: string): Promise<void> => {
+    rmSync(draft);
+    writeFileSync(draft, "of another cluster");
+  };
+  await expect(writeArchive(file, [], undefined, { check })).rejects.toThrow("was removed or replaced");
+  expect([existsSync(file), readFileSync(`${file}.part`, "utf8")]).toEqual([false, "of another cluster"]);
 });
 
 test("a file that is truncated anywhere is refused", async () => {
