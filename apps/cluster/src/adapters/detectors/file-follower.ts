@@ -44,6 +44,7 @@ export class FileFollower {
   #isTooLong = false;
   /** Content present at the first poll is skipped; a file that appears later is read from its start. */
   #isNew = false;
+  #isMissing = false;
 
   constructor(parts: FollowerParts) {
     this.#parts = parts;
@@ -54,15 +55,21 @@ export class FileFollower {
     return this.#position;
   }
 
+  /** True if no file had the configured name at the last poll. */
+  get isMissing(): boolean {
+    return this.#isMissing;
+  }
+
   /** Reads at most `bytesMax` bytes. Returns true if more remain. Throws if the file cannot be read. */
   async look(bytesMax: number): Promise<boolean> {
     const handle = this.#handle ?? (await this.#open());
+    this.#isMissing ||= handle === undefined;
     if (handle === undefined) return false;
     await this.#compare(handle);
     let read = 0;
     while (read < bytesMax) {
       const { bytesRead } = await handle.read(this.#chunk, 0, CHUNK_BYTES, this.#readTo);
-      if (bytesRead === 0) return this.#atEnd();
+      if (bytesRead === 0) return this.#atEnd(handle);
       this.#take(this.#chunk.subarray(0, bytesRead));
       read += bytesRead;
     }
@@ -83,11 +90,13 @@ export class FileFollower {
     const head = await headOf(handle);
     const isSame = isSameFile(position, head, size);
     this.#position = { ...position, head, offset: isSame ? position.offset : 0 };
-    if (!isSame) {
-      this.#rest = Buffer.alloc(0);
-      this.#isTooLong = false;
-    }
+    if (!isSame) this.#dropPartialLine();
     this.#skip(size);
+  }
+
+  #dropPartialLine(): void {
+    this.#rest = Buffer.alloc(0);
+    this.#isTooLong = false;
   }
 
   get #readTo(): number {
@@ -104,10 +113,14 @@ export class FileFollower {
       this.#isNew = true;
       return undefined;
     }
+    this.#isMissing = false;
     const { ino: inode, size } = await handle.stat();
     const head = await headOf(handle);
     const isKnown = known?.inode === inode && isSameFile(known, head, size);
-    if (!isKnown) this.#position = { inode, offset: known || this.#isNew ? 0 : size, head };
+    if (!isKnown) {
+      this.#position = { inode, offset: known || this.#isNew ? 0 : size, head };
+      this.#dropPartialLine();
+    }
     this.#isNew = true;
     this.#handle = handle;
     return handle;
@@ -152,11 +165,18 @@ export class FileFollower {
     this.#rest = Buffer.alloc(0);
   }
 
-  /** Checks for rotation at the end of the file. Returns true if there is a new file to read. */
-  async #atEnd(): Promise<boolean> {
-    const named = await stat(this.#parts.file).catch(() => undefined);
-    if (named === undefined || named.ino === this.#position?.inode) return false;
+  /** Checks for rotation at the end of the file. Returns true if there is more to read. */
+  async #atEnd(handle: FileHandle): Promise<boolean> {
+    const named = await stat(this.#parts.file).catch((error: unknown) => {
+      if ((error as NodeJS.ErrnoException).code !== "ENOENT") throw error;
+      return undefined;
+    });
+    this.#isMissing = named === undefined;
+    // logrotate creates the new file before the writer reopens it. Until then, lines still arrive in the old one.
+    if (named === undefined || named.ino === this.#position?.inode || named.size === 0) return false;
+    if ((await handle.stat()).size > this.#readTo) return true;
     if (this.#rest.length > 0) this.#take(Buffer.from("\n"));
+    this.#dropPartialLine();
     await this.close();
     this.#position = { inode: named.ino, offset: 0, head: "" };
     return true;
