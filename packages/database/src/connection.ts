@@ -5,7 +5,7 @@
  * session state except `sessionSettings`: it uses SET LOCAL, transaction-level advisory locks and unnamed prepared statements.
  */
 import pg from "pg";
-import { type TlsAttempt, tlsAttempts, withoutTlsParameters } from "./tls.ts";
+import { negotiationOf, type TlsAttempt, tlsAttempts, withoutTlsParameters } from "./tls.ts";
 
 export const connectTimeoutMs = 10_000;
 const idleTimeoutMs = 300_000;
@@ -46,11 +46,11 @@ class Client extends pg.Client {
   }
 }
 
-const configOf = (url: string, timeoutMs: number): pg.ClientConfig & { sslnegotiation: "postgres" } => ({
+const configOf = (url: string, timeoutMs: number): pg.ClientConfig => ({
   connectionString: withoutTlsParameters(url),
   connectionTimeoutMillis: timeoutMs,
   keepAlive: true,
-  sslnegotiation: "postgres",
+  sslnegotiation: negotiationOf(url),
 });
 
 /** Whether the server was reached, and might accept the connection if TLS were switched on or off. */

@@ -6,13 +6,22 @@ import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { isIP } from "node:net";
 import { homedir } from "node:os";
 import { type ConnectionOptions, checkServerIdentity, type PeerCertificate, rootCertificates } from "node:tls";
+import { decodeTextFile } from "@redoubt/shared";
 import { readTrustEnvironment } from "./env.ts";
 
 /** `false` is a connection without TLS. */
 export type TlsAttempt = ConnectionOptions | false;
 
 const MODES = ["disable", "allow", "prefer", "require", "verify-ca", "verify-full"];
-const TLS_PARAMETER = /^(ssl(mode|rootcert|cert|key|password|crl)?|uselibpqcompat)(=|$)/;
+const TLS_PARAMETER = /^(ssl(mode|rootcert|cert|key|password|crl|negotiation)?|uselibpqcompat)(=|$)/;
+/** The `sslmode` that each value of node-postgres's `ssl` parameter stands for. */
+const MODE_BY_SSL = new Map([
+  ["true", "verify-full"],
+  ["1", "verify-full"],
+  ["false", "disable"],
+  ["0", "disable"],
+  ["no-verify", "require"],
+]);
 /** Debian and Alpine, Red Hat, SUSE, macOS. */
 const SYSTEM_BUNDLES = [
   "/etc/ssl/certs/ca-certificates.crt",
@@ -28,10 +37,17 @@ export class TlsSettingError extends Error {}
 
 // The comments keep the console's bundler from copying every file that a path could name.
 const exists = (path: string): boolean => existsSync(/* turbopackIgnore: true */ path);
-const read = (path: string): string => readFileSync(/* turbopackIgnore: true */ path, "utf8");
+const read = (path: string): string => decodeTextFile(readFileSync(/* turbopackIgnore: true */ path));
 const list = (path: string): string[] => readdirSync(/* turbopackIgnore: true */ path);
 
-/** The URL as passed to node-postgres. */
+/** The parameters of a URL. As in libpq and node-postgres, a repeated one has its last value. */
+export const parametersOf = (url: string): URLSearchParams =>
+  new URLSearchParams(Object.fromEntries(new URL(url).searchParams));
+
+export const negotiationOf = (url: string): "postgres" | "direct" =>
+  parametersOf(url).get("sslnegotiation") === "direct" ? "direct" : "postgres";
+
+/** The URL as passed to node-postgres, which would let any of these parameters replace the TLS options that it is given. */
 export function withoutTlsParameters(url: string): string {
   const at = url.indexOf("?");
   if (at === -1) return url;
@@ -44,21 +60,23 @@ export function withoutTlsParameters(url: string): string {
  * @throws TlsSettingError
  */
 export function tlsAttempts(url: string): TlsAttempt[] {
-  const { hostname, searchParams: parameters } = new URL(url);
+  const parameters = parametersOf(url);
   const mode = modeOf(parameters);
-  const isSocket = /^(\/|%2f)/i.test(parameters.get("host") ?? hostname);
+  const isSocket = /^(\/|%2f)/i.test(parameters.get("host") || new URL(url).hostname);
   if (mode === "disable" || isSocket) return [false];
   const secure = { ...verification(mode, parameters), ...clientCertificate(parameters) };
+  if (negotiationOf(url) === "direct") return [secure];
   if (mode === "allow") return [false, secure];
-  return mode === "prefer" && parameters.get("sslnegotiation") !== "direct" ? [secure, false] : [secure];
+  return mode === "prefer" ? [secure, false] : [secure];
 }
 
 /** `ssl=…` and `no-verify` are node-postgres's own spellings, which recorded URLs can contain. */
 function modeOf(parameters: URLSearchParams): string {
   const isSystem = parameters.get("sslrootcert") === "system";
-  const ssl = parameters.get("ssl") ?? "";
-  const bySsl = { true: "verify-full", 1: "verify-full", 0: "disable", false: "disable", "no-verify": "require" }[ssl];
-  const given = parameters.get("sslmode") ?? bySsl ?? (isSystem ? "verify-full" : "prefer");
+  const ssl = parameters.get("ssl");
+  const named = parameters.get("sslmode") ?? MODE_BY_SSL.get(ssl ?? "");
+  if (ssl && named === undefined) throw new TlsSettingError("ssl must be true or false; use sslmode for other modes");
+  const given = named ?? (isSystem ? "verify-full" : "prefer");
   const mode = given === "no-verify" ? "require" : given;
   if (!MODES.includes(mode)) throw new TlsSettingError(`sslmode must be one of ${MODES.join(", ")}`);
   // Anybody can get a publicly trusted certificate for some name, so without the name check it proves nothing.
