@@ -93,20 +93,28 @@ export const readAdministratorEnvironment = (): { email?: string | undefined; pa
 const DATABASE_URL = "REDOUBT_DATABASE_URL_";
 
 const LIBPQ_FILES = ["sslrootcert", "sslcert", "sslkey", "sslcrl"];
+/** The part before an omitted host, as in `postgresql://user@/name?host=/run/postgresql`. */
+const BEFORE_OMITTED_HOST = /^postgres(?:ql)?:\/\/(?:[^/?#]*@)?(?=(?::\d*)?\/)/;
 
 /**
  * Servers see neither the shell's variables nor its working directory. So libpq's variables fill in what the URL omits, and
  * file names become absolute. A malformed URL is left for its validation to refuse.
  */
 function selfContained(given: string): string {
-  if (!URL.canParse(given)) return given;
-  const url = new URL(given);
-  const { PGUSER = "", PGPASSWORD = "", PGPORT = "" } = process.env;
-  url.username ||= encodeURIComponent(PGUSER);
+  // A URL without a host cannot hold a user, a password or a port. A `host` parameter takes precedence over this name.
+  const withHost = given.replace(BEFORE_OMITTED_HOST, "$&localhost");
+  if (!URL.canParse(withHost)) return given;
+  const url = new URL(withHost);
+  const { PGUSER, USER = "", PGPASSWORD = "", PGPORT = "" } = process.env;
+  url.username ||= encodeURIComponent(PGUSER || USER);
   url.password ||= encodeURIComponent(PGPASSWORD);
   url.port ||= PGPORT;
-  for (const name of ["sslmode", "options", ...LIBPQ_FILES]) {
-    const value = url.searchParams.get(name) ?? process.env[`PG${name.toUpperCase()}`];
+  const names = ["options", ...LIBPQ_FILES];
+  if (withHost !== given) names.push("host");
+  // `ssl=true` is another spelling of an sslmode.
+  if (!url.searchParams.has("ssl")) names.push("sslmode");
+  for (const name of names) {
+    const value = url.searchParams.getAll(name).at(-1) ?? process.env[`PG${name.toUpperCase()}`];
     if (value) url.searchParams.set(name, LIBPQ_FILES.includes(name) && value !== "system" ? resolve(value) : value);
   }
   return url.href;

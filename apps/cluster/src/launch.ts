@@ -11,7 +11,7 @@ import { resolve } from "node:path";
 import { shellWord } from "@redoubt/shared";
 import type { BackupRequest } from "./backup/commands.ts";
 import { withProgress } from "./backup/progress.ts";
-import { readAdministratorEnvironment, readDatabaseEnvironment } from "./env.ts";
+import { dropPostgresEnvironment, readAdministratorEnvironment, readDatabaseEnvironment } from "./env.ts";
 import { runsThisBuild } from "./launch/build.ts";
 import { checkPorts } from "./launch/check-ports.ts";
 import { DATA_FORMAT, migrationsOf } from "./launch/data-format.ts";
@@ -45,6 +45,8 @@ const say = (line: string): void => void process.stderr.write(`${line}\n`);
 async function up(request: Request, interrupted: AbortSignal): Promise<unknown> {
   const data = resolve(request.data);
   const options = checkOptions({ ...request.options, data });
+  const databases = readDatabaseEnvironment();
+  dropPostgresEnvironment();
   if (existsSync(dataLayout(data).restoreMarker))
     throw new RefusedError(
       `the restore into ${data} has not finished; if it was interrupted, run redoubt restore again`,
@@ -65,7 +67,7 @@ async function up(request: Request, interrupted: AbortSignal): Promise<unknown> 
         interrupted.throwIfAborted();
         checkRoom(data, isNew);
         if (!agent) await checkPorts(planned, isNew);
-        await settleDatabases(data, planned, isNew, readDatabaseEnvironment(), say);
+        await settleDatabases(data, planned, isNew, databases, say);
         await settlePostgres(data, planned, say, interrupted);
       }),
     );

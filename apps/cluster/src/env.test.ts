@@ -1,0 +1,28 @@
+import { afterEach, expect, test, vi } from "vitest";
+import { readDatabaseEnvironment } from "./env.ts";
+
+afterEach(() => vi.unstubAllEnvs());
+
+/** The URL that is saved for the servers, which see none of the shell's variables. */
+function saved(url: string, shell: Readonly<Record<string, string>>): string | undefined {
+  for (const name of Object.keys(process.env)) if (name.startsWith("PG")) vi.stubEnv(name, "");
+  for (const [name, value] of Object.entries({ USER: "operator", ...shell })) vi.stubEnv(name, value);
+  vi.stubEnv("REDOUBT_DATABASE_URL_AUTH", url);
+  return readDatabaseEnvironment().auth;
+}
+
+test.each<[string, Record<string, string>, string]>([
+  ["db.example/bank", {}, "operator@db.example/bank"],
+  [":secret@db.example/bank", { PGUSER: "one", PGHOST: "other.example" }, "one:secret@db.example/bank"],
+  [
+    "/bank?host=/run",
+    { PGUSER: "one", PGPASSWORD: "a/b", PGPORT: "5433" },
+    "one:a%2Fb@localhost:5433/bank?host=%2Frun",
+  ],
+  ["one:secret@/bank?host=/run", {}, "one:secret@localhost/bank?host=%2Frun"],
+  [":5433/bank", { PGHOST: "db.example" }, "operator@localhost:5433/bank?host=db.example"],
+  ["one@db.example/bank?ssl=true", { PGSSLMODE: "disable" }, "one@db.example/bank?ssl=true"],
+  ["one@db.example/bank?sslmode=disable&sslmode=require", {}, "one@db.example/bank?sslmode=require"],
+])("postgresql://%s with %j is saved complete", (given, shell, expected) => {
+  expect(saved(`postgresql://${given}`, shell)).toBe(`postgresql://${expected}`);
+});
