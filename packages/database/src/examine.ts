@@ -1,8 +1,9 @@
 /** Checks that an external database is usable, before anything relies on it. */
+import { unescape as decode } from "node:querystring";
 import type pg from "pg";
 import { connectClient } from "./connection.ts";
 import { schemaOf } from "./session.ts";
-import { TlsSettingError } from "./tls.ts";
+import { parametersOf, TlsSettingError } from "./tls.ts";
 
 export { repairAuditTimes } from "./manager/audit-times.ts";
 
@@ -16,10 +17,19 @@ export interface ExaminedDatabase {
   readonly content?: "new" | "ours" | "foreign";
 }
 
+/** Database and server of a URL, the same for its different spellings. */
+export function locationOf(url: string): string {
+  const { hostname, port, pathname } = new URL(url);
+  const parameters = parametersOf(url);
+  const host = parameters.get("host") || decode(hostname) || "localhost";
+  const server = host.startsWith("/") ? host : host.toLowerCase();
+  return `${decode(pathname.slice(1))} on ${server}:${parameters.get("port") || port || "5432"}`;
+}
+
 /** Server, database and user of a URL: never the password. */
 export function placeOf(url: string): string {
-  const { hostname, port, pathname, username } = new URL(url);
-  return `${decodeURIComponent(pathname.slice(1))} on ${hostname}:${port || "5432"}${username && ` as ${decodeURIComponent(username)}`}`;
+  const user = parametersOf(url).get("user") || decode(new URL(url).username);
+  return `${locationOf(url)}${user && ` as ${user}`}`;
 }
 
 export async function examineDatabase(url: string): Promise<ExaminedDatabase> {

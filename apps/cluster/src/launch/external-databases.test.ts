@@ -27,6 +27,22 @@ test("a wrong name, a wrong URL and a shared database are refused by name", () =
   );
 });
 
+test.each([
+  "postgres://one@DB.example:5432/bank",
+  "postgresql://one@db.example/%62ank",
+  "postgresql://one@localhost:1/bank?host=db.example&port=5432",
+])("%s is refused as the database of another name, given or saved", (auth) => {
+  const manager = "postgresql://one@db.example/bank";
+  expect(() => checkNames({ manager, auth }, NAMES)).toThrow("not that of manager");
+  expect(() => checkNames({ auth }, NAMES, { manager })).toThrow("not that of manager");
+  expect(() => checkNames({ auth }, NAMES, { auth: manager })).not.toThrow();
+});
+
+test("databases of one name behind different sockets are different", () => {
+  const url = "postgresql://one@localhost/bank?host=/run/";
+  expect(() => checkNames({ manager: `${url}one`, auth: `${url}two` }, NAMES)).not.toThrow();
+});
+
 test("an empty database is accepted; a refusal gives the reason but not the password", async ({ skip }) => {
   if (!postgres) return skip(MISSING);
   const fresh = await postgres.create("fresh");

@@ -3,7 +3,7 @@
  * database; rows are never moved automatically.
  */
 import { mkdirSync } from "node:fs";
-import { examineDatabase, placeOf, repairAuditTimes } from "@redoubt/database/examine";
+import { examineDatabase, locationOf, placeOf, repairAuditTimes } from "@redoubt/database/examine";
 import { z } from "zod";
 import { RefusedError, UsageError } from "../runtime/command-errors.ts";
 import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";
@@ -18,19 +18,21 @@ const expected = (name: string, what: string): string => `--database ${name}: ${
 /**
  * Throws UsageError naming every one that cannot be right.
  * @param names of the databases that the cluster has
+ * @param saved the URLs of an earlier start
  */
-export function checkNames(given: ExternalDatabases, names: readonly string[]): void {
+export function checkNames(given: ExternalDatabases, names: readonly string[], saved: ExternalDatabases = {}): void {
   const wrong: string[] = [];
   const places = new Map<string, string>();
+  for (const [name, url] of Object.entries(saved))
+    if (names.includes(name) && given[name] === undefined) places.set(locationOf(url), name);
   for (const [name, url] of Object.entries(given)) {
     if (!names.includes(name)) wrong.push(expected(name, `one of ${names.join(", ")} expected`));
     else if (!urlSchema.safeParse(url).success || new URL(url).pathname.length < 2)
       wrong.push(expected(name, "a URL such as postgresql://user:password@host:5432/database expected"));
     else {
-      const { host, pathname } = new URL(url);
-      const other = places.get(host + pathname);
+      const other = places.get(locationOf(url));
       if (other !== undefined) wrong.push(expected(name, `a database of its own expected, not that of ${other}`));
-      places.set(host + pathname, name);
+      places.set(locationOf(url), name);
     }
   }
   if (wrong.length > 0) throw new UsageError(wrong.join("; "));
@@ -67,6 +69,7 @@ export async function settleDatabases(
   checkNames(
     given,
     databasesOf(cluster).map(({ name }) => name),
+    isNew ? {} : recorded,
   );
   const moved = Object.keys(given).find((name) => !isNew && recorded[name] === undefined);
   if (moved !== undefined)
