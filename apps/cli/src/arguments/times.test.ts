@@ -6,6 +6,18 @@ test("a date alone is that whole day in UTC", () => {
   expect(readEndTime("2026-12-25")).toBe("2026-12-26T00:00:00.000Z");
 });
 
+test("a date with Z is midnight, at either end of a range", () => {
+  expect([readTime("2026-12-25Z"), readEndTime("2026-12-25Z")]).toEqual(Array(2).fill("2026-12-25T00:00:00.000Z"));
+});
+
+test("a range can end on the last day of the year 9999", () => {
+  expect(readEndTime("9999-12-31")).toBe("9999-12-31T23:59:59.999Z");
+});
+
+test("date pads a day of one digit with a space", () => {
+  expect(readTime("Sat Dec  5 12:00:00 UTC 2026")).toBe("2026-12-05T12:00:00.000Z");
+});
+
 test.each([
   "2026-12-25T12:00Z",
   "2026-12-25T12:00:00.000Z",
@@ -16,6 +28,9 @@ test.each([
   "2026/12/25 12:00 UTC",
   "Fri, 25 Dec 2026 13:00:00 +0100",
   "Fri Dec 25 2026 13:00:00 GMT+0100",
+  "Fri Dec 25 2026 13:00:00 GMT+0100 (Central European Standard Time)",
+  "Fri Dec 25 12:00:00 UTC 2026",
+  "Fri Dec 25 13:00:00 2026 +0100",
 ])("%s is noon in UTC", (text) => {
   expect([readTime(text), readEndTime(text)]).toEqual(Array(2).fill("2026-12-25T12:00:00.000Z"));
 });
@@ -25,6 +40,8 @@ test.each([
   "01-02-2026 12:00Z",
   "01.02.26 12:00+01:00",
   "1Z",
+  "Fri Dec 25 12:00:00 2026",
+  "Fri Dec 25 12:00:00 CST 2026",
   "2026-12-25T12:00",
   "2026-02-30",
   "2026-02-30T12:00Z",

@@ -2,10 +2,14 @@
 import { InvalidArgumentError } from "commander";
 
 const DAY_MS = 86_400_000;
+/** The last time with a four-digit year; the manager refuses later ones. */
+const LATEST = Date.parse("9999-12-31T23:59:59.999Z");
 const DATE = /^(\d{4})[-/](\d\d)[-/](\d\d)(?:[T ](.+))?$/i;
 const MONTHS = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"];
 /** As `date -R`, mail headers and JavaScript's `Date` print it. */
 const NAMED_MONTH = /^(?:[a-z]{3},? )?(?:(\d\d?) ([a-z]{3})[a-z]*|([a-z]{3})[a-z]* (\d\d?)),? (\d{4}) (.+)$/i;
+/** As `date` and `git log` print it, with the time before the year. */
+const YEAR_LAST = /^([a-z]{3} [a-z]{3} \d\d?) ([\d:]+)( [a-z]+)? (\d{4})( [+-]\d{4})?$/i;
 const CLOCK = /^(\d\d?):(\d\d)(?::(\d\d)(?:[.,](\d{1,9}))?)? ?(?:Z|UTC|GMT|(?:UTC|GMT)?([+-]\d\d)(?::?(\d\d))?)$/i;
 
 interface Parsed {
@@ -19,11 +23,11 @@ export const readTime = (text: string): string => new Date(parseTime(text).at).t
 /** For the end of a range: a date alone includes that whole day. */
 export function readEndTime(text: string): string {
   const { at, isWholeDay } = parseTime(text);
-  return new Date(isWholeDay ? at + DAY_MS : at).toISOString();
+  return new Date(Math.min(isWholeDay ? at + DAY_MS : at, LATEST)).toISOString();
 }
 
 function parseTime(text: string): Parsed {
-  const [, year, month, day, clock] = DATE.exec(withNumericMonth(text.trim())) ?? [];
+  const [, year, month, day, clock] = DATE.exec(withNumericMonth(withClockLast(text))) ?? [];
   const date = `${year}-${month}-${day}`;
   const midnight = Date.parse(`${date}T00:00:00Z`);
   // Date.parse turns 30 February into 2 March.
@@ -34,6 +38,16 @@ function parseTime(text: string): Parsed {
       "expected a date such as 2026-03-01, or a time with its zone such as 2026-03-01T12:00Z",
     );
   return { at: midnight + sinceMidnight, isWholeDay: clock === undefined };
+}
+
+/** Also drops the zone's name that JavaScript appends in brackets. A date followed by `Z` is midnight in UTC. */
+function withClockLast(text: string): string {
+  return text
+    .trim()
+    .replace(/\s+/g, " ")
+    .replace(/(?<=[+-]\d{4}) \(.*\)$/, "")
+    .replace(/^([\d/-]{10}) ?Z$/i, "$1 00:00Z")
+    .replace(YEAR_LAST, "$1 $4 $2$3$5");
 }
 
 function withNumericMonth(text: string): string {
