@@ -11,7 +11,7 @@ const TEXT_LENGTH_MAX = 200;
 /**
  * The address without port, brackets or zone; undefined if the text is not an address. An IPv4-mapped address becomes its IPv4
  * address, and IPv6 is written as RFC 5952 recommends. Without brackets, a last group is a port only if it cannot be part of the
- * address.
+ * address, or if it follows a complete IPv4-mapped address.
  */
 export function parseIpAddress(text: string): string | undefined {
   const trimmed = text.trim().toLowerCase();
@@ -19,7 +19,10 @@ export function parseIpAddress(text: string): string | undefined {
   if (trimmed.length > TEXT_LENGTH_MAX) return undefined;
   const withoutPort = trimmed.replace(PORT, "");
   if (withoutPort.startsWith("[") && withoutPort.endsWith("]")) return parseBare(withoutPort.slice(1, -1));
-  return parseBare(trimmed) ?? parseBare(withoutPort);
+  const host = parseBare(withoutPort);
+  // No host is in 0.0.0.0/8, and `::ffff:0:…` starts an IPv4-translated address.
+  const isIpv4Host = host !== undefined && IPV4.test(host) && !host.startsWith("0.");
+  return isIpv4Host ? host : (parseBare(trimmed) ?? host);
 }
 
 function parseBare(text: string): string | undefined {
