@@ -1,7 +1,7 @@
 import { migrateDeploy, migrationsDirectory, openMasterStore } from "@redoubt/database";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { type DebianPostgres, startDebianPostgres } from "../adapters/testing/debian-postgres.ts";
-import { checkAnswers, checkNames } from "./external-databases.ts";
+import { checkAnswers, checkNames, checkReplacements } from "./external-databases.ts";
 
 const SLOW_START_MS = 120_000;
 const MISSING = "Debian's PostgreSQL is not installed (apt install postgresql)";
@@ -63,6 +63,23 @@ test("an empty database is accepted; a refusal gives the reason but not the pass
     expect(await answer).toContain(fault);
     expect(await answer).not.toMatch(/%3A|b%2Fc/);
   }
+  return undefined;
+});
+
+test("an empty database cannot replace one that holds the cluster's users", async ({ skip }) => {
+  if (!postgres) return skip(MISSING);
+  const [used, empty, unused] = [
+    await postgres.create("used"),
+    await postgres.create("typo"),
+    await postgres.create("unused"),
+  ];
+  await migrateDeploy(used, migrationsDirectory("auth"));
+  await expect(checkReplacements({ auth: empty }, { auth: used })).rejects.toThrow(
+    /is empty, but .* data is in used on/,
+  );
+  await expect(checkReplacements({ auth: used }, { auth: empty })).resolves.toBeUndefined();
+  await expect(checkReplacements({ auth: empty }, { auth: unused })).resolves.toBeUndefined();
+  await expect(checkReplacements({ "master-1": empty }, { "master-1": used })).resolves.toBeUndefined();
   return undefined;
 });
 

@@ -51,6 +51,23 @@ export async function checkAnswers(given: ExternalDatabases, content: "new" | "o
   if (faults.flat().length > 0) throw new RefusedError(faults.flat().join("; "));
 }
 
+/**
+ * Throws RefusedError if an empty database would replace the manager's or the users' data, as a mistyped URL would. An empty
+ * master's database is allowed, because that master copies the rows of another.
+ */
+export async function checkReplacements(given: ExternalDatabases, saved: ExternalDatabases): Promise<void> {
+  const isEmpty = async (url: string): Promise<boolean> => (await examineDatabase(url)).content === "new";
+  for (const name of ["manager", "auth"]) {
+    const [url, before] = [given[name], saved[name]];
+    if (url === undefined || before === undefined || locationOf(url) === locationOf(before)) continue;
+    if ((await isEmpty(url)) && !(await isEmpty(before)))
+      throw new RefusedError(
+        `the database ${name} (${placeOf(url)}) is empty, but this cluster's data is in ${locationOf(before)}; ` +
+          "correct the URL, or run redoubt backup and pass the URL to redoubt restore",
+      );
+  }
+}
+
 export function recordDatabases(data: string, databases: ExternalDatabases): void {
   if (Object.keys(databases).length === 0) return;
   mkdirSync(dataLayout(data).secrets, { recursive: true, mode: 0o700 });
@@ -81,6 +98,7 @@ export async function settleDatabases(
     );
   const databases = { ...recorded, ...given };
   await checkAnswers(databases, isNew ? "new" : "ours");
+  if (!isNew) await checkReplacements(given, recorded);
   recordDatabases(data, databases);
   const repaired = databases.manager === undefined || isNew ? 0 : await repairAuditTimes(databases.manager);
   if (repaired > 0) report(`corrected ${repaired} audit entries that were stored shifted by the database's time zone`);
