@@ -72,6 +72,26 @@ async function startPeers({ found, missing }) {
     }
 }
 
+/**
+ * Loads the systems in short turns until each is warm. A cluster that is idle for 30 s releases memory, and is slow again afterwards.
+ * @param {{ workload: string, options: object }} load
+ */
+async function warmUp(load) {
+  // Code that runs once per batch gets hot only with few callers.
+  const counts = new Set([mostCallers, Math.min(...callers)]);
+  const requests = Object.fromEntries(session.names.filter(isCluster).map((name) => [name, 0]));
+  const isCold = () => Object.values(requests).some((count) => count < options.clusterWarmUpRequests);
+  let turns = 0;
+  do {
+    for (const name of session.names.filter((each) => turns === 0 || isCluster(each)))
+      for (const count of counts) {
+        const result = await session.load(name, { ...load, callers: count, seconds: warmUpSeconds });
+        if (isCluster(name)) requests[name] = (requests[name] ?? 0) + result.requests;
+      }
+    turns += 1;
+  } while (turns * warmUpSeconds < clusterWarmUpSeconds || isCold());
+}
+
 /** @param {Peers} peers */
 async function measureTransfers(peers) {
   await session.start("transfer", BANK, startsOf(options.only));
@@ -82,15 +102,7 @@ async function measureTransfers(peers) {
     });
   await startPeers(peers);
   const load = { workload: "transfer", options: { customers: CUSTOMERS } };
-  for (const name of session.names) {
-    const { requests } = await session.load(name, { ...load, callers: mostCallers, seconds: warmUpOf(name) });
-    // On a slow machine, that time is too short to compile a cluster's code.
-    const rest = { ...load.options, requests: options.clusterWarmUpRequests - requests };
-    if (isCluster(name)) await session.load(name, { ...load, options: rest, callers: mostCallers, seconds: 0 });
-    // Code that runs once per batch gets hot only with few callers.
-    const fewest = Math.min(...callers);
-    if (fewest < mostCallers) await session.load(name, { ...load, callers: fewest, seconds: warmUpOf(name) });
-  }
+  await warmUp(load);
   const loads = Object.fromEntries(callers.map((count) => [count, { ...load, callers: count, seconds }]));
   const runs = await session.measure("transfer", loads, rounds);
   for (const name of session.names) {
