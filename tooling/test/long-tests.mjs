@@ -3,10 +3,18 @@
 /** Each bundles and tries every mutant of an example. */
 export const ATTACK_TESTS = ["examples/bank/attack.test.ts", "examples/conduit/attack.test.ts"];
 
-/** Each takes more than half a minute. */
+/** Each takes a quarter of a minute or more. */
 export const SLOW_UNIT_TESTS = [
   "apps/cluster/src/adapters/postgres/start-postgres.test.ts",
+  "apps/cluster/src/applications/bundle-application.test.ts",
+  "apps/cluster/src/state-master/database/metadata-retention.test.ts",
+  "packages/database/src/master/retention.test.ts",
   "packages/simulator/src/broken-cores.test.ts",
   "packages/simulator/src/lost-disks.test.ts",
+  "packages/simulator/src/scenario.test.ts",
   "packages/simulator/src/shapes.test.ts",
+  "packages/simulator/src/worlds/attacks/first-lie.test.ts",
+  "packages/simulator/src/worlds/outages/one-down.test.ts",
+  "packages/simulator/src/worlds/rival-creations.test.ts",
+  "packages/simulator/src/worlds/worlds.test.ts",
 ];
