@@ -37,31 +37,33 @@ const USAGE = `npm run bench -- [--quick] [--only redoubt,plain,postgres,bare] [
 const WHOLE = /^\d{1,6}$/;
 const DECIMAL = /^\d{1,6}(\.\d{1,6})?$/;
 const SYSTEMS = ["redoubt", "plain", "postgres", "bare"];
+/** @satisfies {Record<string, import("./flags.mjs").Flag>} */
+const FLAGS = {
+  data: { type: "string", default: "" },
+  "port-base": { type: "string", default: "" },
+  quick: { type: "boolean", default: false },
+  only: { type: "string", default: "" },
+  peers: { type: "boolean", default: false },
+  restate: { type: "boolean", default: false },
+  against: { type: "string", default: "" },
+  callers: { type: "string", default: "1,10,100" },
+  work: { type: "string", default: "1,10" },
+  "work-callers": { type: "string", default: "10" },
+  seconds: { type: "string", default: "" },
+  rounds: { type: "string", default: "3" },
+  profile: { type: "string", default: "optimized" },
+  keep: { type: "string", default: "" },
+  compare: { type: "string", default: "" },
+  idle: { type: "boolean", default: false },
+  growth: { type: "boolean", default: false },
+  paper: { type: "boolean", default: false },
+  out: { type: "string", default: "" },
+  requests: { type: "string", default: "" },
+  json: { type: "boolean", default: false },
+};
 
 export function readOptions() {
-  const { flags, refuse } = readFlags("bench", USAGE, {
-    data: { type: "string", default: "" },
-    "port-base": { type: "string", default: "" },
-    quick: { type: "boolean", default: false },
-    only: { type: "string", default: "" },
-    peers: { type: "boolean", default: false },
-    restate: { type: "boolean", default: false },
-    against: { type: "string", default: "" },
-    callers: { type: "string", default: "1,10,100" },
-    work: { type: "string", default: "1,10" },
-    "work-callers": { type: "string", default: "10" },
-    seconds: { type: "string", default: "" },
-    rounds: { type: "string", default: "3" },
-    profile: { type: "string", default: "optimized" },
-    keep: { type: "string", default: "" },
-    compare: { type: "string", default: "" },
-    idle: { type: "boolean", default: false },
-    growth: { type: "boolean", default: false },
-    paper: { type: "boolean", default: false },
-    out: { type: "string", default: "" },
-    requests: { type: "string", default: "" },
-    json: { type: "boolean", default: false },
-  });
+  const { flags, refuse } = readFlags("bench", USAGE, FLAGS);
 
   /** @param {string} flag @param {string} text @param {RegExp} pattern @param {number} most @returns {number[]} */
   const numbers = (flag, text, pattern, most) =>

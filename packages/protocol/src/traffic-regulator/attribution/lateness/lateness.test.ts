@@ -81,18 +81,15 @@ function failEverywhere(stage: Stage, reason: "timeout" | "cpu") {
 test.each([
   ["with room", idling],
   ["without", starving],
-])(
-  "a request that hangs wherever it runs is rejected without a block or signature, on machines %s",
-  (_, processor) => {
-    const stage = new Stage();
-    stage.processor = processor;
-    const request = failEverywhere(stage, "timeout");
-    expect(stage.status(request.exchange)).toBe(403);
-    expect(stage.factsOf("quarantined")).toMatchObject([{ evidence: { blamed: true, spared: true } }]);
-    expect([...stage.factsOf("hostBlocked"), ...stage.factsOf("signatureLearned")]).toEqual([]);
-    expect(stage.core.isBlocked({ principal: "alice" })).toBe(false);
-  },
-);
+])("a request that hangs wherever it runs is rejected without a block or signature, on machines %s", (_, processor) => {
+  const stage = new Stage();
+  stage.processor = processor;
+  const request = failEverywhere(stage, "timeout");
+  expect(stage.status(request.exchange)).toBe(403);
+  expect(stage.factsOf("quarantined")).toMatchObject([{ evidence: { blamed: true, spared: true } }]);
+  expect([...stage.factsOf("hostBlocked"), ...stage.factsOf("signatureLearned")]).toEqual([]);
+  expect(stage.core.isBlocked({ principal: "alice" })).toBe(false);
+});
 
 test("a request that uses up its CPU time, alone on machines with spare CPU, is malformed", () => {
   const stage = new Stage();
