@@ -155,7 +155,7 @@ export const usualParts = [
   { name: "set-up", limitMs: 8 * minuteMs, run: runSetUp },
   { name: "check", limitMs: 3 * minuteMs, run: () => runSteps(undefined) },
   { name: "unit", limitMs: 15 * minuteMs, run: (limitMs) => runVitest({ args: [], limitMs }) },
-  { name: "simulate", limitMs: 5 * minuteMs, run: simulation(100, 1) },
+  { name: "simulate", limitMs: 5 * minuteMs, run: simulation(200, 1) },
   { name: "cluster", limitMs: 7 * minuteMs, run: clusterTests("e2e/cluster/suites/cluster.e2e.mjs", "cluster") },
   { name: "recovery", limitMs: 5 * minuteMs, run: clusterTests("e2e/cluster/suites/recovery.e2e.mjs", "recovery") },
   { name: "conduit", limitMs: 4 * minuteMs, run: clusterTests("e2e/conduit/conduit.e2e.mjs", "conduit") },
@@ -249,5 +249,5 @@ export const furtherParts = [
   },
   { name: "busy", limitMs: 12 * minuteMs, run: clusterTests("e2e/cluster/suites/busy.e2e.mjs", "busy") },
   { name: "torture-more", limitMs: 25 * minuteMs, run: tortureCycles(100) },
-  { name: "simulate-more", limitMs: 60 * minuteMs, run: simulation(3000, 101) },
+  { name: "simulate-more", limitMs: 60 * minuteMs, run: simulation(3000, 1001) },
 ];
