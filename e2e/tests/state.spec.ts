@@ -41,7 +41,7 @@ async function seeEveryHop(page: Page, requestId: string, server: string): Promi
   await expect(page.getByRole("region", { name: /^Version \d/ }).getByTitle(requestId)).toBeVisible();
 }
 
-test("a new version is found by object, request and server, with its trace and equal C1 on three replicas", async ({
+test("@long a new version is found by object, request and server, with its trace and equal C1 on three replicas", async ({
   page,
   run,
 }) => {

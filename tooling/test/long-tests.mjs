@@ -7,14 +7,18 @@ export const ATTACK_TESTS = ["examples/bank/attack.test.ts", "examples/conduit/a
 export const SLOW_UNIT_TESTS = [
   "apps/cluster/src/adapters/postgres/start-postgres.test.ts",
   "apps/cluster/src/applications/bundle-application.test.ts",
+  "apps/cluster/src/launch/prepare.test.ts",
   "apps/cluster/src/state-master/database/metadata-retention.test.ts",
   "packages/database/src/master/retention.test.ts",
+  "packages/protocol/src/testing/test-network.test.ts",
   "packages/simulator/src/broken-cores.test.ts",
   "packages/simulator/src/lost-disks.test.ts",
   "packages/simulator/src/scenario.test.ts",
   "packages/simulator/src/shapes.test.ts",
+  "packages/simulator/src/versions.test.ts",
   "packages/simulator/src/worlds/attacks/first-lie.test.ts",
   "packages/simulator/src/worlds/outages/one-down.test.ts",
   "packages/simulator/src/worlds/rival-creations.test.ts",
   "packages/simulator/src/worlds/worlds.test.ts",
+  "tooling/docs/reference/pages.test.ts",
 ];

@@ -4,9 +4,9 @@
  */
 import { join } from "node:path";
 import { startPostgres } from "./start-postgres.ts";
-import { makeTestFolder, removeTestFolder } from "./test-folders.ts";
+import { makeFastTestFolder, removeTestFolder } from "./test-folders.ts";
 
-const directory = await makeTestFolder();
+const directory = await makeFastTestFolder();
 const postgres = await startPostgres({ dataDirectory: join(directory, "postgres"), port: 0, databases: [] });
 process.stdin.resume().once("close", async () => {
   await postgres.stop();

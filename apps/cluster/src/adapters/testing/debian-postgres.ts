@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import pg from "pg";
 import { freePort } from "../postgres/instance-probe.ts";
-import { makeTestFolder, removeTestFolder } from "../postgres/test-folders.ts";
+import { makeFastTestFolder, removeTestFolder } from "../postgres/test-folders.ts";
 import { postgresUserIds } from "../postgres/unprivileged-user.ts";
 
 const run = promisify(execFile);
@@ -50,7 +50,7 @@ export async function startDebianPostgres({
 }: DebianPostgresOptions = {}): Promise<DebianPostgres | undefined> {
   const bin = programs();
   if (bin === undefined) return undefined;
-  const folder = await makeTestFolder();
+  const folder = await makeFastTestFolder();
   const ids = await postgresUserIds();
   const [data, passwordFile] = [join(folder, "data"), join(folder, "password")];
   await mkdir(data, { mode: 0o700 });

@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { createLogger } from "../../adapters/logging/index.ts";
 import { startPostgres } from "../../adapters/postgres/index.ts";
-import { makeTestFolder, removeTestFolder } from "../../adapters/postgres/test-folders.ts";
+import { makeFastTestFolder, removeTestFolder } from "../../adapters/postgres/test-folders.ts";
 import { Incidents } from "../alerts/incidents.ts";
 import { ManagerDatabase } from "../storage/database.ts";
 import { ManagerFeed } from "../storage/feed.ts";
@@ -24,7 +24,7 @@ export interface TestDatabase {
 export const quietLog = createLogger({ name: "test", level: "error" });
 
 export async function startTestDatabase(): Promise<TestDatabase> {
-  const folder = await makeTestFolder();
+  const folder = await makeFastTestFolder();
   const postgres = await startPostgres({ dataDirectory: join(folder, "pg"), port: 0, databases: ["redoubt"] });
   const layout = { run: join(folder, "run"), postgres: () => join(folder, "pg") };
   const url = postgres.url("redoubt");

@@ -3,7 +3,7 @@ import { type MasterStore, migrateDeploy, migrationsDirectory, openMasterStore }
 import pino from "pino";
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from "vitest";
 import { type RunningPostgres, startPostgres } from "../../adapters/postgres/index.ts";
-import { makeTestFolder, removeTestFolder } from "../../adapters/postgres/test-folders.ts";
+import { makeFastTestFolder, removeTestFolder } from "../../adapters/postgres/test-folders.ts";
 import {
   FIRST_AT,
   History,
@@ -37,7 +37,7 @@ const closers: (() => Promise<void> | void)[] = [];
 const opened: MasterMetadata[] = [];
 
 beforeAll(async () => {
-  folder = await makeTestFolder();
+  folder = await makeFastTestFolder();
   postgres = await startPostgres({ dataDirectory: join(folder, "postgres"), port: 0, databases: names });
 }, timeoutMs);
 
