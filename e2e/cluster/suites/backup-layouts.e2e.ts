@@ -278,7 +278,7 @@ describe("schedules, spare servers and lost data", () => {
   test("rejuvenation leaves no spare replica or master on disk, also the second time", async () => {
     const spares = () =>
       namespace.shell(
-        "ls -d $DATA/nodes/*/state-replica-[45] $DATA/nodes/*/state-master-[23] $DATA/postgres/master-[23] || :",
+        "ls -d $DATA/nodes/*/state-replica-[45] $DATA/nodes/*/state-master-[45] $DATA/postgres/master-[45] || :",
         {
           DATA: data,
         },
@@ -289,12 +289,12 @@ describe("schedules, spare servers and lost data", () => {
       await rejuvenated;
       await soon("no spare replicas", async () => (await spares()) === "");
     }
-    await redoubt("degree", "apply", "state-master", "--count", "3");
+    await redoubt("degree", "apply", "state-master", "--count", "5");
     await soon("the new masters' databases in a backup", async () => {
       const { file } = await redoubt("backup", join(root.data, `${randomUUID()}.backup`));
-      return (await redoubt("backup", "verify", file)).databases.includes("master-3");
+      return (await redoubt("backup", "verify", file)).databases.includes("master-5");
     });
-    await redoubt("degree", "apply", "state-master", "--count", "1");
+    await redoubt("degree", "apply", "state-master", "--count", "3");
     await soon("no spare masters", async () => (await spares()) === "");
     await expectExactState();
   });
