@@ -105,6 +105,8 @@ const aboutTrouble: Readonly<Record<string, Task>> = {
   async "confirm an attack"(operator) {
     await operator.open("Quarantine");
     await operator.click(operator.row("Quarantine", "tessa").getByRole("link"));
+    // The list has a filter that is also called Reason.
+    await expect(operator.page.getByRole("region", { name: "Verdict" })).toBeVisible();
     await operator.type("Reason", "crafted metadata");
     await operator.press("Confirm attack");
     await expect(operator.page.getByText(/^Decided by/)).toBeVisible();
