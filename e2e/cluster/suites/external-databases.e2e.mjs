@@ -113,6 +113,8 @@ check("a backup through the pooler leaves no lock, and restores onto bundled dat
   assert.deepEqual(await postgres.query("SELECT objid FROM pg_locks WHERE locktype = 'advisory'"), []);
 
   place.data = join(place.data, "..", "restored");
+  // The start must find the build that the restore used, whichever one the suite prefers.
+  delete process.env.REDOUBT_POSTGRES;
   await command("restore", file, "--postgres", "npm");
   await start(place);
   assert.deepEqual(await balance(started.client, CUSTOMER), saved);
