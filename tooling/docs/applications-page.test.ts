@@ -146,3 +146,19 @@ test("DATA.md: the notes service bundles, adds, refuses, lists and deletes", BUN
   expect(await kit.run("clear", { topic: "shopping" })).toMatchObject(passed({ status: 200 }));
   expect(await kit.run("list", {})).toMatchObject(passed({ body: { notes: [], total: 0 } }));
 });
+
+test("the accounts example in USERS.md bundles, registers a user and checks the password", BUNDLING, async () => {
+  const accounts = filesOf("USERS.md");
+  expect(await bundlingProblems(accounts)).toEqual([]);
+  const kit = await kitOf(accounts);
+  const statusOf = async (operation: string, password: string) => {
+    const { outcome, reply } = await kit.run(operation, { email: "ada@example.org", password });
+    expect(outcome).toEqual({ pass: true });
+    return reply.status;
+  };
+  expect(await statusOf("login", "correct horse")).toBe(401);
+  expect(await statusOf("register", "correct horse")).toBe(200);
+  expect(await statusOf("register", "another horse")).toBe(409);
+  expect(await statusOf("login", "correct horse")).toBe(200);
+  expect(await statusOf("login", "another horse")).toBe(401);
+});
