@@ -31,6 +31,13 @@ export class Rebuild {
       const rebuilt = { ms: this.#ms, stateBytes: snapshotBytes, rows, rowBytes: bytes };
       this.#log.info(rebuilt, "rebuilt from the other masters; this master votes again");
     }
-    return { rebuildMs: this.#ms ?? 0, rebuildStateBytes: snapshotBytes, rebuildRows: rows, rebuildRowBytes: bytes };
+    const rebuilding = wasNeeded && this.#ms === undefined ? 1 : 0;
+    return {
+      rebuilding,
+      rebuildMs: this.#ms ?? 0,
+      rebuildStateBytes: snapshotBytes,
+      rebuildRows: rows,
+      rebuildRowBytes: bytes,
+    };
   }
 }

@@ -12,6 +12,7 @@ class Known {
   readonly sent: unknown[] = [];
   readonly drained = new Set<string>();
   readonly stopped = new Set<string>();
+  readonly rebuilding = new Set<string>();
   placed = 3;
   voters: string[] = namesOf("state-master", 3);
   seats = 3;
@@ -43,7 +44,11 @@ class Known {
           report: { state: this.stopped.has(server) ? "stopped" : "running" },
           health: {
             role: server === this.voters[0] ? "primary" : "backup",
-            counters: { votes: this.voters.includes(server) ? 1 : 0, seats: this.seats },
+            counters: {
+              votes: this.voters.includes(server) ? 1 : 0,
+              seats: this.seats,
+              rebuilding: this.rebuilding.has(server) ? 1 : 0,
+            },
           },
         })) as unknown as ReturnType<Registry["of"]>,
     },
@@ -67,6 +72,14 @@ describe("membership of state masters", () => {
     known.voters = masters;
     expect(await known.seating.waitsFor("state-master")).toBe("the masters are changing their membership");
     known.seats = 5;
+    expect(await known.seating.waitsFor("state-master")).toBeUndefined();
+  });
+
+  it("is not complete while a voter's database lacks rows", async () => {
+    const known = new Known();
+    known.rebuilding.add("state-master-3");
+    expect(await known.seating.waitsFor("state-master")).toBe("state-master-3 is copying the masters' database rows");
+    known.rebuilding.clear();
     expect(await known.seating.waitsFor("state-master")).toBeUndefined();
   });
 

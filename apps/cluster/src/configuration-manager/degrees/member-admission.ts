@@ -49,7 +49,8 @@ export class Seating {
   async waitsFor(component: ServerComponent): Promise<string | undefined> {
     if (component === "traffic-regulator") return this.#handOverRegulator() ?? this.#regulatorsWaitFor();
     if (!keepsState(component)) return undefined;
-    return component === "state-master" ? this.#mastersWaitFor() : this.#replicasWaitFor();
+    if (component === "state-master") return this.#mastersWaitFor() ?? this.#databasesWaitFor();
+    return this.#replicasWaitFor();
   }
 
   /** Called periodically. Each message moves the masters' leader one step towards the desired set of voters. */
@@ -103,6 +104,16 @@ export class Seating {
     const primary = masters.find(({ health }) => health?.role === "primary");
     if (!primary) return "the masters are electing a primary";
     return primary.health?.counters.seats === staying.size ? undefined : "the masters are changing their membership";
+  }
+
+  /** A new master can vote before its database has started, and then stops voting until it has copied the rows. */
+  #databasesWaitFor(): string | undefined {
+    const staying = this.#staying("state-master");
+    const copying = this.#parts.registry
+      .of("state-master")
+      .filter(({ server, health }) => staying.includes(server) && health?.counters.rebuilding === 1)
+      .map(({ server }) => server);
+    return copying.length === 0 ? undefined : `${copying.join(", ")} is copying the masters' database rows`;
   }
 
   async #replicasWaitFor(): Promise<string | undefined> {
