@@ -1,4 +1,4 @@
-/** How connections close, what they may buffer, and what clients are told when the transport fails. */
+/** How connections close, what they may buffer, and which errors clients get when the transport fails. */
 import { type AddressInfo, connect, createServer, type Server } from "node:net";
 import { createClient } from "@redoubt/client";
 import { afterEach, expect, test } from "vitest";
