@@ -73,6 +73,8 @@ export interface DataPort {
 export interface ApplicationPort {
   /** Content address of the bundle: what tickets name. */
   readonly version: string;
+  /** It is loaded only for dry runs, and may never be deployed. */
+  readonly isCandidate?: boolean;
   /** Objects an operation with this input (canonical JSON text) may touch, each once. The error says which field is wrong. */
   evaluateAccess(operation: string, inputText: string, ticket?: TicketFacts): Result<readonly DeclaredAccess[], string>;
   /** Needed by operations that declare a prefix. */

@@ -7,6 +7,9 @@ import type { ApplicationPort } from "./application-port.ts";
 
 export class Applications<Version extends ApplicationPort = ApplicationPort> {
   readonly #byVersion = new Map<string, Version>();
+  /** Loaded only for dry runs. They have no say about the objects and operations of deployed versions. */
+  readonly #candidates = new Map<string, Version>();
+  #newestCandidate: Version | undefined;
 
   /** The initial version. */
   readonly first: Version;
@@ -19,16 +22,17 @@ export class Applications<Version extends ApplicationPort = ApplicationPort> {
   /** Returns false if the version was already loaded. */
   add(application: Version): boolean {
     if (this.#byVersion.has(application.version)) return false;
-    this.#byVersion.set(application.version, application);
+    if (application.isCandidate) this.#newestCandidate = application;
+    (application.isCandidate ? this.#candidates : this.#byVersion).set(application.version, application);
     return true;
   }
 
   /** Undefined if the version is not loaded (yet). Accepts any string from a ticket. */
   of(version: string): Version | undefined {
-    return this.#byVersion.get(version);
+    return this.#byVersion.get(version) ?? this.#candidates.get(version);
   }
 
-  /** True if any loaded version declares the operation read-only. */
+  /** True if any deployed version declares the operation read-only. */
   isReadOnly(operation: string): boolean {
     return [...this.#byVersion.values()].some((application) => application.isReadOnly(operation));
   }
@@ -42,6 +46,6 @@ export class Applications<Version extends ApplicationPort = ApplicationPort> {
       const cluster = application.clusterOf(object);
       if (cluster !== undefined) return cluster;
     }
-    return undefined;
+    return this.#newestCandidate?.clusterOf(object);
   }
 }

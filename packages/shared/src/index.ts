@@ -19,6 +19,7 @@ export * from "./encoding/json-nesting.ts";
 export * from "./limits.ts";
 export * from "./messages/acceptance-test-server.ts";
 export * from "./messages/configuration-manager.ts";
+export * from "./messages/dry-run.ts";
 export * from "./messages/execution-server.ts";
 export * from "./messages/review.ts";
 export * from "./messages/state-master.ts";

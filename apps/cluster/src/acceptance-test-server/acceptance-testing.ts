@@ -14,7 +14,7 @@ import {
   recordOfStored,
 } from "@redoubt/application";
 import type { AcceptanceTestEffect, AcceptanceTestedInput } from "@redoubt/protocol";
-import type { ChangeRecord, Decision, Verdict } from "@redoubt/shared";
+import { type ChangeRecord, type Decision, isDryRunId, type Verdict } from "@redoubt/shared";
 import { type LoadedApplication, sha256 } from "../applications/load-application.ts";
 import { LARGE_INPUT_LENGTH, parseInput } from "../applications/parsed-inputs.ts";
 import type { ServedApplications } from "../server-base/served-applications.ts";
@@ -76,6 +76,7 @@ export function createAcceptanceTesting(
         answer(effect.test, { kind: "fail", check: "malformed", detail: "reply or state is not JSON" });
       else if (worker && record) worker.test(effect.test, record, isLarge(effect) ? effect.input : undefined);
       else answer(effect.test, { kind: "unable", detail: "this version of the application is not loaded" });
+      if (isDryRunId(effect.requestId)) return;
       const leak = record && contract && watchReply(contract, replies, effect, record);
       if (leak) onPartedLeak(effect, leak);
     },

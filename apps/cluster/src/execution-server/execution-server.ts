@@ -16,6 +16,7 @@ import {
   type AnyMessage,
   assert,
   type Confinement,
+  isDryRunId,
   type RequestId,
   type ServerName,
   type ToExecutionServer,
@@ -101,7 +102,8 @@ export async function runExecutionServer(
         if (!effect) return;
         const finished = finishedInput(contractOf(effect), effect, output);
         const { reply, reads, writes } = finished;
-        limits.check(effect.operation, { input: effect.input, reply: reply.body, writes }, reads.length);
+        if (!isDryRunId(effect.requestId))
+          limits.check(effect.operation, { input: effect.input, reply: reply.body, writes }, reads.length);
         driver.input(seams.finished(effect, finished));
       },
       onFailed: (execution, reason, detail, alsoInside) => {
@@ -110,7 +112,8 @@ export async function runExecutionServer(
         running.delete(execution);
         driver.input({ kind: "failed", execution, reason, detail, alsoInside: requestsOf(running, alsoInside) });
       },
-      onAttempt: (attempt) => attempts.note(attempt),
+      onAttempt: (attempt) =>
+        isDryRunId(attempt.requestId ?? "") ? written.violated(attempt) : attempts.note(attempt),
       onOutput: (output) => written.write(output),
     },
     onWarm: () => server.healthChanged(),
@@ -161,13 +164,14 @@ export async function runExecutionServer(
     confinement: confinementOf(pools.sandbox),
     attempts: attempts.take(),
     limitWarnings: limits.take(),
-    processes: pools
-      .status()
-      .flatMap(({ pid }, index) =>
-        pid === undefined ? [] : [{ name: `${environment.server}/worker-${index + 1}`, pid }],
-      ),
+    processes: workerProcesses(environment.server, pools),
   }));
 }
+
+const workerProcesses = (server: ServerName, pools: ExecutionPools): { name: string; pid: number }[] =>
+  pools
+    .status()
+    .flatMap(({ pid }, index) => (pid === undefined ? [] : [{ name: `${server}/worker-${index + 1}`, pid }]));
 
 const confinementOf = (inForce: SandboxInForce): Confinement => ({
   means: [

@@ -314,7 +314,9 @@ class Pool implements ExecutionPool {
     { act, target, witness }: Pick<WorkerAttempt, "act" | "target" | "witness">,
     execution: string | null | undefined,
   ): void {
-    const started = typeof execution === "string" ? member.known.get(execution) : undefined;
+    // A disposable worker runs one execution in its life, so whatever it does is due to that one.
+    const [only] = member.role === "disposable" ? member.known.values() : [];
+    const started = only ?? (typeof execution === "string" ? member.known.get(execution) : undefined);
     const { operation = null, requestId = null } = started ?? {};
     this.#options.handlers.onAttempt?.({ act, target, witness, operation, requestId });
   }

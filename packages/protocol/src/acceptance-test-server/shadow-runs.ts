@@ -5,15 +5,18 @@
 import {
   type ChangeRecord,
   type Digest,
+  type DryRunResult,
   type RecordMessage,
   type ServerName,
   type ShadowResultMessage,
   trimOldest,
   type Verdict,
+  wantsDryRunResult,
 } from "@redoubt/shared";
 import { GENESIS_OPERATION, judgeGenesis } from "../application-port.ts";
 import { put, send } from "../core.ts";
 import { digestChange, digestTicket, summarize } from "../digests.ts";
+import { dryRunResultOf } from "../dry-run-result.ts";
 import { findRecordFlaw, hasRightInput } from "../well-formed.ts";
 import { composeTest, ProvenVersions, startingVersions } from "./before.ts";
 import type { Engine, Step } from "./engine.ts";
@@ -33,6 +36,7 @@ interface ShadowRun {
   readonly versions: ProvenVersions;
   stage: "fetching" | "testing" | "tested";
   verdict: Verdict | undefined;
+  result?: DryRunResult;
   asked: number;
   againAt: number;
 }
@@ -103,6 +107,7 @@ export class ShadowRuns {
     const effect = composeTest(test, shadow.record, shadow.versions);
     if (!effect) return false;
     shadow.stage = "testing";
+    if (wantsDryRunResult(effect.requestId)) shadow.result = dryRunResultOf(effect);
     if (effect.operation === GENESIS_OPERATION)
       this.#finish(engine, step, test, shadow, judgeGenesis(engine.applications.of(effect.applicationVersion), effect));
     else put(step, effect);
@@ -140,11 +145,11 @@ export class ShadowRuns {
 function sendVerdict(
   engine: Engine,
   step: Step,
-  { run, digest, from, record }: Pick<ShadowRun, "run" | "digest" | "from" | "record">,
+  { run, digest, from, record, result }: ShadowRun,
   verdict: Verdict,
 ): void {
   const ticketDigest = digestTicket(engine.dependencies.hasher, record.ticket.body);
   const whose = { executionServer: from, ticketDigest };
   const message = { kind: "shadowVerdict", run, verdict, resultDigest: digest, ...whose } as const;
-  put(step, send("traffic-regulator", engine.epochs.regulator, message));
+  put(step, send("traffic-regulator", engine.epochs.regulator, result ? { ...message, result } : message));
 }

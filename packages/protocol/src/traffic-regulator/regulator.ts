@@ -2,17 +2,19 @@
  * One step of the regulator: route the input to its handler, run due timers, judge the requests that received votes,
  * then send the batched messages. `index.ts` shows the path of a request.
  */
-import { assert, type ToTrafficRegulator, unreachable } from "@redoubt/shared";
+import { assert, isDryRunId, type ToTrafficRegulator, unreachable } from "@redoubt/shared";
 import type { Sender } from "../core.ts";
 import { normaliseAddress } from "./addresses.ts";
 import { admit, lookUp } from "./admission/index.ts";
 import {
+  advanceDryRuns,
   continueAudits,
   isFlooding,
   isInvented,
   noteMember,
   onApplicationLoaded,
   onCpuReading,
+  onDryRunFailed,
   onEvidence,
   onExecutionFailed,
   onRefusalReport,
@@ -43,6 +45,7 @@ import {
   sendOutcomeQuestions,
 } from "./lifecycle/index.ts";
 import { begin, replay } from "./recovery.ts";
+import { onReplayRequest } from "./replays.ts";
 import { createRegulatorState, type RegulatorState } from "./state.ts";
 import type {
   TrafficRegulator,
@@ -73,6 +76,7 @@ export function createTrafficRegulator(
     runDueTimers(regulator);
     continueAudits(regulator);
     runMaintenance(regulator);
+    advanceDryRuns(regulator);
     judgeAll(regulator);
     flush(regulator);
     return regulator.step.effects;
@@ -86,6 +90,7 @@ export function createTrafficRegulator(
       const facts = regulator.logs.facts.wakeAt(regulator.step.now) ?? Number.POSITIVE_INFINITY;
       return Math.min(
         regulator.attribution.audits.wakeAt,
+        regulator.attribution.dryRuns.wakeAt,
         regulator.lifecycle.maintenanceAt,
         regulator.lifecycle.deadlines.next ?? Number.POSITIVE_INFINITY,
         facts,
@@ -238,8 +243,9 @@ function routeMessage(
       return;
     case "execution-server":
       if (message.kind !== "executionFailed" || isFlooding(regulator, from, message)) return;
-      if (isInvented(regulator, from, message) || onShadowFailed(regulator, from, message)) return;
-      onExecutionFailed(regulator, from, message);
+      if (isDryRunId(message.requestId)) onDryRunFailed(regulator, from, message);
+      else if (!isInvented(regulator, from, message) && !onShadowFailed(regulator, from, message))
+        onExecutionFailed(regulator, from, message);
       return;
     case "state-master":
       if (message.kind === "stream") onStream(regulator, message);
@@ -252,6 +258,7 @@ function routeMessage(
       else if (message.kind === "serverGone") onServerGone(regulator, message);
       else if (message.kind === "quarantineOrder") onQuarantineOrder(regulator, from.server, message);
       else if (message.kind === "readLog") onReadLog(regulator, from.server, message);
+      else if (message.kind === "replayRequest") onReplayRequest(regulator, from.server, message);
       else if (message.kind === "factsAcknowledged" && regulator.logs.facts.acknowledge(message.through))
         append(regulator, { kind: "factsAcknowledged", through: message.through });
       return;

@@ -3,6 +3,7 @@ import type { Attribution } from "../events/attribution.ts";
 import type { VersionReference } from "../change.ts";
 import type { Digest, Epoch, RequestId, ServerName, Slot } from "../ids.ts";
 import type { MisbehaviourAct } from "../events/misbehaviour.ts";
+import type { DryRunOutcome } from "./dry-run.ts";
 import type { ReviewEffects } from "./review.ts";
 import type { DamageEvent } from "./state-master.ts";
 import type { StreamMessage } from "./state-replica.ts";
@@ -209,6 +210,7 @@ export type ToConfigurationManager =
         readonly L3: number;
       };
     }
+  | { readonly kind: "replayResult"; readonly query: string; readonly outcome: DryRunOutcome }
   /** The regulator's view of the application versions. */
   | {
       readonly kind: "applicationStatus";

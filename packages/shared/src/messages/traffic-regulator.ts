@@ -3,6 +3,7 @@ import type { ChangeSummary, Profile, Verdict, VersionReference } from "../chang
 import type { RequestOutcome } from "../decisions.ts";
 import type { Digest, Epoch, RequestId, ServerName } from "../ids.ts";
 import type { MisbehaviourAct } from "../events/misbehaviour.ts";
+import type { DryRunResult } from "./dry-run.ts";
 import type { ReviewDecision } from "./review.ts";
 import type { StreamMessage } from "./state-replica.ts";
 
@@ -89,6 +90,8 @@ export type ShadowVerdictMessage = {
   /** Who sent the result, and the ticket it was made under: a run is judged by its own server's result under its own ticket. */
   readonly executionServer: ServerName;
   readonly ticketDigest: Digest;
+  /** Only for a dry run that asks for it. */
+  readonly result?: DryRunResult;
 };
 /** Execution server → regulator: the request could not be finished (worker died, timed out, threw) or is obsolete. */
 export type ExecutionFailedMessage = {
@@ -248,6 +251,17 @@ export type ReadLogMessage = {
   /** Also compute what this decision would do, without doing it. */
   readonly preview?: ReviewDecision;
 };
+/** Manager → regulator: replay a quarantined request as a dry run; answered with `replayResult`. */
+export type ReplayRequestMessage = {
+  readonly kind: "replayRequest";
+  readonly query: string;
+  readonly requestId: RequestId;
+  /** From the manager's records, which outlast the regulator's log. */
+  readonly operation: string;
+  readonly inputText: string;
+  readonly principal: string;
+  readonly applicationVersion: string;
+};
 export type FactsAcknowledgedMessage = {
   readonly kind: "factsAcknowledged";
   readonly through: number;
@@ -270,4 +284,5 @@ export type ToTrafficRegulator =
   | ServerGoneMessage
   | QuarantineOrderMessage
   | ReadLogMessage
+  | ReplayRequestMessage
   | FactsAcknowledgedMessage;

@@ -104,6 +104,12 @@ const verdict: Shape = (value) =>
 const access = object({ object: objectName, mode: oneOf("fetch", "read", "write"), granted: flag });
 const digests = listOf(digest);
 
+const dryRunResult = object({
+  reply: text(LIMITS.replyBytesMax),
+  writes: listOf(object({ object: objectName, before: orNull(anyText), after: anyText }), LIMITS.versionsPerChangeMax),
+  omittedWrites: integer,
+});
+
 const end = object({ cause: oneOf(...changeEndCauses), slot: integer, at: finite });
 const description = object({
   number: integer,
@@ -169,7 +175,14 @@ const SHAPES: Readonly<Record<string, Shape>> = {
     summary,
     evidence: object({ digests, signature: name }),
   }),
-  shadowVerdict: object({ run: name, verdict, resultDigest: digest, executionServer: name, ticketDigest: digest }),
+  shadowVerdict: object({
+    run: name,
+    verdict,
+    resultDigest: digest,
+    executionServer: name,
+    ticketDigest: digest,
+    result: optional(dryRunResult),
+  }),
   acceptance: object({
     requestId: digest,
     attempt: integer,

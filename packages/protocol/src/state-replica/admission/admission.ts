@@ -10,6 +10,7 @@ import {
   type ChainLink,
   type Digest,
   type Epoch,
+  isDryRunId,
   type MisbehaviourAct,
   type ObjectClusterNumber,
   type ParentReference,
@@ -81,6 +82,7 @@ const isSameVersion = (one: ParentReference, other: ParentReference): boolean =>
 export function admit(view: AdmissionView, change: ExaminedChange): Admission {
   const { record, digest } = change;
   const { body } = record.ticket;
+  if (isDryRunId(body.requestId)) return outOfTurn("lease", "the ticket is for a dry run", "foreign-lease");
   const numbers = view.missingRecords(change);
   if (numbers.length > 0) return { kind: "hold", until: { kind: "records", digest, numbers } };
   const known = view.knownChange(body.requestId, body.attempt);

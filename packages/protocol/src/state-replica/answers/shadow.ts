@@ -4,18 +4,22 @@
  */
 import {
   type Digest,
+  type DryRunResult,
   type ServerName,
   type ShadowResultMessage,
   trimOldest,
   type Verdict,
+  wantsDryRunResult,
   ZERO_DIGEST,
 } from "@redoubt/shared";
 import { put, send } from "../../core.ts";
+import { dryRunResultOf } from "../../dry-run-result.ts";
 import { shadowRunName } from "../../shadow-run-name.ts";
 import { examineChange, examineTicket, refuse } from "../admission/examination.ts";
 import { sendRefusal } from "../admission/refusals.ts";
 import type { Replica, Step } from "../context.ts";
-import { runTest } from "./acceptance-tests.ts";
+import { withRecords } from "../storage/record-reads.ts";
+import { composeTest, runTest } from "./acceptance-tests.ts";
 
 const RUNS_MAX = 256;
 const RUN_NAME_MAX = 256;
@@ -28,6 +32,7 @@ interface ShadowTest {
   readonly ticketDigest: Digest;
   readonly resultDigest: Digest;
   verdict: Verdict | undefined;
+  result?: DryRunResult;
 }
 
 export class ShadowTests {
@@ -64,8 +69,14 @@ export class ShadowTests {
     }
     const running = [...this.#tests.values()].filter((other) => other.from === from && !other.verdict).length;
     if (running >= RUNNING_PER_SENDER_MAX) return;
-    this.#tests.set(test, { run, from, ticketDigest, resultDigest: examined.digest, verdict: undefined });
+    const shadow: ShadowTest = { run, from, ticketDigest, resultDigest: examined.digest, verdict: undefined };
+    this.#tests.set(test, shadow);
     trimOldest(this.#tests, RUNS_MAX);
+    if (wantsDryRunResult(body.requestId))
+      withRecords(replica, step, (_later, needs) => {
+        const effect = composeTest(replica, test, record, needs);
+        if (effect) shadow.result = dryRunResultOf(effect);
+      });
     runTest(replica, step, test, record, (later, verdict) => this.tested(replica, later, test, verdict));
   }
 
@@ -84,9 +95,9 @@ export class ShadowTests {
 function sendVerdict(
   replica: Replica,
   step: Step,
-  { run, from, ticketDigest, resultDigest }: Omit<ShadowTest, "verdict">,
+  { run, from, ticketDigest, resultDigest, result }: Omit<ShadowTest, "verdict">,
   verdict: Verdict,
 ): void {
   const message = { kind: "shadowVerdict", run, verdict, resultDigest, executionServer: from, ticketDigest } as const;
-  put(step, send("traffic-regulator", replica.regulator.server, message));
+  put(step, send("traffic-regulator", replica.regulator.server, result ? { ...message, result } : message));
 }

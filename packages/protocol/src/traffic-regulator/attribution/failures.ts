@@ -3,13 +3,14 @@
  * gets a new epoch with another lease holder, and its other requests are dispatched again without a strike. The cause
  * is determined afterwards.
  */
-import type {
-  Digest,
-  ExecutionFailedMessage,
-  RefusalReportMessage,
-  ServerGoneMessage,
-  ServerName,
-  VersionReference,
+import {
+  type Digest,
+  type ExecutionFailedMessage,
+  isDryRunId,
+  type RefusalReportMessage,
+  type ServerGoneMessage,
+  type ServerName,
+  type VersionReference,
 } from "@redoubt/shared";
 import type { Sender } from "../../core.ts";
 import { weakQuorum } from "../../quorum.ts";
@@ -19,6 +20,7 @@ import { CAPACITY_MAX, type ExecutionServer, requestEpochChange } from "../lease
 import { type Attempt, type Detector, note, type PendingRequest } from "../logs/index.ts";
 import { isSeriousRefusal, reasonOf } from "./attribution.ts";
 import { coResidentsOf, screenCoResidents } from "./co-resident.ts";
+import { endDryRunsOfCrash } from "./dry-runs/results.ts";
 import { noteRefusal } from "./misbehaviour/misbehaviour.ts";
 import { discardServer, loseAttempt, loseAttempts } from "./rescheduling.ts";
 import { suspect } from "./sanctions/suspects.ts";
@@ -232,6 +234,11 @@ export function onServerGone(
 }
 
 export function onProcessGone(regulator: AttributionContext, process: ExecutionServer, cause: string): void {
+  const otherWork = process.running.size + regulator.attribution.shadows.at(process.server);
+  if (endDryRunsOfCrash(regulator, process, otherWork)) {
+    loseAttempts(regulator, process);
+    return;
+  }
   screenCoResidents(regulator, coResidentsOf(regulator, process), {
     detector: "crash",
     check: "process-gone",
@@ -268,6 +275,8 @@ export function onRefusalReport(
 ): void {
   const { executionServer, requestId, reason, detail } = message;
   if (!regulator.wanted?.members.includes(from.server)) return;
+  // A dry run may outlive its epoch, which is no sign of a former lease holder that still writes.
+  if (isDryRunId(requestId) && !isSeriousRefusal(reason)) return;
   noteRefusal(regulator, from.server, message);
   if (!isSeriousRefusal(reason)) return;
   // Forged tickets and floods name arbitrary requests, so their periodic reports are tallied without the request.

@@ -6,6 +6,7 @@
  *                                         └──fails on distinct processes──▶ the request is malformed
  *
  *   shadow-runs/      repeats a failed request in isolation and acts on the result
+ *   dry-runs/         runs any input in the same way, and only reports what happened
  *   lateness/         decides whether a timeout is the server's fault
  *   misbehaviour/     detects protocol violations by execution servers, replicas and testers
  *   circuit-breaker/  recognises a faulty application version, so that clients are not blamed for it
@@ -30,6 +31,9 @@ export {
   restoreVersions,
 } from "./circuit-breaker/versions.ts";
 export { BATCHED_MAX } from "./co-resident.ts";
+export { advanceDryRuns, cancelDryRuns, DRY_RUNS_MAX, startDryRun } from "./dry-runs/dry-runs.ts";
+export type { DryRunOrder } from "./dry-runs/registry.ts";
+export { onDryRunFailed } from "./dry-runs/results.ts";
 export {
   abortAgain,
   failAttempt,

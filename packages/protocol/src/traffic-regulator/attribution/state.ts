@@ -5,6 +5,7 @@ import type { PendingRequest, RequestEvent, RequestLogs } from "../logs/index.ts
 import { Breaker } from "./circuit-breaker/breaker.ts";
 import { RecentFailures } from "./circuit-breaker/handler-failures.ts";
 import { VersionProgress } from "./circuit-breaker/versions.ts";
+import { DryRuns } from "./dry-runs/registry.ts";
 import { LatenessWatch } from "./lateness/index.ts";
 import { Audits } from "./misbehaviour/audits.ts";
 import { Equivocations } from "./misbehaviour/divergence.ts";
@@ -34,6 +35,7 @@ export interface AttributionState {
   readonly equivocations: Equivocations;
   readonly suspects: Suspects;
   readonly shadows: ShadowRuns;
+  readonly dryRuns: DryRuns;
   readonly recentFailures: RecentFailures;
   /** Clients with a verified request. End users are never among them: anybody could open a circuit with three accounts. */
   readonly inGoodStanding: Set<string>;
@@ -61,6 +63,7 @@ export const createAttributionState = (callbacks: LifecycleCallbacks): Attributi
   equivocations: new Equivocations(),
   suspects: new Suspects(),
   shadows: new ShadowRuns(),
+  dryRuns: new DryRuns(),
   recentFailures: new RecentFailures(),
   inGoodStanding: new Set(),
   recognised: new Set(),

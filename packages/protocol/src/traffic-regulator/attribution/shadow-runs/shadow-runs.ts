@@ -3,7 +3,7 @@
  * result, which is then discarded (docs/PROTOCOL.md §6). This file queues runs and handles their verdicts, failures and
  * timeouts; `attribution.ts` judges them.
  */
-import type { ExecutionFailedMessage, ShadowVerdictMessage } from "@redoubt/shared";
+import { type ExecutionFailedMessage, isDryRunId, type ShadowVerdictMessage } from "@redoubt/shared";
 import type { Sender } from "../../../core.ts";
 import { digestTicket } from "../../../digests.ts";
 import { type ExecutionServer, isQuorumReachable } from "../../leases/index.ts";
@@ -13,6 +13,7 @@ import { judgeShadow } from "../attribution.ts";
 import { isUnproven, PROCESSES_OF_A_FAULT } from "../circuit-breaker/canary.ts";
 import { failsSuspectCheck } from "../circuit-breaker/open-circuit.ts";
 import { applicationOf } from "../circuit-breaker/versions.ts";
+import { onDryRunVerdict } from "../dry-runs/results.ts";
 import { hasComputedAlone, judgeLate, noteStarved, probeCpu, recordReading } from "../lateness/index.ts";
 import { onUnknownRun } from "../misbehaviour/fabrications.ts";
 import { noteFabrication, noteUnorderedResult } from "../misbehaviour/misbehaviour.ts";
@@ -54,6 +55,10 @@ export function enterShadowing(regulator: AttributionContext, request: PendingRe
 }
 
 export function onShadowVerdict(regulator: AttributionContext, from: Sender, message: ShadowVerdictMessage): void {
+  if (isDryRunId(message.run)) {
+    onDryRunVerdict(regulator, from, message);
+    return;
+  }
   const run = regulator.attribution.shadows.active.get(message.run);
   const mayBeOfFormer = regulator.leases.link.mayBeOfFormer(regulator.step.now);
   if (!run && !mayBeOfFormer) {

@@ -1,0 +1,97 @@
+/** Chooses the execution server for a dry run, issues its ticket and sends it. */
+import { digestInput, digestTicket, issueTicket } from "../../../digests.ts";
+import { weakQuorum } from "../../../quorum.ts";
+import { shadowRunName } from "../../../shadow-run-name.ts";
+import { sendTo } from "../../context.ts";
+import { type ExecutionServer, isUsable, sendTicketKey, verdictsNeeded } from "../../leases/index.ts";
+import { testersOf } from "../misbehaviour/audits.ts";
+import type { AttributionContext } from "../state.ts";
+import type { DryRun, DryRunAttempt } from "./registry.ts";
+
+/** How long a run waits for another server, such as one that is restarting, before it uses a lease holder. */
+const HOLDER_WAIT_MS = 2_000;
+const RESEND_MS = 500;
+
+/** Returns false if the run has to wait for a settled epoch or a free server. */
+export function dispatchDryRun(regulator: AttributionContext, run: DryRun): boolean {
+  const { wanted, step } = regulator;
+  const { hasher } = regulator.dependencies;
+  const { placement, keys } = regulator.leases;
+  const { requestId, order, access, application } = run;
+  if (!wanted || !access.clusters.every((cluster) => isUsable(regulator, placement.domainOf(cluster)))) return false;
+  const process = chooseServer(regulator, run);
+  if (!process) return false;
+  const attempt = ++run.attempts;
+  const domain = placement.domainOf(access.home);
+  const testers = testersOf(regulator, wanted, { domain, requestId, attempt, everybody: true });
+  const body = {
+    requestId,
+    attempt,
+    operation: order.operation,
+    applicationVersion: application.version,
+    inputDigest: digestInput(hasher, order.inputText),
+    principal: order.principal,
+    now: run.now,
+    seed: run.seed,
+    readOnly: application.isReadOnly(order.operation),
+    executionServer: process.server,
+    regulatorEpoch: regulator.epoch,
+    // Nothing is committed, so the object clusters may be in different domains.
+    clusters: access.clusters.map((cluster) => {
+      const { epoch, members } = placement.domainOf(cluster);
+      return { cluster, epoch, members };
+    }),
+    home: access.home,
+    profile: wanted.profile,
+    testers,
+    faultsTolerated: domain.faultsTolerated,
+    expiresAt: Math.trunc(step.wall + run.deadlineAt - step.now),
+  };
+  const ticket = issueTicket(hasher, body, (member) => keys.of(member), keys.mastersKey);
+  const reads = attempt === 1 ? (order.reads ?? []) : [];
+  run.attempt = {
+    message: { kind: "shadowRun", run: shadowRunName(body), ticket, input: order.inputText, reads },
+    ticketDigest: digestTicket(hasher, body),
+    server: process.server,
+    incarnation: process.incarnation,
+    needed: wanted.profile === "basic" ? verdictsNeeded(testers) : weakQuorum(domain.faultsTolerated),
+    votes: new Map(),
+    resendAt: step.now + RESEND_MS,
+  };
+  regulator.attribution.dryRuns.queue.delete(run);
+  regulator.attribution.dryRuns.active.set(run.attempt.message.run, run);
+  regulator.traffic.count("dryRuns");
+  sendTo(regulator, "execution-server", process.server, run.attempt.message);
+  return true;
+}
+
+/** The order, the result or a verdict may have been lost, and a replica that restarted has no ticket key. */
+export function resendDryRun(regulator: AttributionContext, { access }: DryRun, attempt: DryRunAttempt): void {
+  if (regulator.step.now < attempt.resendAt) return;
+  attempt.resendAt = regulator.step.now + RESEND_MS;
+  for (const member of regulator.leases.placement.domainOf(access.home).members) sendTicketKey(regulator, member);
+  sendTo(regulator, "execution-server", attempt.server, attempt.message);
+}
+
+/** A lease holder is the last resort: an input that crashes servers must not crash the one that serves everyone. */
+function chooseServer(regulator: AttributionContext, { order, orderedAt }: DryRun): ExecutionServer | undefined {
+  const { servers, placement } = regulator.leases;
+  const { dryRuns, shadows } = regulator.attribution;
+  const { now } = regulator.step;
+  const isHolder = ({ server }: ExecutionServer): boolean => placement.domains.some(({ holder }) => holder === server);
+  dryRuns.onlyHoldersSince = servers.live.every(isHolder) ? (dryRuns.onlyHoldersSince ?? now) : undefined;
+  const allowed = servers.live.filter(
+    ({ server }) => (order.server ?? server) === server && !order.avoid?.includes(server),
+  );
+  const others = allowed.filter((process) => !isHolder(process));
+  const waitedMs = now - Math.min(orderedAt, dryRuns.onlyHoldersSince ?? now);
+  const mayUseHolder = others.length === 0 && (order.server !== undefined || waitedMs >= HOLDER_WAIT_MS);
+  const { processesAlone } = shadows;
+  const free = (mayUseHolder ? allowed : others).filter(
+    ({ server }) => !processesAlone.includes(server) && (order.isUrgent || dryRuns.at(server).length === 0),
+  );
+  return servers.choose(now, regulator.dependencies.random, new Set(), {
+    isPossible: (process) => free.includes(process),
+    loadOf: ({ server, running }) => running.size + shadows.at(server) + dryRuns.at(server).length,
+  });
+}

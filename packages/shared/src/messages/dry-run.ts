@@ -1,0 +1,58 @@
+/**
+ * A dry run executes an input in a shadow run that belongs to no request, only to see what happens (docs/PROTOCOL.md
+ * §6). Its request ID has a fixed ending, so that every server recognises it from the ticket alone, also after a
+ * failover. A client would need 2^120 attempts to get such an ID for a real request.
+ */
+import type { RequestId, ServerName } from "../ids.ts";
+
+const MARK = "d1".repeat(15);
+const MARK_AT = 32;
+const WITH_RESULT = "01";
+
+/** `nonce`: at least 32 random hexadecimal digits. `withResult`: testers add the reply and the writes to their verdicts. */
+export const dryRunId = (nonce: string, withResult: boolean): RequestId =>
+  `${nonce.slice(0, MARK_AT)}${MARK}${withResult ? WITH_RESULT : "00"}` as RequestId;
+
+/** Also accepts the name of a shadow run, which begins with the ID. */
+export const isDryRunId = (requestId: string): boolean => requestId.startsWith(MARK, MARK_AT);
+
+export const wantsDryRunResult = (requestId: string): boolean =>
+  isDryRunId(requestId) && requestId.endsWith(WITH_RESULT);
+
+/** Characters of object values that a replay compares; further objects are only counted. @limit Quarantine */
+export const DRY_RUN_VALUES_MAX = 600_000;
+
+/** What a dry run would have replied and written. */
+export interface DryRunResult {
+  /** Canonical JSON text of {status, body}. */
+  readonly reply: string;
+  /** Stored bytes; `before` is null for a new object. */
+  readonly writes: readonly { readonly object: string; readonly before: string | null; readonly after: string }[];
+  /** Writes that are left out because of {@link DRY_RUN_VALUES_MAX}. */
+  readonly omittedWrites: number;
+}
+
+export type DryRunVerdict =
+  /** A weak quorum of testers agrees. A declared refusal passes too. */
+  | { readonly kind: "passed"; readonly result?: DryRunResult }
+  | { readonly kind: "failed"; readonly check: string; readonly detail: string; readonly result?: DryRunResult }
+  /** Only the execution server claims this. `check` is the name that fault attribution uses. */
+  | { readonly kind: "crashed" | "timedOut" | "threw" | "oversize"; readonly check: string; readonly detail: string }
+  /** Admission would refuse it, so it was not run. */
+  | { readonly kind: "invalid"; readonly why: "version" | "operation" | "input"; readonly detail: string }
+  /** Says nothing about the input. */
+  | {
+      readonly kind: "inconclusive";
+      readonly why: "busy" | "no-server" | "no-result" | "untestable" | "disagreement" | "not-primary";
+      readonly detail: string;
+    };
+
+export type DryRunOutcome = DryRunVerdict & {
+  /** The process that ran it last; empty if it never ran. */
+  readonly server: ServerName;
+  readonly incarnation: string;
+  /** The testers that agreed on the verdict. */
+  readonly testers: readonly ServerName[];
+  /** Time from the order to the outcome. */
+  readonly ms: number;
+};
