@@ -78,6 +78,7 @@ export const boundaries = [
     external: "any",
     node: true,
   },
+  { folder: "examples/vulnerable-shop/traffic/", ours: [], external: [], node: false },
   { folder: "examples/", ours: ["@redoubt/application"], external: ["zod"], node: false },
   {
     folder: "bench/",

@@ -14,6 +14,9 @@ import { boundaries, componentFolders, drillsFolder } from "../boundary-table.mj
 const testTools = new Set(["vitest", "fast-check"]);
 /** Starts the real servers that tests talk to, for unit tests and for cluster tests alike. */
 const testServers = "apps/cluster/src/adapters/testing/";
+/** The shop's traffic generators measure the learner, so neither may depend on the other, not even in tests. */
+const generators = "examples/vulnerable-shop/traffic/";
+const generatorUsers = ["examples/vulnerable-shop/", "bench/learning/", "e2e/"];
 const protocolSource = "packages/protocol/src/";
 
 /**
@@ -43,6 +46,9 @@ function isWithin(from, allowed) {
 function packageFolderOf(project, path) {
   // The schemas and their engine belong to the database package, though Prisma wants them in a folder of their own.
   if (path.startsWith("prisma/")) return "packages/database";
+  // An example is a package even without a manifest: the bundler supplies the packages that it may import.
+  const [example] = /^examples\/[^/]+(?=\/)/.exec(path) ?? [];
+  if (example !== undefined) return example;
   for (let folder = posix.dirname(path); folder !== "."; folder = posix.dirname(folder)) {
     if (project.manifests.has(folder)) return folder;
   }
@@ -57,6 +63,11 @@ function packageFolderOf(project, path) {
  */
 function judgeRelative(project, file, imported) {
   const target = posix.join(posix.dirname(file.path), imported.from);
+  if (target.startsWith(generators)) {
+    const isUser = generatorUsers.some((folder) => file.path.startsWith(folder));
+    return isUser ? undefined : `${generators} may be imported only in ${generatorUsers.join(", ")}`;
+  }
+  if (file.path.startsWith(generators)) return `${generators} may import only its own files`;
   const own = packageFolderOf(project, file.path);
   const stays = target.startsWith(`${own}/`) || packageFolderOf(project, target) === own;
   const isTooling = target.startsWith("tooling/");
@@ -114,6 +125,7 @@ function isListed(project, file, name) {
   const folders = [packageFolderOf(project, file.path), ""];
   return folders.some((folder, index) => {
     const manifest = project.manifests.get(folder);
+    if (manifest === undefined && folder.startsWith("examples/")) return true;
     // The root's packages are tools: tests and configuration may use them.
     if (index === 1 && folder !== folders[0] && !file.isTest && !/\.config\.\w+$/.test(file.path)) return false;
     const listed = { ...manifest?.dependencies, ...manifest?.devDependencies, ...manifest?.peerDependencies };
