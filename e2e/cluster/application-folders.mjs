@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { projectRoot } from "./place.mjs";
 
-/** @typedef {{ file: "contract.ts" | "execution.ts" | "acceptance.ts", from: string, to: string }} Edit */
+/** @typedef {{ file: "contract.ts" | "execution.ts" | "acceptance.ts" | "statement-import.ts", from: string, to: string }} Edit */
 
 export class ApplicationFolders {
   #root = mkdtempSync(join(tmpdir(), "redoubt-versions-"));
@@ -48,6 +48,15 @@ export const WRONG_TEST = [
     file: "acceptance.ts",
     from: "return from !== to && taken === amount;",
     to: "return from !== to && taken === amount + 1;",
+  },
+];
+
+/** Closes the bank's vulnerability: the merge skips the key `__proto__`. @type {Edit[]} */
+export const SAFE_MERGE = [
+  {
+    file: "statement-import.ts",
+    from: "    const value = source[key];",
+    to: '    if (key === "__proto__") continue;\n    const value = source[key];',
   },
 ];
 

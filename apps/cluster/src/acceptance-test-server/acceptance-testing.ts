@@ -58,6 +58,11 @@ export function createAcceptanceTesting(
   };
   const prepare = (): void => {
     for (const version of applications.ready) workerOf(version);
+    for (const [version, worker] of workers) {
+      if (!applications.of(version)?.isCandidate || applications.ready.has(version)) continue;
+      workers.delete(version);
+      void worker.close();
+    }
   };
   prepare();
   applications.onReady(prepare);
@@ -99,14 +104,14 @@ function recordOf(contract: ContractJson, effect: AcceptanceTestEffect): Accepta
 }
 
 /**
- * Merges the confidential fields of all versions present at startup. For a field that only a later version declares,
+ * Merges the confidential fields of all deployed versions present at startup. For a field that only a later version declares,
  * existing values are indexed, and its writes checked, from the next start on.
  */
 function mergedContract(applications: readonly LoadedApplication[]): ContractJson {
   const [first] = applications;
   if (!first) throw new Error("the cluster's initial application version is not loaded");
   const objects: Record<string, ObjectContract> = {};
-  for (const { contract } of applications)
+  for (const { contract } of applications.filter(({ isCandidate }) => !isCandidate))
     for (const [type, object] of Object.entries(contract.objects)) {
       const fields = new Map(
         [...(objects[type]?.confidential ?? []), ...object.confidential].map((each) => [each.field, each]),

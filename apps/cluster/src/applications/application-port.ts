@@ -2,10 +2,11 @@
 import { type ContractJson, correlationOf, evaluateHome, objectContractOf, StoredData } from "@redoubt/application";
 import { type ApplicationPort, GENESIS_OPERATION, type Hasher, objectClusterOf } from "@redoubt/protocol";
 import { canonicalJson, composeStored, FIRST_SCHEMA_VERSION, fail, LIMITS, ok } from "@redoubt/shared";
+import type { LoadedApplication } from "./load-application.ts";
 import { parseInput } from "./parsed-inputs.ts";
 
 export function createApplicationPort(
-  { contract, hash }: { readonly contract: ContractJson; readonly hash: string },
+  { contract, hash, isCandidate = false }: Omit<LoadedApplication, "directory">,
   hasher: Hasher,
 ): ApplicationPort {
   const genesis = new Map(
@@ -31,6 +32,7 @@ export function createApplicationPort(
   const data = new StoredData(contract);
   return {
     version: hash,
+    isCandidate,
     data,
     evaluateAccess(operation, inputText, ticket) {
       const input = parseInput(inputText);
@@ -53,7 +55,7 @@ export function createApplicationPort(
 
 /** The ports of all versions present at startup, in the form that a server's core expects. */
 export function applicationPorts(
-  applications: { readonly all: readonly { readonly contract: ContractJson; readonly hash: string }[] },
+  applications: { readonly all: readonly Omit<LoadedApplication, "directory">[] },
   hasher: Hasher,
 ): { readonly application: ApplicationPort; readonly otherVersions: readonly ApplicationPort[] } {
   const [application, ...otherVersions] = applications.all.map((each) => createApplicationPort(each, hasher));

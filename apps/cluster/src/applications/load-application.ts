@@ -44,6 +44,8 @@ export interface LoadedApplication {
   readonly hash: string;
   readonly directory: string;
   readonly contract: ContractJson;
+  /** It is loaded only for replays. */
+  readonly isCandidate?: boolean;
 }
 
 export const sha256 = (bytes: string | Uint8Array): string => createHash("sha256").update(bytes).digest("hex");

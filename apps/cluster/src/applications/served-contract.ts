@@ -24,10 +24,8 @@ export interface ServedContract {
   readonly openApi: unknown;
 }
 
-export function serveContract(
-  { contract, hash }: Pick<LoadedApplication, "contract" | "hash">,
-  hasher: Hasher,
-): ServedContract {
+export function serveContract(application: Omit<LoadedApplication, "directory">, hasher: Hasher): ServedContract {
+  const { contract } = application;
   const validators = createValidators(contract);
   const operations = new Map(
     Object.entries(contract.operations).map(([name, operation]): [string, RegulatedOperation] => {
@@ -47,7 +45,7 @@ export function serveContract(
     return checked.ok ? [] : checked.problems;
   };
   const regulated: RegulatedApplication = {
-    ...createApplicationPort({ contract, hash }, hasher),
+    ...createApplicationPort(application, hasher),
     operationOf,
     hasUsers: contract.users !== undefined,
     validate: (operation, inputText) =>

@@ -340,6 +340,9 @@ export class Manager {
         this.traffic.takeLogs(received.counts);
         this.regulator.takeLogPage(received);
         return;
+      case "replayResult":
+        this.regulator.replays.answer(received.query, received.outcome);
+        return;
       case "applicationStatus":
         this.applications.take(received);
         return;

@@ -20,11 +20,12 @@ export class ServedApplications {
   readonly #listeners: ((application: LoadedApplication) => void)[] = [];
   readonly #readyListeners: ((ready: ReadonlySet<string>) => void)[] = [];
   #ready: ReadonlySet<string>;
+  #candidate: string | undefined;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(server: ServerProcess, first: LoadedApplication) {
     this.#server = server;
-    this.#byHash.set(first.hash, first);
+    this.#byHash.set(first.hash, { ...first, isCandidate: false });
     this.#ready = new Set([first.hash]);
     const stored = server.storedDirectory?.applications;
     if (stored) this.#take(stored);
@@ -46,7 +47,7 @@ export class ServedApplications {
     return this.#ready;
   }
 
-  /** Called for each version loaded from now on. */
+  /** Called for each version loaded from now on, including candidates. */
   onLoaded(listener: (application: LoadedApplication) => void): void {
     this.#listeners.push(listener);
   }
@@ -56,18 +57,26 @@ export class ServedApplications {
     this.#readyListeners.push(listener);
   }
 
-  #take({ known, ready }: ApplicationDirectory): void {
-    for (const hash of [...known, ...ready]) if (HASH.test(hash) && !this.#byHash.has(hash)) this.#missing.add(hash);
+  /** A candidate is loaded again when it is deployed, and when it becomes the candidate once more. */
+  #take({ known, ready, candidate }: ApplicationDirectory): void {
+    const deployed = [...known, ...ready];
+    const next = candidate === undefined || deployed.includes(candidate) ? undefined : candidate;
+    if (this.#candidate !== undefined && next !== this.#candidate) this.#missing.delete(this.#candidate);
+    for (const hash of next === undefined || next === this.#candidate ? deployed : [...deployed, next])
+      if (HASH.test(hash) && (this.#byHash.get(hash)?.isCandidate ?? true)) this.#missing.add(hash);
+    this.#candidate = next;
     this.#load();
-    this.#ready = new Set(ready);
+    this.#ready = new Set(next === undefined ? ready : [...ready, next]);
     for (const listener of this.#readyListeners) listener(this.#ready);
   }
 
   #load(): void {
     for (const hash of this.#missing) {
       try {
-        const application = loadApplication(join(this.#server.layout.applications, hash));
+        const loaded = loadApplication(join(this.#server.layout.applications, hash));
+        const application = { ...loaded, isCandidate: hash === this.#candidate };
         this.#missing.delete(hash);
+        this.#byHash.delete(hash);
         this.#byHash.set(hash, application);
         for (const listener of this.#listeners) listener(application);
         this.#server.log.info({ application: hash }, "application version loaded");

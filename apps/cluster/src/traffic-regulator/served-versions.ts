@@ -19,6 +19,9 @@ export class ServedVersions {
     applications.onLoaded((loaded) => {
       this.#noteEffects(loaded.contract);
       const version = serveContract(loaded, hasher);
+      // There is one candidate at a time.
+      if (loaded.isCandidate)
+        for (const [hash, { regulated }] of this.#served) if (regulated.isCandidate) this.#served.delete(hash);
       this.#served.set(loaded.hash, version);
       onNew(version.regulated);
     });

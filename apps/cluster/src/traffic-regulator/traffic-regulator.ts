@@ -27,7 +27,7 @@ export async function runTrafficRegulator(environment: ServerEnvironment): Promi
     server,
     settings,
     current: () => versions.of(role?.applicationVersion),
-    versions: () => versions.all,
+    versions: () => versions.all.filter(({ regulated }) => !regulated.isCandidate),
     readUserKeys: () => readUserKeys(server.layout.userKey),
     userIssuers: userIssuersSchema.parse(JSON.parse(environment.settings.userIssuers ?? "[]")),
   });
@@ -58,11 +58,11 @@ export async function runTrafficRegulator(environment: ServerEnvironment): Promi
     reportHealth();
     turn = await backup.awaitTurn();
   }
-  const known = new Set(versions.hashes);
+  const known = new Set(versions.all);
   const effectsOf = (operation: string) => versions.effectsOf(operation);
   const primary = await PrimaryRegulator.start({ server, door, createCore, effectsOf, turn });
   role = primary;
-  for (const { regulated } of versions.all) if (!known.has(regulated.version)) role.loaded(regulated);
+  for (const version of versions.all) if (!known.has(version)) role.loaded(version.regulated);
   if (!turn) await server.open(links);
   if (!door.isOpen) await door.open();
   door.serve(role.desk);

@@ -22,6 +22,8 @@ export type ApplicationDirectory = {
   readonly known: readonly string[];
   /** Versions that need ready workers: the current one, the rollback target and the next one. */
   readonly ready: readonly string[];
+  /** A version that is loaded only for replays. It serves no requests, and has no say about stored objects. */
+  readonly candidate?: string | undefined;
 };
 
 /** Manager → all: peer addresses and revoked certificates. Agents store it on disk for cold starts. */

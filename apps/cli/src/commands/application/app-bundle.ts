@@ -1,6 +1,6 @@
 /** Bundles an application folder for `app check`, `app deploy` and `dev`, and formats the problems found. */
 import { spawn } from "node:child_process";
-import { resolve } from "node:path";
+import { join, resolve } from "node:path";
 import { CommandFailure } from "../../failure.ts";
 import { INSTALLATION_ROOT } from "../../installation-root.ts";
 
@@ -29,6 +29,13 @@ export function bundle(folder: string, out: string, version?: number): Promise<B
       else failed(new CommandFailure(`${folder} could not be bundled`));
     });
   });
+}
+
+/** The bundle, in the data folder of the cluster: the manager loads it by its hash. */
+export async function bundled(folder: string, data: string): Promise<{ hash: string; version: number }> {
+  const made = await bundle(folder, join(data, "applications"));
+  if (!made.ok) throw new CommandFailure(`refused:\n${made.problems.map(lineOf).join("\n")}`);
+  return made;
 }
 
 export const lineOf = ({ where, field, message }: Problem): string =>

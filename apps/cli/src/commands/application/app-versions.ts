@@ -10,7 +10,7 @@ import { fullVersionHash } from "../../arguments/version-hash.ts";
 import { type Administration, administer } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
 import { note, print, printJson, printTable, shortened } from "../../output.ts";
-import { bundle, lineOf, type Problem } from "./app-bundle.ts";
+import { bundle, bundled, lineOf, type Problem } from "./app-bundle.ts";
 import { type CommonOptions, wholeNumber, withCommonOptions } from "../shared-options.ts";
 
 export const TRIAL_REQUESTS = 1_000;
@@ -94,13 +94,6 @@ function refuse<Result extends { readonly problems: readonly Problem[] }>(
   throw new CommandFailure(options.json ? "" : `refused:\n${result.problems.map(lineOf).join("\n")}`);
 }
 
-/** The bundle, in the data folder of the cluster: the manager loads it by its hash. */
-async function bundled(folder: string, data: string): Promise<{ hash: string; version: number }> {
-  const made = await bundle(folder, join(data, "applications"));
-  if (!made.ok) throw new CommandFailure(`refused:\n${made.problems.map(lineOf).join("\n")}`);
-  return made;
-}
-
 async function deploy(folder: string, options: DeployOptions): Promise<void> {
   const deployed = await administer(options.data, async (administration, access) => {
     const { hash } = await bundled(folder, access.data);
@@ -145,6 +138,8 @@ async function versions(options: CommonOptions): Promise<void> {
       ]),
     );
   }
+  if (status.candidate)
+    print(`\ncandidate for replays: version ${status.candidate.version} (${shortened(status.candidate.hash)})`);
   if (status.rollback) print(`\nredoubt app rollback: ${status.rollback.sentence}`);
 }
 

@@ -5,6 +5,7 @@ import { type Administration, administer } from "../../administration.ts";
 import { print, printJson, printTable, shortened } from "../../output.ts";
 import { wholeRequestId } from "../../request-id.ts";
 import { type CommonOptions, wholeNumber, withCommonOptions } from "../shared-options.ts";
+import { registerReplay } from "./quarantine-replay.ts";
 
 export function registerQuarantine(program: Command): void {
   const quarantine = program
@@ -13,6 +14,7 @@ export function registerQuarantine(program: Command): void {
   registerList(quarantine);
   registerShow(quarantine);
   registerGroups(quarantine);
+  registerReplay(quarantine);
   registerDecision(
     quarantine,
     "release",

@@ -3,6 +3,7 @@ import type { ContractJson } from "@redoubt/application";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import type { ServerProcess } from "../../runtime/server-process.ts";
 import type { ClusterHealth } from "../administration/index.ts";
+import type { ApplicationVersions } from "../applications/application-versions.ts";
 import type { StoredData } from "../backups/stored-data.ts";
 import type { Degrees } from "../degrees/degrees.ts";
 import type { Registry } from "../health/registry.ts";
@@ -19,6 +20,7 @@ import type { ManagerFeed } from "../storage/feed.ts";
 export interface PortParts {
   readonly cluster: ClusterFile;
   readonly contract: ContractJson;
+  readonly applications: ApplicationVersions;
   readonly server: ServerProcess;
   readonly database: ManagerDatabase;
   readonly feed: ManagerFeed;

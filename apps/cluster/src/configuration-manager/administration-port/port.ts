@@ -15,6 +15,7 @@ import { AuditHead } from "./audit/audit-head.ts";
 import { ClusterView } from "./cluster.ts";
 import { IncidentRecords } from "./incident-records.ts";
 import { Quarantine } from "./quarantine.ts";
+import { Replays } from "./replay/replays.ts";
 import { Requests } from "./requests/request-history.ts";
 import { Servers } from "./servers.ts";
 import { Corruption } from "./state/corruption.ts";
@@ -58,6 +59,7 @@ export function openAdministrationPort(manager: Manager, people: People) {
     advice,
     effects: manager.effects,
     quarantine: new Quarantine(manager),
+    replays: new Replays(manager),
     blocks,
     incidents: new IncidentRecords(manager),
     state: new StateExplorer(manager),

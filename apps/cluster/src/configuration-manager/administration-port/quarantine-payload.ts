@@ -7,16 +7,16 @@ import type { QuarantinePayload } from "../administration/index.ts";
 
 const BYTES_MAX = 256 * 1024;
 const DEPTH_MAX = 32;
-const MASK = "••••••";
+export const MASK = "••••••";
 
 export function maskPayload(
-  contract: ContractJson,
+  contracts: readonly ContractJson[],
   requestId: string,
   text: string,
   unmask: boolean,
 ): QuarantinePayload {
   const masked = new Set<string>();
-  const shown = unmask ? text : maskText(text, confidentialNames(contract), masked);
+  const shown = unmask ? text : maskText(text, confidentialNames(contracts), masked);
   const bytes = Buffer.from(shown);
   return {
     requestId,
@@ -29,9 +29,17 @@ export function maskPayload(
   };
 }
 
-/** Field names that any object declares confidential. Input fields with these names are treated the same way. */
-const confidentialNames = (contract: ContractJson): ReadonlySet<string> =>
-  new Set(Object.values(contract.objects).flatMap(({ confidential }) => confidential.map(({ field }) => field)));
+/** Field names that any object of any version declares confidential. Input fields with these names are treated the same way. */
+export const confidentialNames = (contracts: readonly ContractJson[]): ReadonlySet<string> =>
+  new Set(
+    contracts
+      .flatMap(({ objects }) => Object.values(objects))
+      .flatMap(({ confidential }) => confidential.map(({ field }) => field)),
+  );
+
+/** Appends a name to a JSON Pointer (RFC 6901). */
+export const pointerTo = (parent: string, name: string): string =>
+  `${parent}/${name.replaceAll("~", "~0").replaceAll("/", "~1")}`;
 
 function maskText(text: string, names: ReadonlySet<string>, masked: Set<string>): string {
   try {

@@ -120,7 +120,7 @@ export class Quarantine {
   async payload({ requestId, unmask }: { requestId: string; unmask: boolean }): Promise<QuarantinePayload> {
     const payload = await this.#parts.database.answering((store) => store.quarantine.payload(requestId));
     if (!payload) throw notFound();
-    return maskPayload(this.#parts.contract, requestId, Buffer.from(payload).toString("utf8"), unmask);
+    return maskPayload(this.#parts.applications.contracts, requestId, Buffer.from(payload).toString("utf8"), unmask);
   }
 
   async claim(requestId: string, actor: Actor): Promise<QuarantineDecision> {

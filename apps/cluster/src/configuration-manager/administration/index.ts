@@ -17,6 +17,7 @@ export type * from "./data/monitoring.ts";
 export type * from "./data/people.ts";
 export type * from "./data/quarantine.ts";
 export type * from "./data/records.ts";
+export type * from "./data/replay.ts";
 export type * from "./data/request.ts";
 export type * from "./data/senders.ts";
 export * from "./data/server-log.ts";

@@ -189,6 +189,26 @@ describe("quarantine", () => {
   });
 });
 
+describe("replay", () => {
+  const replaying = () => recordingPort({ replaysRun: async () => ({ replay: {}, summary: "on version 2: passed" }) });
+
+  it("is audited with its verdict", async () => {
+    const { caller, calls, endings } = callerFor(person("reviewer"), replaying());
+    await caller.quarantine.replay({ requestId });
+    expect(calls).toEqual(["audit", "replaysRun"]);
+    expect(endings).toEqual([{ outcome: "succeeded", summary: "Replay request abababababab on version 2: passed" }]);
+  });
+
+  it.each([
+    ["reviewer", true],
+    ["admin", false],
+  ] as const)("needs a reason from a %s (unmasked: %s)", async (role, unmask) => {
+    const { caller, calls } = callerFor(person(role), replaying());
+    await expect(caller.quarantine.replay({ requestId, unmask })).rejects.toMatchObject({ code: "BAD_REQUEST" });
+    expect(calls).toEqual(["audit"]);
+  });
+});
+
 describe("subscriptions", () => {
   it("hides other people's subscriptions from everybody but administrators", async () => {
     const owners: (string | null)[] = [];

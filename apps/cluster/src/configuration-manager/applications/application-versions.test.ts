@@ -13,11 +13,11 @@ let first: LoadedApplication;
 let second: LoadedApplication;
 let versions: ApplicationVersions;
 const told: FeedFact[] = [];
+const memory = { value: {} as ManagerMemory, write: () => undefined };
 
 beforeAll(async () => {
   first = await bundles.probe({});
   second = await bundles.probe({ version: 2 });
-  const memory = { value: {} as ManagerMemory, write: () => undefined };
   versions = new ApplicationVersions({
     cluster: { application: first.hash, createdAt: 0 },
     folder: dirname(first.directory),
@@ -52,6 +52,17 @@ beforeAll(async () => {
 
 afterAll(() => bundles.remove());
 
+test("a candidate is announced apart from the deployed versions, and admits nothing", async () => {
+  await expect(versions.loadCandidate(first.hash, actor)).rejects.toThrow("loaded already");
+  await expect(versions.unloadCandidate(actor)).rejects.toThrow("No candidate");
+  await versions.loadCandidate(second.hash, actor);
+  expect(memory.value.applications).toEqual({ known: [first.hash], ready: [first.hash], candidate: second.hash });
+  await versions.unloadCandidate(actor);
+  expect(memory.value.applications).toEqual({ known: [first.hash], ready: [first.hash] });
+  await versions.loadCandidate(second.hash, actor);
+  expect(await versions.overview()).toMatchObject({ current: first.hash, candidate: { version: 2 } });
+});
+
 test("a version is deployed once, and can be rolled back in one step", async () => {
   await expect(versions.rollBack(undefined, actor)).rejects.toThrow("no previous version");
   const deployed = await versions.deploy({ hash: second.hash, trialRequests: 0 }, actor);
@@ -60,7 +71,7 @@ test("a version is deployed once, and can be rolled back in one step", async () 
     "must be greater than 2",
   );
   const { current, versions: shown, rollback } = await versions.overview();
-  expect(current).toBe(second.hash);
+  expect([current, versions.candidate]).toEqual([second.hash, undefined]);
   expect(shown.map(({ state }) => state)).toEqual(["current", "previous"]);
   expect(rollback).toMatchObject({ to: first.hash, possible: true });
   expect(await versions.rollBack(undefined, actor)).toMatchObject({ hash: first.hash, state: "current" });

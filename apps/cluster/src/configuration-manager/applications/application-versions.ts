@@ -5,10 +5,10 @@
  * bundle, the database is updated, and the regulator is sent the new version. After a crash between any two steps,
  * either the old or the new version is active, and servers know both.
  */
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { compareContracts } from "@redoubt/application";
 import type { ManagerOpening } from "@redoubt/database";
-import type { ServerName } from "@redoubt/shared";
 import { z } from "zod";
 import { type LoadedApplication, loadApplication } from "../../applications/load-application.ts";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
@@ -34,10 +34,9 @@ import {
   describeRollback,
   otherBundles,
 } from "./describe.ts";
+import { loadedBy, pause, untilLoaded } from "./loading.ts";
 
 const SETTING = "applications";
-const POLL_MS = 50;
-const LOAD_LIMIT_MS = 30_000;
 const ADMIT_LIMIT_MS = 15_000;
 /** An operation counts as in use for this long after its last request. */
 const IN_USE_MS = 24 * 3_600_000;
@@ -54,7 +53,11 @@ const choiceSchema = z.object({
   replaces: z.string().regex(HASH).optional(),
   trialRequests: z.int(),
 });
-const stateSchema = z.object({ choice: choiceSchema, versions: z.array(recordedSchema) });
+const stateSchema = z.object({
+  choice: choiceSchema,
+  versions: z.array(recordedSchema),
+  candidate: z.string().regex(HASH).optional(),
+});
 
 type RecordedVersion = z.infer<typeof recordedSchema>;
 type State = z.infer<typeof stateSchema>;
@@ -74,6 +77,8 @@ export class ApplicationVersions {
   readonly #parts: ApplicationVersionsParts;
   #state: State;
   #loading: string | undefined;
+  #loadingCandidate: string | undefined;
+  readonly #contracts = new Map<string, LoadedApplication["contract"]>();
   #isBusy = false;
   #status: ApplicationStatusMessage | undefined;
   /** The order number of the last version whose canary period was reported as passed. */
@@ -92,7 +97,9 @@ export class ApplicationVersions {
   open({ settings }: Pick<ManagerOpening, "settings">): void {
     const stored = stateSchema.safeParse(settings.get(SETTING));
     if (!stored.success) return;
-    this.#state = stored.data;
+    const { candidate, ...deployed } = stored.data;
+    // A backup does not include the candidate's bundle.
+    this.#state = candidate !== undefined && existsSync(join(this.#parts.folder, candidate)) ? stored.data : deployed;
     this.#publish();
   }
 
@@ -106,8 +113,21 @@ export class ApplicationVersions {
     return this.#state.versions.map(({ hash }) => hash);
   }
 
+  /** Content address of the version that is loaded only for replays. A deploy or a rollback unloads it. */
+  get candidate(): string | undefined {
+    return this.#state.candidate;
+  }
+
+  /** The contracts of all deployed versions and of the candidate. */
+  get contracts(): LoadedApplication["contract"][] {
+    const { deployed, candidate } = this;
+    return [...deployed, ...(candidate === undefined ? [] : [candidate])].map((hash) => this.contractOf(hash));
+  }
+
   contractOf(hash: string): LoadedApplication["contract"] {
-    return this.#load(hash).contract;
+    const contract = this.#contracts.get(hash) ?? this.#load(hash).contract;
+    this.#contracts.set(hash, contract);
+    return contract;
   }
 
   /** Loads the bundle with this content address from this node. Throws unless it is intact. */
@@ -137,10 +157,12 @@ export class ApplicationVersions {
   /** All deployed versions, the circuit breaker state and the available rollback. */
   async overview(): Promise<ApplicationsStatus> {
     const { current, replaces } = this.#state.choice;
+    const { candidate } = this;
     return {
       asOf: new Date().toISOString(),
       current,
       versions: this.#state.versions.map((recorded) => this.#describe(recorded)).reverse(),
+      candidate: candidate === undefined ? null : { hash: candidate, version: this.contractOf(candidate).version },
       breakers: describeBreakers(this.#status),
       rollback: replaces === undefined ? null : this.#offer(replaces),
       bundles: await otherBundles(this.#parts.folder, new Set([current])),
@@ -171,12 +193,48 @@ export class ApplicationVersions {
     actor: Actor,
   ): Promise<ApplicationVersion> {
     const { problems } = await this.check(hash);
-    if (problems.length > 0) {
-      const text = problems.map(({ where, field, message }) => `${where}${field ? `, ${field}` : ""}: ${message}`);
-      throw new AdministrationError("refused", `The contract is incompatible:\n${text.join("\n")}`, "hash");
-    }
+    if (problems.length > 0) throw incompatible("The contract is incompatible", problems);
     const { current } = this.#state.choice;
     return this.#choose({ current: hash, replaces: current, trialRequests }, actor, "deployed");
+  }
+
+  /**
+   * Has every server load the bundle for replays, in place of the previous candidate. Its operations may differ from the
+   * current ones in any way, but it must fit the stored objects. Returns what would stand in the way of deploying it.
+   */
+  async loadCandidate(hash: string, actor: Actor): Promise<ApplicationCheck> {
+    if (this.deployed.includes(hash))
+      throw new AdministrationError("conflict", "This version has been deployed, so it is loaded already.", "hash");
+    const check = await this.check(hash);
+    const fatal = check.problems.filter(
+      ({ where, field }) => where.startsWith("object ") || (where === "contract" && field === "name"),
+    );
+    if (fatal.length > 0) throw incompatible("The contract does not fit the stored objects", fatal);
+    await this.#setCandidate(hash, actor);
+    return check;
+  }
+
+  async unloadCandidate(actor: Actor): Promise<void> {
+    if (this.candidate === undefined) throw new AdministrationError("conflict", "No candidate is loaded.");
+    await this.#setCandidate(undefined, actor);
+  }
+
+  async #setCandidate(candidate: string | undefined, actor: Actor): Promise<void> {
+    if (this.#isBusy) throw busy();
+    this.#isBusy = true;
+    try {
+      this.#loadingCandidate = candidate;
+      this.#publish();
+      if (candidate !== undefined) await untilLoaded(this.#parts, candidate);
+      const { choice, versions } = this.#state;
+      const state: State = { choice, versions, ...(candidate === undefined ? {} : { candidate }) };
+      await this.#parts.database.answering((store) => store.settings.set(SETTING, state, actor.name, new Date()));
+      this.#state = state;
+    } finally {
+      this.#isBusy = false;
+      this.#loadingCandidate = undefined;
+      this.#publish();
+    }
   }
 
   /** Switches to the previous or the named version in one step. Resolves when that version admits requests. */
@@ -199,7 +257,7 @@ export class ApplicationVersions {
   #describe({ hash, deployedAt, deployedBy }: RecordedVersion): ApplicationVersion {
     const { contract } = this.#load(hash);
     const { choice } = this.#state;
-    const { loaded, missing } = this.#loadedBy(hash);
+    const { loaded, missing } = loadedBy(this.#parts, hash);
     const isCurrent = hash === choice.current;
     const trial = isCurrent && this.#status?.order === choice.order ? this.#status.trial : null;
     return {
@@ -228,13 +286,13 @@ export class ApplicationVersions {
     actor: Actor,
     action: "deployed" | "rolled-back",
   ): Promise<ApplicationVersion> {
-    if (this.#isBusy) throw new AdministrationError("conflict", "Another version is being deployed at this moment.");
+    if (this.#isBusy) throw busy();
     this.#isBusy = true;
     const { current: hash } = next;
     try {
       this.#loading = hash;
       this.#publish();
-      await this.#isLoaded(hash);
+      await untilLoaded(this.#parts, hash);
       const order = this.#state.choice.order + 1;
       const recorded = { hash, deployedAt: Date.now(), deployedBy: actor.name };
       const versions = [...this.#state.versions.filter((version) => version.hash !== hash), recorded];
@@ -269,43 +327,18 @@ export class ApplicationVersions {
       ...loading,
       ...inProgress.filter((hash) => known.has(hash)),
     ]);
-    const told = { known: [...known], ready: [...ready], ...(choice.order > 0 ? { choice } : {}) };
+    const candidate = this.#loadingCandidate ?? this.#state.candidate;
+    const told = {
+      known: [...known],
+      ready: [...ready],
+      ...(candidate === undefined ? {} : { candidate }),
+      ...(choice.order > 0 ? { choice } : {}),
+    };
     if (JSON.stringify(told) === JSON.stringify(memory.value.applications)) return;
     memory.value.applications = told;
     memory.write();
     membership.applicationsChanged();
     regulator.configure();
-  }
-
-  /** Splits the running servers that need the version by whether they have it. Others load it from disk at start. */
-  #loadedBy(hash: string): { readonly loaded: ServerName[]; readonly missing: ServerName[] } {
-    const loaded: ServerName[] = [];
-    const missing: ServerName[] = [];
-    for (const { server, component, report, health, state } of this.#parts.registry.servers) {
-      if (!SERVING.has(component) || report?.state !== "running" || state === "discarded" || state === "down") continue;
-      const isOfIt = health?.incarnation === report.incarnation && health.applications?.includes(hash);
-      (isOfIt ? loaded : missing).push(server);
-    }
-    return { loaded, missing };
-  }
-
-  async #isLoaded(hash: string): Promise<void> {
-    const { registry, membership } = this.#parts;
-    const behind = () =>
-      registry.nodes.filter(
-        ({ state, membershipVersion }) => state === "up" && membershipVersion !== membership.version,
-      );
-    const limit = performance.now() + LOAD_LIMIT_MS;
-    while (this.#loadedBy(hash).missing.length > 0 || behind().length > 0) {
-      if (performance.now() > limit) {
-        const names = [...this.#loadedBy(hash).missing, ...behind().map(({ name }) => name)].join(", ");
-        throw new AdministrationError(
-          "unavailable",
-          `Nothing was changed: the version could not be loaded on ${names}.`,
-        );
-      }
-      await pause();
-    }
   }
 
   async #isAdmitting(hash: string, order: number): Promise<void> {
@@ -340,11 +373,10 @@ export class ApplicationVersions {
   }
 }
 
-const SERVING: ReadonlySet<string> = new Set([
-  "traffic-regulator",
-  "execution-server",
-  "state-replica",
-  "acceptance-test-server",
-]);
+const busy = (): AdministrationError =>
+  new AdministrationError("conflict", "Another version is being deployed or loaded at this moment.");
 
-const pause = (): Promise<void> => new Promise((resume) => setTimeout(resume, POLL_MS));
+function incompatible(title: string, problems: ApplicationCheck["problems"]): AdministrationError {
+  const lines = problems.map(({ where, field, message }) => `${where}${field ? `, ${field}` : ""}: ${message}`);
+  return new AdministrationError("refused", `${title}:\n${lines.join("\n")}`, "hash");
+}

@@ -6,10 +6,12 @@
 import { randomUUID } from "node:crypto";
 import { type EndedProcess, faultsToleratedBy } from "@redoubt/protocol";
 import type {
+  DryRunOutcome,
   QuarantineOrderMessage,
   ReadLogMessage,
   RegulatorConfigurationMessage,
   RegulatorFact,
+  ReplayRequestMessage,
   RequestId,
   ReviewDecision,
   ReviewEffects,
@@ -35,6 +37,9 @@ const TRIAL_ANSWERS = 20;
 const ORDER_PATIENCE_MS = 5_000;
 /** Each request of a bulk decision is several database writes. */
 const ORDER_MS_PER_REQUEST = 100;
+/** Longer than the regulator's own timeout for a replay, plus a failover. */
+const REPLAY_TIMEOUT_MS = 45_000;
+const REPLAY_REPEAT_MS = 1_000;
 
 type LogPage = Extract<ToConfigurationManager, { kind: "logPage" }>;
 type Clients = RegulatorConfigurationMessage["clients"];
@@ -48,6 +53,7 @@ export class RegulatorLink {
   readonly #startedAt = Date.now();
   readonly #rest: () => void;
   readonly #pages = new Questions<LogPage>();
+  readonly replays = new Questions<DryRunOutcome>();
   readonly #waiting = new Set<(fact: RegulatorFact) => void>();
   /** Servers that get no more work, and state replicas that are to leave their group, because they are about to be stopped. */
   readonly #drained = new Set<ServerName>();
@@ -213,6 +219,18 @@ export class RegulatorLink {
     } finally {
       this.#waiting.delete(count);
     }
+  }
+
+  /** A replay has no effect, so the request is repeated, and a regulator that has taken over runs it again. */
+  async replay(request: Omit<ReplayRequestMessage, "kind" | "query">): Promise<DryRunOutcome> {
+    const { query, answer } = this.replays.ask(REPLAY_TIMEOUT_MS);
+    const send = (): void => void this.#server.send(this.name, { kind: "replayRequest", query, ...request });
+    const timer = setInterval(send, REPLAY_REPEAT_MS);
+    send();
+    const outcome = await answer;
+    clearInterval(timer);
+    if (outcome) return outcome;
+    throw new AdministrationError("unavailable", "The traffic regulator does not answer; try again in a moment.");
   }
 
   async #read(question: Omit<ReadLogMessage, "kind" | "query">): Promise<LogPage> {

@@ -162,7 +162,9 @@ export class Membership {
 
   get #applications(): Pick<DirectoryMessage, "applications"> {
     const { applications } = this.#memory.value;
-    return applications ? { applications: { known: applications.known, ready: applications.ready } } : {};
+    if (!applications) return {};
+    const { known, ready, candidate } = applications;
+    return { applications: { known, ready, ...(candidate === undefined ? {} : { candidate }) } };
   }
 
   get directory(): DirectoryMessage {

@@ -52,6 +52,7 @@ const memorySchema = z.object({
     .object({
       known: z.array(z.string()),
       ready: z.array(z.string()),
+      candidate: z.string().optional(),
       choice: z
         .object({
           order: z.number().int(),

@@ -75,6 +75,7 @@ function Versions({ status }: { status: ApplicationsStatus }) {
       )}
       <Section id="bundles" title="Bundles ready to deploy">
         <Bundles
+          candidate={status.candidate}
           bundles={status.bundles.filter(({ hash }) => status.versions.every((version) => version.hash !== hash))}
         />
       </Section>

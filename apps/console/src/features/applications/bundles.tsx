@@ -9,11 +9,12 @@ import { inert } from "@/text/inert";
 import { Button } from "@/ui/button";
 import { CommandLine, Hash } from "@/ui/hash";
 import { Empty } from "@/ui/page";
-import { Status } from "@/ui/status";
+import { Badge, Status } from "@/ui/status";
 import { Time } from "@/ui/time";
 import { Unavailable } from "@/ui/unavailable";
+import { CandidateButton } from "./candidate";
 
-export function Bundles({ bundles }: Pick<ApplicationsStatus, "bundles">) {
+export function Bundles({ bundles, candidate }: Pick<ApplicationsStatus, "bundles" | "candidate">) {
   const [checked, setChecked] = useState<string | null>(null);
   if (bundles.length === 0)
     return (
@@ -31,6 +32,7 @@ export function Bundles({ bundles }: Pick<ApplicationsStatus, "bundles">) {
               {inert(name)} {formatCount(version)}
             </span>
             <Hash value={hash} />
+            {hash === candidate?.hash && <Badge tone="accent">Candidate for replays</Badge>}
             <span className="text-ink-faint text-xs">
               bundled <Time iso={bundledAt} />
             </span>
@@ -42,6 +44,7 @@ export function Bundles({ bundles }: Pick<ApplicationsStatus, "bundles">) {
             >
               Check
             </Button>
+            <CandidateButton hash={hash} isCandidate={hash === candidate?.hash} />
           </div>
           {checked === hash && <Check hash={hash} />}
         </li>

@@ -12,6 +12,7 @@ import { Confidence, History, RequestFacts, WhatItDid } from "./evidence";
 import { PayloadViewer } from "./payload-viewer";
 import { Replay } from "./replay";
 import { SamePayload } from "./same-payload";
+import { ShadowRun } from "./shadow-run";
 import { reasonTitles } from "./words";
 
 export function ItemPanel({ requestId }: { requestId: string }) {
@@ -72,8 +73,11 @@ export function ItemPanel({ requestId }: { requestId: string }) {
           <Section id="history" title="History">
             <History item={item} />
           </Section>
-          <Section id="replay" title="Shadow run">
-            <Replay run={item.replay} />
+          <Section id="shadow-run" title="Shadow run">
+            <ShadowRun run={item.replay} />
+          </Section>
+          <Section id="replay" title="Replay" aside="runs on today's state, without any effect">
+            <Replay key={requestId} requestId={requestId} />
           </Section>
         </div>
         <Decision key={requestId} item={item} />

@@ -78,7 +78,7 @@ function Bytes({ payload }: { payload: QuarantinePayload }) {
 }
 
 /** The frame shared by all views of the bytes: monospaced, always left to right, with its own scrolling. */
-function Frame({ label, wrap, children }: { label: string; wrap: boolean; children: ReactNode }) {
+export function Frame({ label, wrap, children }: { label: string; wrap: boolean; children: ReactNode }) {
   return (
     <ScrollBox label={label} className="max-h-96 rounded-md border border-line bg-sunken">
       <pre

@@ -1,48 +1,90 @@
 "use client";
-import type { QuarantineItem } from "@/live/types";
-import { inert } from "@/text/inert";
-import { Status } from "@/ui/status";
-import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
-import type { Tone } from "@/ui/tone";
+/** Lets a reviewer run the request without any effect, on the current version of the application or on another. */
+import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
+import Link from "next/link";
+import { useState } from "react";
+import { beatMs } from "@/live/freshness";
+import { problemOf } from "@/live/problem";
+import { useTRPC } from "@/live/trpc";
+import { Banner } from "@/ui/banner";
+import { Button } from "@/ui/button";
+import { CheckField, SelectField, TextField } from "@/ui/field";
+import { Unavailable } from "@/ui/unavailable";
+import { usePermission } from "../shell/use-permission";
+import { ReplayResult } from "./replay-result";
 
-type ShadowRun = NonNullable<QuarantineItem["replay"]>;
+export function Replay({ requestId }: { requestId: string }) {
+  const mayReplay = usePermission("quarantine.replay");
+  if (!mayReplay) return <p className="text-ink-soft">Reviewers, approvers and administrators can replay it.</p>;
+  return <ReplayForm requestId={requestId} />;
+}
 
-const outcomeTones: Record<ShadowRun["outcome"], Tone> = {
-  "failed again": "bad",
-  passed: "good",
-  "crashed again": "bad",
-  "not run": "idle",
-};
-
-/** Block 6: the request replayed in isolation on the preceding state, with no effects. */
-export function Replay({ run }: { run: ShadowRun | null }) {
-  if (run === null) return <p className="text-ink-soft">No shadow run was made for it.</p>;
+function ReplayForm({ requestId }: { requestId: string }) {
+  const trpc = useTRPC();
+  const queries = useQueryClient();
+  const mayReadMasked = usePermission("payload.read");
+  const [chosen, setChosen] = useState("");
+  const [reason, setReason] = useState("");
+  const [unmask, setUnmask] = useState(false);
+  const versions = useQuery({ ...trpc.quarantine.replayVersions.queryOptions(), refetchInterval: beatMs });
+  // The verdict is added to the request's notes.
+  const onSuccess = () => void queries.invalidateQueries({ queryKey: trpc.quarantine.item.queryKey({ requestId }) });
+  const replay = useMutation(trpc.quarantine.replay.mutationOptions({ onSuccess }));
+  if (versions.data === undefined) return <Unavailable error={versions.error} what="the application's versions" />;
+  const version = (versions.data.find(({ hash }) => hash === chosen) ?? versions.data[0])?.hash ?? "";
+  const options = versions.data.map(({ hash, role, version: number }) => ({
+    value: hash,
+    label: `Version ${number}, ${role} (${hash.slice(0, 8)})`,
+  }));
+  const needsReason = unmask || !mayReadMasked;
+  const given = reason.trim();
   return (
-    <>
-      <Status tone={outcomeTones[run.outcome]} wrap>
-        <span className="font-medium">{run.outcome.charAt(0).toUpperCase() + run.outcome.slice(1)}.</span>{" "}
-        {inert(run.sentence)}
-      </Status>
-      {run.stateDifference.length > 0 && (
-        <div className="mt-2">
-          <Table label="State difference">
-            <Head titles={["Object", "Field", "Before", "After", "Allowed"]} />
-            <tbody>
-              {run.stateDifference.map((change) => (
-                <Row key={`${change.object} ${change.field}`}>
-                  <RowHeader>{inert(change.object)}</RowHeader>
-                  <Cell>{inert(change.field)}</Cell>
-                  <Cell className="min-w-40 break-all font-mono text-xs">{inert(change.before)}</Cell>
-                  <Cell className="min-w-40 break-all font-mono text-xs">{inert(change.after)}</Cell>
-                  <Cell>
-                    <Status tone={change.allowed ? "good" : "bad"}>{change.allowed ? "yes" : "no"}</Status>
-                  </Cell>
-                </Row>
-              ))}
-            </tbody>
-          </Table>
+    <div className="flex flex-col gap-3">
+      <form
+        className="flex flex-col gap-2"
+        onSubmit={(event) => {
+          event.preventDefault();
+          replay.mutate({ requestId, version, unmask, ...(given === "" ? {} : { reason: given }) });
+        }}
+      >
+        <div className="flex flex-wrap items-end gap-2">
+          <SelectField
+            label="Application version"
+            options={options}
+            value={version}
+            onChange={(event) => setChosen(event.target.value)}
+          />
+          <TextField
+            className="min-w-52 flex-1"
+            label={needsReason ? "Why you replay it" : "Why you replay it (optional)"}
+            value={reason}
+            onChange={(event) => setReason(event.target.value)}
+            required={needsReason}
+            minLength={3}
+            maxLength={500}
+          />
+          <Button type="submit" disabled={replay.isPending}>
+            {replay.isPending ? "Replaying…" : "Replay"}
+          </Button>
         </div>
-      )}
-    </>
+        <CheckField label="Show confidential values" checked={unmask} onChange={() => setUnmask(!unmask)} />
+      </form>
+      {!versions.data.some(({ role }) => role === "candidate") && <NoCandidate />}
+      {replay.isError && <Banner tone="bad" title={problemOf(replay.error).sentence} urgent />}
+      {replay.data !== undefined && <ReplayResult replay={replay.data} />}
+    </div>
+  );
+}
+
+function NoCandidate() {
+  return (
+    <p className="text-ink-faint text-xs">
+      To try a fix first, an administrator loads it as the candidate with <code>npx redoubt app candidate FOLDER</code>{" "}
+      or on the page{" "}
+      <Link href="/applications" className="text-accent underline underline-offset-2">
+        Applications
+      </Link>
+      .
+    </p>
   );
 }

@@ -96,6 +96,8 @@ export interface ApplicationsStatus {
   current: string;
   /** Newest first. */
   versions: ApplicationVersion[];
+  /** The version that is loaded only for replays. */
+  candidate: { hash: string; version: number } | null;
   breakers: BreakerState[];
   rollback: RollbackOffer | null;
   bundles: ApplicationBundle[];

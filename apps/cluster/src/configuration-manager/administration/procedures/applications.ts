@@ -29,6 +29,17 @@ export const applicationProcedures = router({
   deploy: change("application.deploy", deployInput, ({ hash, reason }) => ({ subject: hash, reason })).mutation(
     ({ ctx, input }) => ctx.port.applications.deploy(input, ctx.actor),
   ),
+  /** Servers run the candidate's acceptance tests as trusted code, so loading one needs the permission to deploy. */
+  loadCandidate: change("application.deploy", deployInput.omit({ trialRequests: true }), ({ hash, reason }) => ({
+    subject: hash,
+    reason,
+    summary: `Load application version ${hash.slice(0, 12)} as the candidate`,
+  })).mutation(({ ctx, input }) => ctx.port.applications.loadCandidate(input.hash, ctx.actor)),
+  unloadCandidate: change("application.deploy", z.object({ reason: reasonInput }), ({ reason }) => ({
+    subject: "candidate",
+    reason,
+    summary: "Unload the candidate version of the application",
+  })).mutation(({ ctx }) => ctx.port.applications.unloadCandidate(ctx.actor)),
   rollback: change("application.rollback", rollbackInput, ({ to, reason }) => ({
     subject: to ?? "previous version",
     reason,

@@ -1,9 +1,9 @@
-/** Quarantined requests: list, evidence, payload (a read with its own permission and audit entry), claim, preview, decisions. */
+/** Quarantined requests: list, evidence, payload (a read with its own permission and audit entry), replay, claim, preview, decisions. */
 import { quarantineReasonSchema, quarantineStateSchema, REVIEW_REQUESTS_MAX, type RequestId } from "@redoubt/shared";
 import { TRPCError } from "@trpc/server";
 import { z } from "zod";
 import type { BulkDecision, QuarantineDecision } from "../index.ts";
-import { identifierInput, limitInput, nameInput, reasonInput, requestIdInput } from "../inputs.ts";
+import { hashInput, identifierInput, limitInput, nameInput, reasonInput, requestIdInput } from "../inputs.ts";
 import { isAllowed } from "../permissions.ts";
 import { decideRelease } from "../release-policy.ts";
 import type { RequestDecision } from "../review-sentences.ts";
@@ -28,6 +28,7 @@ const itemInput = z.object({ requestId: requestIdInput });
 const reasoned = { reason: reasonInput, previewId: identifierInput.optional() };
 const reasonedInput = itemInput.extend(reasoned);
 const payloadInput = itemInput.extend({ unmask: z.boolean().default(false), reason: reasonInput.optional() });
+const replayInput = payloadInput.extend({ version: hashInput.optional() });
 const releaseInput = reasonedInput.extend({
   /** Run the request again as well (a held one always is). */
   rerun: z.boolean().default(false),
@@ -111,6 +112,18 @@ export const quarantineProcedures = router({
       return ctx.port.quarantine.payload({ requestId: input.requestId, unmask });
     },
   ),
+  replayVersions: read("metadata.read").query(({ ctx }) => ctx.port.replays.versions()),
+  replay: change("quarantine.replay", replayInput, ({ requestId, reason }) => ({
+    subject: requestId,
+    reason,
+    summary: `Replay ${requestsText([requestId])}`,
+  })).mutation(async ({ ctx, input }) => {
+    if (input.reason === undefined && (input.unmask || !isAllowed(ctx.actor.role, "payload.read")))
+      throw new TRPCError({ code: "BAD_REQUEST", message: "reason: expected why you need to see the result" });
+    const { replay, summary } = await ctx.port.replays.run(input, ctx.actor);
+    ctx.summarise(`Replay ${requestsText([input.requestId])}${input.unmask ? " unmasked" : ""} ${summary}`);
+    return replay;
+  }),
   claim: change("quarantine.claim", itemInput, ({ requestId }) => ({ subject: requestId })).mutation(({ ctx, input }) =>
     ctx.port.quarantine.claim(input.requestId, ctx.actor),
   ),

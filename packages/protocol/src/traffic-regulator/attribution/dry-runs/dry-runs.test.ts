@@ -115,10 +115,18 @@ test("it runs on a version that is loaded but does not serve", () => {
   expect(stage.dispatch("bob", { object: "b" }).ticket.body.applicationVersion).toBe("application");
 });
 
+test("a repeated request of the manager starts no second run", () => {
+  const stage = new Stage();
+  order(stage, { query: "same" });
+  order(stage, { query: "same" });
+  stage.shadowVerdicts(lastRun(stage), PASS);
+  expect([stage.shadowRuns.length, stage.sentOf("replayResult").length]).toEqual([1, 1]);
+});
+
 test("a silent server ends the run as inconclusive, and is not discarded", () => {
   const stage = new Stage();
   const outcome = order(stage);
-  for (let second = 0; second < 17; second++) {
+  for (let second = 0; second < 31; second++) {
     stage.heartbeat();
     stage.pass(1_000);
   }

@@ -1,0 +1,52 @@
+/** Finds out which servers have loaded an application version. */
+import type { ServerName } from "@redoubt/shared";
+import { AdministrationError } from "../administration/index.ts";
+import type { Registry } from "../health/registry.ts";
+import type { Membership } from "../membership/membership.ts";
+
+const POLL_MS = 50;
+const LOAD_LIMIT_MS = 30_000;
+
+const SERVING: ReadonlySet<string> = new Set([
+  "traffic-regulator",
+  "execution-server",
+  "state-replica",
+  "acceptance-test-server",
+]);
+
+interface LoadingParts {
+  readonly membership: Pick<Membership, "version">;
+  readonly registry: Pick<Registry, "nodes" | "servers">;
+}
+
+export const pause = (): Promise<void> => new Promise((resume) => setTimeout(resume, POLL_MS));
+
+/** Splits the running servers that need the version by whether they have it. Others load it from disk at start. */
+export function loadedBy(
+  { registry }: LoadingParts,
+  hash: string,
+): { readonly loaded: ServerName[]; readonly missing: ServerName[] } {
+  const loaded: ServerName[] = [];
+  const missing: ServerName[] = [];
+  for (const { server, component, report, health, state } of registry.servers) {
+    if (!SERVING.has(component) || report?.state !== "running" || state === "discarded" || state === "down") continue;
+    const isOfIt = health?.incarnation === report.incarnation && health.applications?.includes(hash);
+    (isOfIt ? loaded : missing).push(server);
+  }
+  return { loaded, missing };
+}
+
+/** Resolves once every running server has the version, and every node knows of it. */
+export async function untilLoaded(parts: LoadingParts, hash: string): Promise<void> {
+  const { registry, membership } = parts;
+  const behind = () =>
+    registry.nodes.filter(({ state, membershipVersion }) => state === "up" && membershipVersion !== membership.version);
+  const limit = performance.now() + LOAD_LIMIT_MS;
+  while (loadedBy(parts, hash).missing.length > 0 || behind().length > 0) {
+    if (performance.now() > limit) {
+      const names = [...loadedBy(parts, hash).missing, ...behind().map(({ name }) => name)].join(", ");
+      throw new AdministrationError("unavailable", `Nothing was changed: the version could not be loaded on ${names}.`);
+    }
+    await pause();
+  }
+}
