@@ -16,6 +16,14 @@ import { redoubt, redoubtJson } from "../place.mjs";
 
 const LIMIT_MS = 60_000;
 const CUSTOMER = 7;
+const FAULT_INCIDENTS = [
+  "acceptance-test-suspect",
+  "misbehaviour",
+  "near-limit",
+  "quarantined",
+  "server-discarded",
+  "worker-attempt",
+];
 const reason = "a test of replays";
 
 const cluster = useCluster(["--profile", "basic", "--degree", "traffic-regulator=2"]);
@@ -52,7 +60,7 @@ async function observe() {
 }
 
 /** A busy test machine raises incidents of its own. @param {string} kind */
-const isAboutFaults = (kind) => /discard|misbehav|attempt|quarantin|malformed|breaker|fault|limit/.test(kind);
+const isAboutFaults = (kind) => FAULT_INCIDENTS.includes(kind);
 
 const quarantined = step(async () => {
   const { status } = await attack(place, caller.url, { client: "mallory", address: "127.9.0.7" });
@@ -89,7 +97,7 @@ const onCurrent = check("on the current version it fails, and the diff shows the
   const { requestId } = await quarantined();
   const { stdout } = await redoubt(["quarantine", "replay", requestId.slice(0, 12), "--data", place.data], LIMIT_MS);
   expect(stdout).toMatch(/failed the check.*\nNothing took effect.*Reply: 200.*account\/7 +changed +\/checking/s);
-  return `${result.durationMs} ms\n${stdout}`;
+  return `${result.durationMs} ms`;
 });
 
 const corrected = step(async () => folders.make(2, SAFE_MERGE));
