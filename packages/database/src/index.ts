@@ -24,6 +24,7 @@ export * from "./manager/incidents.ts";
 export { type ManagerOpening, readManagerOpening } from "./manager/opening.ts";
 export * from "./manager/outbox.ts";
 export * from "./manager/quarantine.ts";
+export type { RuleEdit, RuleRow, RuleWrite, StoredRule } from "./manager/rules.ts";
 export * from "./manager/screening.ts";
 export * from "./manager/settings.ts";
 export { type ManagerStore, openManagerStore } from "./manager/store.ts";

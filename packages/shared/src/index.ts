@@ -22,6 +22,7 @@ export * from "./messages/configuration-manager.ts";
 export * from "./messages/dry-run.ts";
 export * from "./messages/execution-server.ts";
 export * from "./messages/review.ts";
+export * from "./messages/rules.ts";
 export * from "./messages/state-master.ts";
 export * from "./messages/state-replica.ts";
 export * from "./messages/table.ts";

@@ -67,7 +67,7 @@ export const PROBLEMS = {
   ],
   forbidden: ["The caller has none of the roles that the operation allows.", "Use a client that has such a role."],
   rejected: [
-    "The request was quarantined as an attack, or its client or address is blocked. The response never says which, so that it teaches an attacker nothing.",
+    "The request was quarantined as an attack, a screening rule rejects it, or its client or address is blocked. The response never says which, so that it teaches an attacker nothing.",
     "Do not retry. Give an operator the `requestId`, if there is one; they can release the request or lift the block.",
   ],
   "origin-not-allowed": [
@@ -109,11 +109,11 @@ export const PROBLEMS = {
   ],
   "quota-used-up": ["Rate limit: the caller has used up its quota of requests for the idempotency window.", RETRY],
   "too-many-requests": [
-    "Concurrency limit: this client, user or address has too many requests in flight, or too many connections are waiting for this request.",
+    "Concurrency limit: this client, user or address has too many requests in flight, too many connections are waiting for this request, or a screening rule would hold it and the review queue is full.",
     `${RETRY} Send fewer requests at once.`,
   ],
   "rate-limited": [
-    "Rate limit for end users: too many failed logins, password checks or concurrent requests from this address.",
+    "Rate limit: a screening rule's rate is exceeded, or an end user's address has too many failed logins, password checks or concurrent requests.",
     RETRY,
   ],
   "header-too-large": [

@@ -57,10 +57,11 @@ import { ProcessControl } from "./membership/process-control.ts";
 import { Monitoring } from "./monitoring/monitoring.ts";
 import { Blocks } from "./quarantine/blocks.ts";
 import { Detectors } from "./quarantine/detectors.ts";
-import { factIntakeOf } from "./quarantine/fact-intake-wiring.ts";
+import { factIntakeOf, twoPersonReasons } from "./quarantine/fact-intake-wiring.ts";
 import type { FactIntake } from "./quarantine/facts.ts";
 import { Isolation } from "./quarantine/isolation.ts";
 import { isDatabase, WorkerAttempts } from "./quarantine/worker-attempts.ts";
+import { Rules } from "./screening/rules.ts";
 import type { ManagerDatabase } from "./storage/database.ts";
 import { ManagerFeed } from "./storage/feed.ts";
 import { MemoryFile } from "./storage/memory.ts";
@@ -68,8 +69,6 @@ import { secretOf } from "./storage/secret-file.ts";
 
 const OWN_BEAT_MS = 1_000;
 const HOUSEKEEPING_MS = 60_000;
-/** The quarantine reasons for which a release needs two people. */
-const TWO_PERSONS_SETTING = "quarantine.twoPersons";
 
 interface Sender {
   readonly component: Component;
@@ -98,6 +97,7 @@ export class Manager {
   readonly applications: ApplicationVersions;
   readonly clients: Clients;
   readonly blocks: Blocks;
+  readonly rules: Rules;
   readonly alerts: Alerts;
   readonly consoleAddress: ConsoleAddress;
   readonly detectors: Detectors;
@@ -178,8 +178,8 @@ export class Manager {
     });
     this.applications = new ApplicationVersions({ ...common, folder: layout.applications, regulator });
     this.blocks = new Blocks({ database, regulator, exemptAddresses: neverBlocked(cluster) });
+    this.rules = new Rules(this);
     this.clients = new Clients(database, regulator, this.blocks, server);
-    const webhookKey = secretOf(join(layout.secrets, "webhook-key"));
     this.consoleAddress = new ConsoleAddress({
       database,
       localUrl: `http://127.0.0.1:${ports.console}`,
@@ -188,7 +188,7 @@ export class Manager {
     });
     this.alerts = new Alerts({
       ...common,
-      webhookKey,
+      webhookKey: secretOf(join(layout.secrets, "webhook-key")),
       clusterName: cluster.name,
       console: this.consoleAddress,
       secretsFolder: layout.secrets,
@@ -251,13 +251,12 @@ export class Manager {
   /** Resolves when the stored settings are loaded and can be changed. */
   async openRecords(): Promise<void> {
     const opening = await this.database.opening;
-    const twoPersons = opening.settings.get(TWO_PERSONS_SETTING);
-    if (Array.isArray(twoPersons))
-      this.#twoPersons = new Set(twoPersons.filter((reason) => typeof reason === "string"));
+    this.#twoPersons = twoPersonReasons(opening.settings);
     await this.degrees.open(opening);
     this.applications.open(opening);
     this.effects.open();
     this.blocks.open(opening);
+    this.rules.open(opening);
     this.clients.open(opening);
     this.feed.open(opening);
     this.facts.open(opening);

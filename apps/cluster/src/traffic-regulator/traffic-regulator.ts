@@ -5,6 +5,7 @@
 
 import { createTrafficRegulator, type TrafficRegulator } from "@redoubt/protocol";
 import { openEvidenceVerifier } from "../adapters/certificates/index.ts";
+import { compileExpression } from "../adapters/rule-language/index.ts";
 import type { ServerEnvironment } from "../env.ts";
 import { userIssuersSchema } from "../runtime/configuration/user-issuers.ts";
 import { randomKeys } from "../runtime/random-keys.ts";
@@ -75,6 +76,7 @@ const dependenciesOf = (hasher: ComponentBasis["hasher"]): Parameters<typeof cre
   random: secureRandom,
   verifySignature: createSignatureCheck(),
   makeKey: randomKeys(),
+  compileExpression,
 });
 
 /** Keys are parsed once; an execution server's key changes with every process. */

@@ -5,6 +5,7 @@
 import type pg from "pg";
 import { connectClient } from "../connection.ts";
 import { type FeedRange, SOURCE } from "./feed.ts";
+import type { StoredRule } from "./rules.ts";
 
 export interface ManagerOpening {
   readonly degrees: readonly {
@@ -22,6 +23,7 @@ export interface ManagerOpening {
     readonly keyHash: string;
     readonly roles: readonly string[];
   }[];
+  readonly rules: readonly StoredRule[];
   readonly settings: ReadonlyMap<string, unknown>;
   readonly feed: FeedRange;
   /** The sources of the newest events. */
@@ -44,6 +46,10 @@ export async function readManagerOpening(url: string, sourcesMax: number): Promi
     const clients = await rows<ManagerOpening["clients"][number]>(
       `SELECT id, name, "keyHash", roles FROM "Client" WHERE "revokedAt" IS NULL ORDER BY name`,
     );
+    const rules = await rows<StoredRule>(
+      `SELECT id, name, description, expression, rate, action, "holdSeconds", mode, revision, "expiresAt"
+       FROM "ScreeningRule" ORDER BY name`,
+    );
     const settings = await rows<{ key: string; value: unknown }>(`SELECT key, value FROM "ClusterSetting"`);
     const [range] = await rows<{ oldest: string | null; latest: string | null }>(
       `SELECT min(number) AS oldest, max(number) AS latest FROM "FeedEvent"`,
@@ -56,6 +62,7 @@ export async function readManagerOpening(url: string, sourcesMax: number): Promi
       degrees,
       plansRunning: plans.length,
       clients,
+      rules,
       settings: new Map(settings.map(({ key, value }) => [key, value])),
       feed: { oldest: Number(range?.oldest ?? 0), latest: Number(range?.latest ?? 0) },
       newestSources: new Set(sources.flatMap(({ source }) => source ?? [])),

@@ -13,6 +13,7 @@ import { IncidentGroupRepository } from "./incident-groups.ts";
 import { IncidentRepository } from "./incidents.ts";
 import { OutboxRepository } from "./outbox.ts";
 import { QuarantineRepository } from "./quarantine.ts";
+import { RuleRepository } from "./rules.ts";
 import { ScreeningRepository } from "./screening.ts";
 import { SettingRepository } from "./settings.ts";
 import { SubscriptionRepository } from "./subscriptions.ts";
@@ -33,6 +34,7 @@ export interface ManagerStore {
   readonly incidents: IncidentRepository;
   readonly outbox: OutboxRepository;
   readonly quarantine: QuarantineRepository;
+  readonly rules: RuleRepository;
   readonly screening: ScreeningRepository;
   readonly settings: SettingRepository;
   readonly subscriptions: SubscriptionRepository;
@@ -56,6 +58,7 @@ export function openManagerStore(url: string): ManagerStore {
     incidents: new IncidentRepository(client),
     outbox: new OutboxRepository(client),
     quarantine: new QuarantineRepository(client),
+    rules: new RuleRepository(client),
     screening: new ScreeningRepository(client),
     settings: new SettingRepository(client),
     subscriptions: new SubscriptionRepository(client),

@@ -164,6 +164,7 @@ function quarantined(
     check: nameText(fact.check),
     ...(payloadKeyOf && { payloadKey: payloadKeyOf(fact.operation, fact.payload) }),
   };
+  if (reason === "rule") return { events: [event] };
   const text =
     fact.evidence.failure === undefined
       ? `the request failed again by itself (${reason}): the request was at fault, the server is exonerated`

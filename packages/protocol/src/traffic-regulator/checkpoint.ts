@@ -9,7 +9,7 @@
  * Nothing is truncated here, because every structure is already bounded in memory. The bytes come from this regulator's
  * own checksummed file, so a mismatch means a bug or another program version, and restoring throws.
  */
-import { assert, ByteReader, ByteWriter } from "@redoubt/shared";
+import { assert, ByteReader, ByteWriter, type LoggedInput } from "@redoubt/shared";
 import type { Checkpoint, RecordNumber } from "../core.ts";
 import { restoreConfiguration } from "./commands.ts";
 import { exportAssignments, restoreAssignments } from "./leases/index.ts";
@@ -47,6 +47,7 @@ interface CarefulState {
   readonly recognised: readonly string[];
   /** Absent in checkpoints of earlier versions. */
   readonly assignments?: ReturnType<typeof exportAssignments>;
+  readonly inputs?: readonly LoggedInput[];
 }
 
 interface Pending {
@@ -87,6 +88,7 @@ export function takeCheckpoint(regulator: RegulatorState): Checkpoint {
     circuits: regulator.attribution.breaker.export(),
     recognised: [...regulator.attribution.recognised],
     assignments: exportAssignments(regulator),
+    inputs: logs.inputs.export(),
   };
   const memory = new ByteWriter(64 * 1024).text(JSON.stringify(careful));
   logs.seen.save(memory);
@@ -133,6 +135,7 @@ export function restoreCheckpoint(
   for (const circuit of careful.circuits) regulator.attribution.breaker.restore(circuit);
   for (const client of careful.recognised) regulator.attribution.recognised.add(client);
   restoreAssignments(regulator, careful.assignments ?? []);
+  logs.inputs.restore(careful.inputs ?? []);
   logs.seen.restore(carefulReader);
   carefulReader.end();
   regulator.records = through;

@@ -12,6 +12,7 @@ import {
   type ServerName,
   trimOldest,
 } from "@redoubt/shared";
+import { readInputs } from "./admission/index.ts";
 import {
   applyVersionChoice,
   block,
@@ -52,6 +53,7 @@ export function restoreConfiguration(regulator: RegulatorState, configuration: R
   regulator.leases.link.masters = configuration.masters;
   regulator.admission.clients.configure(configuration.clients);
   takeAllowed(regulator, configuration);
+  regulator.admission.rules.configure(configuration.rules);
   restoreChoice(regulator, configuration.application);
   regulator.leases.servers.configure(configuration.executionServers, regulator.step.wall);
 }
@@ -62,6 +64,7 @@ export function applyConfiguration(regulator: RegulatorState, configuration: Reg
   regulator.leases.link.masters = configuration.masters;
   regulator.admission.clients.configure(configuration.clients);
   takeAllowed(regulator, configuration);
+  regulator.admission.rules.configure(configuration.rules);
   applyVersionChoice(regulator, configuration.application);
   const gone = regulator.leases.servers.configure(configuration.executionServers, regulator.step.wall);
   for (const process of gone) {
@@ -183,7 +186,20 @@ export function onReadLog(regulator: RegulatorState, manager: ServerName, messag
   const counts = regulator.logs.counts;
   const { query, preview } = message;
   const previewed = preview && { effects: effectsOf(regulator, planReview(regulator, preview)) };
-  sendTo(regulator, "configuration-manager", manager, { kind: "logPage", query, entries, counts, ...previewed });
+  sendTo(regulator, "configuration-manager", manager, {
+    kind: "logPage",
+    query,
+    entries,
+    counts,
+    ...previewed,
+    ...screeningOf(regulator, message),
+  });
+}
+
+function screeningOf(regulator: RegulatorState, { log, withRuleCounts, inputsAfter }: ReadLogMessage) {
+  if (withRuleCounts) return { ruleCounts: regulator.admission.rules.report(() => regulator.dependencies.makeKey()) };
+  if (inputsAfter === undefined || log === "L3") return {};
+  return { inputs: { ...readInputs(regulator, log, inputsAfter), epoch: regulator.epoch } };
 }
 
 /** Newest first (L3: oldest first). */
@@ -193,6 +209,7 @@ function entriesOf(
   limit: number,
 ): Readonly<Record<string, unknown>>[] {
   const { logs } = regulator;
+  if (limit === 0 && requestId === undefined) return [];
   // A query for one request also returns its trace.
   const trace = requestId === undefined ? undefined : traceOf(regulator, requestId);
   if (log === "L2") {

@@ -26,9 +26,11 @@
  * and `backup/` covers log replication and failover.
  */
 export { covers, exemptWithin, normaliseAddress, normaliseRange } from "./addresses.ts";
+export { RuleMatcher } from "./admission/index.ts";
 export { BREAKER_OPEN_MS, BREAKER_PRINCIPALS } from "./attribution/index.ts";
 export { decideFailover, type FailoverDecision, LogCopy, LogFeed, type LogSource } from "./backup/index.ts";
 export { isSameState as isSameRegulatorState } from "./checkpoint.ts";
 export { describeProblems, PROBLEM_TYPE_BASE, problemResponse } from "./problems.ts";
 export { createTrafficRegulator } from "./regulator.ts";
+export * from "./rule-language.ts";
 export * from "./types.ts";

@@ -84,5 +84,7 @@ export interface Refusal {
   readonly detail?: string;
   readonly errors?: readonly FieldProblem[];
   readonly clientId?: string;
+  /** What L1 records instead of `detail`. The client does not get it. */
+  readonly logged?: string;
   readonly retryAfterSeconds?: number;
 }

@@ -16,6 +16,7 @@ import {
 import type { Checkpoint } from "../core.ts";
 import { digestEvidence, digestReply, digestText, digestTicket } from "../digests.ts";
 import { nodeHasher as hasher } from "../testing/hasher.test-support.ts";
+import { compileExpression } from "./admission/rules/language.test-support.ts";
 import { createTrafficRegulator } from "./regulator.ts";
 import {
   type AnswerOptions,
@@ -92,6 +93,7 @@ export class Stage {
     return createTrafficRegulator(
       {
         hasher,
+        compileExpression,
         random: () => this.random(),
         verifySignature: (publicKey, digest, signature) => signature === `${publicKey} signed ${digest}`,
         makeKey: () => digestText(hasher, "key", String(this.#keys++)),

@@ -75,7 +75,10 @@ export function createRegulatorState(
       dispatchWaiting: () => dispatchWaiting(regulator),
     }),
     lifecycle: createLifecycleState(new KeyQuota(settings.windowMs, requestsMax)),
-    admission: createAdmissionState(createLifecycleEntry(() => regulator)),
+    admission: createAdmissionState(
+      createLifecycleEntry(() => regulator),
+      dependencies.compileExpression,
+    ),
     orders: new Set(),
     started: false,
   };

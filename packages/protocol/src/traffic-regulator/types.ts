@@ -28,6 +28,7 @@ import type {
   RecordNumber,
 } from "../core.ts";
 import type { AdmitRequest, EndUser, FieldProblem } from "./request-types.ts";
+import type { CompileExpression } from "./rule-language.ts";
 import type { RegulatorStatus } from "./status.ts";
 
 export type * from "./request-types.ts";
@@ -127,6 +128,8 @@ export interface AdmittedRecord {
   readonly seed: Digest;
   /** It was held in L1 and released by an administrator: L1 → L3. */
   readonly released?: true;
+  /** What sent it to the suspect lane, such as `rule:<name>`. Its sender is no suspect. */
+  readonly lane?: string;
 }
 
 /** The expiry of a hold in L1, and what is needed to readmit the request under the same ID. */
@@ -171,7 +174,7 @@ export interface QuarantinedRecord {
   readonly signature?: string;
   /** False if nobody is blamed or blocked (circuit breaker, crashing acceptance test). */
   readonly blamed: boolean;
-  /** Rejected without a block or signature, because timeouts are the only evidence against it. */
+  /** Rejected without a block or signature, because only timeouts or a screening rule speak against it. */
   readonly spared?: true;
   /** Confirmed on distinct processes: it exceeded a limit, or its handler threw. No signature is learned from it. */
   readonly failure?: "oversize" | "thrown";
@@ -315,6 +318,8 @@ export interface TrafficRegulatorDependencies {
   verifySignature(publicKey: string, digest: Digest, signature: string): boolean;
   /** 32 fresh random bytes, 64 hexadecimal digits. */
   makeKey(): string;
+  /** Without it, screening rules are reported as unsupported. */
+  readonly compileExpression?: CompileExpression;
 }
 
 /** When a domain is overloaded, and how much must be known to split it. */

@@ -5,6 +5,7 @@ import type { Digest, Epoch, RequestId, ServerName, Slot } from "../ids.ts";
 import type { MisbehaviourAct } from "../events/misbehaviour.ts";
 import type { DryRunOutcome } from "./dry-run.ts";
 import type { ReviewEffects } from "./review.ts";
+import type { InputPage, RuleCounts } from "./rules.ts";
 import type { DamageEvent } from "./state-master.ts";
 import type { StreamMessage } from "./state-replica.ts";
 
@@ -203,6 +204,8 @@ export type ToConfigurationManager =
       readonly query: string;
       /** Set for a previewed or applied decision. */
       readonly effects?: ReviewEffects;
+      readonly ruleCounts?: readonly RuleCounts[];
+      readonly inputs?: InputPage;
       readonly entries: readonly Readonly<Record<string, unknown>>[];
       readonly counts: {
         readonly L1: number;

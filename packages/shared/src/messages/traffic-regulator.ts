@@ -5,6 +5,7 @@ import type { Digest, Epoch, RequestId, ServerName } from "../ids.ts";
 import type { MisbehaviourAct } from "../events/misbehaviour.ts";
 import type { DryRunResult } from "./dry-run.ts";
 import type { ReviewDecision } from "./review.ts";
+import type { ActiveRule } from "./rules.ts";
 import type { StreamMessage } from "./state-replica.ts";
 
 /** Member → regulator: this change is durable here; with the verdict when this member tested it (docs/PROTOCOL.md §3). */
@@ -177,6 +178,8 @@ export type RegulatorConfigurationMessage = {
   readonly exemptAddresses: readonly string[];
   /** The allow list: client IDs, addresses and networks that blocks do not apply to. */
   readonly allowed?: { readonly principals: readonly string[]; readonly addresses: readonly string[] };
+  /** The screening rules; absent if there are none. */
+  readonly rules?: readonly ActiveRule[];
   /** How long the sender of a quarantined request is blocked, milliseconds; 0: until somebody lifts it. */
   readonly blockMs?: number;
   /** Defaults to the cluster's initial version. */
@@ -250,6 +253,10 @@ export type ReadLogMessage = {
   readonly limit: number;
   /** Also compute what this decision would do, without doing it. */
   readonly preview?: ReviewDecision;
+  /** Also report the hit counts of the screening rules. */
+  readonly withRuleCounts?: boolean;
+  /** Also return a page of this log's inputs, after this cursor; empty for the first page. */
+  readonly inputsAfter?: string;
 };
 /** Manager → regulator: replay a quarantined request as a dry run; answered with `replayResult`. */
 export type ReplayRequestMessage = {

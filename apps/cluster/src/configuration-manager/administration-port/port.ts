@@ -61,6 +61,8 @@ export function openAdministrationPort(manager: Manager, people: People) {
     quarantine: new Quarantine(manager),
     replays: new Replays(manager),
     blocks,
+    rules: manager.rules,
+    backtests: manager.rules.backtests,
     incidents: new IncidentRecords(manager),
     state: new StateExplorer(manager),
     values: new ObjectValues(manager),

@@ -27,6 +27,9 @@ export const permissions = {
   "host.unblock": ["approver", "admin"],
   "host.block": ["approver", "admin"],
   "host.allow": ["approver", "admin"],
+  "rule.manage": ["approver", "admin"],
+  /** A backtest's matches reveal something about payloads, so it is for the roles that may unmask them. */
+  "backtest.run": reviewers,
   "degree.plan": ["operator", "admin"],
   "degree.apply": admin,
   "application.deploy": admin,

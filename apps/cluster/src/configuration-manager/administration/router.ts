@@ -16,6 +16,7 @@ import { monitoringProcedures } from "./procedures/monitoring.ts";
 import { peopleProcedures } from "./procedures/people.ts";
 import { quarantineProcedures } from "./procedures/quarantine.ts";
 import { requestProcedures } from "./procedures/records.ts";
+import { backtestProcedures, ruleProcedures } from "./procedures/rules.ts";
 import { senderProcedures } from "./procedures/senders.ts";
 import { serverProcedures } from "./procedures/servers.ts";
 import { masterProcedures, stateProcedures } from "./procedures/state.ts";
@@ -33,6 +34,8 @@ export const administrationRouter = router({
   quarantine: quarantineProcedures,
   hosts: hostProcedures,
   signatures: signatureProcedures,
+  rules: ruleProcedures,
+  backtests: backtestProcedures,
   incidents: incidentProcedures,
   state: stateProcedures,
   masters: masterProcedures,

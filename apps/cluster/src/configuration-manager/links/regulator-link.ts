@@ -7,6 +7,8 @@ import { randomUUID } from "node:crypto";
 import { type EndedProcess, faultsToleratedBy } from "@redoubt/protocol";
 import type {
   DryRunOutcome,
+  ActiveRule,
+  InputPage,
   QuarantineOrderMessage,
   ReadLogMessage,
   RegulatorConfigurationMessage,
@@ -15,6 +17,7 @@ import type {
   RequestId,
   ReviewDecision,
   ReviewEffects,
+  RuleCounts,
   ServerName,
   ToConfigurationManager,
 } from "@redoubt/shared";
@@ -44,6 +47,15 @@ const REPLAY_REPEAT_MS = 1_000;
 type LogPage = Extract<ToConfigurationManager, { kind: "logPage" }>;
 type Clients = RegulatorConfigurationMessage["clients"];
 
+/** An older regulator ignores the part of a query that it does not know. */
+function supported<Answer>(answer: Answer | undefined): Answer {
+  if (answer !== undefined) return answer;
+  throw new AdministrationError(
+    "unavailable",
+    "The traffic regulator runs an older version; finish the upgrade first.",
+  );
+}
+
 export class RegulatorLink {
   readonly #cluster: ClusterFile;
   readonly #server: ServerProcess;
@@ -60,6 +72,7 @@ export class RegulatorLink {
   /** Processes that have been ready at least once. */
   readonly #warm = new Map<ServerName, string>();
   #clients: Clients | undefined;
+  #rules: readonly ActiveRule[] = [];
   #soon: NodeJS.Immediate | undefined;
   #toldTo: ServerName | undefined;
   /** Returns the current allow list. Called on every tick, because entries expire. */
@@ -113,6 +126,11 @@ export class RegulatorLink {
   /** Clients are loaded from the database. Until then no configuration is sent, and the regulator keeps its own. */
   setClients(clients: Clients): void {
     this.#clients = clients;
+    this.configure();
+  }
+
+  setRules(rules: readonly ActiveRule[]): void {
+    this.#rules = rules;
     this.configure();
   }
 
@@ -179,12 +197,15 @@ export class RegulatorLink {
 
   /** What the regulator would do on this decision now. */
   async preview(preview: ReviewDecision): Promise<ReviewEffects> {
-    const { effects } = await this.#read({ log: "L3", limit: 0, preview });
-    if (effects) return effects;
-    throw new AdministrationError(
-      "unavailable",
-      "The traffic regulator runs an older version; finish the upgrade first.",
-    );
+    return supported((await this.#read({ log: "L3", limit: 0, preview })).effects);
+  }
+
+  async readRuleCounts(): Promise<readonly RuleCounts[]> {
+    return supported((await this.#read({ log: "L3", limit: 0, withRuleCounts: true })).ruleCounts);
+  }
+
+  async readInputs(log: "L1" | "L2", inputsAfter: string): Promise<InputPage> {
+    return supported((await this.#read({ log, limit: 0, inputsAfter })).inputs);
   }
 
   /**
@@ -316,6 +337,7 @@ export class RegulatorLink {
       strictPaper,
       exemptAddresses: neverBlocked(this.#cluster),
       allowed: this.#allowed(),
+      ...(this.#rules.length === 0 ? {} : { rules: this.#rules }),
       ...(settings.blockMs === undefined ? {} : { blockMs: Number(settings.blockMs) }),
       ...this.#application,
       trial: { answers: TRIAL_ANSWERS, isDevelopment: development },

@@ -27,6 +27,7 @@ export const REFUSAL_REASONS = [
   "overload",
   "quota",
   "role",
+  "rule",
 ];
 /** Every fourth bin doubles the limit, from 1 ms to 56 s. */
 const BINS_PER_BUCKET = 4;

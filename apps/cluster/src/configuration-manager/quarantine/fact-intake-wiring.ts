@@ -31,3 +31,9 @@ export function factIntakeOf(manager: Manager, needsTwoPersons: (reason: string)
       ),
   });
 }
+
+/** The quarantine reasons for which a release needs two people. */
+export function twoPersonReasons(settings: ReadonlyMap<string, unknown>): ReadonlySet<string> {
+  const reasons = settings.get("quarantine.twoPersons");
+  return new Set(Array.isArray(reasons) ? reasons.filter((reason) => typeof reason === "string") : []);
+}

@@ -13,6 +13,7 @@ import { note, noteById, type PendingRequest } from "../logs/index.ts";
 import { problemResponse, type Refusal } from "../problems.ts";
 import type { AdmitRequest, AdmittedRecord, Hold, QuarantinedRecord } from "../types.ts";
 import { screenEndUserLoad } from "./end-users.ts";
+import { screenRules } from "./rules/screen-rules.ts";
 import { type Client, isKeyReused, screenContent, screenLoad, screenSender } from "./screening.ts";
 import type { AdmissionContext } from "./state.ts";
 
@@ -84,6 +85,10 @@ function admitScreened(regulator: AdmissionContext, request: AdmitRequest, clien
     quarantineBySignature(regulator, exchange, record, signature);
     return;
   }
+  // A write whose reply has left memory has had its effect, so no later rule may refuse its retry.
+  const ruled = use === "same-request" ? "passed" : screenRules(regulator, exchange, record, client.roles);
+  if (typeof ruled === "object") refuse(regulator, request, ruled);
+  if (typeof ruled === "object" || ruled === "held") return;
   if (regulator.lifecycle.quorum.isMissing) {
     refuseBelowQuorum(regulator, exchange);
     return;
@@ -97,7 +102,8 @@ function admitScreened(regulator: AdmissionContext, request: AdmitRequest, clien
     refuse(regulator, request, { ...access, clientId: client.id });
     return;
   }
-  const pending = regulator.admission.entry.create(record, access);
+  const pending = regulator.admission.entry.create(ruled === "passed" ? record : { ...record, lane: ruled }, access);
+  if (ruled !== "passed") regulator.admission.ruleLane.add(pending);
   pending.malformedAs = malformedAs;
   // A client-chosen key may have been used by a request that is older than the logs.
   pending.state = request.key !== undefined && logs.seen.mayHave(requestId) ? "checking" : "waiting";
@@ -246,11 +252,12 @@ function refuse(regulator: AdmissionContext, request: AdmitRequest, refusal: Ref
   });
   // A validation error can quote the input, such as the name of an unknown field.
   const logged = regulator.application.operationOf(request.operation)?.hasSecrets ? "" : detail;
-  if (INVALID.has(counted)) logInvalid(regulator, request, clientId ?? "", response.status, counted, logged);
+  if (INVALID.has(counted))
+    logInvalid(regulator, request, clientId ?? "", response.status, counted, refusal.logged ?? logged);
   respond(regulator, request.exchange, response);
 }
 
-const INVALID: ReadonlySet<string> = new Set(["credential", "role", "operation", "input", "access"]);
+const INVALID: ReadonlySet<string> = new Set(["credential", "role", "operation", "input", "access", "rule"]);
 
 function logInvalid(
   regulator: AdmissionContext,

@@ -1,5 +1,5 @@
 /**
- * The screening rules, ordered so that a refusal reveals as little as possible. Each rule is a pure function, and the
+ * The built-in checks, ordered so that a refusal reveals as little as possible. Each check is a pure function, and the
  * first one that refuses decides the response.
  */
 import {

@@ -4,13 +4,18 @@ import type { AttributionState } from "../attribution/index.ts";
 import type { BaseContext } from "../context.ts";
 import type { LifecycleEntry, LifecycleState } from "../lifecycle/index.ts";
 import type { RequestLogs } from "../logs/index.ts";
+import type { CompileExpression } from "../rule-language.ts";
 import { InvalidRequestLimiter } from "./invalid-requests.ts";
+import { RuleLane } from "./rules/rule-lane.ts";
+import { RuleSet } from "./rules/rule-set.ts";
 import { ClientDirectory } from "./screening.ts";
 
 export interface AdmissionState {
   readonly entry: LifecycleEntry;
   readonly clients: ClientDirectory;
   readonly unqualified: InvalidRequestLimiter;
+  readonly rules: RuleSet;
+  readonly ruleLane: RuleLane;
 }
 
 /** What this folder needs besides its own state. It cannot see leases, and starts requests only through `entry`. */
@@ -22,8 +27,13 @@ export interface AdmissionContext
   readonly lifecycle: Pick<LifecycleState, "quorum" | "quota">;
 }
 
-export const createAdmissionState = (entry: LifecycleEntry): AdmissionState => ({
+export const createAdmissionState = (
+  entry: LifecycleEntry,
+  compile: CompileExpression | undefined,
+): AdmissionState => ({
   entry,
   clients: new ClientDirectory(),
   unqualified: new InvalidRequestLimiter(),
+  rules: new RuleSet(compile),
+  ruleLane: new RuleLane(),
 });

@@ -67,7 +67,8 @@ export function tryDispatch(regulator: LifecycleContext, request: PendingRequest
 const isForItsOwnWorker = (
   { attribution: { suspects }, step: { now } }: LifecycleContext,
   { suspect, internal, record }: PendingRequest,
-): boolean => suspect || internal === "rerun" || record.released === true || suspects.has(record.clientId, now);
+): boolean =>
+  suspect || internal === "rerun" || record.released || record.lane !== undefined || suspects.has(record.clientId, now);
 
 export function dispatchWaiting(regulator: LifecycleContext): void {
   for (const request of [...regulator.lifecycle.waiting]) tryDispatch(regulator, request);

@@ -24,7 +24,7 @@ export interface LifecycleEntry {
   onRetry(request: PendingRequest): void;
   quarantine(entry: QuarantinedRecord): void;
   quarantineResponse(entry: Parameters<typeof quarantineResponse>[1]): Answer;
-  holdTerms(record: AdmittedRecord, terms: Pick<Hold, "home" | "attempts">): Hold | undefined;
+  holdTerms(record: AdmittedRecord, terms: Parameters<typeof holdTerms>[2]): Hold | undefined;
 }
 
 /** Takes a getter, because the entry is itself a part of the regulator's state. */

@@ -25,12 +25,12 @@ const EXPIRY_ORDER = "expiry/nobody";
 export function holdTerms(
   regulator: LifecycleContext,
   record: AdmittedRecord,
-  { home, attempts }: Pick<Hold, "home" | "attempts">,
+  terms: Pick<Hold, "home" | "attempts"> & { readonly holdMs?: number },
 ): Hold | undefined {
   const { wall } = regulator.step;
   const { settings, logs } = regulator;
   const { admittedAt, seed } = record;
-  const holdMs = applicationOf(regulator, record).operationOf(record.operation)?.holdMs;
+  const { home, attempts, holdMs = applicationOf(regulator, record).operationOf(record.operation)?.holdMs } = terms;
   if (holdMs === undefined || record.released) return undefined;
   const until = Math.trunc(Math.min(wall + holdMs, admittedAt + settings.windowMs / 2));
   if (until <= wall || !logs.held.hasRoomFor(record)) return undefined;

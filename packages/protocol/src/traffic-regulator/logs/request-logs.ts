@@ -11,6 +11,7 @@ import { KeyIndex } from "./key-index.ts";
 import type { PendingRequest } from "./request.ts";
 import { SeenFilter } from "./seen-filter.ts";
 import { Traces } from "./traces.ts";
+import { VerifiedInputs } from "./verified-inputs.ts";
 import { nameOfKey, type VerifiedEntry, VerifiedLog } from "./verified-log.ts";
 
 /** Quarantined requests in the regulator's log L1. @limit Retention */
@@ -113,6 +114,7 @@ export class RequestLogs {
   /** Traces of requests that have left L3. */
   readonly traces = new Traces();
   readonly facts = new EventOutbox();
+  readonly inputs = new VerifiedInputs();
   /** The part of L1 that awaits review. */
   readonly held = new HeldRequests();
   readonly #verifiedMax: number;
@@ -196,6 +198,7 @@ export class RequestLogs {
     const { requestId, status, bodyText, at, admittedAt = pending.record.admittedAt } = record;
     const entry = { requestId, clientId, key, operation, status, bodyText, admittedAt, at };
     this.#verified.add(pending.readOnly ? { ...entry, readOnly: true } : entry);
+    this.inputs.add(pending.record);
     this.#freeKey(clientId, key, requestId);
     this.#trimVerified();
   }

@@ -28,8 +28,8 @@ export class AdministrationError extends Error {
 
 /** A command was sent but not confirmed, so its outcome is unknown. */
 export class UnconfirmedOrder extends AdministrationError {
-  constructor() {
-    super("unavailable", "The traffic regulator did not confirm in time; the command may still take effect.");
+  constructor(message = "The traffic regulator did not confirm in time; the command may still take effect.") {
+    super("unavailable", message);
   }
 }
 

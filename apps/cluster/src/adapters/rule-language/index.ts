@@ -1,0 +1,2 @@
+/** The expression language of screening rules: a subset of CEL, with RE2 patterns (docs/RULES.md, ADR 0032). */
+export { compileExpression } from "./expression.ts";

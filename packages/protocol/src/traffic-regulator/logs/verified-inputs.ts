@@ -1,0 +1,65 @@
+/** The inputs of the most recent verified requests, for backtests. L2 itself keeps only replies. */
+import { isSystemPrincipal, type LoggedInput } from "@redoubt/shared";
+import type { AdmittedRecord } from "../types.ts";
+
+/** Verified requests whose inputs the regulator keeps in memory for backtests. @limit Screening rules */
+const BACKTEST_REQUESTS_MAX = 50_000;
+/** Characters of those inputs. @limit Screening rules */
+const BACKTEST_CHARACTERS_MAX = 32 * 1024 * 1024;
+/** Checkpoints are frequent, so they hold only the newest inputs. */
+const SAVED_MAX = 2_000;
+const SAVED_CHARACTERS_MAX = 512 * 1024;
+
+export class VerifiedInputs {
+  readonly #ring: (LoggedInput | undefined)[] = [];
+  #first = 0;
+  #end = 0;
+  #characters = 0;
+
+  /** Position of the oldest input. */
+  get first(): number {
+    return this.#first;
+  }
+
+  /** Position after the newest input. */
+  get end(): number {
+    return this.#end;
+  }
+
+  /** Leaves out the cluster's own requests. */
+  add({ requestId, clientId, address, operation, inputText, inputDigest, admittedAt }: AdmittedRecord): void {
+    if (operation.startsWith("$") || isSystemPrincipal(clientId)) return;
+    this.#push({ requestId, clientId, address, operation, inputText, inputDigest, at: admittedAt });
+  }
+
+  #push(input: LoggedInput): void {
+    this.#characters += input.inputText.length;
+    while (this.#end - this.#first >= BACKTEST_REQUESTS_MAX || this.#characters > BACKTEST_CHARACTERS_MAX) {
+      this.#characters -= this.#at(this.#first).inputText.length;
+      this.#ring[this.#first++ % BACKTEST_REQUESTS_MAX] = undefined;
+    }
+    this.#ring[this.#end++ % BACKTEST_REQUESTS_MAX] = input;
+  }
+
+  #at(position: number): LoggedInput {
+    return this.#ring[position % BACKTEST_REQUESTS_MAX] as LoggedInput;
+  }
+
+  /** Oldest first. */
+  *from(position: number): Iterable<LoggedInput> {
+    for (let next = Math.max(position, this.#first); next < this.#end; next++) yield this.#at(next);
+  }
+
+  export(): LoggedInput[] {
+    let start = this.#end;
+    for (let characters = 0; start > Math.max(this.#first, this.#end - SAVED_MAX); start--) {
+      characters += this.#at(start - 1).inputText.length;
+      if (characters > SAVED_CHARACTERS_MAX) break;
+    }
+    return [...this.from(start)];
+  }
+
+  restore(inputs: readonly LoggedInput[]): void {
+    for (const input of inputs) this.#push(input);
+  }
+}

@@ -1,0 +1,62 @@
+/** The port through which the regulator compiles and evaluates the expressions of screening rules (ADR 0032). */
+import type { Result } from "@redoubt/shared";
+
+/** What a rule can see of a request. */
+export interface RuleRequest {
+  readonly operation: string;
+  /** The principal: a client's id, `user:<id>` or `anonymous:<address>`. */
+  readonly clientId: string;
+  /** Normalised: an IPv6 host is its /64. */
+  readonly address: string;
+  readonly inputText: string;
+}
+
+/** Evaluation steps that the enforced rules may spend on one request. Rules that only count get as many again. @limit Screening rules */
+export const RULE_STEPS_MAX = 5_000_000;
+
+/** The evaluation of all rules on one request. They share the parsed input, derived values and the budget. */
+export class RuleScope {
+  readonly request: RuleRequest;
+  readonly roles: readonly string[];
+  /** Steps left; negative once the budget is exhausted. */
+  steps = RULE_STEPS_MAX;
+  /** Values of expensive subexpressions, by their source text. */
+  derived: Map<string, unknown> | undefined;
+  #input: unknown;
+
+  constructor(request: RuleRequest, roles: readonly string[]) {
+    this.request = request;
+    this.roles = roles;
+  }
+
+  get input(): unknown {
+    this.#input ??= JSON.parse(this.request.inputText);
+    return this.#input;
+  }
+}
+
+/** An error in an expression, or in its evaluation. Lines and columns start at 1. */
+export interface ExpressionError {
+  readonly line: number;
+  readonly column: number;
+  /** Offsets in the expression. */
+  readonly start: number;
+  readonly end: number;
+  /** It never quotes a request. */
+  readonly cause: string;
+  /** The evaluation ran out of steps. */
+  readonly isTooCostly?: boolean;
+}
+
+export const expressionErrorText = ({ line, column, cause }: ExpressionError): string =>
+  `line ${line}, column ${column}: ${cause}`;
+
+export interface CompiledExpression {
+  /** The only operations for which it can be true; undefined: any. */
+  readonly operations: readonly string[] | undefined;
+  /** Never throws. */
+  evaluate(scope: RuleScope): boolean | ExpressionError;
+}
+
+/** A pure function. It never throws. */
+export type CompileExpression = (expression: string) => Result<CompiledExpression, ExpressionError>;
