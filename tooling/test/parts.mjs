@@ -165,6 +165,7 @@ export const usualParts = [
 /** @type {Part[]} what `npm run test:full` adds */
 export const furtherParts = [
   { name: "health", limitMs: 7 * minuteMs, run: clusterTests("e2e/cluster/suites/health.e2e.ts", "health") },
+  { name: "rules", limitMs: 5 * minuteMs, run: clusterTests("e2e/cluster/suites/rules.e2e.ts", "rules") },
   { name: "unit-more", limitMs: 20 * minuteMs, run: (limitMs) => runLongUnitTests(SLOW_UNIT_TESTS, limitMs) },
   { name: "replay", limitMs: 5 * minuteMs, run: clusterTests("e2e/cluster/suites/replay.e2e.mjs", "replay") },
   { name: "basic", limitMs: 4 * minuteMs, run: clusterTests("e2e/cluster/suites/basic.e2e.mjs", "basic") },

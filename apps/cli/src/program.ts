@@ -22,6 +22,7 @@ import { registerPeople } from "./commands/access/people.ts";
 import { registerQuarantine } from "./commands/security/quarantine.ts";
 import { registerRecords } from "./commands/records/records.ts";
 import { registerRejuvenate } from "./commands/cluster/rejuvenate.ts";
+import { registerRule } from "./commands/security/rule.ts";
 import { registerServer } from "./commands/cluster/server.ts";
 import { registerSimulate } from "./commands/tools/simulate.ts";
 import { registerState } from "./commands/records/state.ts";
@@ -50,6 +51,7 @@ export function buildProgram(): Command {
     registerClients,
     registerQuarantine,
     registerHosts,
+    registerRule,
     registerPeople,
     registerTokens,
     registerRecords,

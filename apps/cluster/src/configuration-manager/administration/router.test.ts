@@ -150,6 +150,7 @@ describe("audit (I12)", () => {
       "degrees.plan",
       "degrees.rollback",
       "quarantine.preview",
+      "rules.check",
     ]);
   });
 });

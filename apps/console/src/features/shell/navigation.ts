@@ -14,6 +14,7 @@ import {
   Landmark,
   Layers,
   LayoutDashboard,
+  ListFilter,
   Package,
   Send,
   Plug,
@@ -48,6 +49,7 @@ export const navigation = [
     pages: [
       { href: "/incidents", title: "Incidents", Icon: Siren },
       { href: "/blocks", title: "Blocks", Icon: Ban },
+      { href: "/rules", title: "Rules", Icon: ListFilter },
       { href: "/alerts", title: "Alerts", Icon: Bell },
     ],
   },

@@ -34,9 +34,10 @@ export const ruleProcedures = router({
     .input(z.object({ name: ruleNameSchema.optional(), limit: limitInput }))
     .query(({ ctx, input }) => ctx.port.rules.history(input.name, input.limit)),
   export: read("metadata.read").query(({ ctx }) => ctx.port.rules.export()),
+  // A mutation, because an expression may be too long for a URL.
   check: read("backtest.run")
     .input(z.object({ expression }))
-    .query(({ ctx, input }) => ctx.port.rules.check(input.expression)),
+    .mutation(({ ctx, input }) => ctx.port.rules.check(input.expression)),
   save: change("rule.manage", saveInput, ({ rule, revision, reason, skipBacktest }) => ({
     subject: rule.name,
     reason,

@@ -1,0 +1,160 @@
+"use client";
+/** Writes a new rule or changes one. The draft can be backtested before it is saved. */
+import { useMutation } from "@tanstack/react-query";
+import Link from "next/link";
+import { useRouter } from "next/navigation";
+import { type ChangeEvent, type FormEvent, useState } from "react";
+import { problemOf } from "@/live/problem";
+import { useTRPC } from "@/live/trpc";
+import { Banner } from "@/ui/banner";
+import { Button, buttonClasses } from "@/ui/button";
+import { SelectField, TextField } from "@/ui/field";
+import { ParentLink } from "@/ui/link";
+import { PageHeader, Section } from "@/ui/page";
+import { BacktestResult } from "../backtest/backtest-result";
+import { ExpressionField, ExpressionReference } from "./expression-field";
+import { draftOf, predicateOf, type RuleDraft, saveOrderOf } from "./rule-draft";
+import { type Rule, ruleHref, useRefresh } from "./rule-parts";
+
+const actions = [
+  { value: "reject", label: "Reject", hint: "The request gets 403, or 429 if the rule has a rate." },
+  { value: "hold", label: "Hold for review", hint: "The request waits in the quarantine, and runs if it is released." },
+  { value: "suspect", label: "Suspect lane", hint: "The request runs alone in a new worker, which is slow." },
+  { value: "count", label: "Count only", hint: "The request is not affected." },
+] as const;
+const scopes = [
+  { value: "client", label: "Each client or user" },
+  { value: "address", label: "Each address" },
+  { value: "all", label: "All senders together" },
+];
+const expiries = [
+  { value: "never", label: "Never" },
+  { value: "1", label: "In 1 hour" },
+  { value: "24", label: "In 1 day" },
+  { value: "168", label: "In 7 days" },
+  { value: "720", label: "In 30 days" },
+];
+
+export function RuleEditor({ rule: current }: { rule: Rule | undefined }) {
+  // The revision that was opened: saving fails if somebody else has changed the rule since.
+  const [rule] = useState(current);
+  const [draft, setDraft] = useState(() => draftOf(rule));
+  const [trpc, router, refresh] = [useTRPC(), useRouter(), useRefresh()];
+  const save = useMutation(
+    trpc.rules.save.mutationOptions({ onSuccess: ({ name }) => refresh().then(() => router.push(ruleHref(name))) }),
+  );
+  const backtest = useMutation(trpc.rules.backtest.mutationOptions({ onMutate: () => save.reset() }));
+  const failure = save.error ?? backtest.error;
+  const { name: _name, ...tested } = backtest.variables ?? {};
+  const isTested = JSON.stringify(tested) === JSON.stringify(predicateOf(draft));
+  function submit(event: FormEvent) {
+    event.preventDefault();
+    save.mutate(saveOrderOf(draft, rule));
+  }
+  return (
+    <>
+      <PageHeader
+        above={<ParentLink href="/rules">Rules</ParentLink>}
+        title={rule ? <span className="break-all">Edit {rule.name}</span> : "New rule"}
+        sentence={
+          rule?.mode === "enforce"
+            ? "This rule is enforced, so a change applies at once. Backtest a new expression or rate before you save it."
+            : "The rule affects no request until you enforce it."
+        }
+      />
+      <div className="grid gap-x-10 gap-y-6 lg:grid-cols-[minmax(0,44rem)_minmax(0,22rem)]">
+        <form onSubmit={submit} className="flex min-w-0 flex-col gap-4">
+          <Fields draft={draft} onChange={(change) => setDraft((before) => ({ ...before, ...change }))} rule={rule} />
+          {failure && <Banner tone="bad" title={problemOf(failure).sentence.replace(/(^|; )rule\./g, "$1")} urgent />}
+          <div className="flex flex-wrap gap-2">
+            <Link href={rule ? ruleHref(rule.name) : "/rules"} className={buttonClasses("secondary", "md", "mr-auto")}>
+              Cancel
+            </Link>
+            <Button
+              disabled={backtest.isPending || draft.expression.trim() === ""}
+              onClick={() => backtest.mutate({ ...predicateOf(draft), name: rule?.name })}
+            >
+              Run backtest
+            </Button>
+            <Button look="primary" type="submit" disabled={save.isPending}>
+              Save rule
+            </Button>
+          </div>
+          {backtest.data && isTested && (
+            <Section title="Backtest" id="backtest">
+              <BacktestResult backtestId={backtest.data.backtestId} />
+            </Section>
+          )}
+        </form>
+        <Section title="What an expression can use" id="reference">
+          <ExpressionReference />
+        </Section>
+      </div>
+    </>
+  );
+}
+
+interface FieldsProps {
+  draft: RuleDraft;
+  onChange: (change: Partial<RuleDraft>) => void;
+  rule: Rule | undefined;
+}
+
+function Fields({ draft, onChange, rule }: FieldsProps) {
+  const bind = (field: keyof RuleDraft) => ({
+    value: draft[field],
+    onChange: ({ target }: ChangeEvent<HTMLInputElement | HTMLSelectElement>) => onChange({ [field]: target.value }),
+  });
+  const hasRate = draft.limit.trim() !== "";
+  const kept = rule?.expiresAt
+    ? [{ value: "keep", label: `At ${rule.expiresAt.slice(0, 16).replace("T", " ")} UTC` }]
+    : [];
+  return (
+    <>
+      <div className="grid gap-4 sm:grid-cols-[1fr_2fr]">
+        <TextField
+          label="Name"
+          {...bind("name")}
+          disabled={rule !== undefined}
+          placeholder="large-transfers"
+          autoComplete="off"
+          required
+        />
+        <TextField label="Description" {...bind("description")} maxLength={500} autoComplete="off" />
+      </div>
+      <ExpressionField value={draft.expression} onChange={(expression) => onChange({ expression })} />
+      <div className="grid gap-4 sm:grid-cols-3">
+        <TextField
+          label="Only beyond (requests)"
+          type="number"
+          min={1}
+          {...bind("limit")}
+          hint="Empty: every request matches."
+        />
+        <TextField label="Within (seconds)" type="number" min={1} {...bind("seconds")} disabled={!hasRate} />
+        <SelectField label="Counted for" options={scopes} {...bind("per")} disabled={!hasRate} />
+        <SelectField
+          label="Action"
+          options={actions}
+          {...bind("action")}
+          hint={actions.find(({ value }) => value === draft.action)?.hint}
+        />
+        <TextField
+          label="Hold for (minutes)"
+          type="number"
+          step="any"
+          max={720}
+          {...bind("holdMinutes")}
+          disabled={draft.action !== "hold"}
+        />
+        <SelectField label="Expires" options={[...kept, ...expiries]} {...bind("expiry")} />
+      </div>
+      <TextField
+        label="Reason"
+        {...bind("reason")}
+        maxLength={500}
+        hint="Optional; recorded in the history and the audit log."
+      />
+    </>
+  );
+}

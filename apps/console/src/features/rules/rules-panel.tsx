@@ -1,0 +1,136 @@
+"use client";
+/** The Rules page. Its address selects the list, one rule (`?rule=NAME`) or the editor (`?edit`). */
+import { useMutation, useQuery, useQueryClient } from "@tanstack/react-query";
+import Link from "next/link";
+import { useSearchParams } from "next/navigation";
+import { useState } from "react";
+import { beatMs } from "@/live/freshness";
+import { problemOf } from "@/live/problem";
+import { useTRPC } from "@/live/trpc";
+import { Banner } from "@/ui/banner";
+import { Button, buttonClasses } from "@/ui/button";
+import { CommandLine } from "@/ui/hash";
+import { NameLink } from "@/ui/link";
+import { Empty, PageHeader } from "@/ui/page";
+import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
+import { Ago, Time } from "@/ui/time";
+import { Unavailable } from "@/ui/unavailable";
+import { inert } from "@/text/inert";
+import { usePermission } from "../shell/use-permission";
+import { ImportDialog } from "./import-dialog";
+import { RuleDetail } from "./rule-detail";
+import { RuleEditor } from "./rule-editor";
+import { RuleHistory } from "./rule-history";
+import { Expression, type Rule, RuleMode, ruleHref } from "./rule-parts";
+
+export function RulesPanel() {
+  const mayManage = usePermission("rule.manage");
+  const { data, error } = useQuery({ ...useTRPC().rules.list.queryOptions(), refetchInterval: beatMs });
+  const parameters = useSearchParams();
+  const name = parameters.get("rule");
+  const rule = data?.rules.find((each) => each.name === name);
+  if (mayManage && parameters.has("edit") && (name === null || rule)) return <RuleEditor key={name} rule={rule} />;
+  const notices = data && (
+    <>
+      {error !== null && (
+        <Banner tone="bad" title={`${problemOf(error).sentence} This page may be out of date.`} className="mb-4" />
+      )}
+      {!data.isRegulatorReachable && (
+        <Banner
+          tone="warn"
+          title="The traffic regulator does not answer, so recent hits are missing."
+          className="mb-4"
+        />
+      )}
+    </>
+  );
+  if (data && name !== null) return <RuleDetail key={name} name={name} rule={rule} notices={notices} />;
+  return (
+    <>
+      <PageHeader
+        title="Rules"
+        sentence="Your own conditions on incoming requests. A matching request is rejected, held for review, run in the suspect lane or only counted."
+        actions={<ListActions mayManage={mayManage} />}
+      />
+      {notices}
+      {data === undefined ? (
+        <Unavailable error={error} what="the rules" />
+      ) : data.rules.length === 0 ? (
+        <Empty title="No rules">A rule can stop an attack until the application is corrected.</Empty>
+      ) : (
+        <RulesTable rules={data.rules} />
+      )}
+      <RuleHistory />
+      <div className="mt-6 max-w-md">
+        <CommandLine command="npx redoubt rule list" />
+      </div>
+    </>
+  );
+}
+
+function ListActions({ mayManage }: { mayManage: boolean }) {
+  const trpc = useTRPC();
+  const queryClient = useQueryClient();
+  const [isImporting, setImporting] = useState(false);
+  const download = useMutation({
+    async mutationFn() {
+      const file = await queryClient.fetchQuery({ ...trpc.rules.export.queryOptions(), staleTime: 0 });
+      const link = document.createElement("a");
+      link.href = URL.createObjectURL(new Blob([`${JSON.stringify(file, null, 2)}\n`], { type: "application/json" }));
+      link.download = "rules.json";
+      link.click();
+      URL.revokeObjectURL(link.href);
+    },
+  });
+  return (
+    <>
+      {download.error && <Banner tone="bad" title={problemOf(download.error).sentence} urgent />}
+      <Button onClick={() => download.mutate()}>Export</Button>
+      {mayManage && (
+        <>
+          <Button onClick={() => setImporting(true)}>Import…</Button>
+          <Link href="/rules?edit" className={buttonClasses("primary", "md")}>
+            New rule
+          </Link>
+        </>
+      )}
+      {isImporting && <ImportDialog onClose={() => setImporting(false)} />}
+    </>
+  );
+}
+
+function RulesTable({ rules }: { rules: readonly Rule[] }) {
+  return (
+    <Table label="Rules" stacks>
+      <Head titles={["Rule", "Mode", "Condition and action", { figures: "Hits" }, "Last hit", "Origin", "Expires"]} />
+      <tbody>
+        {rules.map((rule) => (
+          <Row key={rule.name}>
+            <RowHeader className="min-w-36 [overflow-wrap:anywhere]">
+              <NameLink href={ruleHref(rule.name)}>{rule.name}</NameLink>
+            </RowHeader>
+            <Cell>
+              <RuleMode rule={rule} />
+            </Cell>
+            <Cell>
+              <div className="line-clamp-3">
+                <Expression text={rule.expression} />
+              </div>
+              <p className="text-ink-soft text-xs">{rule.summary}</p>
+            </Cell>
+            <Cell numeric data-label="Hits">
+              {rule.hits}
+              {rule.errors > 0 && <p className="whitespace-nowrap text-warn text-xs">{rule.errors} failed</p>}
+            </Cell>
+            <Cell data-label="Last hit">{rule.lastHitAt === null ? "never" : <Ago iso={rule.lastHitAt} />}</Cell>
+            <Cell data-label="Origin">
+              {inert(rule.createdBy)}
+              <p className="text-ink-soft text-xs">{rule.origin}</p>
+            </Cell>
+            <Cell data-label="Expires">{rule.expiresAt === null ? "never" : <Time iso={rule.expiresAt} />}</Cell>
+          </Row>
+        ))}
+      </tbody>
+    </Table>
+  );
+}
