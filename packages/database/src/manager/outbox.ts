@@ -161,6 +161,14 @@ export class OutboxRepository {
        WHERE "state" <> 'sending'`;
   }
 
+  /** Returns a delivery claimed by `by` to the queue without counting an attempt. */
+  async postpone(id: string, by: string, nextAttemptAt: Date): Promise<void> {
+    await this.#client.alertDelivery.updateMany({
+      where: { id, state: "sending", claimedBy: by },
+      data: { state: "queued", attempts: { decrement: 1 }, claimedBy: null, claimedUntil: null, nextAttemptAt },
+    });
+  }
+
   /** Deletes a delivery claimed by `by` that is no longer needed. */
   async drop(id: string, by: string): Promise<void> {
     await this.#client.alertDelivery.deleteMany({ where: { id, claimedBy: by } });

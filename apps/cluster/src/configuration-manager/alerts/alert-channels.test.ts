@@ -1,4 +1,5 @@
 /** Failing alert channels: receivers that restart, reject and bounce. */
+import type { NewDelivery } from "@redoubt/database";
 import { afterAll, afterEach, beforeAll, expect, test } from "vitest";
 import { startXmppServer } from "../../../../../tooling/test/xmpp-server.mjs";
 import { MemoryFeed, recordingPort } from "../../../fixtures/recording-port.ts";
@@ -207,19 +208,41 @@ test("an edited subscription stays verified, and an escalation that was waiting 
   await waitUntil(() => hook.accepted.length === 1, "the alert");
 });
 
-test("an incident that is resolved but may still recur counts as unacknowledged", async () => {
+test("a problem that ended before its escalation was due escalates only if it returns", async () => {
+  const hook = await openWebhook();
+  const subscriptionId = await subscribe("webhook", hook.url);
+  await callerFor(ada).update({ subscriptionId, afterMinutes: 1 });
   const now = new Date();
-  const saved = [null, now.getTime()].map((closedAtMs, index) => ({
-    id: `90${index}`,
-    state: { closedAtMs },
-    openedAt: now,
-    closedAt: now,
-  }));
-  const unanswered = await manager.database.answering(async ({ incidentGroups }) => {
-    await incidentGroups.advance({ saved, removed: [], deliveries: [], cursor: { key: "test", value: 0 } }, now);
-    return [await incidentGroups.isUnanswered(900n), await incidentGroups.isUnanswered(901n)];
-  });
-  expect(unanswered).toEqual([true, false]);
+  const openedAt = new Date(now.getTime() - 61_000);
+  /** The grouping has not finished with the incident: it may still reopen. */
+  const save = (closedAt: Date | null, deliveries: NewDelivery[] = []) => {
+    const saved = [{ id: "900", state: { closedAtMs: null }, openedAt, closedAt }];
+    const progress = { saved, removed: [], deliveries, cursor: { key: "test", value: 0 } };
+    return manager.database.answering((store) => store.incidentGroups.advance(progress, now));
+  };
+  const subject = "a server is down";
+  const message = { purpose: "event", subject, text: "", incident: { stage: "opened" } };
+  const about = { id: "escalation", subscriptionId, incidentId: "900", eventNumber: null, dedupeKey: "900", subject };
+  await save(new Date(openedAt.getTime() + 8_000), [
+    { ...about, purpose: "event", message, notBefore: now, createdAt: openedAt },
+  ]);
+  const stored = async () =>
+    (await manager.database.answering(({ outbox }) => outbox.history(subscriptionId, 900n)))[0];
+  // Saving the subscription wakes the sender.
+  await callerFor(ada).update({ subscriptionId, afterMinutes: 1 });
+  await waitUntil(async () => {
+    const row = await stored();
+    return row?.state === "sent" || (row?.nextAttemptAt ?? now) > now;
+  }, "the sender's decision");
+  expect(await stored()).toMatchObject({ state: "queued", attempts: 0 });
+  expect(hook.accepted).toEqual([]);
+  // A failure between two checks counts too.
+  await save(now);
+  const dueAt = new Date(openedAt.getTime() + 60_000);
+  expect(await manager.database.answering(({ incidentGroups }) => incidentGroups.escalation(900n, dueAt))).toBe("send");
+  await save(null);
+  await callerFor(ada).update({ subscriptionId, afterMinutes: 1 });
+  await waitUntil(() => hook.accepted.length === 1, "the escalation");
 });
 
 test("only its owner changes the address of a subscription, which then has to be verified again", async () => {

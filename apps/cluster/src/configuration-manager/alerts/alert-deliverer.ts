@@ -52,6 +52,8 @@ const END_MS = 2_000;
 /** Failed attempts before the subscription is flagged and others are alerted: two and a half minutes. */
 const DEAD_ATTEMPTS = 6;
 const LOOK_AGAIN_MS = 30_000;
+/** How often a postponed escalation checks whether its problem has returned. */
+const RECURRENCE_CHECK_MS = 2_000;
 const RETRY_FIRST_MS = 5_000;
 const RETRY_MAX_MS = 15 * 60_000;
 /** The cap on a retry delay that a receiver requests. */
@@ -183,8 +185,13 @@ export class AlertDeliverer {
   }
 
   async #deliver(delivery: ClaimedDelivery): Promise<void> {
-    if (!(await this.#isWanted(delivery))) {
-      await this.#parts.database.persistently((store) => store.outbox.drop(delivery.id, this.#name));
+    const action = await this.#actionFor(delivery);
+    if (action !== "send") {
+      await this.#parts.database.persistently(({ outbox }) =>
+        action === "drop"
+          ? outbox.drop(delivery.id, this.#name)
+          : outbox.postpone(delivery.id, this.#name, new Date(Date.now() + RECURRENCE_CHECK_MS)),
+      );
       return;
     }
     if (await this.#isSuperseded(delivery)) {
@@ -249,15 +256,16 @@ export class AlertDeliverer {
     return history.slice(history.findIndex((each) => each.id === id) + 1).some(({ state }) => state === "sent");
   }
 
-  /** An escalation is sent only while the incident is unacknowledged, its resolution only to those notified. */
-  async #isWanted({ incidentId, subscriptionId, subscription, message }: ClaimedDelivery): Promise<boolean> {
-    if (incidentId === null || subscription.afterMinutes === 0) return true;
+  /** An escalation is sent only for an unacknowledged problem that lasts, its resolution only to those notified. */
+  async #actionFor(delivery: ClaimedDelivery): Promise<"send" | "wait" | "drop"> {
+    const { incidentId, subscriptionId, subscription, message, createdAt } = delivery;
+    if (incidentId === null || subscription.afterMinutes === 0) return "send";
     const { incident } = message as unknown as AlertContent;
-    return this.#parts.database.persistently((store) =>
-      incident?.stage === "over"
-        ? store.outbox.wasTold(subscriptionId, incidentId)
-        : store.incidentGroups.isUnanswered(incidentId),
-    );
+    const dueAt = new Date(createdAt.getTime() + subscription.afterMinutes * 60_000);
+    return this.#parts.database.persistently(async (store) => {
+      if (incident?.stage !== "over") return store.incidentGroups.escalation(incidentId, dueAt);
+      return (await store.outbox.wasTold(subscriptionId, incidentId)) ? "send" : "drop";
+    });
   }
 }
 
