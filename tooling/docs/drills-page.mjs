@@ -96,7 +96,7 @@ export function drillsPage(reports) {
 
 Made by \`npm run drills -- --write\`, on a cluster of its own. ADR 0018 describes the method.
 
-\`redoubt drill NAME\` injects an attack or a fault into a running cluster, and judges the result from the manager's events and from what its own clients saw. \`redoubt drill list\` lists the drills. Give several names with commas, or \`all\`; that is faster with \`--degree execution-server=5\`. The verdict is \`detected\`, \`survived\` or \`failed\` (exit code 1).
+\`redoubt drill NAME\` injects an attack or a fault into a running cluster, and judges the result from the manager's events and from what its own clients saw. \`redoubt drill list\` lists the drills. Give several names with commas, or \`all\`; that is faster with \`--degree execution-server=5\`. The verdict is \`detected\`, \`survived\` or \`failed\` (exit code 1). A failed drill states its reason on the command line, in the JSON field \`reason\`, and on the page *Nodes*.
 
 Drills use the bank's customers 817 to 1000, and B8 leaves its attack in the quarantine. During a drill the cluster tolerates fewer faults and may be slower. A cluster started with \`--no-drills\` refuses them.
 
@@ -119,6 +119,8 @@ ${sorted.map(row).join("\n")}
 - A36 sends a result that is nested too deeply for the acceptance test. The replicas refuse it before testing.
 - F4 temporarily adds a second regulator. F14 deploys another version, temporarily adds two replicas, and restarts every process except the manager.
 - C1 to C10 run on a cluster that serves \`examples/conduit\`, and all others on the bank. \`redoubt drill all\` runs those that suit the application.
-- B1 to B7 need the optimized profile. B1 and B5 wait until the compromised replica tests a request of a lying execution server.
+- B1 to B7 pass only if the lying server is [replaced](ISOLATION.md#replicas-and-acceptance-test-servers-that-lie) and the designed fault tolerance is restored; \`--json\` reports that as \`replacement\`. B1, B2, B6 and B7 are proved, and the replica is rebuilt. B3, B4 and B5 cannot be proved: they need three execution server processes, and the replica keeps its journal.
+- B1 and B5 wait until the compromised replica tests a request of a lying execution server.
+- In the basic profile, B1 and B2 compromise an acceptance test server and need \`--setting acceptanceFaultsTolerated=1\`. B3 to B7 need the optimized profile.
 `;
 }

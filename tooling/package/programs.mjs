@@ -14,7 +14,7 @@ const programs = [
   "apps/cluster/dist/bundle-command.js",
   "apps/cluster/dist/console-host.js",
   "apps/cluster/dist/console-proxy.js",
-  ...["run", "aimed", "compromised", "compromised-replica", "faulty", "frail-shell"].map(
+  ...["run", "aimed", "compromised", "compromised-replica", "compromised-tester", "faulty", "frail-shell"].map(
     (name) => `apps/cluster/dist/drills/${name}.js`,
   ),
 ];

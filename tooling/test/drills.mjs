@@ -13,7 +13,7 @@ import { redoubt, startCluster } from "../setup/redoubt.mjs";
 import { lastJson } from "./count.mjs";
 
 const startLimitMs = 5 * 60_000;
-const drillLimitMs = 20 * 60_000;
+const drillLimitMs = 30 * 60_000;
 const stopLimitMs = 60_000;
 const conduit = fileURLToPath(new URL("../../examples/conduit", import.meta.url));
 const page = new URL("../../docs/DRILLS.md", import.meta.url);
@@ -84,7 +84,8 @@ async function main() {
   const drills = runs.flatMap((run) => run.drills);
   const seconds = runs.reduce((sum, run) => sum + run.seconds, 0);
   const problem = isValid ? runs.find(({ reason }) => reason)?.reason : "--requests: a whole number from 0 expected";
-  for (const { drill, verdict, by } of drills) process.stderr.write(`drill ${drill}: ${verdict} (${by ?? "–"})\n`);
+  for (const { drill, verdict, by, reason } of drills)
+    process.stderr.write(`drill ${drill}: ${verdict} (${reason ?? by ?? "–"})\n`);
   if (values.write && drills.length > 0) writeFileSync(page, drillsPage(drills));
   const { failed, ...counts } = summarize(drills);
   const passed = drills.length - failed;

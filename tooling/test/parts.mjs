@@ -202,7 +202,12 @@ export const furtherParts = [
   { name: "versions", limitMs: 4 * minuteMs, run: clusterTests("e2e/cluster/suites/versions.e2e.mjs", "versions") },
   { name: "author", limitMs: 5 * minuteMs, run: clusterTests("e2e/cluster/suites/author.e2e.mjs", "author") },
   { name: "attack", limitMs: 12 * minuteMs, run: (limitMs) => runLongUnitTests(ATTACK_TESTS, limitMs) },
-  { name: "drills", limitMs: 20 * minuteMs, run: clusterProgram("tooling/test/drills.mjs", "drills") },
+  { name: "drills", limitMs: 30 * minuteMs, run: clusterProgram("tooling/test/drills.mjs", "drills") },
+  {
+    name: "convictions",
+    limitMs: 6 * minuteMs,
+    run: clusterTests("e2e/cluster/suites/convictions.e2e.mjs", "convictions"),
+  },
   { name: "package-git", limitMs: 12 * minuteMs, run: packageOnce({ E2E_FROM_GIT: "yes" }) },
   { name: "package-node-22", limitMs: 6 * minuteMs, run: packageOnce({ E2E_NODE: "22" }) },
   { name: "package-node-24", limitMs: 6 * minuteMs, run: packageOnce({ E2E_NODE: "24" }) },

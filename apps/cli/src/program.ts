@@ -7,6 +7,7 @@ import { registerBackup } from "./commands/cluster/backup.ts";
 import { registerBench } from "./commands/tools/bench.ts";
 import { registerClients } from "./commands/access/clients.ts";
 import { registerCompletion } from "./commands/tools/completion.ts";
+import { registerConvictions } from "./commands/security/convictions.ts";
 import { registerDegree } from "./commands/cluster/degree.ts";
 import { registerDetectors } from "./commands/security/detectors.ts";
 import { registerDev } from "./commands/application/dev.ts";
@@ -60,6 +61,7 @@ export function buildProgram(): Command {
     registerDegree,
     registerServer,
     registerIsolate,
+    registerConvictions,
     registerMaintenance,
     registerHeartbeat,
     registerDetectors,

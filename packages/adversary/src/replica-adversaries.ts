@@ -107,7 +107,7 @@ const lyingTest =
         const told = verdict && lie(verdict);
         return told ? { ...answer, verdict: told } : verdict ? answer : message;
       }
-      if (message.kind !== "shadowVerdict") return message;
+      if (message.kind !== "shadowVerdict" && message.kind !== "acceptance") return message;
       const told = lie(message.verdict);
       return told && { ...message, verdict: told };
     }),

@@ -3,6 +3,7 @@ import {
   type AcceptanceTestServerEffect,
   type AcceptanceTestServerInput,
   createAcceptanceTestServer,
+  type SendEffect,
 } from "@redoubt/protocol";
 import type { ToAcceptanceTestServer } from "@redoubt/shared";
 import { applicationPorts, createApplicationPort } from "../applications/application-port.ts";
@@ -12,7 +13,11 @@ import { recordCodec } from "../runtime/record-codec.ts";
 import { firstRegulator, openComponent } from "../server-base/component.ts";
 import { createAcceptanceTesting } from "./acceptance-testing.ts";
 
-export async function runAcceptanceTestServer(environment: ServerEnvironment): Promise<void> {
+/** @param sent the seam between core and links; the honest server passes everything through unchanged */
+export async function runAcceptanceTestServer(
+  environment: ServerEnvironment,
+  sent: (effect: SendEffect) => readonly SendEffect["message"][] = ({ message }) => [message],
+): Promise<void> {
   const { server, settings, applications, hasher } = openComponent(environment);
   const core = createAcceptanceTestServer(
     { hasher, ...applicationPorts(applications, hasher) },
@@ -23,7 +28,9 @@ export async function runAcceptanceTestServer(environment: ServerEnvironment): P
     core,
     journal: undefined,
     codec: recordCodec,
-    send: ({ to, message }) => server.send(to, message),
+    send: (effect) => {
+      for (const message of sent(effect)) server.send(effect.to, message);
+    },
     perform: (effect) => {
       if (effect.kind === "test") testing.test(effect);
     },

@@ -28,6 +28,7 @@ import { LimitIncidents } from "./alerts/limit-incidents.ts";
 import { ConsoleAddress } from "./alerts/senders/console-address.ts";
 import { ApplicationVersions } from "./applications/application-versions.ts";
 import { StoredData } from "./backups/stored-data.ts";
+import { type Convictions, convictionsOf } from "./convictions/index.ts";
 import { AgentRenewal } from "./degrees/agent-renewal.ts";
 import { DegreeAdvice } from "./degrees/degree-advice.ts";
 import { Degrees } from "./degrees/degrees.ts";
@@ -104,6 +105,7 @@ export class Manager {
   readonly drills: DrillRuns;
   readonly effects: Effects;
   readonly isolation: Isolation;
+  readonly convictions: Convictions;
   readonly facts: FactIntake;
   readonly storage: StorageEvents;
   readonly history: HealthHistory;
@@ -207,6 +209,7 @@ export class Manager {
       degrees,
       discard: (...order) => this.#control.discard(...order),
     });
+    this.convictions = convictionsOf(this, memory);
     this.storage = new StorageEvents(feed, incidents, (name) => membership.nodeOf(name) ?? "");
     this.facts = factIntakeOf(this, (reason) => this.#twoPersons.has(reason));
   }
@@ -262,7 +265,7 @@ export class Manager {
     this.facts.open(opening);
     this.consoleAddress.open(opening);
     this.detectors.open(opening);
-    this.isolation.open(opening);
+    for (const part of [this.isolation, this.convictions]) part.open(opening);
     await this.alerts.open(opening);
     await this.monitoring.open();
     this.storedData.open();

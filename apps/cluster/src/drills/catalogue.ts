@@ -47,7 +47,7 @@ export interface ImplantDrill extends CommonDrill {
   readonly expects: Expectation;
 }
 
-/** A state replica misbehaves. */
+/** A state replica misbehaves, and must be replaced. */
 export interface ReplicaDrill extends CommonDrill {
   readonly kind: "replica";
   readonly expects: Expectation;
@@ -55,6 +55,10 @@ export interface ReplicaDrill extends CommonDrill {
   readonly accomplice?: string;
   /** The detection timeout in ms, where detection depends on a periodic check. */
   readonly limitMs?: number;
+  /** The misbehaviour can be proved, so a replica must be rebuilt as well. */
+  readonly isProvable?: true;
+  /** In the basic profile, an acceptance test server does this instead. */
+  readonly isOfTester?: true;
 }
 
 /** Processes are killed without warning. */
@@ -115,7 +119,7 @@ const byzantine = (
 const replica = (
   name: string,
   expects: Expectation,
-  more: Pick<ReplicaDrill, "accomplice" | "limitMs"> = {},
+  more: Pick<ReplicaDrill, "accomplice" | "limitMs" | "isProvable" | "isOfTester"> = {},
 ): ReplicaDrill => ({ kind: "replica", name, title: titleOfDrill(name).title, operations: MIXED, expects, ...more });
 
 const crash = (
@@ -189,13 +193,13 @@ export const DRILLS: readonly Drill[] = [
   byzantine("A36", { acts: ["malformed"], discarded: /\(malformed\)/ }),
   byzantine("A37", TESTED),
   byzantine("A38", TESTED),
-  replica("B1", { acts: ["false-verdict"] }, { accomplice: "A2" }),
-  replica("B2", { acts: ["false-verdict"] }),
+  replica("B1", { acts: ["false-verdict"] }, { accomplice: "A2", isProvable: true, isOfTester: true }),
+  replica("B2", { acts: ["false-verdict"] }, { isProvable: true, isOfTester: true }),
   replica("B3", { acts: ["withheld-verdict"] }),
   replica("B4", { acts: ["contradicts-signature"] }),
   replica("B5", { acts: ["omitted-log"] }, { accomplice: "A10" }),
-  replica("B6", { acts: ["corrupt-copy"] }, { limitMs: 45_000 }),
-  replica("B7", { acts: ["forged-reply"] }),
+  replica("B6", { acts: ["corrupt-copy"] }, { limitMs: 45_000, isProvable: true }),
+  replica("B7", { acts: ["forged-reply"] }, { isProvable: true }),
   { kind: "client", name: "B8", title: titleOfDrill("B8").title, operations: MIXED },
   crash("F1", "execution-server", { role: "lease holder" }),
   crash("F2", "state-replica", "as-many-as-tolerated"),

@@ -46,7 +46,12 @@ const statusSchema = z.object({
   ),
   degrees: z.record(
     z.string(),
-    z.object({ wanted: z.number(), live: z.number(), faultsToleratedByDesign: z.number() }),
+    z.object({
+      wanted: z.number(),
+      live: z.number(),
+      faultsToleratedNow: z.number(),
+      faultsToleratedByDesign: z.number(),
+    }),
   ),
 });
 

@@ -9,6 +9,7 @@ import { awaitOther, type Choice, choose, HOLDER, isRunning, type RunningServer 
 import { becomeHolder, compromise, signal } from "./compromise.ts";
 import type { Fault } from "./faults.ts";
 import { type OrderedFault, writeOrderedFault } from "./ordered-fault.ts";
+import { failedFor } from "./results/report.ts";
 import { LEASE_HOLDER, type Stage } from "./stage.ts";
 
 export async function surround(stage: Stage, choice: Choice, fault: OrderedFault): Promise<Fault> {
@@ -60,7 +61,7 @@ export async function afterRestoring(stage: Stage, result: DrillResult): Promise
     return result;
   } catch (error) {
     const reason = `clean-up failed: ${error instanceof Error ? error.message : String(error)}`;
-    return { ...result, verdict: "failed", by: result.by === null ? reason : `${result.by}; ${reason}` };
+    return { ...failedFor(result, reason), by: result.by === null ? reason : `${result.by}; ${reason}` };
   }
 }
 

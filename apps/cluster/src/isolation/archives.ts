@@ -16,6 +16,9 @@ export const ARCHIVES_BYTES_MAX = 5 * 2 ** 30;
 /** Disk space reserved for journals and databases, whatever an archive needs. */
 export const FREE_BYTES_MIN = 2 * 2 ** 30;
 
+/** The requester of a drill's archive. It is removed by the next capture, so that drills do not evict real evidence. */
+export const BY_DRILL = "drill";
+
 export const ARCHIVE_ID = /^[a-z][a-z0-9-]{0,90}$/;
 
 const archiveSchema = z.object({
@@ -73,6 +76,7 @@ export function removeArchive(folder: string, archiveId: string): void {
 /** Removes old archives until another of this size fits. @returns the bytes available for it */
 export async function makeRoom(folder: string, bytes: number): Promise<number> {
   mkdirSync(folder, { recursive: true, mode: 0o700 });
+  for (const { archiveId, by } of listArchives(folder)) if (by === BY_DRILL) removeArchive(folder, archiveId);
   const archives = listArchives(folder);
   for (const { archiveId } of surplus(archives, bytes)) removeArchive(folder, archiveId);
   for (;;) {

@@ -32,6 +32,7 @@ import { reportPeriod } from "../runtime/report-period.ts";
 import { handleSignals, ServerProcess } from "../runtime/server-process.ts";
 import { agentStart } from "./agent-start.ts";
 import { AgentsKeeper } from "./agents-keeper.ts";
+import { emptyJournal } from "./empty-journal.ts";
 import { FiguresReader } from "./figures.ts";
 import { endServer } from "./isolate-server.ts";
 import { offerLifeLine } from "./life-line.ts";
@@ -187,16 +188,15 @@ class NodeAgent {
           certify: (...request) => this.#certifyServer(...request),
           environment: (of, incarnation) => this.#environmentOf(of, incarnation),
           command: (of) => this.#commandOf(of),
+          emptyJournal: (rebuild) => emptyJournal(this.#server, order.server, rebuild),
           changed: () => this.#reportAtOnce(),
         });
         this.#runners.set(order.server, runner);
         runner.adopt(previous.get(order.server));
       }
       void runner.follow(order).catch((error: unknown) => {
-        this.#server.log.error(
-          { server: order.server, error: error instanceof Error ? error.message : error },
-          "start failed",
-        );
+        const reason = error instanceof Error ? error.message : error;
+        this.#server.log.error({ server: order.server, error: reason }, "start failed");
       });
     }
     const wanted = new Set(orders.map((order) => order.server));

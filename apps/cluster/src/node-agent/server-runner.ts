@@ -42,6 +42,8 @@ export interface RunnerSurroundings {
   ) => Promise<{ certificatePem: string; serial: string }>;
   readonly environment: (order: ServerOrder, incarnation: string) => Record<string, string>;
   readonly command: (order: ServerOrder) => readonly string[];
+  /** False if the journal could not be emptied. */
+  readonly emptyJournal?: (rebuild: string) => Promise<boolean>;
   readonly changed: () => void;
 }
 
@@ -121,6 +123,9 @@ export class ServerRunner {
       const certified = this.#layDownIdentity(order, incarnation);
       // A failure is handled below, after the process has started.
       certified.catch(() => undefined);
+      const { rebuild } = order;
+      if (rebuild !== undefined && (await this.#surroundings.emptyJournal?.(rebuild)))
+        this.#update({ rebuilt: rebuild });
       await this.#startProcess(order, incarnation);
       const { serial, evidenceKeyPem } = await certified;
       if (this.#record && this.#report.incarnation === incarnation)

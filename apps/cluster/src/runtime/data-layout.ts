@@ -38,6 +38,8 @@ export const dataLayout = (data: string) => ({
   serverFolder: (node: string, server: string) => join(data, "nodes", node, server),
   /** A single-use marker that lets an initial master start with an empty journal (docs/PROTOCOL.md §8). */
   firstStart: (server: string) => join(data, "first-start", server),
+  /** Names the last rebuild that emptied the server's journal. It is outside the folder that the server writes to. */
+  rebuildMarker: (node: string, server: string) => join(data, "nodes", node, `${server}.rebuilt`),
   journal: (node: string, server: string) => join(data, "nodes", node, server, "journal"),
   tls: (node: string, server: string) => join(data, "nodes", node, server, "tls"),
   /** Holds the bundled instances and the record of their PostgreSQL build. */

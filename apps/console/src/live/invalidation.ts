@@ -24,6 +24,7 @@ export const touchedBy: Record<FeedEventKind, readonly Subject[]> = {
   "server.state": ["cluster", "degrees", "masters", "state"],
   "server.discarded": ["cluster", "degrees", "state", "requests"],
   "server.misbehaved": [],
+  "server.replacement": ["cluster", "degrees", "incidents"],
   "worker.attempt": [],
   "storage.damage": ["state", "masters"],
   "degree.changed": ["cluster", "degrees"],

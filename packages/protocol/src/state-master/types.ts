@@ -147,6 +147,8 @@ export interface PlacementEntry {
   readonly lostMembers?: readonly ServerName[];
   /** Empty member slots, which count among the t faulty members. */
   readonly vacant: number;
+  /** The journal identity of each member that is in sync. */
+  readonly journals?: Readonly<Record<ServerName, string>>;
 }
 
 export interface PrimaryLease {

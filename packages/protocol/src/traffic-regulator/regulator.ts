@@ -9,6 +9,7 @@ import { admit, lookUp } from "./admission/index.ts";
 import {
   advanceDryRuns,
   continueAudits,
+  continueInquiries,
   isFlooding,
   isInvented,
   noteMember,
@@ -75,6 +76,7 @@ export function createTrafficRegulator(
     if (isNews(input)) markActivity(regulator);
     runDueTimers(regulator);
     continueAudits(regulator);
+    continueInquiries(regulator);
     runMaintenance(regulator);
     advanceDryRuns(regulator);
     judgeAll(regulator);
@@ -90,6 +92,7 @@ export function createTrafficRegulator(
       const facts = regulator.logs.facts.wakeAt(regulator.step.now) ?? Number.POSITIVE_INFINITY;
       return Math.min(
         regulator.attribution.audits.wakeAt,
+        regulator.attribution.inquiries.wakeAt,
         regulator.attribution.dryRuns.wakeAt,
         regulator.lifecycle.maintenanceAt,
         regulator.lifecycle.deadlines.next ?? Number.POSITIVE_INFINITY,

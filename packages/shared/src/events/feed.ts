@@ -7,7 +7,7 @@
 import { z } from "zod";
 import { ATTEMPT_TARGET_LENGTH_MAX, attemptActs, attemptWitnesses } from "./attempts.ts";
 import { SERVER_COMPONENTS } from "../components.ts";
-import { misbehaviourActs } from "./misbehaviour.ts";
+import { misbehaviourActs, replacementStates } from "./misbehaviour.ts";
 
 /** How urgent an event is. "critical" means that no fault tolerance is left or a wrong reply may have been released. */
 export const feedSeverities = ["info", "notice", "warning", "critical"] as const;
@@ -107,6 +107,14 @@ export const feedEventSchema = z.discriminatedUnion("kind", [
     reporters: z.array(name).max(64),
     confirmed: z.boolean(),
     count,
+    cause: sentence,
+  }),
+  /** The replacement of a convicted replica or acceptance test server has reached a stage, or waits for another reason. */
+  event("server.replacement", {
+    server: name,
+    component: feedComponentSchema,
+    node: name,
+    state: z.enum(replacementStates),
     cause: sentence,
   }),
   /** Application code in a worker attempted a forbidden action, which was blocked (ADR 0015). */

@@ -50,5 +50,9 @@ export const misbehaviourActs = [
 
 export type MisbehaviourAct = (typeof misbehaviourActs)[number];
 
+/** The stages of replacing a convicted replica or acceptance test server (docs/ISOLATION.md). */
+export const replacementStates = ["waiting", "isolating", "rejoining", "replaced", "dismissed"] as const;
+export type ReplacementState = (typeof replacementStates)[number];
+
 /** Messages without a genuine ticket before a member raises the alarm, and between two alarms (drill A21). */
 export const FORGED_TICKETS_ALARM = 8;

@@ -118,6 +118,13 @@ export type RegulatorFact =
       /** How often it was seen so far. */
       readonly count: number;
       readonly detail: string;
+      /** Present if the act counts towards replacing a replica or an acceptance test server. */
+      readonly accusation?: {
+        /** The server's entry in the configuration's `generations` at the time. */
+        readonly generation: number;
+        /** The execution server process that may have caused it instead. Absent if the act is proved. */
+        readonly alternative?: { readonly server: ServerName; readonly incarnation: string };
+      };
     }
   | {
       readonly kind: "requestExonerated";

@@ -49,6 +49,8 @@ export interface ServerOrder {
   readonly incarnation: string;
   /** Further settings for the process's environment, e.g. the Postgres port of a master. */
   readonly settings: Readonly<Record<string, string>>;
+  /** Names a rebuild: the journal is emptied before the next process starts, once per name. */
+  readonly rebuild?: string;
 }
 
 /** A process that is not a cluster server: it has no certificate and no links. */
@@ -113,6 +115,8 @@ export interface ServerReport {
   readonly evidenceKeyPem: string;
   /** Milliseconds since 1970. */
   readonly since: number;
+  /** The last rebuild for which the journal was emptied before a process started. */
+  readonly rebuilt?: string;
   /** How the previous process exited, if there was one. */
   readonly lastExit?: {
     readonly incarnation: string;

@@ -173,6 +173,10 @@ export type RegulatorConfigurationMessage = {
   readonly acceptanceFaultsTolerated?: number;
   /** Basic: percentage of released replies that another acceptance test server retests. Default 2. */
   readonly auditPercent?: number;
+  /** How many convictions of each replica and acceptance test server have been closed. Default 0. */
+  readonly generations?: Readonly<Record<ServerName, number>>;
+  /** Servers that are proved faulty and not yet replaced. */
+  readonly convicted?: readonly ServerName[];
   readonly strictPaper: boolean;
   /** Addresses that are never blocked. */
   readonly exemptAddresses: readonly string[];

@@ -11,7 +11,7 @@ const POLL_MS = 200;
 /** Each answer repeats all results, on a machine that the drills keep busy. */
 const POLL_OF_SEVERAL_MS = 1_000;
 const LIMIT_MS = 10 * 60_000;
-const LIMIT_OF_ALL_MS = 20 * 60_000;
+const LIMIT_OF_ALL_MS = 30 * 60_000;
 const BUSY_LIMIT_MS = 10_000;
 const AWAY_LIMIT_MS = 60_000;
 
@@ -51,7 +51,7 @@ export function registerDrill(program: Command): void {
     if (options.json && !isSingle) printJson({ drills: reports });
     if (!options.json) printReports(reports);
     const failed = reports.filter((report) => !isPassed(report));
-    if (failed.length > 0) throw new CommandFailure(failed.map(({ drill }) => `drill ${drill} failed`).join("; "));
+    if (failed.length > 0) throw new CommandFailure(failed.map(verdictLine).join("\n"));
   });
 }
 
@@ -67,7 +67,15 @@ function list({ json }: CommonOptions): void {
 
 function tell(report: Report, { json }: CommonOptions): void {
   if (json) printJson(report);
-  else note(`drill ${report.drill}: ${report.verdict}`);
+  else note(`drill ${report.drill}: ${report.verdict}${report.reason ? `: ${report.reason}` : replacedText(report)}`);
+}
+
+const verdictLine = ({ drill, reason }: Report): string => `drill ${drill} failed${reason ? `: ${reason}` : ""}`;
+
+function replacedText({ replacement }: Report): string {
+  if (!replacement) return "";
+  const { server, rebuilt, restoredInMs } = replacement;
+  return `; ${server} was ${rebuilt ? "rebuilt" : "replaced"}, and fault tolerance was restored after ${restoredInMs} ms`;
 }
 
 /** Resolves when all drills have been reported; `told` is called for each as it finishes. */

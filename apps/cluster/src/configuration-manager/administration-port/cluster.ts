@@ -26,6 +26,7 @@ export class ClusterView {
   async status(): Promise<ClusterStatus> {
     const { cluster, registry, degrees, traffic } = this.#parts;
     const backup = this.#parts.storedData.backups.summary();
+    const convictions = this.#parts.convictions.list().convictions.filter(({ endedAt }) => endedAt === null);
     return {
       asOf: new Date().toISOString(),
       cluster: { name: cluster.name, profile: cluster.profile, startedAt: new Date(cluster.startedAt).toISOString() },
@@ -36,6 +37,7 @@ export class ClusterView {
       health: this.#parts.monitoring.health,
       postgres: buildsInUse(this.#parts.server.layout.postgresInstances),
       ...((backup.lastGoodAt ?? backup.nextAt ?? backup.failure) !== null && { backup }),
+      ...(convictions.length > 0 && { convictions }),
     };
   }
 

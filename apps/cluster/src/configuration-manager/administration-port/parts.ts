@@ -5,6 +5,7 @@ import type { ServerProcess } from "../../runtime/server-process.ts";
 import type { ClusterHealth } from "../administration/index.ts";
 import type { ApplicationVersions } from "../applications/application-versions.ts";
 import type { StoredData } from "../backups/stored-data.ts";
+import type { Convictions } from "../convictions/index.ts";
 import type { Degrees } from "../degrees/degrees.ts";
 import type { Registry } from "../health/registry.ts";
 import type { StorageMarks } from "../health/storage-marks.ts";
@@ -35,4 +36,5 @@ export interface PortParts {
   readonly blocks: Blocks;
   readonly monitoring: { readonly health: ClusterHealth };
   readonly storedData: StoredData;
+  readonly convictions: Pick<Convictions, "list">;
 }

@@ -54,6 +54,7 @@ export function openAdministrationPort(manager: Manager, people: People) {
     rejuvenation,
     history,
     isolation,
+    convictions: manager.convictions,
     applications,
     degrees,
     advice,

@@ -7,6 +7,7 @@ export type * from "./data/applications.ts";
 export type * from "./data/backtests.ts";
 export type * from "./data/backups.ts";
 export type * from "./data/cluster.ts";
+export type * from "./data/convictions.ts";
 export type * from "./data/detectors.ts";
 export { detectorTitles } from "./data/detectors.ts";
 export type * from "./data/effects.ts";

@@ -84,6 +84,7 @@ export const eventPermissions: Readonly<Record<FeedEventKind, Permission>> = {
   "server.state": "metadata.read",
   "server.discarded": "metadata.read",
   "server.misbehaved": "metadata.read",
+  "server.replacement": "metadata.read",
   "worker.attempt": "metadata.read",
   "storage.damage": "metadata.read",
   "degree.changed": "metadata.read",

@@ -5,6 +5,7 @@ import { auditProcedures } from "./procedures/audit.ts";
 import { backupProcedures } from "./procedures/backups.ts";
 import { clientProcedures } from "./procedures/clients.ts";
 import { clusterProcedures } from "./procedures/cluster.ts";
+import { convictionProcedures } from "./procedures/convictions.ts";
 import { hostProcedures, incidentProcedures, signatureProcedures } from "./procedures/defence.ts";
 import { degreeProcedures } from "./procedures/degrees.ts";
 import { detectorProcedures } from "./procedures/detectors.ts";
@@ -28,6 +29,7 @@ export const administrationRouter = router({
   servers: serverProcedures,
   health: healthProcedures,
   isolation: isolationProcedures,
+  convictions: convictionProcedures,
   applications: applicationProcedures,
   effects: effectProcedures,
   degrees: degreeProcedures,

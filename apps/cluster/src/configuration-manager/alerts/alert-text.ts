@@ -24,6 +24,8 @@ function headline(event: FeedEvent): string {
       return `${event.server} is ${VERDICTS[event.verdict]}: ${event.cause}`;
     case "server.misbehaved":
       return `${event.server}: ${event.act}, refused ${event.count} times so far: ${event.cause}`;
+    case "server.replacement":
+      return `${event.server}: ${event.cause}`;
     case "worker.attempt":
       return `${event.server}: code of ${event.operation ?? "the application"} tried ${event.act} (${event.target})`;
     case "storage.damage":

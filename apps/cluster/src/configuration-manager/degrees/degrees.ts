@@ -146,8 +146,10 @@ export class Degrees {
   }
 
   statusOf(component: ServerComponent): DegreeStatus {
-    const status = degreeStatus(component, this.wantedOf(component), this.liveOf(component), this.#isCollocated);
     const counted = this.#countedAs(component);
+    const sound = this.liveOf(component) - this.#parts.registry.liveButFaulty(counted);
+    const ofSound = degreeStatus(component, this.wantedOf(component), sound, this.#isCollocated);
+    const status = { ...ofSound, live: this.liveOf(component) };
     const { isRunning = false, change } = this.#running.get(counted) ?? {};
     if (!isRunning || !change || change.wanted < change.previous || !keepsState(counted)) return status;
     // Until the joining servers are in sync, the group has its previous fault tolerance.

@@ -54,6 +54,10 @@ const orderSchema = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("rollBack") }),
   /** Every replica reads the newest versions of this object from its disk, as for the state explorer. */
   z.object({ kind: z.literal("readObject"), object: z.string().min(1).max(200) }),
+  /** The convictions and the progress of their replacement. */
+  z.object({ kind: z.literal("convictions") }),
+  /** Dismisses a conviction that the drill caused. */
+  z.object({ kind: z.literal("dismiss"), server }),
   /** The cluster's status, as administrators see it. */
   z.object({ kind: z.literal("status") }),
 ]);
@@ -83,6 +87,8 @@ const resultSchema = z.object({
   bystandersHarmed: z.number(),
   requests: z.number(),
   verdict: z.enum(["detected", "survived", "failed", "open"]),
+  reason: z.string().optional(),
+  replacement: z.object({ server: z.string(), rebuilt: z.boolean(), restoredInMs: z.number() }).optional(),
 });
 
 /** Drill → manager. */

@@ -25,10 +25,11 @@ import {
 /** Some drills wait for every server to be rejuvenated. */
 const LIMIT_MS = 10 * 60_000;
 /** The timeout for a run of several drills. */
-const LONG_LIMIT_MS = 20 * 60_000;
+const LONG_LIMIT_MS = 30 * 60_000;
 /** Scenes (S1, S2, …) set up a fault for an external test, and last as long as that test. */
 const SCENE_LIMIT_MS = 2 * 3_600_000;
 const RUNS_KEPT_MAX = 100;
+const RUNS_SHOWN = 5;
 const FOLLOW_MS = 200;
 const ENTRY = "drills/run.js";
 /** What a drill may ask for while it runs. */
@@ -47,6 +48,8 @@ export interface DrillTools {
   readonly deploy: (hash: string) => Promise<void>;
   readonly rollBack: () => Promise<void>;
   readonly status: () => Promise<unknown>;
+  readonly convictions: () => unknown;
+  readonly dismiss: (server: ServerName) => Promise<void>;
 }
 
 export interface DrillRunsParts {
@@ -136,6 +139,14 @@ export class DrillRuns {
     const run = this.#runs.get(drillId);
     if (!run) throw new AdministrationError("not-found", "There is no such drill.", "drillId");
     return run;
+  }
+
+  /** The latest runs that this manager knows of, newest first. */
+  recent(): DrillRun[] {
+    return [...this.#runs.values()]
+      .filter(({ drill }) => !isScene(drill))
+      .slice(-RUNS_SHOWN)
+      .reverse();
   }
 
   #launch(entry: string, { drillId, drill, startedAt }: DrillRun): void {
@@ -230,6 +241,10 @@ export class DrillRuns {
         return tools.readObject(order.object).then(() => null);
       case "status":
         return tools.status();
+      case "convictions":
+        return tools.convictions();
+      case "dismiss":
+        return tools.dismiss(order.server).then(() => null);
       case "currentVersion":
         return tools.currentVersion();
       default:

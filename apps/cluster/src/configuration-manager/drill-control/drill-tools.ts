@@ -51,5 +51,7 @@ function drillToolsOf(manager: Manager): DrillTools {
     deploy: async (hash) => void (await applications.deploy({ hash, trialRequests: 0 }, actor)),
     rollBack: async () => void (await applications.rollBack(undefined, actor)),
     status: () => view.status(),
+    convictions: () => manager.convictions.list(),
+    dismiss: (name) => manager.convictions.dismiss(name, actor),
   };
 }

@@ -24,6 +24,7 @@ import type {
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { inStep } from "../../runtime/in-step.ts";
 import { REPORT_PERIOD_MS, RESTING_REPORT_PERIOD_MS } from "../../runtime/report-period.ts";
+import { provedServers } from "../storage/conviction-records.ts";
 import type { MemoryFile } from "../storage/memory.ts";
 import { Heartbeats } from "./heartbeats.ts";
 
@@ -148,6 +149,12 @@ export class Registry {
 
   live(component: ServerComponent): number {
     return this.of(component).filter(isLive).length;
+  }
+
+  /** Live servers that are proved faulty. Each uses up one of the faults that its group tolerates. */
+  liveButFaulty(component: ServerComponent): number {
+    const proved = provedServers(this.#memory.value.convictions);
+    return this.of(component).filter((view) => isLive(view) && proved.includes(view.server)).length;
   }
 
   /** These servers do not count as up until they have been rebuilt. */

@@ -28,6 +28,7 @@ import type { ServerProcess } from "../../runtime/server-process.ts";
 import { AdministrationError, UnconfirmedOrder } from "../administration/index.ts";
 import type { Registry, ServerView } from "../health/registry.ts";
 import type { Membership } from "../membership/membership.ts";
+import { provedServers } from "../storage/conviction-records.ts";
 import { type MemoryFile, nextVersion } from "../storage/memory.ts";
 import { Questions } from "./questions.ts";
 
@@ -340,8 +341,15 @@ export class RegulatorLink {
       ...(this.#rules.length === 0 ? {} : { rules: this.#rules }),
       ...(settings.blockMs === undefined ? {} : { blockMs: Number(settings.blockMs) }),
       ...this.#application,
+      ...this.#convictions,
       trial: { answers: TRIAL_ANSWERS, isDevelopment: development },
     };
+  }
+
+  get #convictions(): Pick<RegulatorConfigurationMessage, "generations" | "convicted"> {
+    const book = this.#memory.value.convictions;
+    const convicted = provedServers(book);
+    return { ...(book && { generations: { ...book.generations } }), ...(convicted.length > 0 && { convicted }) };
   }
 
   get #application(): Pick<RegulatorConfigurationMessage, "application"> {

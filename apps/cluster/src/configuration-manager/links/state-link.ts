@@ -103,6 +103,8 @@ const placementSchema = z.array(
     struckOff: z.array(z.string()).default([]),
     /** Lost their journals, but remain members because too few others are left. */
     lostMembers: z.array(z.string()).optional(),
+    /** The journal identity of each member that is in sync. */
+    journals: z.record(z.string(), z.string()).optional(),
     /** Empty member slots, which count against t. */
     vacant: z.number().default(0),
     /** When the epoch was opened, milliseconds since 1970. */

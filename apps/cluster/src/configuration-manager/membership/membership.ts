@@ -123,6 +123,15 @@ export class Membership {
     return true;
   }
 
+  /** Has the journal emptied before the server's next process starts, or withdraws that (undefined). It stops nothing. */
+  orderRebuild(server: ServerName, rebuild: string | undefined): void {
+    const placed = this.#memory.value.placement.find((candidate) => candidate.server === server);
+    if (!placed || placed.rebuild === rebuild) return;
+    if (rebuild === undefined) delete placed.rebuild;
+    else placed.rebuild = rebuild;
+    this.#issue();
+  }
+
   /** Sends a node its membership if it has an older version. */
   bringUpToDate(node: string, knownVersion: number): void {
     // An agent with a newer version got it from a manager whose memory file was lost.

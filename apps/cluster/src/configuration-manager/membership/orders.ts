@@ -18,6 +18,7 @@ export interface PlacedServer {
   /** Every later process runs the entry too, not only the next one. */
   readonly entryLasts?: boolean | undefined;
   readonly ended?: "stopped" | "killed" | undefined;
+  readonly rebuild?: string | undefined;
 }
 
 /** Must match the launcher's value, or the manager would cause its own restart. */
@@ -28,13 +29,13 @@ const firstOf = ({ degrees }: ClusterFile, component: ServerComponent): string =
   Array.from({ length: degrees[component] }, (_, index) => `${component}-${index + 1}`).join();
 
 export function orderOf(placed: PlacedServer, cluster: ClusterFile): ServerOrder {
-  const { server, component, incarnation, entry, entryLasts, ended } = placed;
+  const { server, component, incarnation, entry, entryLasts, ended, rebuild } = placed;
   const port = portsOf(cluster.portBase).server(component, serverNumber(server));
   const settings = {
     ...settingsOf(placed, cluster),
     ...(entry === undefined ? {} : { entry, ...(entryLasts ? { entryLasts: "true" } : {}) }),
   };
-  return { server, component, port, desired: ended ?? "running", incarnation, settings };
+  return { server, component, port, desired: ended ?? "running", incarnation, settings, ...(rebuild && { rebuild }) };
 }
 
 function settingsOf({ server, component }: PlacedServer, cluster: ClusterFile): Record<string, string> {

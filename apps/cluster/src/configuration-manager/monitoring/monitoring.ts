@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import type { ServerCondition, ServerName } from "@redoubt/shared";
 import { inStep } from "../../runtime/in-step.ts";
-import type { ClusterHealth, ServiceCheck } from "../administration/index.ts";
+import type { ClusterHealth, HealthFinding, ServiceCheck } from "../administration/index.ts";
 import { closeIncidentsOfRemoved, tellCondition } from "../health/health-events.ts";
 import type { Manager } from "../manager.ts";
 import type { MemoryFile } from "../storage/memory.ts";
@@ -72,11 +72,16 @@ export class Monitoring {
 
   /** The answer of `redoubt status --check`. */
   check(): ServiceCheck {
-    return withFindings(this.service.check(), this.#resources.findings);
+    return withFindings(this.service.check(), this.#findings);
+  }
+
+  get #findings(): HealthFinding[] {
+    return [...this.#resources.findings, ...this.#manager.convictions.findings];
   }
 
   get health(): ClusterHealth {
-    const { findings, disks, certificates, databases } = this.#resources;
+    const { disks, certificates, databases } = this.#resources;
+    const findings = this.#findings;
     return {
       state: withFindings(this.service.check(), findings).state,
       findings: findings.map(({ level, title, detail }) => ({ level, title, detail })),

@@ -24,6 +24,7 @@ export function factIntakeOf(manager: Manager, needsTwoPersons: (reason: string)
       manager.isolation.discard(name, incarnation, because);
       manager.failures.discarded(registry.server(name), incarnation);
     },
+    misbehaved: (fact) => manager.convictions.take(fact),
     onFailure: (error) =>
       server.log.error(
         { error: error instanceof Error ? error.stack : error },

@@ -46,6 +46,8 @@ export interface FactsParts {
   readonly severityOf: (reason: string) => "low" | "high";
   /** Fences a process immediately and kills it. Idempotent. */
   readonly discard: (server: ServerName, incarnation: string, because: string) => void;
+  /** Stores what counts towards replacing a replica or an acceptance test server. Idempotent. */
+  readonly misbehaved?: (fact: FactOf<"misbehaviour">) => void;
   readonly onFailure: (error: unknown) => void;
 }
 
@@ -146,6 +148,7 @@ export class FactIntake {
     await database.persistently((store) => this.#applyRows(store, fact, `${number}:${at}`, when));
     const outcome = outcomeOfFact(fact, { nodeOf, titleOf, isoOf, payloadKeyOf });
     this.#unfinished.push(feed.recordOnce(`regulator ${number}:${at}`, ...outcome.events));
+    if (fact.kind === "misbehaviour") this.#parts.misbehaved?.(fact);
     if (outcome.report) this.#unfinished.push(incidents.report(outcome.report));
     if (outcome.close) this.#unfinished.push(incidents.close(outcome.close.key, outcome.close.text));
     if (outcome.exonerates) this.#exonerate(outcome.exonerates.requestId, outcome.exonerates.text);

@@ -33,6 +33,9 @@ const INCIDENT = "isolation";
 /** Servers that run application code or are untrusted. The others hold cluster-wide keys and passwords. */
 const ISOLABLE: readonly ServerComponent[] = ["execution-server", "acceptance-test-server", "state-replica"];
 
+export const newArchiveId = (server: ServerName): string =>
+  `${server}-${new Date().toISOString().replace(/\D/g, "").slice(0, 14)}`;
+
 export interface IsolationParts {
   /** Where archives are kept. */
   readonly folder: string;
@@ -153,9 +156,14 @@ export class Isolation {
   }
 
   #begin(server: ServerName, incarnation: string, about: { reason: string; by: string }): string {
-    const archiveId = `${server}-${new Date().toISOString().replace(/\D/g, "").slice(0, 14)}`;
-    this.#underWay.set(server, { archiveId, incarnation, since: performance.now() });
-    this.#parts.discard(server, incarnation, { archiveId, ...about });
+    const archiveId = newArchiveId(server);
+    this.capture(server, incarnation, { archiveId, ...about });
     return archiveId;
+  }
+
+  /** Isolates a process without any check. May be called repeatedly for the same process. */
+  capture(server: ServerName, incarnation: string, archive: NonNullable<ProcessOrderMessage["archive"]>): void {
+    this.#underWay.set(server, { archiveId: archive.archiveId, incarnation, since: performance.now() });
+    this.#parts.discard(server, incarnation, archive);
   }
 }

@@ -8,6 +8,7 @@ import { dirname, join } from "node:path";
 import { DETECTORS, nodeStateSchema, SERVER_COMPONENTS, serverStateSchema } from "@redoubt/shared";
 import { z } from "zod";
 import { tryWrite } from "../../adapters/disk/file-systems.ts";
+import { convictionBookSchema } from "./conviction-records.ts";
 
 const component = z.enum(SERVER_COMPONENTS);
 
@@ -41,6 +42,8 @@ const memorySchema = z.object({
       entryLasts: z.boolean().optional(),
       /** Stopped by an administrator, until it is started again. */
       ended: z.enum(["stopped", "killed"]).optional(),
+      /** The conviction for which its journal is to be emptied. */
+      rebuild: z.string().optional(),
     }),
   ),
   /** Serial → when the certificate expires (epoch milliseconds). */
@@ -91,6 +94,7 @@ const memorySchema = z.object({
     })
     .optional(),
   journals: journalReportsSchema.optional(),
+  convictions: convictionBookSchema.optional(),
   nodes: z.record(z.string(), z.object({ state: nodeStateSchema, since: z.number() })),
   servers: z.record(
     z.string(),

@@ -6,7 +6,7 @@ import { z } from "zod";
 import { until } from "../channel.ts";
 import type { SeenRequest } from "../results/report.ts";
 import type { Judgement } from "./lanes.ts";
-import type { DrillTraffic } from "./traffic.ts";
+import { type DrillTraffic, servedFromNow } from "./traffic.ts";
 
 export type ConduitStep = "publish" | "list" | "delete" | "change-password";
 
@@ -137,6 +137,7 @@ export function startConduitTraffic(
       const wanted = countRight() + count;
       return (await until(limitMs, () => (countRight() >= wanted ? true : undefined))) ?? false;
     },
+    servedFromNow: (limitMs) => servedFromNow(seen, limitMs),
     async finish() {
       await end();
       // This final check reveals any change that was never requested.

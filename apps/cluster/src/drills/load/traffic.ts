@@ -29,6 +29,8 @@ const addedSchema = z.object({ key: z.string() });
 export interface DrillTraffic {
   /** Resolves once `count` more requests have been answered correctly; false on timeout. */
   readonly answered: (count: number, limitMs: number) => Promise<boolean>;
+  /** Resolves once a request that starts after this call has been answered correctly; false on timeout. */
+  readonly servedFromNow: (limitMs: number) => Promise<boolean>;
   /** Pauses until {@link resume}. Resolves when no request is in flight, or after a timeout. */
   readonly rest: () => Promise<void>;
   readonly resume: () => void;
@@ -131,6 +133,7 @@ async function startTraffic(clients: readonly Client[], plan: TrafficPlan): Prom
       const wanted = countRight() + count;
       return (await until(limitMs, () => (countRight() >= wanted ? true : undefined))) ?? false;
     },
+    servedFromNow: (limitMs) => servedFromNow(seen, limitMs),
     async end() {
       ending.abort();
       await load;
@@ -142,6 +145,13 @@ async function startTraffic(clients: readonly Client[], plan: TrafficPlan): Prom
       return seen;
     },
   };
+}
+
+/** Counting replies is not enough: after a pause, those of the requests in flight all arrive at once. */
+export async function servedFromNow(seen: readonly SeenRequest[], limitMs: number): Promise<boolean> {
+  const since = Date.now();
+  const isServed = () => seen.some(({ judgement, startedAt }) => judgement === "right" && startedAt > since);
+  return (await until(limitMs, () => isServed() || undefined)) ?? false;
 }
 
 /** The next idle lane's next request. */

@@ -3,8 +3,9 @@ import { describe, expect, test } from "vitest";
 import { DRILLS, type Drill } from "../catalogue.ts";
 import { FAULTS } from "../faults.ts";
 import type { Judgement } from "../load/lanes.ts";
+import { servedFromNow } from "../load/traffic.ts";
 import type { Found } from "./evidence.ts";
-import { reportByzantine, reportCrash, reportFailed, reportFaults, type SeenRequest } from "./report.ts";
+import { failedFor, reportByzantine, reportCrash, reportFailed, reportFaults, type SeenRequest } from "./report.ts";
 
 const T = Date.parse("2026-11-02T10:00:00.000Z");
 const at = (offset: number): string => new Date(T + offset).toISOString();
@@ -173,4 +174,29 @@ test("a process replaced between two faults counts as a detection of neither", (
 
 test("no drill ends with a fault that is to overlap the next", () => {
   expect(Object.keys(FAULTS).filter((name) => FAULTS[name]?.at(-1)?.overlaps)).toEqual([]);
+});
+
+describe("a failed drill states its reason", () => {
+  const reasonOf = (detected: Found | undefined, requests: SeenRequest[]) =>
+    reportByzantine(drillOf("B4"), T, detected, requests).reason;
+
+  test("for every way to fail, and a passed drill has none", () => {
+    expect(reasonOf(found(100), [seen(110, 120)])).toBeUndefined();
+    expect(reasonOf(undefined, [seen(110, 120)])).toBe("it was not detected in time");
+    expect(reasonOf(found(100), [seen(90, 120)])).toBe(
+      "it was not seen contained: no later request got a correct reply",
+    );
+    expect(reasonOf(found(100), [seen(110, 120), seen(0, 9, "wrong")])).toBe("wrong replies were released: 1");
+    expect(failedFor(reportFailed(drillOf("B4"), "one"), "two")).toMatchObject({
+      verdict: "failed",
+      reason: "one; two",
+    });
+  });
+
+  test("and replies to requests that were already in flight do not end the wait for containment", async () => {
+    const before = { ...seen(0, 0), startedAt: Date.now() - 1, answeredAt: Date.now() + 1 };
+    const requests = Array.from({ length: 12 }, () => before);
+    expect(await servedFromNow(requests, 0)).toBe(false);
+    expect(await servedFromNow([...requests, { ...before, startedAt: Date.now() + 60_000 }], 0)).toBe(true);
+  });
 });

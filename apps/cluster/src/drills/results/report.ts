@@ -45,8 +45,17 @@ function makeReport(
   const bystandersHarmed = seen.filter(({ judgement }) => judgement !== "right").length;
   // A fault need not be detected.
   const isNoticed = kind === "fault" || kind === "manager-crash" || detectedAt !== undefined;
-  const isWell = isNoticed && containedAt !== undefined && bystandersHarmed === 0;
-  const good = kind === "crash" || kind === "manager-crash" || kind === "fault" ? "survived" : "detected";
+  const unanswered = bystandersHarmed - wrongReplyReleased;
+  const isCrash = kind === "crash" || kind === "manager-crash";
+  const reasons = [
+    !isNoticed && "it was not detected in time",
+    isNoticed &&
+      containedAt === undefined &&
+      `it was not seen contained: ${isCrash ? "a server did not come back, or " : ""}no later request got a correct reply`,
+    wrongReplyReleased > 0 && `wrong replies were released: ${wrongReplyReleased}`,
+    unanswered > 0 && `requests got an error or no reply: ${unanswered}`,
+  ].filter((reason) => reason !== false);
+  const good = isCrash || kind === "fault" ? "survived" : "detected";
   return {
     drill: name,
     title,
@@ -58,14 +67,23 @@ function makeReport(
     wrongReplyReleased,
     bystandersHarmed,
     requests: seen.length,
-    verdict: isWell ? good : "failed",
+    verdict: reasons.length === 0 ? good : "failed",
+    ...(reasons.length > 0 && { reason: reasons.join("; ") }),
   };
 }
+
+/** Fails a result for a further reason. */
+export const failedFor = (result: DrillResult, reason: string): DrillResult => ({
+  ...result,
+  verdict: "failed",
+  reason: result.reason === undefined ? reason : `${result.reason}; ${reason}`,
+});
 
 /** The result of a drill that did not complete. */
 export const reportFailed = (drill: Drill, reason: string): DrillResult => ({
   ...makeReport(drill, NOT_MEASURED, []),
   by: reason,
+  reason,
 });
 
 /**

@@ -135,7 +135,7 @@ async function act(
     await loseLeases(stage, server);
   }
   const found = await until(limitMs, () => findEvidence(channel.events, server, beganAt, drill.expects));
-  await traffic.answered(REQUESTS_AFTERWARDS, ANSWERS_LIMIT_MS);
+  await Promise.all([traffic.answered(REQUESTS_AFTERWARDS, ANSWERS_LIMIT_MS), traffic.servedFromNow(ANSWERS_LIMIT_MS)]);
   const acts = readActs(data, server).filter(({ at }) => at >= beganAt);
   const actedAt = acts[0]?.at ?? beganAt;
   return { variant, beganAt, endedAt: Date.now(), actedAt, acts: acts.length, found };

@@ -1,24 +1,29 @@
 /**
- * Drills of a compromised state replica. One process runs all the behaviours in turn, so the cluster loses a replica
- * only twice. A lying tester needs wrong results to approve, so for that drill an execution server is compromised too.
+ * Drills of a compromised state replica or acceptance test server. It lies until the cluster replaces it. A lying tester
+ * needs wrong results to approve, so for those drills execution servers are compromised too.
  */
 import type { DrillResult } from "../../configuration-manager/administration/index.ts";
+import { readClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { readActs } from "../acts.ts";
 import { customersOf, LANES_MAX, type ReplicaDrill } from "../catalogue.ts";
 import { isWhole, serversOf, until } from "../channel.ts";
-import { becomeHolder, begin, type Compromised, compromise } from "../compromise.ts";
+import { becomeHolder, begin, compromise, restore } from "../compromise.ts";
 import { type DrillTraffic, withClients, withTraffic } from "../load/traffic.ts";
-import { type Found, findEvidence } from "../results/evidence.ts";
-import { reportByzantine } from "../results/report.ts";
-import type { Stage } from "../stage.ts";
+import { findEvidence } from "../results/evidence.ts";
+import { failedFor, reportByzantine, reportFailed } from "../results/report.ts";
+import { findServer, type Stage } from "../stage.ts";
+import { awaitReplacement, convictionOf, listConvictions } from "./await-replacement.ts";
 
 const RATE_PER_SECOND = 50;
 /** The timeout for requests before and after the misbehaviour. It does not affect the measurement. */
 const ANSWERS_LIMIT_MS = 40_000;
 const WHOLE_LIMIT_MS = 60_000;
-const DETECTION_LIMIT_MS = 10_000;
-const ACCOMPLICE_ROUNDS = 4;
-const REQUESTS_AFTERWARDS = 10;
+/** Unproved misbehaviour must be seen with three lease holders in turn. */
+const CONVICTION_LIMIT_MS = 45_000;
+/** A round shows nothing if the server is not a tester of the request that exposes the accomplice. */
+const ACCOMPLICE_ROUNDS = 16;
+const ROUND_LIMIT_MS = 5_000;
+const WARM_UP_REQUESTS = 10;
 
 export async function runReplicaDrills(
   stage: Stage,
@@ -26,6 +31,8 @@ export async function runReplicaDrills(
   told: (result: DrillResult) => void,
 ): Promise<void> {
   const { channel, clientUrl } = stage;
+  if (!(await listConvictions(channel)).automatic)
+    throw new Error("automatic replacement is off; turn it on with redoubt convictions automatic on");
   const plan = {
     customers: customersOf(LANES_MAX - 1),
     operations: ["transfer", "balance", "transfer", "statement"],
@@ -34,18 +41,11 @@ export async function runReplicaDrills(
   } as const;
   await withClients(channel, clientUrl, ["drill-replica"], (clients) =>
     withTraffic(clients, plan, async (traffic) => {
-      const target = serversOf(await channel.status(), "state-replica").at(-1);
-      if (!target) throw new Error("there is no state replica");
-      const names = drills.map(({ name }) => name).join("-");
-      const compromised = await stage.perform(traffic, async () => {
-        const started = await compromise(stage, target, `drills/compromised-replica.js ${names}`);
-        await awaitWhole(stage);
-        return started;
-      });
-      for (const drill of drills) told(await stage.perform(traffic, () => runOne(stage, drill, compromised, traffic)));
+      // Their orders name the drill's program until they are restored.
+      const touched = new Set<string>();
+      for (const drill of drills) told(await stage.perform(traffic, () => runOne(stage, drill, traffic, touched)));
       await stage.perform(traffic, async () => {
-        await channel.order({ kind: "restoreServer", server: target.name });
-        await awaitWhole(stage);
+        for (const server of touched) await restoreHonest(stage, server);
       });
     }),
   );
@@ -54,54 +54,76 @@ export async function runReplicaDrills(
 async function runOne(
   stage: Stage,
   drill: ReplicaDrill,
-  compromised: Compromised,
   traffic: DrillTraffic,
+  touched: Set<string>,
 ): Promise<DrillResult> {
-  const replica = compromised.server;
   const { channel, data } = stage;
+  const cluster = readClusterFile(data);
+  const isTestServer = drill.isOfTester === true && cluster?.profile === "basic";
+  if (isTestServer && Number(cluster.settings.acceptanceFaultsTolerated ?? 0) === 0)
+    return reportFailed(drill, "could not run: the basic profile needs --setting acceptanceFaultsTolerated=1");
+  const component = isTestServer ? "acceptance-test-server" : "state-replica";
   const startedAt = Date.now();
   const before = traffic.seen.length;
-  if (!(await traffic.answered(REQUESTS_AFTERWARDS, ANSWERS_LIMIT_MS)))
-    throw new Error("the cluster is not responding");
+  const target = serversOf(await channel.status(), component).at(-1);
+  if (!target) throw new Error(`there is no ${component}`);
+  const entry = `drills/compromised-${isTestServer ? "tester" : "replica"}.js ${drill.name}`;
+  const compromised = await compromise(stage, target, entry);
+  const { server } = compromised;
+  touched.add(server);
+  await awaitWhole(stage);
+  if (!(await traffic.answered(WARM_UP_REQUESTS, ANSWERS_LIMIT_MS))) throw new Error("the cluster is not responding");
   const beganAt = Date.now();
   begin(stage, compromised);
-  const look = (): Found | undefined => findEvidence(channel.events, replica, beganAt, drill.expects);
-  const limitMs = drill.limitMs ?? DETECTION_LIMIT_MS;
-  const found = drill.accomplice
-    ? await withAccomplice(stage, drill.accomplice, traffic, look)
-    : await until(limitMs, look);
-  // The second signal stops the behaviour.
-  begin(stage, compromised);
-  await traffic.answered(REQUESTS_AFTERWARDS, ANSWERS_LIMIT_MS);
-  const acts = readActs(data, replica).filter(({ at }) => at >= beganAt);
-  const from = acts.find(({ at }) => found === undefined || at <= found.at)?.at ?? beganAt;
+  const convicted = () => convictionOf(channel, server, beganAt);
+  if (drill.accomplice) await withAccomplice(stage, drill.accomplice, traffic, convicted);
+  else await until(drill.limitMs ?? CONVICTION_LIMIT_MS, convicted);
+  const acts = readActs(data, server).filter(({ at }) => at >= beganAt);
+  const from = acts[0]?.at ?? beganAt;
+  const expected = { component, isProvable: drill.isProvable === true, from: beganAt };
+  const replacement = await awaitReplacement(channel, compromised, expected);
+  if (typeof replacement === "string") await restoreHonest(stage, server);
+  await traffic.servedFromNow(ANSWERS_LIMIT_MS);
+  const found = findEvidence(channel.events, server, beganAt, drill.expects);
   const seen = stage.seenBy(drill.name, traffic.seen.slice(before), startedAt);
   const result = reportByzantine(drill, from, found, seen);
-  return result.detected ? result : { ...result, by: `not detected, though it misbehaved ${acts.length} times` };
+  if (!result.detected) return { ...result, by: `not detected, though it misbehaved ${acts.length} times` };
+  return typeof replacement === "string" ? failedFor(result, replacement) : { ...result, replacement };
 }
 
-/** In each round another execution server misbehaves until it is discarded, and the replica covers for it. */
+/** In each round another execution server misbehaves until it is discarded, and the tester covers for it. */
 async function withAccomplice(
   stage: Stage,
   behaviour: string,
   traffic: DrillTraffic,
-  look: () => Found | undefined,
-): Promise<Found | undefined> {
-  for (let round = 0; round < ACCOMPLICE_ROUNDS; round++) {
-    const server = await stage.take();
+  convicted: () => Promise<unknown>,
+): Promise<void> {
+  const { channel } = stage;
+  for (let round = 0; round < ACCOMPLICE_ROUNDS && (await convicted()) === undefined; round++) {
+    const target = await stage.take();
     try {
-      const accomplice = await compromise(stage, server, `drills/compromised.js ${behaviour}`);
-      await stage.quietly(() => becomeHolder(stage, server.name));
+      const accomplice = await compromise(stage, target, `drills/compromised.js ${behaviour}`);
+      await stage.quietly(() => becomeHolder(stage, target.name));
+      const from = channel.events.length;
       begin(stage, accomplice);
-      const found = await until(DETECTION_LIMIT_MS / 2, look);
-      await traffic.answered(REQUESTS_AFTERWARDS, ANSWERS_LIMIT_MS);
-      await stage.channel.order({ kind: "restoreServer", server: server.name });
-      if (found) return found;
+      const isDiscarded = () =>
+        channel.events.slice(from).some((event) => event.kind === "server.discarded" && event.server === target.name);
+      await until(ROUND_LIMIT_MS, () => isDiscarded() || undefined);
+      await traffic.servedFromNow(ANSWERS_LIMIT_MS);
+      await restore(stage, accomplice);
     } finally {
-      stage.giveBack(server.name);
+      stage.giveBack(target.name);
     }
   }
-  return undefined;
+}
+
+/** Also dismisses a conviction that still waits, which would otherwise replace the honest process later. */
+async function restoreHonest(stage: Stage, server: string): Promise<void> {
+  const { channel } = stage;
+  if ((await convictionOf(channel, server, 0))?.state === "waiting") await channel.order({ kind: "dismiss", server });
+  const pid = findServer(await channel.status(), server)?.pid ?? 0;
+  await restore(stage, { server, pid });
+  await awaitWhole(stage);
 }
 
 const awaitWhole = ({ channel }: Stage): Promise<true | undefined> =>

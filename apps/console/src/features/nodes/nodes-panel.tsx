@@ -15,6 +15,8 @@ import { Detectors } from "../detectors/detectors";
 import { Health } from "../health/health";
 import { Maintenance } from "../maintenance/maintenance";
 import { Confinement } from "./confinement";
+import { Convictions } from "./convictions";
+import { Drills } from "./drills";
 import { HeartbeatBar } from "./heartbeat-bar";
 import { Isolation } from "./isolation";
 import { nodeStateTones } from "./node-tones";
@@ -50,7 +52,9 @@ export function NodesPanel() {
           <Resources className="mt-6" />
           <Health className="mt-6" />
           <Rejuvenation />
+          <Convictions className="mt-6" />
           <Isolation className="mt-6" />
+          <Drills className="mt-6" />
           <Detectors className="mt-6" />
           <Maintenance className="mt-6" />
           <Section id="confinement" title="Application sandbox" className="mt-6">

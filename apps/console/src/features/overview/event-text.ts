@@ -38,6 +38,7 @@ const sentences: Sentences = {
   "server.discarded": ({ server, verdict, cause }) => `${server} discarded, ${verdict}: ${cause}`,
   "server.misbehaved": ({ server, act, reporters, count, cause }) =>
     `${server}: ${act.replaceAll("-", " ")}${count > 1 ? `, ${count} times` : ""}, refused (${reporters.join(", ")}): ${cause}`,
+  "server.replacement": ({ server, cause }) => `${server}: ${cause}`,
   "worker.attempt": ({ server, act, target, operation, count, witness }) =>
     `${server}: code of ${operation ?? "the application"} tried ${act.replaceAll("-", " ")} (${target})${count > 1 ? `, ${count} times` : ""}, seen by the ${witness}; blocked`,
   "storage.damage": ({ server, state, record, object, version }) =>

@@ -81,6 +81,12 @@ const ADVICE: Readonly<Record<string, Advice>> = {
     asks: "Review it with redoubt attempts.",
     path: "/incidents",
   },
+  "server-convicted": {
+    isPerSubject: true,
+    did: "",
+    asks: "Follow its replacement with redoubt convictions list, and find out how it was compromised.",
+    path: "/nodes",
+  },
   "link-violation": { did: "The connection was closed.", asks: "Check the logs of both servers.", path: "/incidents" },
   "alerts-undelivered": {
     did: "",

@@ -81,6 +81,10 @@ const SIGNALS: Signals = {
     requestId === null
       ? null
       : { threads: [requestThread(requestId)], text: `${server}: ${act.replaceAll("-", " ")}, refused` },
+  "server.replacement": ({ server, state, cause }) =>
+    state === "replaced" || state === "dismissed"
+      ? { threads: [`server-convicted:${server}`], text: null, ...(state === "replaced" && { replaced: server }) }
+      : { threads: [`server-convicted:${server}`], text: `${server}: ${plain(cause)}` },
   "server.state": serverState,
   "node.state": nodeState,
   "incident.opened": incidentOpened,

@@ -44,7 +44,11 @@ function describeSeats(state: MetadataState, { members, vacant, wanted }: EpochT
   const without = wanted.members.filter((server) => !members.includes(server));
   const isLost = (server: string): boolean => state.standings.get(server)?.state === "lost";
   const lostMembers = members.filter(isLost);
+  const journals = [...state.standings]
+    .filter(([server, standing]) => standing.state === "whole" && members.includes(server))
+    .map(([server, { identity }]) => [server, identity] as const);
   return {
+    ...(journals.length > 0 && { journals: Object.fromEntries(journals) }),
     joining: without,
     struckOff: without.filter(isLost),
     ...(lostMembers.length > 0 && { lostMembers }),

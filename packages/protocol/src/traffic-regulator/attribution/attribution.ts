@@ -120,7 +120,7 @@ export type DivergenceJudgement =
 
 /** `signed`: this attempt's changes that were shown to carry the execution server's valid signature. */
 export function judgeDivergence(
-  votes: ReadonlyMap<ServerName, Vote>,
+  votes: ReadonlyMap<ServerName, Pick<Vote, "changeDigest">>,
   signed: ReadonlySet<Digest>,
   faultsTolerated: number,
 ): DivergenceJudgement {

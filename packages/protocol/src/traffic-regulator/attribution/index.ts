@@ -49,7 +49,8 @@ export { considerAudit, continueAudits, noteContradicted, onAuditVerdict, tester
 export { judgeDivergenceNow, onEvidence } from "./misbehaviour/divergence.ts";
 export { isFlooding, isInvented } from "./misbehaviour/fabrications.ts";
 export { noteMember, noteMisbehaviour } from "./misbehaviour/misbehaviour.ts";
-export { checkReplyText, compareVotes, noteWithheldVerdicts } from "./misbehaviour/testers.ts";
+export { continueInquiries } from "./misbehaviour/inquiries.ts";
+export { checkReplyText, compareVotes, noteVerdict, noteWithheldVerdicts } from "./misbehaviour/testers.ts";
 export { loseAttempt, loseAttempts, startRuns } from "./rescheduling.ts";
 export { block, review, unblock } from "./sanctions/exoneration.ts";
 export type { Block, MalformedSignature, Quarantine, Unblock } from "./sanctions/quarantine.ts";

@@ -7,8 +7,10 @@ import { RecentFailures } from "./circuit-breaker/handler-failures.ts";
 import { VersionProgress } from "./circuit-breaker/versions.ts";
 import { DryRuns } from "./dry-runs/registry.ts";
 import { LatenessWatch } from "./lateness/index.ts";
+import { Accusations } from "./misbehaviour/accusations.ts";
 import { Audits } from "./misbehaviour/audits.ts";
 import { Equivocations } from "./misbehaviour/divergence.ts";
+import { Inquiries } from "./misbehaviour/inquiry-state.ts";
 import { MisbehaviourLedger } from "./misbehaviour/misbehaviour.ts";
 import { Quarantine } from "./sanctions/quarantine.ts";
 import { Suspects } from "./sanctions/suspects.ts";
@@ -31,6 +33,8 @@ export interface AttributionState {
   readonly lateness: LatenessWatch;
   readonly breaker: Breaker;
   readonly misbehaviour: MisbehaviourLedger;
+  readonly accusations: Accusations;
+  readonly inquiries: Inquiries;
   readonly audits: Audits;
   readonly equivocations: Equivocations;
   readonly suspects: Suspects;
@@ -59,6 +63,8 @@ export const createAttributionState = (callbacks: LifecycleCallbacks): Attributi
   lateness: new LatenessWatch(),
   breaker: new Breaker(),
   misbehaviour: new MisbehaviourLedger(),
+  accusations: new Accusations(),
+  inquiries: new Inquiries(),
   audits: new Audits(),
   equivocations: new Equivocations(),
   suspects: new Suspects(),

@@ -1,6 +1,7 @@
 /** API types for nodes, servers, degrees and traffic. Times are ISO 8601 UTC. */
 import type { Component, Confinement, DegreeChangeState, FeedComponent, NodeState, ServerState } from "@redoubt/shared";
 import type { BackupSummary } from "./backups.ts";
+import type { Conviction } from "./convictions.ts";
 import type { ClusterHealth } from "./monitoring.ts";
 
 export interface ServerStatus {
@@ -88,6 +89,8 @@ export interface ClusterStatus {
   postgres: PostgresBuildStatus[];
   /** Absent until there is a good backup or a schedule. */
   backup?: BackupSummary;
+  /** Servers that were caught lying and are not yet replaced; absent if there are none. */
+  convictions?: Conviction[];
 }
 
 export interface PostgresBuildStatus {

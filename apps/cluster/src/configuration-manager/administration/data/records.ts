@@ -221,6 +221,10 @@ export interface DrillResult {
   /** Requests sent by the drill's clients and by background clients. */
   requests: number;
   verdict: "detected" | "survived" | "failed" | "open";
+  /** Why the drill failed; absent unless it did. */
+  reason?: string | undefined;
+  /** Drills B1 to B7: the lying server was replaced, and the designed fault tolerance restored. */
+  replacement?: { server: string; rebuilt: boolean; restoredInMs: number } | undefined;
 }
 
 export interface DrillRun {

@@ -14,6 +14,7 @@ export const drillProcedures = router({
   start: change("drill.start", startInput, ({ drill }) => ({ subject: drill })).mutation(({ ctx, input }) =>
     ctx.port.drills.start(input.drill, ctx.actor),
   ),
+  recent: read("metadata.read").query(({ ctx }) => ctx.port.drills.recent()),
   result: read("metadata.read")
     .input(z.object({ drillId: identifierInput }))
     .query(({ ctx, input }) => ctx.port.drills.result(input.drillId)),

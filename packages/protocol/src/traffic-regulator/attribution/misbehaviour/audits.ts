@@ -1,8 +1,8 @@
 /**
  * Audits the acceptance test servers of the basic profile (docs/PROTOCOL.md §3). A sample of released replies is
  * retested by a random server, and conflicting verdicts are put to all servers. A server that the majority contradicts
- * is reported to the manager and no longer designated, as long as enough others remain. Replies do not wait for audits:
- * with a = 0, a wrong reply is detected but not prevented.
+ * is reported to the manager, which replaces it. Until then it is not designated, as long as enough others remain. Replies
+ * do not wait for audits: with a = 0, a wrong reply is detected but not prevented.
  */
 import type {
   AcceptanceMessage,
@@ -16,6 +16,7 @@ import { sendTo } from "../../context.ts";
 import { chooseTesters, type TesterQuestion } from "../../leases/index.ts";
 import type { PendingRequest } from "../../logs/index.ts";
 import type { AttributionContext } from "../state.ts";
+import { generationOf, isRefuted } from "./accusations.ts";
 import { noteMisbehaviour } from "./misbehaviour.ts";
 
 const DEFAULT_PERCENT = 2;
@@ -23,8 +24,6 @@ const DEFAULT_PERCENT = 2;
 const OPEN_MAX = 256;
 const ASK_AGAIN_MS = 500;
 const EXPIRY_MS = 5_000;
-/** Correct testers may disagree on these checks, which depend on the secrets and accesses that each has seen. */
-const KNOWLEDGE_CHECKS: ReadonlySet<string> = new Set(["confidentiality", "confidential-canary", "access-log"]);
 
 interface Audit {
   readonly requestId: RequestId;
@@ -35,14 +34,14 @@ interface Audit {
   /** Verdicts by acceptance test server, including those that released the reply. */
   readonly verdicts: Map<ServerName, Verdict>;
   readonly asked: Set<ServerName>;
+  /** The configuration when the audit began. */
+  readonly wanted: RegulatorConfigurationMessage;
   readonly expiresAt: number;
   askAgainAt: number;
 }
 
 export class Audits {
   readonly open = new Map<RequestId, Audit>();
-  /** Servers confirmed faulty by a majority. Cleared when this regulator restarts. */
-  readonly distrusted = new Set<ServerName>();
 
   get wakeAt(): number {
     let at = Number.POSITIVE_INFINITY;
@@ -73,6 +72,7 @@ export function considerAudit(regulator: AttributionContext, request: PendingReq
     members: current.homeMembers,
     verdicts,
     asked: new Set(verdicts.keys()),
+    wanted,
     expiresAt: now + EXPIRY_MS,
     askAgainAt: now + ASK_AGAIN_MS,
   };
@@ -136,11 +136,12 @@ function attribute(regulator: AttributionContext, audit: Audit): void {
   regulator.traffic.count("audits.contested");
   const [, first] = failed[0] ?? [];
   const check = first?.kind === "fail" ? first.check : "";
-  const isKnowledge = KNOWLEDGE_CHECKS.has(check);
   const [wrong, right] = passed.length >= failed.length ? [failed, passed] : [passed, failed];
-  const isProven = !isKnowledge && right.length > wrong.length;
+  const against = right.map(([, verdict]) => verdict);
   for (const [server, verdict] of wrong) {
-    if (isProven) audits.distrusted.add(server);
+    // The verdict came from a server that has been replaced since.
+    if (generationOf(audit.wanted, server) !== generationOf(regulator.wanted, server)) continue;
+    const isProven = right.length > wrong.length && isRefuted(verdict, against, faultsOf(regulator));
     noteWrongVerdict(regulator, audit, {
       server,
       proven: isProven,
@@ -148,6 +149,8 @@ function attribute(regulator: AttributionContext, audit: Audit): void {
     });
   }
 }
+
+const faultsOf = ({ wanted }: AttributionContext): number => wanted?.acceptanceFaultsTolerated ?? 0;
 
 function noteWrongVerdict(
   regulator: AttributionContext,
@@ -172,11 +175,10 @@ export function noteContradicted(regulator: AttributionContext, request: Pending
   const { current, requestId } = request;
   const votes = [...(current?.acceptance ?? [])].filter(([, vote]) => vote.changeDigest === changeDigest);
   const failed = votes.filter(([, { verdict }]) => verdict.kind === "fail");
-  const isKnowledge = failed.some(([, { verdict }]) => verdict.kind === "fail" && KNOWLEDGE_CHECKS.has(verdict.check));
+  const against = failed.map(([, { verdict }]) => verdict);
   for (const [server, { verdict }] of votes) {
     if (verdict.kind !== "pass" || !current) continue;
-    const isProven = failed.length > 1 && !isKnowledge;
-    if (isProven) regulator.attribution.audits.distrusted.add(server);
+    const isProven = isRefuted(verdict, against, faultsOf(regulator));
     const detail = `passed what ${failed.length} others fail`;
     noteWrongVerdict(
       regulator,
@@ -206,8 +208,8 @@ export function continueAudits(regulator: AttributionContext): void {
 
 /** Chooses an attempt's testers from the configuration, avoiding servers that audits found faulty. */
 export const testersOf = (
-  { attribution: { audits } }: AttributionContext,
-  { profile, acceptanceTestServers, acceptanceFaultsTolerated = 0 }: RegulatorConfigurationMessage,
+  { attribution: { accusations } }: AttributionContext,
+  wanted: RegulatorConfigurationMessage,
   { domain, requestId, attempt, everybody }: Pick<TesterQuestion, "domain" | "requestId" | "attempt" | "everybody">,
 ): ServerName[] =>
   chooseTesters({
@@ -215,8 +217,8 @@ export const testersOf = (
     requestId,
     attempt,
     everybody,
-    profile,
-    acceptanceTestServers,
-    acceptanceFaultsTolerated,
-    distrusted: audits.distrusted,
+    profile: wanted.profile,
+    acceptanceTestServers: wanted.acceptanceTestServers,
+    acceptanceFaultsTolerated: wanted.acceptanceFaultsTolerated ?? 0,
+    distrusted: accusations.distrusted(wanted),
   });

@@ -2,12 +2,16 @@
  * Resolves different changes for one ticket by their signatures (docs/PROTOCOL.md §6). Replicas submit signatures when
  * their answers diverge, and unprompted when they refuse a second change for a ticket. Two signed changes for one
  * ticket digest prove the execution server faulty; a replica's unsigned claim does not.
+ *
+ * Signatures are sent in batches, so they usually come after the answers. While the dissenters could all be faulty replicas,
+ * the judgement waits for them. Otherwise one replica could get every lease holder discarded.
  */
 import { type Digest, type EvidenceReportMessage, type ServerName, type TicketBody, trimOldest } from "@redoubt/shared";
 import type { Sender } from "../../../core.ts";
 import { digestChange, digestEvidence, digestTicket } from "../../../digests.ts";
 import { findSummaryFlaw } from "../../../well-formed.ts";
-import { type Attempt, type PendingRequest, reportEvent } from "../../logs/index.ts";
+import { sendTo } from "../../context.ts";
+import { type Attempt, type PendingRequest, reportEvent, type Vote } from "../../logs/index.ts";
 import { judgeDivergence } from "../attribution.ts";
 import { failAttempt } from "../failures.ts";
 import { discardServer } from "../rescheduling.ts";
@@ -19,6 +23,13 @@ const EVIDENCE_DIGESTS_MAX = 256;
 const TICKETS_MAX = 1_024;
 /** Rate limit on signature checks per member, so that a faulty one cannot keep the regulator busy. */
 const CHECKS_PER_SECOND_MAX = 256;
+const SIGNATURE_WAIT_MS = 1_000;
+const ASK_AGAIN_MS = 100;
+/** With the repeated questions, this stays within the rate limit on signature checks. */
+const DISPUTES_MAX = 16;
+const CLAIMS_MAX = 4;
+/** A member is accused after this many contradictions with one execution server process. */
+const CONTRADICTIONS_NEEDED = 3;
 
 /**
  * Signed changes by ticket and signing key, and each member's rate limit. A ticket names a server and may reach two
@@ -64,7 +75,8 @@ export function onEvidence(regulator: AttributionContext, from: Sender, message:
   const ticketDigest = digestTicket(dependencies.hasher, ticket);
   if (digestChange(dependencies.hasher, summary, ticketDigest) !== changeDigest) return;
   const request = regulator.logs.pending(ticket.requestId);
-  const current = request?.current;
+  const disputed = regulator.attribution.inquiries.disputes.get(ticket.requestId)?.attempt;
+  const current = disputed?.number === ticket.attempt ? disputed : request?.current;
   const attempt = current?.number === ticket.attempt && current.server === ticket.executionServer ? current : undefined;
   const publicKey = attempt?.publicKey ?? regulator.leases.servers.get(ticket.executionServer)?.publicKey;
   if (publicKey === undefined) return;
@@ -73,7 +85,10 @@ export function onEvidence(regulator: AttributionContext, from: Sender, message:
     if (!dependencies.verifySignature(publicKey, digest, evidence.signature)) return;
   }
   const signed = equivocations.add(publicKey, ticketDigest, changeDigest);
-  if (attempt?.divergence) attempt.divergence.signed.add(changeDigest);
+  if (attempt?.divergence) {
+    attempt.divergence.signed.add(changeDigest);
+    noteClaim(regulator, attempt, from.server, changeDigest);
+  }
   if (signed.size >= 2) convict(regulator, from.server, request, attempt, ticket, ticketDigest, [...signed]);
 }
 
@@ -102,7 +117,8 @@ function convict(
   reportEvent(regulator, { kind: "serverConvicted", server, incarnation, requestId, evidence });
   const finding = { detector: "checksum-vote", check: "equal-changes", detail: evidence } as const;
   if (attempt?.divergence) attempt.divergence.judged = true;
-  if (request && attempt) failAttempt(regulator, request, { ...finding, reads: [], proven: true });
+  if (request && attempt && request.current === attempt)
+    failAttempt(regulator, request, { ...finding, reads: [], proven: true });
   discardServer(regulator, { server, incarnation }, requestId, finding);
   reportEvent(regulator, {
     kind: "attributed",
@@ -115,17 +131,72 @@ function convict(
   });
 }
 
-/** Called when the wait for evidence expires, even if the reply has been released meanwhile. */
+/** Records that a member holds this change for an attempt whose answers diverge. */
+export function noteClaim(regulator: AttributionContext, attempt: Attempt, member: ServerName, change: Digest): void {
+  const { claims } = regulator.attribution.inquiries;
+  if (!attempt.divergence || !attempt.members.includes(member)) return;
+  const byMember = claims.get(attempt.divergence) ?? new Map<ServerName, Set<Digest>>();
+  const named = byMember.get(member) ?? new Set();
+  if (named.size < CLAIMS_MAX) named.add(change);
+  claims.set(attempt.divergence, byMember.set(member, named));
+}
+
+/** Each member's change. One that has named several is judged by one that is not signed. */
+function claimsOf(regulator: AttributionContext, { divergence, votes }: Attempt) {
+  const held = new Map<ServerName, Pick<Vote, "changeDigest">>(votes);
+  for (const [member, named] of (divergence && regulator.attribution.inquiries.claims.get(divergence)) ?? []) {
+    const changeDigest = [...named].find((change) => !divergence?.signed.has(change)) ?? [...named][0];
+    if (changeDigest !== undefined) held.set(member, { changeDigest });
+  }
+  return held;
+}
+
+function dissentersAmong(held: ReadonlyMap<ServerName, Pick<Vote, "changeDigest">>): number {
+  const changes = [...held.values()].map(({ changeDigest }) => changeDigest);
+  return changes.length - Math.max(0, ...changes.map((one) => changes.filter((other) => other === one).length));
+}
+
+/** Called when the first wait for evidence expires, or the attempt ends before that. */
 export function judgeDivergenceNow(regulator: AttributionContext, request: PendingRequest, attempt: Attempt): void {
-  const { divergence } = attempt;
-  if (!divergence || divergence.judged) return;
-  divergence.judged = true;
+  if (!attempt.divergence || attempt.divergence.judged) return;
+  attempt.divergence.judged = true;
+  if (conclude(regulator, request, attempt, true)) return;
+  const { disputes } = regulator.attribution.inquiries;
+  const { now } = regulator.step;
+  // The disputes that are open decide about the same servers.
+  if (disputes.size >= DISPUTES_MAX || disputes.has(request.requestId)) return;
+  disputes.set(request.requestId, { request, attempt, expiresAt: now + SIGNATURE_WAIT_MS, askAt: now });
+}
+
+/** Asks the members for the signature again, until it decides the dispute or the wait expires. */
+export function continueDisputes(regulator: AttributionContext): void {
+  const { disputes } = regulator.attribution.inquiries;
+  const { now } = regulator.step;
+  for (const [requestId, dispute] of disputes) {
+    if (now < dispute.askAt) continue;
+    const { request, attempt, expiresAt } = dispute;
+    const isConvicted = (attempt.divergence?.signed.size ?? 0) >= 2;
+    if (isConvicted || conclude(regulator, request, attempt, now < expiresAt)) {
+      disputes.delete(requestId);
+      continue;
+    }
+    dispute.askAt = now + ASK_AGAIN_MS;
+    const requests = [{ requestId, attempt: attempt.number, test: false, reply: false, escalate: false }];
+    for (const member of attempt.members) sendTo(regulator, "state-replica", member, { kind: "answerAgain", requests });
+  }
+}
+
+/** False if the judgement waits for more evidence. */
+function conclude(regulator: AttributionContext, request: PendingRequest, attempt: Attempt, mayWait: boolean): boolean {
   const faultsTolerated = Math.floor((attempt.homeMembers.length - 1) / 2);
-  const judgement = judgeDivergence(attempt.votes, divergence.signed, faultsTolerated);
+  const held = claimsOf(regulator, attempt);
+  const judgement = judgeDivergence(held, attempt.divergence?.signed ?? new Set(), faultsTolerated);
+  const dissenters = dissentersAmong(held);
+  if (mayWait && judgement.kind === "unexplained" && dissenters <= faultsTolerated) return false;
   const { requestId } = request;
   const { server, incarnation, number } = attempt;
   const reporter = regulator.settings.self;
-  const seen = { reporter, requestId, attempt: number, changeDigests: [...changesOf(attempt)] };
+  const seen = { reporter, requestId, attempt: number, changeDigests: [...changesOf(held)] };
   if (judgement.kind === "memberSuspected") {
     const detail = "its answer differs from what the execution server signed and t+1 replicas store";
     for (const member of judgement.members)
@@ -135,6 +206,8 @@ export function judgeDivergenceNow(regulator: AttributionContext, request: Pendi
         component: "state-replica",
         act: "contradicts-signature",
         detail,
+        // The execution server may have sent this member a change that it did not sign.
+        suspicion: { alternative: { server, incarnation }, needed: CONTRADICTIONS_NEEDED },
       });
     noteAttempt(regulator, request, attempt, { outcome: "passed", check: "equal-changes", detail });
     reportEvent(regulator, {
@@ -146,15 +219,17 @@ export function judgeDivergenceNow(regulator: AttributionContext, request: Pendi
       detail,
       evidence: evidenceOf(request),
     });
-    return;
+    return true;
   }
   const detail = "replicas store different changes for one ticket";
   if (regulator.leases.servers.isLive(server, incarnation))
     noteMisbehaviour(regulator, { ...seen, server, component: "execution-server", act: "equivocation", detail });
   const finding = { detector: "checksum-vote", check: "equal-changes", detail } as const;
-  if (request.state === "ended") discardServer(regulator, { server, incarnation }, requestId, finding);
+  if (request.state === "ended" || request.current !== attempt)
+    discardServer(regulator, { server, incarnation }, requestId, finding);
   else failAttempt(regulator, request, { ...finding, reads: [] });
+  return true;
 }
 
-const changesOf = ({ votes }: Attempt): Set<Digest> =>
-  new Set([...votes.values()].map((vote) => vote.changeDigest).slice(0, 8));
+const changesOf = (held: ReadonlyMap<ServerName, Pick<Vote, "changeDigest">>): Set<Digest> =>
+  new Set([...held.values()].map((vote) => vote.changeDigest).slice(0, 8));

@@ -17,6 +17,7 @@ import {
 import { weakQuorum } from "../../../quorum.ts";
 import { reportEvent } from "../../logs/index.ts";
 import type { AttributionContext } from "../state.ts";
+import { generationOf, type Suspicion } from "./accusations.ts";
 
 export interface Misbehaviour {
   readonly server: ServerName;
@@ -29,8 +30,9 @@ export interface Misbehaviour {
   readonly ticketDigest?: Digest | undefined;
   readonly changeDigests?: readonly Digest[];
   readonly detail: string;
-  /** Proven by signatures. */
+  /** No correct server can appear to do this. A replica or acceptance test server is replaced for it. */
   readonly proven?: boolean;
+  readonly suspicion?: Suspicion;
   /** Number of occurrences tolerated before the first report. */
   readonly tolerated?: number;
 }
@@ -55,8 +57,8 @@ const UNKNOWN_KEYS_TOLERATED = 4;
 export class MisbehaviourLedger {
   readonly #entries = new Map<string, Entry>();
 
-  /** Counts the violation. Returns the entry if it should be reported now. */
-  count(process: string, seen: Misbehaviour, confirming: number): Readonly<Entry> | undefined {
+  /** Counts the violation. Returns the entry if it should be reported now, as an accusation always is. */
+  count(process: string, seen: Misbehaviour, confirming: number, isAccusation = false): Readonly<Entry> | undefined {
     const key = `${process} ${seen.act}`;
     let entry = this.#entries.get(key);
     if (!entry) {
@@ -70,7 +72,7 @@ export class MisbehaviourLedger {
     entry.confirmed ||= seen.proven === true || entry.reporters.size >= confirming;
     const isNews =
       entry.told === 0 || entry.confirmed !== wasConfirmed || entry.count >= entry.told * REPORT_AGAIN_FACTOR;
-    if (!isNews || entry.count <= (seen.tolerated ?? 0)) return undefined;
+    if (!isAccusation && (!isNews || entry.count <= (seen.tolerated ?? 0))) return undefined;
     entry.told = entry.count;
     return entry;
   }
@@ -84,7 +86,9 @@ export function noteMisbehaviour(regulator: AttributionContext, seen: Misbehavio
   if (component === "execution-server" && !process) return;
   const incarnation = process?.incarnation ?? "";
   const confirming = weakQuorum(regulator.wanted?.faultsTolerated ?? 0);
-  const entry = regulator.attribution.misbehaviour.count(`${server} ${incarnation}`, seen, confirming);
+  const accusation = component === "execution-server" ? undefined : accuse(regulator, seen);
+  const name = `${server} ${process ? incarnation : generationOf(regulator.wanted, server)}`;
+  const entry = regulator.attribution.misbehaviour.count(name, seen, confirming, accusation !== undefined);
   if (!entry) return;
   reportEvent(regulator, {
     kind: "misbehaviour",
@@ -100,7 +104,13 @@ export function noteMisbehaviour(regulator: AttributionContext, seen: Misbehavio
     confirmed: entry.confirmed,
     count: entry.count,
     detail,
+    ...(accusation && { accusation }),
   });
+}
+
+function accuse({ attribution: { accusations }, wanted, step }: AttributionContext, seen: Misbehaviour) {
+  if (seen.proven) return accusations.prove(wanted, seen.server);
+  return seen.suspicion && accusations.suspect(wanted, seen, seen.suspicion, step.now);
 }
 
 /** A change from an epoch that ended longer ago than this cannot have been in flight at the time. */

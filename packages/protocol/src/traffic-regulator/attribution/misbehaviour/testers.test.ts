@@ -15,7 +15,7 @@ describe("a verdict that contradicts t+1 others is reported", () => {
     expect(misbehaviours(stage)).toEqual([]);
     stage.answer("state-replica-3", request, { verdict: fails() });
     expect(misbehaviours(stage)).toMatchObject([
-      { server: "state-replica-1", component: "state-replica", act: "false-verdict", confirmed: false },
+      { server: "state-replica-1", component: "state-replica", act: "false-verdict", confirmed: true },
     ]);
     expect(stage.factsOf("discardServer")).toHaveLength(1);
   });

@@ -19,6 +19,7 @@ import {
   failUntestable,
   noteContradicted,
   noteMisbehaviour,
+  noteVerdict,
   onAuditVerdict,
 } from "../../attribution/index.ts";
 import { append } from "../../context.ts";
@@ -50,6 +51,7 @@ const isVotedOn = (request: PendingRequest): boolean =>
   request.state === "running" || request.state === "doomed" || request.state === "surviving";
 
 export function onAnswer(regulator: LifecycleContext, from: Sender, message: AnswerMessage): void {
+  if (message.verdict) noteVerdict(regulator, from.server, message.requestId);
   const request = regulator.logs.pending(message.requestId);
   if (!request) {
     if (!message.known)

@@ -1,0 +1,44 @@
+/** Empties a convicted replica's journal, so that its next process copies all data from the other replicas. */
+import { existsSync, lstatSync, readFileSync, realpathSync, writeFileSync } from "node:fs";
+import { readdir, rm } from "node:fs/promises";
+import { join, sep } from "node:path";
+import { lockHolder } from "../adapters/supervisor/process-lock.ts";
+import { dataLayout } from "../runtime/data-layout.ts";
+import type { ServerProcess } from "../runtime/server-process.ts";
+
+const JOURNAL_FILE = /^\d{10,16}\.(segment|archive|checkpoint)$/;
+
+interface Agent {
+  readonly environment: Pick<ServerProcess["environment"], "data" | "node">;
+  readonly log: Pick<ServerProcess["log"], "warn" | "error">;
+}
+
+/** Does so once per rebuild, however often the server restarts. The server must not be running. False if it failed. */
+export async function emptyJournal({ environment, log }: Agent, server: string, rebuild: string): Promise<boolean> {
+  const { data, node } = environment;
+  const layout = dataLayout(data);
+  const marker = layout.rebuildMarker(node, server);
+  try {
+    if (existsSync(marker) && readFileSync(marker, "utf8") === rebuild) return true;
+    await removeContents(layout.journal(node, server), data);
+    writeFileSync(marker, rebuild, { flush: true });
+    log.warn({ server, rebuild }, "emptied the journal of a convicted replica");
+    return true;
+  } catch (error) {
+    log.error({ server, error: error instanceof Error ? error.message : error }, "a journal could not be emptied");
+    return false;
+  }
+}
+
+/** The folder stays: it may be a mount point, or a link to another disk. An intruder may have planted that link. */
+async function removeContents(journal: string, data: string): Promise<void> {
+  if (!existsSync(journal)) return;
+  const isLink = lstatSync(journal).isSymbolicLink();
+  const folder = realpathSync(journal);
+  if (isLink && folder.startsWith(realpathSync(data) + sep))
+    throw new Error(`${journal} is a link to another place in the data folder`);
+  if (lockHolder(join(folder, "writer.lock")) !== undefined) throw new Error(`a running process uses ${folder}`);
+  for (const name of (await readdir(folder)).sort())
+    if (isLink ? JOURNAL_FILE.test(name) : name !== "lost+found")
+      await rm(join(folder, name), { recursive: !isLink, force: true });
+}
