@@ -342,3 +342,14 @@ describe("events for the administrator", () => {
     expect(member.messages("damage").length).toBe(sent);
   });
 });
+
+test("an evicted replica does not wait for the end of a background pass to be readmitted", () => {
+  fill();
+  member.isReading = true;
+  while (member.plans.length === 0) member.pass(100);
+  member.isReading = false;
+  const evicted = { ...opened(7), members: MEMBERS.slice(0, 2), wanted: [...MEMBERS] };
+  member.decide(slot(7, evicted), slot(8, settled(7)));
+  member.pass(450);
+  expect(member.plans.map(({ withinMs }) => withinMs)).toEqual([PERIOD_MS, undefined]);
+});

@@ -86,9 +86,11 @@ export class Scrub {
   }
 
   /** After an epoch is installed: a replica that is wanted as a member scrubs without waiting for the period. */
-  hasten({ store, configuration }: Replica, now: number): void {
-    if (configuration.scrubPeriodMs !== undefined && store.clusters.isWanted())
-      this.#dueAt = Math.min(this.#dueAt, now + CATCH_UP_PAUSE_MS);
+  hasten(replica: Replica, step: Step): void {
+    if (replica.configuration.scrubPeriodMs === undefined || !replica.store.clusters.isWanted()) return;
+    // A background pass may take days. One begins while a rebuilt replica replays an earlier membership of its own.
+    if (this.#pass && !this.#pass.isExpedited) this.#end(replica, step);
+    this.#dueAt = Math.min(this.#dueAt, step.now + CATCH_UP_PAUSE_MS);
   }
 
   /** A needed record was unreadable, so scrub soon instead of waiting for the next period. */
