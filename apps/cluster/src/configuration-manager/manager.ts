@@ -263,9 +263,7 @@ export class Manager {
     this.clients.open(opening);
     this.feed.open(opening);
     this.facts.open(opening);
-    this.consoleAddress.open(opening);
-    this.detectors.open(opening);
-    for (const part of [this.isolation, this.convictions]) part.open(opening);
+    for (const part of [this.consoleAddress, this.detectors, this.isolation, this.convictions]) part.open(opening);
     await this.alerts.open(opening);
     await this.monitoring.open();
     this.storedData.open();
