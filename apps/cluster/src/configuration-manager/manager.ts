@@ -155,10 +155,9 @@ export class Manager {
     this.state = new StateLink(server, membership, registry);
     this.holders = new LeaseHolders(this.state);
     this.traffic = new TrafficView(feed, database);
-    const seating = new Seating({ server, membership, registry, regulator, state: this.state });
-    this.seating = seating;
-    this.degrees = new Degrees({ cluster, database, membership, registry, seating, feed, incidents });
-    const { degrees } = this;
+    this.seating = new Seating({ server, membership, registry, regulator, state: this.state });
+    this.degrees = new Degrees({ cluster, database, membership, registry, seating: this.seating, feed, incidents });
+    const { degrees, seating } = this;
     this.advice = new DegreeAdvice({ cluster, database, degrees, incidents, log });
     this.failures = new Failures({
       database,

@@ -36,7 +36,12 @@ function startManager(): void {
   const store = { settings: { set: async (key: string, to: unknown) => settings.set(key, to) } };
   const group = () => ({ epoch: 1, settledEpoch: 1, faultsTolerated: 1, members: Object.keys(journals), journals });
   const parts: ConvictionParts = {
-    memory: { value, write: () => void (stored = JSON.stringify(value)) },
+    memory: {
+      value,
+      write: () => {
+        stored = JSON.stringify(value);
+      },
+    },
     database: { answering: (work) => work(store as unknown as ManagerStore) },
     feed: { record: async (...facts) => void events.push(...facts) },
     incidents: {
@@ -56,10 +61,18 @@ function startManager(): void {
     },
     regulator: {
       configure: () => undefined,
-      drain: (servers) => void (drained = new Set([...drained, ...servers])),
-      endDrain: (servers) => void (drained = new Set([...drained].filter((each) => !servers.includes(each)))),
+      drain: (servers) => {
+        for (const server of servers) drained.add(server);
+      },
+      endDrain: (servers) => {
+        for (const server of servers) drained.delete(server);
+      },
     },
-    isolation: { capture: (server) => void (captured = [...new Set([...captured, server])]) },
+    isolation: {
+      capture: (server) => {
+        if (!captured.includes(server)) captured.push(server);
+      },
+    },
     state: { placement: async () => [group()] as unknown as PlacementAnswer },
     acceptanceFaultsTolerated: 1,
     now: () => now,

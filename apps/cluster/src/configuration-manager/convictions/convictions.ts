@@ -81,7 +81,10 @@ export class Convictions {
     if (generation < (this.#book.generations[server] ?? 0)) return;
     const known = this.#openOf(server);
     if (known && (known.isProved || alternative)) return;
-    if (alternative && !this.#strike(server, alternative)) return memory.write();
+    if (alternative && !this.#strike(server, alternative)) {
+      memory.write();
+      return;
+    }
     if (known) this.#close(known, { state: "dismissed", detail: "superseded by a proof" });
     const seenWith = alternative ? `; seen with ${STRIKES_NEEDED} execution server processes` : "";
     this.#add({
@@ -184,7 +187,10 @@ export class Convictions {
       for (const record of this.#records.filter(isOpen)) {
         const problem = record.state === "waiting" ? await this.#restartProblem(record) : undefined;
         const groups = record.component === "state-replica" ? await state.placement() : undefined;
-        if (isOpen(record)) this.#advance(record, groups, problem);
+        if (!isOpen(record)) continue;
+        const isWaiting = record.state === "waiting";
+        this.#enter(record, this.#next(record, groups, problem));
+        if (isWaiting && record.state === "isolating") this.#enter(record, isolate(this.#parts, record));
       }
     } finally {
       this.#isStepping = false;
@@ -198,30 +204,29 @@ export class Convictions {
     return problem && `a new process might not start: ${problem.slice(0, EVIDENCE_MAX)}`;
   }
 
-  #advance(record: ConvictionRecord, groups: PlacementAnswer | undefined, restartProblem: string | undefined): void {
+  #next(record: ConvictionRecord, groups: PlacementAnswer | undefined, restartProblem: string | undefined): Progress {
     const parts = this.#parts;
     const { server } = record;
     if (!parts.membership.find(server))
-      return this.#enter(record, { state: "dismissed", detail: "the server was removed from the cluster" });
-    if (record.state === "rejoining") return this.#enter(record, rejoin(parts, record, groups));
+      return { state: "dismissed", detail: "the server was removed from the cluster" };
+    if (record.state === "rejoining") return rejoin(parts, record, groups);
     if (record.state === "isolating") {
       // Until the process is frozen, the replacement gives way if the cluster needs the server after all.
       const isUntouched = record.isolated === undefined && parts.registry.server(server)?.report?.rebuilt !== record.id;
       const danger = isUntouched ? safetyObstacle(parts, record, this.#records, groups) : undefined;
-      if (danger === undefined) return this.#enter(record, isolate(parts, record));
+      if (danger === undefined) return isolate(parts, record);
       parts.membership.orderRebuild(server, undefined);
       delete record.startedAt;
-      return this.#enter(record, { state: "waiting", detail: danger });
+      return { state: "waiting", detail: danger };
     }
     const obstacle =
       policyObstacle(record, this.#records, { isAutomatic: this.#isAutomatic === true, now: parts.now() }) ??
       safetyObstacle(parts, record, this.#records, groups) ??
       restartProblem;
-    if (obstacle !== undefined) return this.#enter(record, { state: "waiting", detail: obstacle });
+    if (obstacle !== undefined) return { state: "waiting", detail: obstacle };
     record.startedAt = parts.now();
     record.journal = groups?.map(({ journals }) => journals?.[server]).find((identity) => identity !== undefined);
-    this.#enter(record, ISOLATING);
-    this.#enter(record, isolate(parts, record));
+    return ISOLATING;
   }
 
   #enter(record: ConvictionRecord, progress: Progress): void {
