@@ -179,6 +179,11 @@ export const furtherParts = [
     limitMs: 4 * minuteMs,
     run: clusterTests("e2e/cluster/suites/confinement.e2e.mjs", "confinement"),
   },
+  {
+    name: "separation",
+    limitMs: 8 * minuteMs,
+    run: clusterTests("e2e/cluster/suites/separation.e2e.ts", "separation"),
+  },
   { name: "package", limitMs: 5 * minuteMs, run: packageOnce() },
   {
     name: "external-databases",

@@ -130,6 +130,13 @@ export const readDatabaseEnvironment = (): Record<string, string> =>
     ),
   );
 
+/** Whether node agents separate their servers (docs/SEPARATION.md). Throws an error that names the variable. */
+export function readSeparationSetting(): "auto" | "off" {
+  const setting = process.env.REDOUBT_SEPARATION || "auto";
+  if (setting === "auto" || setting === "off") return setting;
+  throw new Error(`REDOUBT_SEPARATION: auto or off expected, not ${JSON.stringify(setting)}`);
+}
+
 const POSTGRES_KEYWORDS = ["auto", "conda-forge", "npm"];
 
 export interface PostgresEnvironment {

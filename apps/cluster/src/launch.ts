@@ -11,7 +11,12 @@ import { resolve } from "node:path";
 import { shellWord } from "@redoubt/shared";
 import type { BackupRequest } from "./backup/commands.ts";
 import { withProgress } from "./backup/progress.ts";
-import { dropPostgresEnvironment, readAdministratorEnvironment, readDatabaseEnvironment } from "./env.ts";
+import {
+  dropPostgresEnvironment,
+  readAdministratorEnvironment,
+  readDatabaseEnvironment,
+  readSeparationSetting,
+} from "./env.ts";
 import { runsThisBuild } from "./launch/build.ts";
 import { checkPorts } from "./launch/check-ports.ts";
 import { DATA_FORMAT, migrationsOf } from "./launch/data-format.ts";
@@ -23,6 +28,7 @@ import { settlePostgres, warnAboutNpmBuild } from "./launch/postgres-build.ts";
 import { firstAdministrator, prepareCluster } from "./launch/prepare.ts";
 import { servingContract } from "./launch/recorded.ts";
 import { replaceRunning } from "./launch/replace-running.ts";
+import { warnAboutSeparation } from "./launch/separation-warning.ts";
 import { awaitReady, endDeadCluster, runningAgents, startAgents, stopCluster } from "./launch/start.ts";
 import { checkRoom, startFailureCause, systemFailure } from "./launch/start-failure.ts";
 import { telling } from "./launch/timeouts.ts";
@@ -47,6 +53,8 @@ async function up(request: Request, interrupted: AbortSignal): Promise<unknown> 
   const options = checkOptions({ ...request.options, data });
   const databases = readDatabaseEnvironment();
   dropPostgresEnvironment();
+  // Fails before anything is written if the value is invalid.
+  readSeparationSetting();
   if (existsSync(dataLayout(data).restoreMarker))
     throw new RefusedError(
       `the restore into ${data} has not finished; if it was interrupted, run redoubt restore again`,
@@ -77,6 +85,7 @@ async function up(request: Request, interrupted: AbortSignal): Promise<unknown> 
     if (agent) await replaceRunning({ data, cluster, logLevel, say, interrupted });
     else await startStopped(data, cluster, logLevel, interrupted);
     warnAboutNpmBuild(data, cluster, say);
+    await warnAboutSeparation(data, cluster, say);
     const ports = portsOf(cluster.portBase);
     return {
       data,

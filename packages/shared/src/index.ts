@@ -46,3 +46,4 @@ export * from "./forwarded-client.ts";
 export * from "./ip-address.ts";
 export * from "./text-file.ts";
 export * from "./identity/system-principals.ts";
+export * from "./separation.ts";

@@ -11,6 +11,7 @@ import { fileURLToPath } from "node:url";
 import type { ContractJson, ContractProblem } from "@redoubt/application";
 import type { Result } from "@redoubt/shared";
 import { fail, ok } from "@redoubt/shared";
+import { openBundle } from "./bundle-access.ts";
 import { bundleEntry } from "./bundle-entry.ts";
 import { evaluateContract, evaluateExecution } from "./evaluate-contract.ts";
 import type { ApplicationManifest, BundleFile, LoadedApplication } from "./load-application.ts";
@@ -108,6 +109,7 @@ async function store(
     const { name, title, version } = contract;
     const manifest: ApplicationManifest = { format: 1, name, title, version, hash, files: { ...files } };
     await writeFile(join(work, "manifest.json"), `${JSON.stringify(manifest, null, 2)}\n`);
+    openBundle(work, outDirectory);
     await rename(work, directory).catch((error: NodeJS.ErrnoException) => {
       // Another process made the same bundle at the same time.
       if (error.code !== "ENOTEMPTY" && error.code !== "EEXIST") throw error;

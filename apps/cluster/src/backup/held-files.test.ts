@@ -1,3 +1,4 @@
+import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, renameSync, rmSync, symlinkSync, truncateSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
@@ -112,6 +113,11 @@ test.each<[string, () => unknown, string]>([
   ],
   ["a link loop", () => replaceWithLink(JOURNAL, "journal"), `${JOURNAL} is a broken symbolic link (to journal)`],
   ["an unmounted disk", () => rmSync(at(JOURNAL), { recursive: true }), `${JOURNAL}: it does not exist`],
+  [
+    "a pipe among the segments",
+    () => execFileSync("mkfifo", [at(`${JOURNAL}/0000000004.segment`)]),
+    "0000000004.segment is not a regular file",
+  ],
   ["no first segment", () => rmSync(at(`${JOURNAL}/0000000001.segment`)), "0000000001.segment is missing"],
   ["no middle segment", () => rmSync(at(`${JOURNAL}/0000000002.segment`)), "0000000002.segment is missing"],
   ["no last segment", () => rmSync(at(`${JOURNAL}/0000000003.segment`)), "has 84 records, but the server reported 100"],

@@ -5,9 +5,20 @@
  * readable if their server deletes them. Compressed segments and application bundles are never deleted and are read by path later.
  * Every path is followed through symbolic links and across file systems.
  */
-import { closeSync, existsSync, fstatSync, openSync, read, readdirSync, readFileSync, statSync } from "node:fs";
+import {
+  closeSync,
+  existsSync,
+  fstatSync,
+  lstatSync,
+  openSync,
+  read,
+  readdirSync,
+  readFileSync,
+  statSync,
+} from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { isServerId } from "../adapters/supervisor/index.ts";
 import { BUNDLE_FILES, loadApplication } from "../applications/load-application.ts";
 import type { ReadContent } from "../archive/archive-writer.ts";
 import { brokenLink, fileError, messageOf } from "../archive/file-errors.ts";
@@ -121,6 +132,7 @@ export class HeldFiles {
     const open = entries.findLast((entry) => entry.endsWith(".segment"));
     for (const entry of entries) {
       const name = join(folder, entry);
+      refusePlanted(join(this.#data, name));
       if (entry === open) this.#holdInMemory(name);
       else if (entry.endsWith(".archive")) this.#holdByPath(name);
       else {
@@ -129,6 +141,14 @@ export class HeldFiles {
       }
     }
   }
+}
+
+/** A compromised replica could block the backup with a pipe, or have it copy a file that the replica may not read. */
+function refusePlanted(path: string): void {
+  const entry = lstatSync(path);
+  const target = entry.isSymbolicLink() ? statSync(path) : entry;
+  if ((entry.isSymbolicLink() && isServerId(entry.uid)) || !(target.isFile() || target.isDirectory()))
+    throw new RefusedError(`${path} is not a regular file`);
 }
 
 async function* piecesOf(

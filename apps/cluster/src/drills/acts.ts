@@ -3,7 +3,8 @@
  * only by the manager's events.
  */
 import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname } from "node:path";
+import { dataLayout } from "../runtime/data-layout.ts";
 
 const ACTS_MAX = 2_000;
 
@@ -14,7 +15,7 @@ export interface Act {
   readonly id: string;
 }
 
-const fileOf = (data: string, server: string): string => join(data, "drills", `${server}.jsonl`);
+const fileOf = (data: string, server: string): string => dataLayout(data).drillActs(server);
 
 /** Starts an empty log, and returns a function that appends an act. */
 export function openActs(data: string, server: string): (id: string) => void {

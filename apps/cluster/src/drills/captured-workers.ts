@@ -2,10 +2,11 @@
  * Workers with compromised application code (drills A19, A29, A30). The bundle's execution code is wrapped so that it
  * misbehaves before each operation once a trigger file enables it. The real sandbox applies.
  */
-import { cpSync, mkdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { LoadedApplication } from "../applications/load-application.ts";
 import type { ServerEnvironment } from "../env.ts";
+import { dataLayout } from "../runtime/data-layout.ts";
 import type { Beginning } from "./beginning.ts";
 
 const ATTEMPT_PATIENCE_MS = 300;
@@ -36,9 +37,8 @@ export function captureWorkers(
   beginning: Beginning,
   acted: (id: string) => void,
 ): LoadedApplication {
-  const directory = join(data, "drills", `${server}-bundle`);
-  rmSync(directory, { recursive: true, force: true });
-  mkdirSync(directory, { recursive: true, mode: 0o755 });
+  // The node agent has emptied it.
+  const directory = dataLayout(data).drillBundle(server);
   cpSync(application.directory, directory, { recursive: true });
   renameSync(join(directory, "execution.mjs"), join(directory, "honest.mjs"));
   const act = BEHAVIOURS[behaviour]?.({ base: Math.floor(port / PORT_BLOCK) * PORT_BLOCK }) ?? "";

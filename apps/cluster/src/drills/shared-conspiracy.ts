@@ -1,8 +1,9 @@
 /** A file through which compromised processes on one machine share tickets. */
 import { appendFileSync, existsSync, mkdirSync, readFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname } from "node:path";
 import { Conspiracy } from "@redoubt/adversary";
 import type { Ticket } from "@redoubt/shared";
+import { dataLayout } from "../runtime/data-layout.ts";
 import type { Beginning } from "./beginning.ts";
 
 const SHARED_MAX = 20;
@@ -15,7 +16,7 @@ export class SharedConspiracy extends Conspiracy {
   /** Reads the other processes' tickets at the start signal. */
   constructor(data: string, beginning: Beginning) {
     super();
-    this.#file = join(data, "drills", "tickets.jsonl");
+    this.#file = dataLayout(data).drillTickets;
     this.#beginning = beginning;
     beginning.after(0, () => this.#learn());
   }

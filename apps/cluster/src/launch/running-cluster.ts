@@ -1,6 +1,6 @@
 /** The launcher's calls to the configuration manager of a running cluster. */
 import { readFileSync } from "node:fs";
-import type { ServerAge } from "../configuration-manager/administration/data/cluster.ts";
+import type { ClusterStatus, ServerAge } from "../configuration-manager/administration/data/cluster.ts";
 import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 import { portsOf } from "../runtime/ports.ts";
@@ -22,6 +22,10 @@ export class RunningCluster {
   }
 
   /** Restarts these servers one at a time, each when it can be spared, without starting surge replicas. */
+  status(): Promise<ClusterStatus> {
+    return this.#ask("cluster.status");
+  }
+
   async renew(servers: readonly string[], reason: string): Promise<void> {
     await this.#ask("servers.renew", { servers, standIns: false, reason });
   }

@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import type { ProcessStart } from "../adapters/supervisor/index.ts";
 import { engineFlags } from "../engine-flags.ts";
-import { inheritedEnvironment, type ServerEnvironment, writeServerEnvironment } from "../env.ts";
+import { inheritedEnvironment, readSeparationSetting, type ServerEnvironment, writeServerEnvironment } from "../env.ts";
 import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { SERVER_ENTRY } from "../runtime/data-layout.ts";
 
@@ -19,6 +19,7 @@ export function agentStart(
     arguments: [...engineFlags("node-agent"), join(import.meta.dirname, "..", SERVER_ENTRY), "node-agent"],
     environment: {
       ...inheritedEnvironment(),
+      REDOUBT_SEPARATION: readSeparationSetting(),
       ...writeServerEnvironment({
         component: "node-agent",
         server: node.name,

@@ -21,10 +21,9 @@ import {
   readProcessRecord,
   recordOwnProcess,
 } from "../adapters/supervisor/index.ts";
-import { engineFlags } from "../engine-flags.ts";
-import { inheritedEnvironment, type ServerEnvironment, writeServerEnvironment } from "../env.ts";
+import type { ServerEnvironment } from "../env.ts";
 import { readClusterFile } from "../runtime/configuration/cluster-file.ts";
-import { SERVER_ENTRY, TLS_FILES } from "../runtime/data-layout.ts";
+import { TLS_FILES } from "../runtime/data-layout.ts";
 import { certifyHere, layDownKeys } from "../runtime/identity-files.ts";
 import { IDENTITY_LOOK_MS, identityAge } from "../runtime/identity-renewal.ts";
 import { companionOrder, isSignedMembership, readMembership, writeMembership } from "../runtime/membership-file.ts";
@@ -38,11 +37,10 @@ import { endServer } from "./isolate-server.ts";
 import { offerLifeLine } from "./life-line.ts";
 import { stopDatabaseOf } from "./removed-database.ts";
 import { ServerRunner } from "./server-runner.ts";
+import { ServerStarts } from "./server-starts.ts";
 
 const CERTIFY_RETRY_MS = 250;
 const LOGS_LOOK_MS = 30_000;
-/** Companions are run like servers, under a component of their own. */
-const CONSOLE_ENTRY = "console-host.js";
 const CONSOLE_PROCESSES: readonly string[] = ["console", "console-web", "postgres-auth"];
 
 export async function runNodeAgent(environment: ServerEnvironment): Promise<void> {
@@ -66,6 +64,7 @@ class NodeAgent {
   readonly #startedAt = Date.now();
   readonly #detectors: DetectorFeeds;
   readonly #figures: FiguresReader;
+  readonly #starts: ServerStarts;
 
   constructor(server: ServerProcess) {
     this.#server = server;
@@ -76,6 +75,7 @@ class NodeAgent {
     this.#membershipKey = readFileSync(join(tls, "membership-key.pem"), "utf8");
     this.#detectors = new DetectorFeeds(server.layout.nodeFolder(node), () => this.#reportAtOnce());
     this.#figures = new FiguresReader(server.environment.data, this.#processors);
+    this.#starts = new ServerStarts(server.environment);
     this.#supervisor = new ProcessSupervisor({
       runDirectory: server.layout.run,
       logDirectory: server.layout.logs,
@@ -178,6 +178,7 @@ class NodeAgent {
     this.#server.takeDirectory(membership.directory);
     this.#detectors.follow(membership.detectors ?? []);
     const orders = [...membership.servers, ...membership.companions.map(companionOrder)];
+    this.#starts.follow(membership.directory, orders);
     for (const order of orders) {
       let runner = this.#runners.get(order.server);
       if (!runner) {
@@ -186,9 +187,10 @@ class NodeAgent {
           authorityPem: this.#authorityPem,
           tlsFolder: (name) => this.#server.layout.tls(this.#server.environment.node, name),
           certify: (...request) => this.#certifyServer(...request),
-          environment: (of, incarnation) => this.#environmentOf(of, incarnation),
-          command: (of) => this.#commandOf(of),
           emptyJournal: (rebuild) => emptyJournal(this.#server, order.server, rebuild),
+          environment: (of, incarnation) => this.#starts.environment(of, incarnation),
+          command: (of) => this.#starts.command(of),
+          separate: (of) => this.#starts.separate(of),
           changed: () => this.#reportAtOnce(),
         });
         this.#runners.set(order.server, runner);
@@ -304,36 +306,6 @@ class NodeAgent {
     log.warn("the certificate expired after a clock change or a suspend, and was replaced");
   }
 
-  #environmentOf(order: ServerOrder, incarnation: string): Record<string, string> {
-    const { cluster, node, address, data, logLevel } = this.#server.environment;
-    return {
-      ...inheritedEnvironment(order.component),
-      ...writeServerEnvironment({
-        component: order.component,
-        server: order.server,
-        cluster,
-        node,
-        address,
-        port: order.port,
-        data,
-        incarnation,
-        settings: order.settings,
-        logLevel,
-      }),
-    };
-  }
-
-  #commandOf(order: ServerOrder): readonly string[] {
-    const dist = join(import.meta.dirname, "..");
-    if (order.server === "console") return [process.execPath, ...engineFlags("console"), join(dist, CONSOLE_ENTRY)];
-    const { entry } = order.settings;
-    if (entry === undefined)
-      return [process.execPath, ...engineFlags(order.component), join(dist, SERVER_ENTRY), order.component];
-    // A drill runs its own entry file, possibly with arguments, in place of the honest server.
-    const [file = "", ...words] = entry.split(" ");
-    return [process.execPath, ...engineFlags(order.component), join(dist, file), ...words];
-  }
-
   #reportAtOnce(): void {
     this.#reportSoon ??= setImmediate(() => {
       this.#reportSoon = undefined;
@@ -380,7 +352,7 @@ class NodeAgent {
     const file = join(folder, "servers.json");
     tryWrite(() => {
       mkdirSync(folder, { recursive: true });
-      writeFileSync(`${file}.tmp`, text);
+      writeFileSync(`${file}.tmp`, text, { mode: 0o600 });
       renameSync(`${file}.tmp`, file);
       this.#kept = text;
     });

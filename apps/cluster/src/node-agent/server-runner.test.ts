@@ -35,6 +35,7 @@ beforeEach(async () => {
     certify: () => Promise.reject(new Error("nobody asks")),
     environment: () => ({}),
     command: () => ["server"],
+    separate: () => Promise.resolve(undefined),
     changed: () => undefined,
   });
   await runner.start();

@@ -6,9 +6,9 @@
  * Each process has its own incarnation and certificate. It starts while the certificate is still being requested, since
  * it must first load its program and read its journal, and waits for the file before opening its links.
  */
-import { mkdirSync, rmSync, writeFileSync } from "node:fs";
+import { mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import type { ServerOrder, ServerReport } from "@redoubt/shared";
+import { SEPARATED_COMPONENTS, type ServerOrder, type ServerReport } from "@redoubt/shared";
 import { generateEvidenceKeyPair, generateLinkKeyPair } from "../adapters/certificates/index.ts";
 import {
   freezeFamily,
@@ -20,9 +20,10 @@ import {
   stop,
 } from "../adapters/supervisor/index.ts";
 import { TLS_FILES } from "../runtime/data-layout.ts";
-import { layDownKeys } from "../runtime/identity-files.ts";
+import { layDownKeys, writeForServer } from "../runtime/identity-files.ts";
 import { isIdentityOld } from "../runtime/identity-renewal.ts";
 import { processIncarnation } from "../runtime/incarnation.ts";
+import type { Separated } from "./separation/separator.ts";
 
 /** The delay before the second restart; the first is immediate. */
 const PAUSE_FIRST_MS = 50;
@@ -44,6 +45,8 @@ export interface RunnerSurroundings {
   readonly command: (order: ServerOrder) => readonly string[];
   /** False if the journal could not be emptied. */
   readonly emptyJournal?: (rebuild: string) => Promise<boolean>;
+  /** Prepares the files and the enclosure of the next process, if its component is separated. */
+  readonly separate: (order: ServerOrder) => Promise<Separated | undefined>;
   readonly changed: () => void;
 }
 
@@ -95,7 +98,12 @@ export class ServerRunner {
     this.#record = record;
     this.#startedAt = Date.parse(record.startedAt);
     if (previous.incarnation.startsWith(`${this.order.incarnation}.`)) this.#entryUsedBy = this.order.incarnation;
-    this.#report = { ...previous, state: "running" };
+    const isOlder = previous.separation === undefined && SEPARATED_COMPONENTS.includes(this.order.component);
+    this.#report = {
+      ...previous,
+      state: "running",
+      ...(isOlder && { separation: { mechanism: "none", reason: "the process was started by an earlier release" } }),
+    };
   }
 
   /** Reconciles the process with the order's desired state. */
@@ -118,15 +126,18 @@ export class ServerRunner {
     const isSpent = this.#entryUsedBy === this.order.incarnation && this.order.settings.entryLasts === undefined;
     const order = isSpent ? withoutEntry(this.order) : this.order;
     const incarnation = processIncarnation(order.incarnation, Date.now(), ++this.#starts);
+    // A start that fails before there is a process backs off like a crash.
+    this.#startedAt = performance.now();
     try {
       this.#update({ incarnation, state: "starting", pid: null });
+      const separated = await this.#surroundings.separate(order);
       const certified = this.#layDownIdentity(order, incarnation);
       // A failure is handled below, after the process has started.
       certified.catch(() => undefined);
       const { rebuild } = order;
       if (rebuild !== undefined && (await this.#surroundings.emptyJournal?.(rebuild)))
         this.#update({ rebuilt: rebuild });
-      await this.#startProcess(order, incarnation);
+      await this.#startProcess(order, incarnation, separated);
       const { serial, evidenceKeyPem } = await certified;
       if (this.#record && this.#report.incarnation === incarnation)
         this.#update({ state: "running", serial, evidenceKeyPem });
@@ -139,18 +150,19 @@ export class ServerRunner {
     }
   }
 
-  async #startProcess(order: ServerOrder, incarnation: string): Promise<void> {
+  async #startProcess(order: ServerOrder, incarnation: string, separated: Separated | undefined): Promise<void> {
     const [command, ...rest] = this.#surroundings.command(order);
     this.#record = await this.#surroundings.supervisor.start({
       name: order.server,
       command: command as string,
       arguments: rest,
       environment: this.#surroundings.environment(order, incarnation),
+      ...(separated?.enclosure && { enclosure: separated.enclosure, workingDirectory: "/" }),
     });
     this.#isShutDown = false;
     this.#startedAt = performance.now();
     this.#entryUsedBy = order.incarnation;
-    this.#update({ pid: this.#record.pid });
+    this.#update({ pid: this.#record.pid, ...(separated && { separation: separated.separation }) });
   }
 
   /** Handles orders and exits that happened while a process was starting. */
@@ -255,7 +267,7 @@ export class ServerRunner {
     const { certificatePem, serial } = await this.#surroundings.certify(order, incarnation, keys.publicKeyPem);
     // The server has a newer incarnation by now, so this certificate is unused.
     if (this.#report.incarnation !== incarnation) return { serial: "", evidenceKeyPem: "" };
-    const write = (file: string, text: string): void => writeFileSync(join(folder, file), text, { mode: 0o600 });
+    const write = (file: string, text: string): void => writeForServer(join(folder, file), text);
     write(TLS_FILES.authority, this.#surroundings.authorityPem);
     if (evidence) write(TLS_FILES.evidenceKey, evidence.privateKeyPem);
     layDownKeys(folder, keys.privateKeyPem, certificatePem);

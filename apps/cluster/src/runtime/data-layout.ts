@@ -42,6 +42,13 @@ export const dataLayout = (data: string) => ({
   rebuildMarker: (node: string, server: string) => join(data, "nodes", node, `${server}.rebuilt`),
   journal: (node: string, server: string) => join(data, "nodes", node, server, "journal"),
   tls: (node: string, server: string) => join(data, "nodes", node, server, "tls"),
+  /** The agent's copy of the directory, for a server that cannot read the node's membership. */
+  directory: (node: string, server: string) => join(data, "nodes", node, server, "configuration", "directory.json"),
+  drills: join(data, "drills"),
+  /** What a drill's process in the place of this server may write: see drills/acts.ts, captured-workers.ts and shared-conspiracy.ts. */
+  drillActs: (server: string) => join(data, "drills", `${server}.jsonl`),
+  drillBundle: (server: string) => join(data, "drills", `${server}-bundle`),
+  drillTickets: join(data, "drills", "tickets.jsonl"),
   /** Holds the bundled instances and the record of their PostgreSQL build. */
   postgresInstances: join(data, "postgres"),
   postgres: (name: string) => join(data, "postgres", name),

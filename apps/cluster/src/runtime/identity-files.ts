@@ -1,15 +1,25 @@
 /** A server's key and certificate files. */
-import { mkdirSync, renameSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { chmodSync, chownSync, mkdirSync, renameSync, statSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
 import type { Component, ServerName } from "@redoubt/shared";
 import { type CertificateAuthority, generateLinkKeyPair } from "../adapters/certificates/index.ts";
+import { isServerId } from "../adapters/supervisor/index.ts";
 import { TLS_FILES } from "./data-layout.ts";
+
+/** Writes a private file. If its folder belongs to the group of a server's user id, that server may read it. */
+export function writeForServer(file: string, text: string): void {
+  writeFileSync(file, text, { mode: 0o600 });
+  const { gid } = statSync(dirname(file));
+  if (!isServerId(gid) || process.getuid?.() !== 0) return;
+  chownSync(file, 0, gid);
+  chmodSync(file, 0o640);
+}
 
 /** Writes the certificate last and atomically: its presence and timestamp signal that all files are ready. */
 export function layDownKeys(folder: string, privateKeyPem: string, certificatePem: string): void {
-  writeFileSync(join(folder, TLS_FILES.privateKey), privateKeyPem, { mode: 0o600 });
+  writeForServer(join(folder, TLS_FILES.privateKey), privateKeyPem);
   const certificate = join(folder, TLS_FILES.certificate);
-  writeFileSync(`${certificate}.tmp`, certificatePem, { mode: 0o600 });
+  writeForServer(`${certificate}.tmp`, certificatePem);
   renameSync(`${certificate}.tmp`, certificate);
 }
 

@@ -23,7 +23,7 @@ export function isSignedMembership(membership: MembershipMessage, publicKeyPem: 
 export function writeMembership(file: string, membership: MembershipMessage): void {
   mkdirSync(dirname(file), { recursive: true });
   const draft = `${file}.${process.pid}.tmp`;
-  writeFileSync(draft, JSON.stringify(membership), { flush: true });
+  writeFileSync(draft, JSON.stringify(membership), { mode: 0o600, flush: true });
   renameSync(draft, file);
 }
 

@@ -333,7 +333,10 @@ export class ServerProcess {
 
   /** The directory that the node agent stored on disk, used until the manager sends one. */
   get storedDirectory(): DirectoryMessage | undefined {
-    const file = this.layout.membership(this.environment.node);
+    const { node, server } = this.environment;
+    const own = this.layout.directory(node, server);
+    if (existsSync(own)) return JSON.parse(readFileSync(own, "utf8")) as DirectoryMessage;
+    const file = this.layout.membership(node);
     if (!existsSync(file)) return undefined;
     return (JSON.parse(readFileSync(file, "utf8")) as { directory?: DirectoryMessage }).directory;
   }

@@ -6,6 +6,7 @@
  */
 import {
   accessSync,
+  chownSync,
   constants,
   existsSync,
   mkdirSync,
@@ -94,6 +95,35 @@ export function makeControlGroup(parent: string, { memoryBytes, tasks }: Control
     cpuMs: () => cpuMsOf(folder),
     remove: () => removeGroup(folder),
   };
+}
+
+/**
+ * A new subtree for one server process, which joins it through `processesFile`. There {@link delegatedGroup} finds it.
+ * The subtrees of the server's earlier processes are removed. Undefined if the kernel refuses.
+ * @param userId the server's, if it is not this process's
+ */
+export function delegateToServer(
+  parent: string,
+  server: string,
+  userId: number | undefined,
+): { readonly folder: string; readonly processesFile: string } | undefined {
+  const prefix = `redoubt-server-${server}.`;
+  const folder = join(parent, `${prefix}${process.pid}-${++groups}`);
+  try {
+    for (const name of readdirSync(parent)) if (name.startsWith(prefix)) removeTree(join(parent, name));
+    mkdirSync(join(folder, "server"), { recursive: true });
+    if (userId !== undefined)
+      for (const name of ["", "cgroup.procs", "cgroup.subtree_control"]) chownSync(join(folder, name), userId, userId);
+    return { folder, processesFile: join(folder, "server", "cgroup.procs") };
+  } catch {
+    return undefined;
+  }
+}
+
+function removeTree(folder: string): void {
+  for (const entry of readdirSync(folder, { withFileTypes: true }))
+    if (entry.isDirectory()) removeTree(join(folder, entry.name));
+  removeGroup(folder);
 }
 
 const CPU_USED = /^usage_usec (\d+)$/m;

@@ -8,6 +8,7 @@ import type { Component } from "../components.ts";
 import type { DetectorFeed, DetectorReport } from "../events/detectors.ts";
 import type { Epoch, ServerName } from "../ids.ts";
 import type { LimitWarning } from "../output-limits.ts";
+import type { Separation } from "../separation.ts";
 
 export interface PeerAddress {
   readonly server: ServerName;
@@ -117,6 +118,8 @@ export interface ServerReport {
   readonly since: number;
   /** The last rebuild for which the journal was emptied before a process started. */
   readonly rebuilt?: string;
+  /** Present for the components that run application code. */
+  readonly separation?: Separation | undefined;
   /** How the previous process exited, if there was one. */
   readonly lastExit?: {
     readonly incarnation: string;

@@ -1,4 +1,5 @@
 /** `redoubt status`, `nodes`: what runs where, and what it tolerates. */
+import { describeSeparation, NOT_SEPARATED, type Separation, separationWarning } from "@redoubt/shared";
 import type { Command } from "commander";
 import { administer } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
@@ -20,6 +21,17 @@ function printConfinement(servers: readonly Confined[]): void {
     byText.set(confinement.sentence, [...(byText.get(confinement.sentence) ?? []), name]);
   }
   for (const [sentence, names] of byText) print(`\nworkers of ${names.join(", ")}: ${sentence}`);
+}
+
+/** Servers with the same separation share a line. Those with none are named in the warning at the top. */
+function printSeparation(servers: readonly { readonly name: string; readonly separation?: Separation }[]): void {
+  const byText = new Map<string, string[]>();
+  for (const { name, separation } of servers) {
+    if (separation === undefined || separation.mechanism === "none") continue;
+    const text = describeSeparation(separation);
+    byText.set(text, [...(byText.get(text) ?? []), name]);
+  }
+  for (const [text, names] of byText) print(`\nseparation of ${names.join(", ")}: ${text}`);
 }
 
 const roleOf = ({ role, lag }: { role: string; lag?: number }): string =>
@@ -63,6 +75,9 @@ export function registerStatus(program: Command): void {
     );
     if (options.json) return printJson(status);
     print(`${status.cluster.name}, profile ${status.cluster.profile}, since ${status.cluster.startedAt}\n`);
+    const servers = status.nodes.flatMap((node) => node.servers);
+    const warning = separationWarning(servers);
+    if (warning !== undefined) print(`WARNING: ${NOT_SEPARATED}.\n${warning}\n`);
     printTable(
       ["node", "server", "pid", "state", "role"],
       status.nodes.flatMap((node) =>
@@ -81,7 +96,8 @@ export function registerStatus(program: Command): void {
         degree.faultsToleratedByDesign,
       ]),
     );
-    printConfinement(status.nodes.flatMap(({ servers }) => servers));
+    printSeparation(servers);
+    printConfinement(servers);
     // A manager of an earlier release reports no builds.
     for (const { version, source, programs, databases } of status.postgres ?? [])
       print(`\ndatabases ${databases.join(", ")}: PostgreSQL ${version}, ${POSTGRES_SOURCES[source]} in ${programs}`);

@@ -2,7 +2,8 @@
  * Manages the cluster's processes: starts them detached, records them under DATA/run, and watches, adopts, stops and
  * freezes them.
  */
-export { processFamily, threadsOf } from "./process-family.ts";
+export { isServerId, processesOfUser, SERVER_IDS } from "./enclosure.ts";
+export { hostPid, processFamily, threadsOf } from "./process-family.ts";
 export { isSameProcess, readProcessIdentity } from "./process-identity.ts";
 export {
   isAlive,
@@ -23,4 +24,4 @@ export {
   stop,
   thaw,
 } from "./signals.ts";
-export { type ProcessEnd, type ProcessStart, ProcessSupervisor } from "./supervisor.ts";
+export { type EnclosureStart, type ProcessEnd, type ProcessStart, ProcessSupervisor } from "./supervisor.ts";

@@ -32,3 +32,19 @@ function childrenOf(file: string): number[] {
     return [];
   }
 }
+
+/** The pid here of a descendant that `ancestor` knows as `pid` in a PID namespace of its own. */
+export function hostPid(ancestor: number, pid: number): number | undefined {
+  const depth = pidsOf(ancestor).length - 1;
+  return processFamily(ancestor).find((each) => pidsOf(each)[depth] === pid);
+}
+
+/** One for each PID namespace that the process is in, outermost first. */
+function pidsOf(pid: number): number[] {
+  try {
+    const [, pids] = /^NSpid:\s+(.*)$/m.exec(readFileSync(`/proc/${pid}/status`, "latin1")) ?? [];
+    return pids?.split(/\s+/).map(Number) ?? [];
+  } catch {
+    return [];
+  }
+}

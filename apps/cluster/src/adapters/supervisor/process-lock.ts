@@ -4,7 +4,7 @@
  * A lock left by a dead process is taken over, so no cleanup is needed. The file is created atomically with a link, so
  * a reader never sees partial contents.
  */
-import { linkSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { linkSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { isSameProcess, ownProcessIdentity, type ProcessIdentity } from "./process-identity.ts";
 
 /** The retry limit when several processes race to take over a stale lock. */
@@ -19,14 +19,23 @@ export type LockAttempt =
   | { readonly taken: true; readonly release: () => void }
   | { readonly taken: false; readonly holder: LockHolder };
 
-/** The live process that holds the lock, if any. */
-export function lockHolder(path: string): LockHolder | undefined {
+const LOCK_BYTES_MAX = 4_096;
+
+/** The process that the lock names, whether or not it is alive. A pipe or a device in the lock's place is not read. */
+export function namedHolder(path: string): LockHolder | undefined {
   try {
-    const holder = JSON.parse(readFileSync(path, "utf8")) as LockHolder;
-    return isSameProcess(holder) ? holder : undefined;
+    const found = statSync(path);
+    if (!found.isFile() || found.size > LOCK_BYTES_MAX) return undefined;
+    return (JSON.parse(readFileSync(path, "utf8")) as LockHolder | null) ?? undefined;
   } catch {
     return undefined;
   }
+}
+
+/** The live process that holds the lock, if any. */
+export function lockHolder(path: string): LockHolder | undefined {
+  const holder = namedHolder(path);
+  return holder && isSameProcess(holder) ? holder : undefined;
 }
 
 /** Removes a stale lock, unless another process has taken it over meanwhile. */

@@ -17,6 +17,7 @@ import {
 } from "node:fs";
 import { basename, join } from "node:path";
 import { tryWrite } from "../disk/file-systems.ts";
+import type { Enclosure } from "./enclosure.ts";
 import { isSameProcess, ownProcessIdentity, type ProcessIdentity } from "./process-identity.ts";
 
 /** One started process. */
@@ -24,6 +25,7 @@ export interface ProcessRecord extends ProcessIdentity {
   readonly name: string;
   /** ISO 8601, UTC. */
   readonly startedAt: string;
+  readonly enclosure?: Enclosure;
 }
 
 const NAME = /^[a-z0-9]([a-z0-9.-]{0,94}[a-z0-9])?$/;

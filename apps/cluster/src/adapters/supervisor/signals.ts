@@ -5,6 +5,7 @@
  * (setsid). KILL, STOP and CONT go to the whole group, so that they include its workers. TERM goes to the process
  * alone, which shuts down in the right order.
  */
+import { clearEnclosure, enclosedProcesses, killEnclosed } from "./enclosure.ts";
 import { processFamily } from "./process-family.ts";
 import { readProcessIdentity } from "./process-identity.ts";
 import { isAlive, listProcessRecords, type ProcessRecord, removeProcessRecord } from "./process-record.ts";
@@ -34,9 +35,11 @@ export function signalGroup(record: ProcessRecord, signal: NodeJS.Signals): bool
   return isAlive(record) && (deliver(-record.pid, signal) || deliver(record.pid, signal));
 }
 
-/** SIGKILL to the process and its group. */
+/** SIGKILL to the process, its group and its enclosure. */
 export function kill(record: ProcessRecord): boolean {
-  return signalGroup(record, "SIGKILL");
+  const isKilled = signalGroup(record, "SIGKILL");
+  killEnclosed(record);
+  return isKilled;
 }
 
 /** SIGSTOP to the process and its group. */
@@ -52,7 +55,7 @@ export function freezeFamily(record: ProcessRecord): void {
   freeze(record);
   const frozen = new Set([record.pid]);
   for (let found = true; found && isAlive(record); ) {
-    const others = processFamily(record.pid).filter((pid) => !frozen.has(pid));
+    const others = [...processFamily(record.pid), ...enclosedProcesses(record)].filter((pid) => !frozen.has(pid));
     found = others.length > 0;
     for (const pid of others) {
       frozen.add(pid);
@@ -103,12 +106,16 @@ export async function waitForEnd(record: ProcessRecord, timeoutMs: number): Prom
  * of its group. Resolves true once it has exited, or false if it survives.
  */
 export async function stop(record: ProcessRecord, { graceMs = DEFAULT_GRACE_MS } = {}): Promise<boolean> {
-  if (!signalProcess(record, "SIGTERM")) return true;
+  if (!signalProcess(record, "SIGTERM")) {
+    killEnclosed(record);
+    return true;
+  }
   thaw(record);
   const obeyed = await waitForEnd(record, graceMs);
   if (!obeyed) kill(record);
   const isGone = obeyed || (await waitForEnd(record, KILL_TIMEOUT_MS));
   if (isGone) sweepGroup(record);
+  killEnclosed(record);
   return isGone;
 }
 
@@ -131,6 +138,9 @@ export async function endLeftovers(
   const alive = records.filter(isAlive);
   const results = await Promise.all(alive.map((record) => stop(record, { graceMs })));
   const surviving = alive.filter((_, index) => results[index] === false);
-  for (const record of records) if (!surviving.includes(record)) removeProcessRecord(runDirectory, record);
+  for (const record of records.filter((each) => !surviving.includes(each))) {
+    clearEnclosure(record);
+    removeProcessRecord(runDirectory, record);
+  }
   return { ended: alive.filter((_, index) => results[index] === true), surviving };
 }

@@ -9,10 +9,14 @@
  * The owner decides whether and where to restart a process.
  */
 import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
 import { closeSync, mkdirSync, openSync } from "node:fs";
+import { constants } from "node:os";
 import { join } from "node:path";
-import type { Writable } from "node:stream";
+import type { Duplex } from "node:stream";
 import { limitLog } from "../logging/log-files.ts";
+import { clearEnclosure, type Enclosure } from "./enclosure.ts";
+import { processFamily } from "./process-family.ts";
 import { readProcessIdentity } from "./process-identity.ts";
 import {
   checkProcessName,
@@ -28,6 +32,15 @@ import { sweepGroup } from "./signals.ts";
 const ADOPTED_POLL_MS = 100;
 /** Waits for one line on descriptor 3, closes it and execs the program; exits if the line never arrives. */
 const GATE = 'read -r go <&3 && [ "$go" = go ] && exec "$@" 3<&-';
+/** The first process of a PID namespace. The kernel would not deliver ordinary signals to a server in its place. */
+const INIT = '"$@"; exit $?';
+
+export interface EnclosureStart extends Omit<Enclosure, "init"> {
+  /** Put before the command. It execs the command, unless `hasOwnPids` is set. */
+  readonly wrapper: readonly string[];
+  /** The wrapper stays outside, and starts the command as the first process of a PID namespace. */
+  readonly hasOwnPids?: boolean;
+}
 
 export interface ProcessStart {
   /** Names the record and the log file; unique in the cluster. */
@@ -37,9 +50,7 @@ export interface ProcessStart {
   /** The complete environment; nothing is inherited. */
   readonly environment: Readonly<Record<string, string>>;
   readonly workingDirectory?: string;
-  /** To run as another user (root only). */
-  readonly userId?: number;
-  readonly groupId?: number;
+  readonly enclosure?: EnclosureStart | undefined;
 }
 
 /** How a process exited. The exit status of an adopted process is unknown, because it is not our child. */
@@ -47,6 +58,8 @@ export interface ProcessEnd {
   readonly exitCode: number | null;
   readonly signal: NodeJS.Signals | null;
   readonly adopted: boolean;
+  /** A process or a file of its enclosure may have survived. */
+  readonly hasRemains?: true;
 }
 
 export interface SupervisorOptions {
@@ -56,6 +69,22 @@ export interface SupervisorOptions {
   readonly logDirectory: string;
   /** Called when a watched process exits for any reason, after its record has been removed. */
   readonly onEnd: (record: ProcessRecord, end: ProcessEnd) => void;
+}
+
+/** In a PID namespace the gate is inside, and announces itself, because the pid to record is not the child's. */
+function gated({ command, arguments: words, enclosure }: ProcessStart): string[] {
+  const shell = (script: string): string[] => ["/bin/sh", "-c", script, "sh"];
+  const { wrapper = [], hasOwnPids = false } = enclosure ?? {};
+  const before = hasOwnPids
+    ? [...wrapper, ...shell(INIT), ...shell(`echo >&3; ${GATE}`)]
+    : [...shell(GATE), ...wrapper];
+  return [...before, command, ...words];
+}
+
+/** A shell reports death by a signal as 128 plus the signal's number. */
+function endBehindShell(end: ProcessEnd): ProcessEnd {
+  const [signal] = Object.entries(constants.signals).find(([, number]) => number + 128 === end.exitCode) ?? [];
+  return signal === undefined ? end : { ...end, exitCode: null, signal: signal as NodeJS.Signals };
 }
 
 export class ProcessSupervisor {
@@ -88,12 +117,15 @@ export class ProcessSupervisor {
     if (previous !== undefined && isAlive(previous)) {
       throw new Error(`process ${name} is running already (pid ${previous.pid})`);
     }
+    // It exited while nobody watched it.
+    if (previous !== undefined) clearEnclosure(previous);
     const child = await this.#spawn(start);
-    const gate = child.stdio[3] as Writable;
+    const gate = child.stdio[3] as Duplex;
     gate.on("error", () => undefined);
     try {
-      const record = this.#watchChild(name, child);
-      gate.end("go\n");
+      if (start.enclosure?.hasOwnPids) await Promise.race([once(gate, "data"), once(gate, "close")]);
+      const record = this.#watchChild(name, child, start.enclosure);
+      gate.end("go\n", () => gate.destroy());
       child.unref();
       return record;
     } catch (error) {
@@ -103,26 +135,36 @@ export class ProcessSupervisor {
   }
 
   /** Records the child while it still waits at the gate. */
-  #watchChild(name: string, child: ChildProcess): ProcessRecord {
-    const identity = readProcessIdentity(child.pid as number);
+  #watchChild(name: string, child: ChildProcess, enclosed: EnclosureStart | undefined): ProcessRecord {
+    const { wrapper: _wrapper, hasOwnPids, ...enclosure } = enclosed ?? { wrapper: [] };
+    // The record names the server itself, so that signals and measurements reach it and not its wrapper.
+    const [, initPid = 0, pid = 0] = hasOwnPids ? processFamily(child.pid as number) : [0, 0, child.pid];
+    const [init, identity] = [readProcessIdentity(initPid), readProcessIdentity(pid)];
     if (identity === undefined) throw new Error(`process ${name} (pid ${child.pid}) exited immediately`);
-    const record: ProcessRecord = { ...identity, name, startedAt: new Date().toISOString() };
+    const record: ProcessRecord = {
+      ...identity,
+      name,
+      startedAt: new Date().toISOString(),
+      ...(enclosed && { enclosure: { ...enclosure, ...(init && { init }) } }),
+    };
     writeProcessRecord(this.#options.runDirectory, record);
     this.#children.set(name, { record, child });
-    child.once("exit", (exitCode, signal) => this.#endOfChild(name, child, { exitCode, signal, adopted: false }));
+    child.once("exit", (exitCode, signal) => {
+      const end = { exitCode, signal, adopted: false };
+      this.#endOfChild(name, child, hasOwnPids ? endBehindShell(end) : end);
+    });
     return record;
   }
 
   async #spawn(start: ProcessStart): Promise<ChildProcess> {
     const log = await this.#openLog(start.name);
     try {
-      const child = spawn("/bin/sh", ["-c", GATE, "sh", start.command, ...start.arguments], {
+      const [command = "", ...words] = gated(start);
+      const child = spawn(command, words, {
         detached: true,
         stdio: ["ignore", log, log, "pipe"],
         env: { ...start.environment },
         ...(start.workingDirectory === undefined ? {} : { cwd: start.workingDirectory }),
-        ...(start.userId === undefined ? {} : { uid: start.userId }),
-        ...(start.groupId === undefined ? {} : { gid: start.groupId }),
       });
       await new Promise<void>((resolve, reject) => {
         child.once("spawn", resolve);
@@ -160,8 +202,9 @@ export class ProcessSupervisor {
   #report(record: ProcessRecord, end: ProcessEnd): void {
     if (this.#isClosed) return;
     sweepGroup(record);
+    const isClear = clearEnclosure(record);
     removeProcessRecord(this.#options.runDirectory, record);
-    this.#options.onEnd(record, end);
+    this.#options.onEnd(record, isClear ? end : { ...end, hasRemains: true });
   }
 
   /** Starts watching a recorded process that another supervisor started. Undefined if it is unknown or dead. */
@@ -169,7 +212,12 @@ export class ProcessSupervisor {
     const own = this.#children.get(name)?.record ?? this.#adopted.get(name);
     if (own !== undefined && isAlive(own)) return own;
     const record = readProcessRecord(this.#options.runDirectory, name);
-    if (record === undefined || !isAlive(record)) return undefined;
+    if (record === undefined) return undefined;
+    if (!isAlive(record)) {
+      // Nothing that it left may see the keys of its successor.
+      clearEnclosure(record);
+      return undefined;
+    }
     this.#adopted.set(name, record);
     this.#armPoll();
     return record;

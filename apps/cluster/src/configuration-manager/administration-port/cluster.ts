@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { serverNumber } from "@redoubt/protocol";
 import type { Confinement, FeedEvent } from "@redoubt/shared";
 import { buildsInUse } from "../../adapters/postgres/index.ts";
+import { hostPid } from "../../adapters/supervisor/index.ts";
 import { portsOf } from "../../runtime/ports.ts";
 import type { ClusterSettings, ClusterStatus, NodeDetail, NodeStatus, ServerStatus } from "../administration/index.ts";
 import { type NodeView, type ServerView, writeFaultOf } from "../health/registry.ts";
@@ -133,6 +134,7 @@ function serverStatus(parts: PortParts, view: ServerView): ServerStatus {
     ...(hosting ? { hosts: ["acceptance-test-server" as const] } : {}),
     ...(lag === undefined ? {} : { lag }),
     ...confinementOf(view).reduce((_, confinement) => ({ confinement }), {}),
+    ...(view.report?.pid && view.report.separation ? { separation: view.report.separation } : {}),
     ...(transferMs !== undefined && transferChanges && transferBytes
       ? { transfer: { changes: transferChanges, bytes: transferBytes, ms: transferMs } }
       : {}),
@@ -166,7 +168,9 @@ function processesOf({ registry, database, server }: PortParts): { name: string;
     if (name === server.environment.server) continue;
     add(name, report?.pid ?? null);
     if (health?.incarnation !== report?.incarnation || !report?.pid) continue;
-    for (const part of health?.processes ?? []) add(part.name, part.pid);
+    const hasOwnPids = report.separation?.mechanism === "bubblewrap";
+    for (const part of health?.processes ?? [])
+      add(part.name, hasOwnPids ? (hostPid(report.pid, part.pid) ?? null) : part.pid);
   }
   add(server.environment.server, process.pid);
   for (const { name, pid } of database.processes) add(name, pid);

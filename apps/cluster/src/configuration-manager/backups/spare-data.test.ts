@@ -1,3 +1,4 @@
+import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
@@ -78,4 +79,19 @@ test("a journal or a database stays while its process runs", async () => {
   recordOwnProcess(at("run"), "postgres-master-4");
   await sweep();
   expect(existing()).toEqual([...KEPT, SPARE[2], SPARE[4]]);
+});
+
+test("the journal of a moved replica stays while it runs in a PID namespace", async () => {
+  const record = recordOwnProcess(at("run"), "state-replica-1");
+  put("nodes/node-2/state-replica-1/journal/writer.lock", JSON.stringify({ ...record, pid: 2 ** 30 }));
+  await sweep();
+  expect(existsSync(at("nodes/node-2/state-replica-1/journal/writer.lock"))).toBe(true);
+});
+
+test("a link and a pipe that a replica left in its journal neither move its files nor block the manager", async () => {
+  mkdirSync(at("elsewhere"));
+  symlinkSync(at("elsewhere"), at("nodes/node-1/state-replica-4/journal/removed"));
+  execFileSync("mkfifo", [at("nodes/node-1/state-replica-4/journal/writer.lock")]);
+  await sweep();
+  expect([existing(), readdirSync(at("elsewhere"))]).toEqual([KEPT, []]);
 });

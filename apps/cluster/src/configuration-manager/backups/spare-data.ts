@@ -2,12 +2,12 @@
  * Deletes the journals and databases of servers that were removed, such as the temporary replicas of a rejuvenation. It does so only
  * while every remaining server of the component is up and complete, so the last copy of anything is never deleted.
  */
-import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmdirSync, rmSync } from "node:fs";
+import { existsSync, lstatSync, mkdirSync, readdirSync, readFileSync, renameSync, rmdirSync, rmSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import type { Logger } from "pino";
 import { isAlive, readProcessRecord } from "../../adapters/supervisor/index.ts";
-import { lockHolder } from "../../adapters/supervisor/process-lock.ts";
+import { lockHolder, namedHolder } from "../../adapters/supervisor/process-lock.ts";
 import { dataLayout } from "../../runtime/data-layout.ts";
 
 const SERVER = /^(state-replica|state-master|traffic-regulator)-\d+$/;
@@ -34,6 +34,8 @@ function moveToTrash(folder: string): string[] {
   const entries = entriesOf(folder);
   if (entries.length === 0) return [];
   const trash = join(folder, TRASH);
+  // The server may have left a link of that name, to have its files moved somewhere else.
+  if (lstatSync(trash, { throwIfNoEntry: false })?.isDirectory() === false) rmSync(trash);
   mkdirSync(trash, { recursive: true });
   for (const entry of entries) if (entry !== TRASH) renameSync(join(folder, entry), join(trash, entry));
   return [trash];
@@ -79,10 +81,18 @@ export class SpareData {
     // A regulator cannot rebuild its journal from others, so its old one on another node stays.
     const isRemoved = (): boolean =>
       component === "traffic-regulator" ? nodeOf(server) === undefined : nodeOf(server) !== node;
+    const lock = join(journal, "writer.lock");
+    // In bubblewrap, the lock names a pid of the server's own namespace, so its start time is compared instead.
+    const isRunning = (): boolean => {
+      const record = readProcessRecord(layout.run, server);
+      if (!record || !isAlive(record)) return false;
+      return nodeOf(server) === undefined || namedHolder(lock)?.startTicks === record.startTicks;
+    };
     const isUnused = (): boolean =>
-      isRemoved() && entriesOf(journal).length > 0 && lockHolder(join(journal, "writer.lock")) === undefined;
+      isRemoved() && entriesOf(journal).length > 0 && lockHolder(lock) === undefined && !isRunning();
     if (!(await this.#mayRemove(component, isUnused))) return;
-    rmSync(layout.tls(node, server), { recursive: true, force: true });
+    for (const folder of [layout.tls(node, server), dirname(layout.directory(node, server))])
+      rmSync(folder, { recursive: true, force: true });
     for (const trash of moveToTrash(journal)) await rm(trash, { recursive: true, force: true });
     if (isRemoved()) for (const folder of [journal, dirname(journal)]) removeIfEmpty(folder);
     log.info({ server, node }, "deleted the journal of a removed server");

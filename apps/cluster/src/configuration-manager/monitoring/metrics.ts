@@ -97,10 +97,12 @@ function openIncidents({ database }: MetricsParts): () => Promise<readonly Label
 }
 
 /** Undefined if the process has exited or the system has no /proc. */
-function processUse({ health }: ServerView): { cpuSeconds: number; memoryBytes: number } | undefined {
-  if (!health) return undefined;
+function processUse({ health, report }: ServerView): { cpuSeconds: number; memoryBytes: number } | undefined {
+  // A server in a PID namespace does not know its pid on the host, but its agent does.
+  const pid = report?.separation ? report.pid : health?.pid;
+  if (!pid) return undefined;
   try {
-    const text = readFileSync(`/proc/${health.pid}/stat`, "utf8");
+    const text = readFileSync(`/proc/${pid}/stat`, "utf8");
     // Field 3 follows the name, which is in brackets and may hold anything.
     const fields = text
       .slice(text.lastIndexOf(")") + 2)

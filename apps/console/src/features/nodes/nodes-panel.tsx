@@ -23,6 +23,7 @@ import { nodeStateTones } from "./node-tones";
 import { orderByTrouble, troublesOf } from "./order";
 import { Rejuvenation } from "./rejuvenation";
 import { Resources } from "./resources";
+import { SeparationBanner } from "./separation-banner";
 import { ServersTable } from "./servers-table";
 import { InMaintenance, Suspected, Why } from "./state-notes";
 
@@ -44,6 +45,7 @@ export function NodesPanel() {
         <Unavailable error={error} what="the nodes" />
       ) : (
         <>
+          <SeparationBanner nodes={data} />
           <NodesTable nodes={orderByTrouble(data)} stale={stale} />
           <Legend />
           <Section id="servers" title="Servers" className="mt-6">

@@ -1,5 +1,6 @@
 "use client";
 /** One server: its state, actions, charts, events and log. */
+import { describeSeparation } from "@redoubt/shared";
 import { useQuery } from "@tanstack/react-query";
 import { AsOf, useStale } from "@/live/as-of";
 import { beatMs } from "@/live/freshness";
@@ -61,7 +62,7 @@ export function ServerPanel({ name }: { name: string }) {
 }
 
 function ServerStatus({ node, server }: { node: NodeDetail; server: NodeDetail["servers"][number] }) {
-  const { name, component, state, cause, hosts, lag, transfer, confinement } = server;
+  const { name, component, state, cause, hosts, lag, transfer, confinement, separation } = server;
   const trpc = useTRPC();
   const stale = useStale(node.asOf);
   const age = useQuery({ ...trpc.servers.ages.queryOptions(), refetchInterval: beatMs }).data?.find(
@@ -95,6 +96,7 @@ function ServerStatus({ node, server }: { node: NodeDetail; server: NodeDetail["
     ]);
   if (lag !== undefined) facts.push(["Replication lag", plural(lag, "record")]);
   if (transfer) facts.push(["State transfer", `${plural(transfer.changes, "change")}, ${formatBytes(transfer.bytes)}`]);
+  if (separation) facts.push(["Separation", inert(describeSeparation(separation))]);
   if (confinement) facts.push(["Sandbox", inert(confinement.means.join(", "))]);
   if (component === "execution-server")
     facts.push([

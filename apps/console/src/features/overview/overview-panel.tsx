@@ -2,6 +2,7 @@
 import { useQuery } from "@tanstack/react-query";
 import Link from "next/link";
 import { type ShownNode, troublesOf } from "@/features/nodes/order";
+import { SeparationBanner } from "@/features/nodes/separation-banner";
 import { AsOf, useStale } from "@/live/as-of";
 import { beatMs } from "@/live/freshness";
 import { useLive } from "@/live/live-provider";
@@ -52,6 +53,7 @@ export function OverviewPanel() {
       />
       {!stale && <Attention open={open} />}
       {!stale && <Troubles nodes={status.nodes} findings={findings} isGrave={headline.tone === "bad"} />}
+      <SeparationBanner nodes={status.nodes} />
       <Traffic stale={stale} />
       {/* Two columns where the whole topology has room in the first. */}
       <div className="mt-6 grid grid-cols-[minmax(0,1fr)] gap-x-6 gap-y-6 min-[1420px]:grid-cols-[minmax(0,1fr)_minmax(0,470px)]">

@@ -1,5 +1,13 @@
 /** API types for nodes, servers, degrees and traffic. Times are ISO 8601 UTC. */
-import type { Component, Confinement, DegreeChangeState, FeedComponent, NodeState, ServerState } from "@redoubt/shared";
+import type {
+  Component,
+  Confinement,
+  DegreeChangeState,
+  FeedComponent,
+  NodeState,
+  Separation,
+  ServerState,
+} from "@redoubt/shared";
 import type { BackupSummary } from "./backups.ts";
 import type { Conviction } from "./convictions.ts";
 import type { ClusterHealth } from "./monitoring.ts";
@@ -20,6 +28,8 @@ export interface ServerStatus {
   hosts?: FeedComponent[];
   /** Execution servers: the self-reported confinement of the processes that run application code. */
   confinement?: Confinement;
+  /** Running servers of the components that run application code. */
+  separation?: Separation;
   /** State replicas that started without a journal: the size and duration of their state transfer. */
   transfer?: { changes: number; bytes: number; ms: number };
   /** Backup regulators: how many of the primary's log records they have not yet received. */
