@@ -14,14 +14,16 @@ export interface RuleRequest {
 /** Evaluation steps that the enforced rules may spend on one request. Rules that only count get as many again. @limit Screening rules */
 export const RULE_STEPS_MAX = 5_000_000;
 
+let scopes = 0;
+
 /** The evaluation of all rules on one request. They share the parsed input, derived values and the budget. */
 export class RuleScope {
   readonly request: RuleRequest;
   readonly roles: readonly string[];
   /** Steps left; negative once the budget is exhausted. */
   steps = RULE_STEPS_MAX;
-  /** Values of expensive subexpressions, by their source text. */
-  derived: Map<string, unknown> | undefined;
+  /** Unique in the process, so that values derived from another request are never reused. */
+  readonly serial = ++scopes;
   #input: unknown;
 
   constructor(request: RuleRequest, roles: readonly string[]) {
@@ -54,7 +56,7 @@ export const expressionErrorText = ({ line, column, cause }: ExpressionError): s
 export interface CompiledExpression {
   /** The only operations for which it can be true; undefined: any. */
   readonly operations: readonly string[] | undefined;
-  /** Never throws. */
+  /** Only for a request to one of those operations. Never throws. */
   evaluate(scope: RuleScope): boolean | ExpressionError;
 }
 

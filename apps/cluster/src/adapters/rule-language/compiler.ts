@@ -2,9 +2,10 @@
 import type { ASTNode } from "@marcbachmann/cel-js";
 import { isEndUser, isUserPrincipal, userPrincipal } from "@redoubt/shared";
 import { type Cell, COMPREHENSIONS, compileComprehension } from "./comprehensions.ts";
-import { compileFunction, SHARED_FUNCTIONS } from "./functions.ts";
-import { compileComparison, compileLogic, compileMembership, compileOperator } from "./operators.ts";
-import { type Evaluate, Fault, isMap, TYPES } from "./values.ts";
+import { compileFunction } from "./functions.ts";
+import { compileComparison, compileLogic, compileLookup, compileMembership, compileOperator } from "./operators.ts";
+import { pathOf, shared } from "./sharing.ts";
+import { type Evaluate, Fault, isFault, isMap, TYPES } from "./values.ts";
 
 /** Steps for evaluating one node in a loop. */
 const NODE_COST = 3;
@@ -28,6 +29,10 @@ type Constant = string | number | boolean | null;
 
 /** The value of a literal; undefined for any other node. */
 export function constantOf(node: ASTNode): Constant | undefined {
+  if (node.op === "-_") {
+    const operand = constantOf(node.args);
+    return typeof operand === "number" ? -operand : undefined;
+  }
   if (node.op !== "value") return undefined;
   const value = node.args;
   if (typeof value === "bigint") return Number(value);
@@ -55,8 +60,11 @@ export class Compiler {
       }
       case "id":
         return this.#identifier(node, node.args);
-      case ".":
-        return compileField(node, this.compile(node.args[0]), node.args[1]);
+      case ".": {
+        const field = compileField(node, this.compile(node.args[0]), node.args[1]);
+        const path = this.#loops.length === 0 ? pathOf(node) : undefined;
+        return path === undefined ? field : shared(path, field);
+      }
       case "list":
         return compileList(node.args.map(this.compile));
       case "!_":
@@ -84,7 +92,7 @@ export class Compiler {
     const cell = this.#loops.findLast((loop) => loop.name === name)?.cell;
     if (cell) return () => cell.value;
     const variable = Object.hasOwn(VARIABLES, name) ? VARIABLES[name] : undefined;
-    if (variable) return variable[1];
+    if (variable) return name === "client" || name === "user" ? shared(name, variable[1]) : variable[1];
     if (name === "int" || name === "uint") throw new Fault(node, "every JSON number has the type double");
     if (!Object.hasOwn(TYPES, name)) throw new Fault(node, `${name} is not available in rules`);
     const type = TYPES[name as keyof typeof TYPES];
@@ -92,6 +100,8 @@ export class Compiler {
   }
 
   #binary(node: ASTNode, leftNode: ASTNode, rightNode: ASTNode): Evaluate {
+    const sought = node.op === "in" ? constantOf(leftNode) : undefined;
+    if (sought !== undefined) return compileLookup(node, sought, this.compile(rightNode));
     const left = this.compile(leftNode);
     const members = node.op === "in" ? constantsOf(rightNode) : undefined;
     if (members) return compileMembership(left, members);
@@ -119,30 +129,14 @@ export class Compiler {
         bodyCost: NODE_COST * (1 + this.#nodes - nodesBefore),
       });
     }
+    const path = first && this.#loops.length === 0 ? pathOf(first) : undefined;
+    if (first && (name === "strings" || name === "keys" || name === "depth")) {
+      const walk = compileFunction(node, "contents", [first], this.compile);
+      return compileField(node, path === undefined ? walk : shared(`contents(${path})`, walk), name);
+    }
     const call = compileFunction(node, name, argumentNodes, this.compile);
-    const path = first && this.#loops.length === 0 && SHARED_FUNCTIONS.has(name) ? pathOf(first) : undefined;
-    return path === undefined ? call : shared(`${name}(${path})`, call);
+    return path === undefined || argumentNodes.length > 1 ? call : shared(`${name}(${path})`, call);
   }
-}
-
-/** `input.a.b` as text; undefined for any other kind of expression. */
-function pathOf(node: ASTNode): string | undefined {
-  if (node.op === "id") return node.args;
-  if (node.op !== ".") return undefined;
-  const parent = pathOf(node.args[0]);
-  return parent && `${parent}.${node.args[1]}`;
-}
-
-/** Evaluates once per request, for all rules. A fault is not shared, because it names a place in one rule. */
-function shared(key: string, evaluate: Evaluate): Evaluate {
-  return (scope) => {
-    scope.derived ??= new Map();
-    const known = scope.derived.get(key);
-    if (known !== undefined) return known;
-    const value = evaluate(scope);
-    if (!(value instanceof Fault)) scope.derived.set(key, value);
-    return value;
-  };
 }
 
 function compileField(node: ASTNode, parent: Evaluate, name: string): Evaluate {
@@ -150,7 +144,7 @@ function compileField(node: ASTNode, parent: Evaluate, name: string): Evaluate {
   return (scope) => {
     const map = parent(scope);
     if (isMap(map)) return Object.hasOwn(map, name) ? map[name] : missing;
-    return map instanceof Fault ? map : missing;
+    return isFault(map) ? map : missing;
   };
 }
 
@@ -159,14 +153,14 @@ function compileHas(node: ASTNode, parent: Evaluate, name: string): Evaluate {
   return (scope) => {
     const map = parent(scope);
     if (isMap(map)) return Object.hasOwn(map, name);
-    return map instanceof Fault ? map : mismatch;
+    return isFault(map) ? map : mismatch;
   };
 }
 
 function compileList(items: readonly Evaluate[]): Evaluate {
   return (scope) => {
     const values = items.map((item) => item(scope));
-    return values.find((value) => value instanceof Fault) ?? values;
+    return values.find((value) => isFault(value)) ?? values;
   };
 }
 
@@ -177,7 +171,7 @@ function compileNegation(node: ASTNode, operand: Evaluate): Evaluate {
     const value = operand(scope);
     if (isLogical && typeof value === "boolean") return !value;
     if (!isLogical && typeof value === "number") return -value;
-    return value instanceof Fault ? value : mismatch;
+    return isFault(value) ? value : mismatch;
   };
 }
 
@@ -186,6 +180,6 @@ function compileChoice(node: ASTNode, [condition, ifTrue, ifFalse]: [Evaluate, E
   return (scope) => {
     const value = condition(scope);
     if (typeof value === "boolean") return value ? ifTrue(scope) : ifFalse(scope);
-    return value instanceof Fault ? value : mismatch;
+    return isFault(value) ? value : mismatch;
   };
 }

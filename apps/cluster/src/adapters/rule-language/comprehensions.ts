@@ -1,7 +1,7 @@
 /** CEL's macros over lists and over the keys of maps. Each iteration is charged for the size of its body. */
 import type { ASTNode } from "@marcbachmann/cel-js";
 import { worseOf } from "./operators.ts";
-import { type Evaluate, Fault, isMap, keysOf, spend, tooCostly } from "./values.ts";
+import { type Evaluate, Fault, isFault, isMap, keysOf, spend, tooCostly } from "./values.ts";
 
 export const COMPREHENSIONS: ReadonlySet<string> = new Set(["exists", "all", "exists_one", "filter", "map"]);
 
@@ -27,24 +27,24 @@ export function compileComprehension(node: ASTNode, loop: Loop): Evaluate {
   const decisive = name === "exists" ? true : name === "all" ? false : undefined;
   return (scope) => {
     const collection = range(scope);
-    if (collection instanceof Fault) return collection;
+    if (isFault(collection)) return collection;
     const items = Array.isArray(collection) ? collection : isMap(collection) ? keysOf(scope, collection) : undefined;
     if (!items) return notIterable;
-    const results: unknown[] = [];
+    const results: unknown[] | undefined = decisive === undefined ? [] : undefined;
     let fault: Fault | undefined;
     for (const item of items) {
       if (!spend(scope, bodyCost)) return exhausted;
       cell.value = item;
       const value = body(scope);
       if (value === decisive) return value;
-      if (value instanceof Fault) fault = worseOf(fault, value);
-      else if (name === "map") results.push(value);
+      if (isFault(value)) fault = worseOf(fault, value);
+      else if (name === "map") results?.push(value);
       else if (typeof value !== "boolean") fault ??= notBoolean;
-      else if (value && decisive === undefined) results.push(item);
+      else if (value) results?.push(item);
     }
     if (scope.steps < 0) return exhausted;
     if (fault) return fault;
-    if (decisive !== undefined) return !decisive;
+    if (!results) return !decisive;
     return name === "exists_one" ? results.length === 1 : results;
   };
 }

@@ -99,6 +99,12 @@ test.each([
   expect(run(expression, scopeOf(INPUT, request))).toBe(expected);
 });
 
+test("a value that rules share is not carried over to another request", () => {
+  const { evaluate } = compile('operation == "order" && input.a > 1 && "a" in keys(input) && client == "shop"');
+  const scopes = [scopeOf({ a: 2 }), scopeOf({ a: 1 }), scopeOf({ a: 2 }, { clientId: "other" })];
+  expect([...scopes, ...scopes].map(evaluate)).toEqual([true, false, false, true, false, false]);
+});
+
 test("keys such as __proto__ and constructor are ordinary data", () => {
   const input = '{"constructor":1,"a":{"__proto__":{"admin":true}},"amount":-1}';
   expect(run('input.amount < 0 && "__proto__" in keys(input) && input.a.__proto__.admin', scopeOf(input))).toBe(true);

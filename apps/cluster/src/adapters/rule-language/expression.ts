@@ -3,7 +3,8 @@ import { type ASTNode, Environment } from "@marcbachmann/cel-js";
 import type { CompiledExpression, CompileExpression } from "@redoubt/protocol";
 import { fail, ok } from "@redoubt/shared";
 import { Compiler, constantOf, constantsOf, VARIABLES } from "./compiler.ts";
-import { Fault } from "./values.ts";
+import { compileLogic } from "./operators.ts";
+import { type Evaluate, Fault } from "./values.ts";
 
 /** Nesting depth of a rule's expression. @limit Screening rules */
 const EXPRESSION_DEPTH_MAX = 32;
@@ -39,7 +40,7 @@ function compile(expression: string): CompiledExpression {
   if (!valid) throw error;
   const notBoolean = new Fault(ast, "the expression must be true or false");
   if (type !== "bool" && type !== "dyn") throw new Fault(ast, `${notBoolean.cause}, but its type is ${type}`);
-  const run = new Compiler().compile(ast);
+  const run = compileUnindexed(ast);
   return {
     operations: operationsOf(ast),
     evaluate(scope) {
@@ -47,6 +48,15 @@ function compile(expression: string): CompiledExpression {
       return typeof value === "boolean" || value instanceof Fault ? value : notBoolean;
     },
   };
+}
+
+/** Leaves out a leading comparison with `operation`, which the index has already made. */
+function compileUnindexed(node: ASTNode): Evaluate {
+  const compiler = new Compiler();
+  if (node.op !== "&&") return compiler.compile(node);
+  const [left, right] = node.args;
+  if ((left.op === "==" || left.op === "in") && operationsOf(left)) return compiler.compile(right);
+  return compileLogic(node, false, compileUnindexed(left), compiler.compile(right));
 }
 
 const REWORDINGS: readonly (readonly [RegExp, string])[] = [

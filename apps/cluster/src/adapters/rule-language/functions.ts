@@ -3,7 +3,18 @@ import type { ASTNode } from "@marcbachmann/cel-js";
 import type { RuleScope } from "@redoubt/protocol";
 import { RE2JS } from "re2js";
 import { compileNetwork } from "./networks.ts";
-import { contentsOf, type Evaluate, Fault, isMap, keysOf, scanCost, spend, tooCostly, typeOf } from "./values.ts";
+import {
+  contentsOf,
+  type Evaluate,
+  Fault,
+  isFault,
+  isMap,
+  keysOf,
+  scanCost,
+  spend,
+  tooCostly,
+  typeOf,
+} from "./values.ts";
 
 /** Returns undefined if an argument is unsuitable. */
 type Apply = (scope: RuleScope, value: unknown, argument: unknown) => unknown;
@@ -22,12 +33,6 @@ const PARSE_ADDRESS_COST = 100;
 const NUMBER = /^[+-]?\d{1,400}(\.\d{1,400})?(e[+-]?\d{1,3})?$/i;
 
 const unary = (expects: string, apply: Apply): Definition => ({ arguments: 1, expects, create: () => apply });
-
-/** @param cost steps as a multiple of a scan */
-const onString = (cost: number, apply: (text: string) => unknown): Definition =>
-  unary("a string", (scope, text) =>
-    typeof text === "string" && spend(scope, cost * scanCost(text)) ? apply(text) : undefined,
-  );
 
 const onStrings = (cost: (text: string, part: string) => number, test: (text: string, part: string) => boolean) =>
   ({
@@ -82,7 +87,7 @@ function lengthOf(text: string): number {
 }
 
 const size: Apply = (scope, value) => {
-  if (typeof value === "string") return spend(scope, scanCost(value)) ? lengthOf(value) : undefined;
+  if (typeof value === "string") return spend(scope, 3 * scanCost(value)) ? lengthOf(value) : undefined;
   if (Array.isArray(value)) return value.length;
   return isMap(value) ? keysOf(scope, value).length : undefined;
 };
@@ -98,8 +103,15 @@ function toInteger(scope: RuleScope, value: unknown): number | undefined {
 }
 
 const ASCII = /^\p{ASCII}*$/u;
+/** Steps per character for changing the case of only some letters. */
+const REPLACE_COST = 12;
+
 const changeCase = (letters: RegExp, change: (text: string) => string): Definition =>
-  onString(8, (text) => (ASCII.test(text) ? change(text) : text.replace(letters, change)));
+  unary("a string", (scope, text) => {
+    if (typeof text !== "string" || !spend(scope, 2 * scanCost(text))) return undefined;
+    if (ASCII.test(text)) return change(text);
+    return spend(scope, REPLACE_COST * text.length) ? text.replace(letters, change) : undefined;
+  });
 
 const FUNCTIONS: Readonly<Record<string, Definition>> = {
   // A search for a part that the sender chose can take time proportional to the product of the lengths.
@@ -119,7 +131,9 @@ const FUNCTIONS: Readonly<Record<string, Definition>> = {
   inNetwork: { arguments: 2, expects: "an IP address", create: createInNetwork },
   lowerAscii: changeCase(/[A-Z]+/g, (text) => text.toLowerCase()),
   upperAscii: changeCase(/[a-z]+/g, (text) => text.toUpperCase()),
-  trim: onString(1, (text) => text.trim()),
+  trim: unary("a string", (scope, text) =>
+    typeof text === "string" && spend(scope, scanCost(text)) ? text.trim() : undefined,
+  ),
   size: unary("a string, a list or a map", size),
   type: unary("a value", (_, value) => typeOf(value)),
   dyn: unary("a value", (_, value) => value),
@@ -128,13 +142,9 @@ const FUNCTIONS: Readonly<Record<string, Definition>> = {
   string: unary("a string, a number or a boolean", (scope, value) =>
     ["string", "number", "boolean"].includes(typeof value) && spend(scope, 8) ? String(value) : undefined,
   ),
-  strings: unary("a value", (scope, value) => contentsOf(scope, value).strings),
-  keys: unary("a value", (scope, value) => contentsOf(scope, value).keys),
-  depth: unary("a value", (scope, value) => contentsOf(scope, value).depth),
+  // Internal: `strings`, `keys` and `depth` are fields of its result.
+  contents: unary("a value", contentsOf),
 };
-
-/** Functions whose results are worth sharing between rules. */
-export const SHARED_FUNCTIONS: ReadonlySet<string> = new Set(["strings", "keys", "depth", "lowerAscii", "upperAscii"]);
 
 export function compileFunction(
   node: ASTNode,
@@ -151,9 +161,9 @@ export function compileFunction(
   const [mismatch, exhausted] = [new Fault(node, `${name} expects ${definition.expects}`), tooCostly(node)];
   return (scope) => {
     const value = first(scope);
-    if (value instanceof Fault) return value;
+    if (isFault(value)) return value;
     const argument = second?.(scope);
-    if (argument instanceof Fault) return argument;
+    if (isFault(argument)) return argument;
     const result = apply(scope, value, argument);
     if (scope.steps < 0) return exhausted;
     return result === undefined ? mismatch : result;

@@ -1,7 +1,7 @@
 /** CEL's binary operators on JSON values. All numbers are doubles, as in CEL's mapping of JSON. */
 import type { ASTNode } from "@marcbachmann/cel-js";
 import type { RuleScope } from "@redoubt/protocol";
-import { type Evaluate, Fault, isEqual, isMap, scanCost, spend, tooCostly } from "./values.ts";
+import { type Evaluate, Fault, isEqual, isFault, isMap, scanCost, spend, tooCostly } from "./values.ts";
 
 /** Returns undefined if the operands have the wrong types. */
 type Apply = (left: unknown, right: unknown, scope: RuleScope) => unknown;
@@ -40,6 +40,7 @@ const elementOf: Apply = (container, key) => {
 };
 
 const COMPARABLE = "expected two numbers or two strings";
+const ITERABLE = "expected a list or a map after 'in'";
 const OPERATORS: Readonly<Record<string, readonly [Apply, string]>> = {
   "==": [(left, right, scope) => isEqual(scope, left, right), ""],
   "!=": [(left, right, scope) => !isEqual(scope, left, right), ""],
@@ -58,7 +59,7 @@ const OPERATORS: Readonly<Record<string, readonly [Apply, string]>> = {
     arithmetic((left, right) => (right === 0 ? undefined : left % right)),
     "expected two numbers, the second not 0",
   ],
-  in: [contains, "expected a list or a map after 'in'"],
+  in: [contains, ITERABLE],
   "[]": [elementOf, "no such key or index"],
 };
 
@@ -75,9 +76,9 @@ export function compileOperator(node: ASTNode, left: Evaluate, right: Evaluate):
   const [mismatch, exhausted] = [new Fault(node, operator[1]), tooCostly(node)];
   return (scope) => {
     const one = left(scope);
-    if (one instanceof Fault) return one;
+    if (isFault(one)) return one;
     const other = right(scope);
-    if (other instanceof Fault) return other;
+    if (isFault(other)) return other;
     const result = apply(one, other, scope);
     if (scope.steps < 0) return exhausted;
     return result === undefined ? mismatch : result;
@@ -86,13 +87,37 @@ export function compileOperator(node: ASTNode, left: Evaluate, right: Evaluate):
 
 type Constant = string | number | boolean | null;
 
-/** Comparisons with a literal are most of what rules do, and cost no steps. Undefined for any other operator. */
+/**
+ * Comparisons with a literal are most of what rules do, so they have their own closures, which cost no steps. Undefined
+ * for any other operator.
+ */
 export function compileComparison(node: ASTNode, left: Evaluate, constant: Constant): Evaluate | undefined {
-  if (node.op !== "==" && node.op !== "!=") return undefined;
-  const wanted = node.op === "==";
+  const { op } = node;
+  if (op === "==" || op === "!=") {
+    const wanted = op === "==";
+    return (scope) => {
+      const value = left(scope);
+      return isFault(value) ? value : (value === constant) === wanted;
+    };
+  }
+  if (typeof constant !== "number" || !["<", "<=", ">", ">="].includes(op)) return undefined;
+  const [ifLess, ifEqual, ifGreater] = [op.startsWith("<"), op.endsWith("="), op.startsWith(">")];
+  const mismatch = new Fault(node, COMPARABLE);
   return (scope) => {
     const value = left(scope);
-    return value instanceof Fault ? value : (value === constant) === wanted;
+    if (typeof value === "number") return value < constant ? ifLess : value > constant ? ifGreater : ifEqual;
+    return isFault(value) ? value : mismatch;
+  };
+}
+
+/** `literal in collection`. */
+export function compileLookup(node: ASTNode, constant: Constant, right: Evaluate): Evaluate {
+  const [mismatch, exhausted] = [new Fault(node, ITERABLE), tooCostly(node)];
+  return (scope) => {
+    const collection = right(scope);
+    if (Array.isArray(collection)) return spend(scope, collection.length) ? collection.includes(constant) : exhausted;
+    if (isMap(collection)) return typeof constant === "string" && Object.hasOwn(collection, constant);
+    return isFault(collection) ? collection : mismatch;
   };
 }
 
@@ -101,7 +126,7 @@ export function compileMembership(left: Evaluate, constants: readonly Constant[]
   const members = new Set<unknown>(constants);
   return (scope) => {
     const value = left(scope);
-    return value instanceof Fault ? value : members.has(value);
+    return isFault(value) ? value : members.has(value);
   };
 }
 
@@ -122,6 +147,6 @@ export function compileLogic(node: ASTNode, decisive: boolean, left: Evaluate, r
 
 /** An exhausted budget makes the rule match, so no other error may hide it. */
 export function worseOf(one: unknown, other: unknown): Fault | undefined {
-  if (other instanceof Fault && (other.isTooCostly || !(one instanceof Fault))) return other;
-  return one instanceof Fault ? one : undefined;
+  if (isFault(other) && (other.isTooCostly || !isFault(one))) return other;
+  return isFault(one) ? one : undefined;
 }

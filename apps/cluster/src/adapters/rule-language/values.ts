@@ -28,6 +28,9 @@ export class Fault implements ExpressionError {
   }
 }
 
+/** Most values are primitives, for which `typeof` is much faster than `instanceof`. */
+export const isFault = (value: unknown): value is Fault => typeof value === "object" && value instanceof Fault;
+
 export const tooCostly = (node: ASTNode): Fault => new Fault(node, "the evaluation exceeded its cost limit", true);
 
 /** Takes steps from the budget. If it returns false, the work must not be done. A step is about 20 ns. */

@@ -61,7 +61,7 @@ function trip(
 ): void {
   const suspects = regulator.logs
     .malformedByCheck(circuit)
-    .filter(({ at, blamed, review }) => blamed && review === "new" && at >= since);
+    .filter(({ at, blamed, review, reason }) => blamed && reason !== "rule" && review === "new" && at >= since);
   for (const entry of suspects) {
     // A held request still awaits review: the breaker revokes sanctions but releases nothing.
     if (entry.hold) revokeSanctions(regulator, entry, `breaker/${entry.requestId}`);
