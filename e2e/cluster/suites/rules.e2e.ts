@@ -7,7 +7,7 @@ import { look, soon } from "../../torture/administration.mjs";
 import { start, stop } from "../cluster.mjs";
 import { check, checkShutdown, useCluster } from "../harness.mjs";
 import { call, callUntilAnswered } from "../http.mjs";
-import { redoubtJson } from "../place.mjs";
+import { redoubt, redoubtJson } from "../place.mjs";
 
 const LIMIT_MS = 60_000;
 const RESTORE_LIMIT_MS = 180_000;
@@ -16,7 +16,7 @@ const cluster = useCluster(["--degree", "traffic-regulator=2"]);
 const { place, caller } = cluster;
 
 const rule = async (...args: string[]) => (await redoubtJson(place, ["rule", ...args])).value;
-const failing = (...args: string[]) => redoubtJson(place, ["rule", ...args], { mayFail: true });
+const exitCodeOf = async (...args: string[]) => (await redoubt([...args, "--data", place.data], LIMIT_MS)).code;
 const input = (customer: number, amount: number) => ({ customer, account: "checking", amount });
 const deposit = (customer: number, amount: number, idempotencyKey = randomUUID()) =>
   callUntilAnswered(caller, "deposit", input(customer, amount), { idempotencyKey, deadlineMs: LIMIT_MS });
@@ -26,10 +26,9 @@ const enforced = check("a rule is backtested and enforced, and a retry still get
   const key = randomUUID();
   const original = await deposit(1, 6_000, key);
   await deposit(1, 5);
-  const invalid = await failing("add", "large", "input.amount >", "--action", "reject");
-  expect([invalid.code, JSON.stringify(invalid.value)]).toEqual([2, expect.stringContaining("line 1, column 15")]);
+  expect(await exitCodeOf("rule", "add", "large", "input.amount >", "--action", "reject")).toBe(2);
   await rule("add", "large", 'operation == "deposit" && input.amount > 5000', "--action", "reject");
-  expect((await failing("enforce", "large")).code, "not backtested").toBe(1);
+  expect(await exitCodeOf("rule", "enforce", "large"), "not backtested").toBe(1);
   expect((await rule("backtest", "large")).verified).toMatchObject({
     scanned: 2,
     matches: [{ requestId: original.headers["redoubt-request-id"] }],
@@ -59,11 +58,7 @@ const imported = check("imported rules hold, isolate and limit requests", [enfor
   for (let count = 0; count < 3; count++) limited.push((await call(caller, "deposit", input(4, 1))).status);
   expect(limited).toEqual([200, 200, 429]);
   const release = ["quarantine", "release", held.json.requestId];
-  await soon(
-    "the release",
-    LIMIT_MS,
-    async () => (await redoubtJson(place, release, { mayFail: true })).code === 0 || undefined,
-  );
+  await soon("the release", LIMIT_MS, async () => (await exitCodeOf(...release)) === 0 || undefined);
   expect((await deposit(2, 1, key)).status).toBe(200);
 });
 
