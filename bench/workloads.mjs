@@ -36,6 +36,19 @@ export const workloads = {
     },
   }),
 
+  /** Imports a statement with three lines of text, which together book nothing. */
+  statement: ({ customers }) => ({
+    next() {
+      const lines = [
+        { date: "2026-01-05", text: `Standing order ${random(100_000)}, savings plan`, amount: 1 },
+        { date: "2026-01-12", text: "Returned to checking account", amount: -1, metadata: { channel: "online" } },
+        { date: "2026-01-31", text: "Interest for January", amount: 0 },
+      ];
+      return { operation: "import-statement", input: { customer: random(customers), lines } };
+    },
+    isRight: ({ input }, body) => JSON.parse(body).customer === input.customer,
+  }),
+
   /** Each customer's balance once; the outcome is the sum of all. */
   money({ customers }) {
     let asked = 0;
