@@ -125,7 +125,15 @@ const BROKEN = [
     [{ file: "contract.ts", from: "z.string().max(140)", to: "z.string().max(5)" }],
     { outcome: "invalid", sentence: expect.stringMatching(/invalid input: .*text/) },
   ],
-  ["crashes", [beforeImport("process.exit(3);")], { outcome: "crashed" }],
+  [
+    "violates the sandbox and crashes",
+    [
+      beforeImport(
+        "void process.env.API_KEY; await new Promise((resume) => setTimeout(resume, 100)); process.exit(3);",
+      ),
+    ],
+    { outcome: "crashed" },
+  ],
 ];
 
 const onBroken = BROKEN.map(([what, edits, expected], index) =>
@@ -158,6 +166,7 @@ const untouched = check(
   [after([onCurrent, onCandidate, ...onBroken, notLoading])],
   async () => {
     expect(await observe()).toEqual((await quarantined()).before);
+    expect(isLogged("sandbox violation in a dry run")).toBe(true);
     const { value } = await redoubtJson(place, ["audit", "list", "--action", "quarantine.replay"]);
     expect(JSON.stringify(value)).toMatch(/Replay request \w+ on version 2 \(candidate, \w+\): passed/);
   },
