@@ -43,7 +43,12 @@ function startManager(): void {
       },
     },
     database: { answering: (work) => work(store as unknown as ManagerStore) },
-    feed: { record: async (...facts) => void events.push(...facts) },
+    feed: {
+      record: async (...facts) => {
+        events.push(...facts);
+        return [];
+      },
+    },
     incidents: {
       report: async ({ text }) => void timeline.push(text),
       close: async (_, text) => void timeline.push(`closed: ${text}`),
