@@ -15,13 +15,13 @@ import { rulesOf, STOPPED, signatureRecords } from "./screening-set.mjs";
 import { Session } from "./session.mjs";
 import { startRedoubt } from "./systems.mjs";
 
-const USAGE = `npm run bench:screening -- [--signatures 10000] [--rules 100] [--seconds 3] [--rounds 9] [--warm-up 20] [--json]
+const USAGE = `npm run bench:screening -- [--signatures 10000] [--rules 100] [--seconds 3] [--rounds 9] [--warm-up 15000] [--json]
 Compares the traffic regulator's CPU time per request with and without screening rules and signatures.
   --signatures  signatures in the screened cluster, half exact and half learned
   --rules       enforced rules in the screened cluster, half of which apply to each request
   --seconds     duration of each measurement
   --rounds      measurements per operation; the result is the median of their ratios
-  --warm-up     seconds of load per operation before the first measurement
+  --warm-up     requests per operation and cluster before the first measurement
   --json        end with the result as one line of JSON
 `;
 const BANK = fileURLToPath(new URL("../examples/bank", import.meta.url));
@@ -36,7 +36,7 @@ const { flags, refuse } = readFlags("bench:screening", USAGE, {
   rules: { type: "string", default: "100" },
   seconds: { type: "string", default: "3" },
   rounds: { type: "string", default: "9" },
-  "warm-up": { type: "string", default: "20" },
+  "warm-up": { type: "string", default: "15000" },
   data: { type: "string", default: "" },
   "port-base": { type: "string", default: "" },
   json: { type: "boolean", default: false },
@@ -47,7 +47,7 @@ const whole = (name, min, max) =>
     ? Number(flags[name])
     : refuse(`--${name}: a whole number from ${min} to ${max} expected`);
 const [signatures, rules] = [whole("signatures", 0, 20_000), whole("rules", 0, 500)];
-const [seconds, rounds, warmUp] = [whole("seconds", 1, 600), whole("rounds", 1, 100), whole("warm-up", 1, 600)];
+const [seconds, rounds, warmUp] = [whole("seconds", 1, 600), whole("rounds", 1, 100), whole("warm-up", 1, 1_000_000)];
 
 const session = new Session(flags.data, Number(flags["port-base"]));
 const generators = { plain: new LoadGenerator(), screened: new LoadGenerator() };
@@ -63,23 +63,27 @@ async function start(name, ports) {
   await session.start("screening", { folder: BANK, computes: false }, { [name]: up });
 }
 
-/** Learning this many signatures would take days, so they are written into the stopped regulator's journal. */
-async function addScreening() {
-  const data = join(folderOf("screened"), "cluster");
+/**
+ * Learning this many signatures would take days, so they are written into the stopped regulator's journal. The plain
+ * cluster takes the same steps with none, so that both regulators are equally new.
+ * @param {string} name @param {number} ruleCount @param {number} signatureCount
+ */
+async function addScreening(name, ruleCount, signatureCount) {
+  const data = join(folderOf(name), "cluster");
   const redoubt = redoubtOn(data);
-  const file = join(folderOf("screened"), "rules.json");
-  writeFileSync(file, JSON.stringify({ format: "redoubt-rules/1", rules: rulesOf(rules) }));
+  const file = join(folderOf(name), "rules.json");
+  writeFileSync(file, JSON.stringify({ format: "redoubt-rules/1", rules: rulesOf(ruleCount) }));
   await redoubt("rule", "import", file, "--skip-backtest");
   await redoubt("server", "stop", REGULATOR, "--force");
   const nodes = join(data, "nodes");
   const node = readdirSync(nodes).find((each) => readdirSync(join(nodes, each)).includes(REGULATOR)) ?? "";
   const journal = await openJournal({ directory: join(nodes, node, REGULATOR, "journal"), mayBeCut: true });
   const { application } = JSON.parse(readFileSync(join(data, "cluster.json"), "utf8"));
-  for (const record of signatureRecords(signatures, application)) journal.append(recordCodec.encode(record));
+  for (const record of signatureRecords(signatureCount, application)) journal.append(recordCodec.encode(record));
   await journal.close();
   await redoubt("server", "start", REGULATOR);
   const deadline = performance.now() + READY_TIMEOUT_MS;
-  while ((await statusOf("screened", { from: 1, to: 2, amount: 1 }).catch(() => 0)) !== 200) {
+  while ((await statusOf(name, { from: 1, to: 2, amount: 1 }).catch(() => 0)) !== 200) {
     if (performance.now() > deadline) throw new Error("the regulator did not come back");
     await setTimeout(200);
   }
@@ -113,7 +117,7 @@ async function regulatorPid(name) {
 }
 
 /**
- * CPU microseconds per request of the plain and the screened regulator.
+ * The answered requests and the CPU microseconds per request, of the plain and of the screened regulator.
  * @param {number[]} pids @param {string} workload @param {number} durationSeconds
  */
 const loadBoth = (pids, workload, durationSeconds) =>
@@ -123,21 +127,26 @@ const loadBoth = (pids, workload, durationSeconds) =>
       const cpu = () => cpuMicroseconds(pids[index] ?? 0) ?? Number.NaN;
       const before = cpu();
       const { statuses, wrong } = await generators[name].run({ ...LOAD, url, key, workload, seconds: durationSeconds });
-      const perRequest = (cpu() - before) / (statuses["200"] ?? 0);
+      const requests = statuses["200"] ?? 0;
+      const perRequest = (cpu() - before) / requests;
       if (wrong.length > 0 || !Number.isFinite(perRequest))
         throw new Error(
           `${name}: ${workload} failed, ${JSON.stringify(statuses)}: ${wrong[0] ?? "the regulator exited"}`,
         );
-      return perRequest;
+      return { requests, perRequest };
     }),
   );
 
 /** @param {number[]} pids @param {string} workload */
 async function measure(pids, workload) {
-  await loadBoth(pids, workload, warmUp);
+  // By count, because a regulator compiles its code over its first thousands of requests, however slow the machine is.
+  for (let done = 0; done < warmUp; ) {
+    done += Math.min(...(await loadBoth(pids, workload, seconds)).map(({ requests }) => requests));
+    session.tell(`${workload}: warmed up with ${done} requests`);
+  }
   const points = [];
   for (let round = 1; round <= rounds; round++) {
-    const [plain = 0, screened = 0] = await loadBoth(pids, workload, seconds);
+    const [plain = 0, screened = 0] = (await loadBoth(pids, workload, seconds)).map(({ perRequest }) => perRequest);
     points.push({ plain, screened, ratio: Number((screened / plain).toFixed(3)) });
     session.tell(`${workload}, round ${round}: ${plain.toFixed(0)} µs plain, ${screened.toFixed(0)} µs screened`);
   }
@@ -149,7 +158,8 @@ async function measure(pids, workload) {
 try {
   await start("plain", "portBase");
   await start("screened", "peerPortBase");
-  await addScreening();
+  await addScreening("plain", 0, 0);
+  await addScreening("screened", rules, signatures);
   if (rules >= 2) await expectStopped("rule");
   if (signatures >= 1) await expectStopped("learned signature");
   const pids = await Promise.all(NAMES.map(regulatorPid));
