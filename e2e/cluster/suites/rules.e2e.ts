@@ -30,7 +30,7 @@ const enforced = check("a rule is backtested and enforced, and a retry still get
   await rule("add", "large", 'operation == "deposit" && input.amount > 5000', "--action", "reject");
   expect(await exitCodeOf("rule", "enforce", "large"), "not backtested").toBe(1);
   expect((await rule("backtest", "large")).verified).toMatchObject({
-    scanned: 2,
+    matched: 1,
     matches: [{ requestId: original.headers["redoubt-request-id"] }],
   });
   await rule("enforce", "large", "--reason", "no limit in the handler");
@@ -40,7 +40,10 @@ const enforced = check("a rule is backtested and enforced, and a retry still get
 });
 
 const imported = check("imported rules hold, isolate and limit requests", [enforced], async () => {
-  const on = (customer: number) => ({ expression: `input.customer == ${customer}`, mode: "enforce" });
+  const on = (customer: number) => ({
+    expression: `operation == "deposit" && input.customer == ${customer}`,
+    mode: "enforce",
+  });
   const rules = [
     { ...on(2), name: "held", action: "hold" },
     { ...on(3), name: "lane", action: "suspect" },
