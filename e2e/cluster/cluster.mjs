@@ -1,5 +1,5 @@
 /** Starts, inspects and stops the cluster under test, and kills its processes. */
-import { readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { redoubt, redoubtJson, until } from "./place.mjs";
 
@@ -15,7 +15,10 @@ const STOP_LIMIT_MS = 60_000;
  * @param {string[]} [flags]
  */
 export async function start(place, flags = []) {
-  const args = ["up", "--detach", "--port-base", String(place.portBase), ...flags];
+  // Many tests send variants of one attack, and need each to be executed and attributed.
+  const isChosen = existsSync(join(place.data, "cluster.json")) || flags.join().includes("exactSignaturesOnly");
+  const exactOnly = isChosen ? [] : ["--setting", "exactSignaturesOnly=1"];
+  const args = ["up", "--detach", "--port-base", String(place.portBase), ...exactOnly, ...flags];
   const { value, seconds } = await redoubtJson(place, args, { limitMs: START_LIMIT_MS });
   return { started: value, seconds };
 }

@@ -166,6 +166,11 @@ export const usualParts = [
 export const furtherParts = [
   { name: "health", limitMs: 7 * minuteMs, run: clusterTests("e2e/cluster/suites/health.e2e.ts", "health") },
   { name: "rules", limitMs: 5 * minuteMs, run: clusterTests("e2e/cluster/suites/rules.e2e.ts", "rules") },
+  {
+    name: "signatures",
+    limitMs: 6 * minuteMs,
+    run: clusterTests("e2e/cluster/suites/signatures.e2e.ts", "signatures"),
+  },
   { name: "unit-more", limitMs: 20 * minuteMs, run: (limitMs) => runLongUnitTests(SLOW_UNIT_TESTS, limitMs) },
   { name: "replay", limitMs: 5 * minuteMs, run: clusterTests("e2e/cluster/suites/replay.e2e.mjs", "replay") },
   { name: "basic", limitMs: 4 * minuteMs, run: clusterTests("e2e/cluster/suites/basic.e2e.mjs", "basic") },
@@ -213,6 +218,7 @@ export const furtherParts = [
     limitMs: 6 * minuteMs,
     run: clusterTests("e2e/cluster/suites/convictions.e2e.mjs", "convictions"),
   },
+  { name: "learning", limitMs: 15 * minuteMs, run: clusterProgram("bench/learning/run.mjs", "learning", ["--flood"]) },
   { name: "package-git", limitMs: 12 * minuteMs, run: packageOnce({ E2E_FROM_GIT: "yes" }) },
   { name: "package-node-22", limitMs: 6 * minuteMs, run: packageOnce({ E2E_NODE: "22" }) },
   { name: "package-node-24", limitMs: 6 * minuteMs, run: packageOnce({ E2E_NODE: "24" }) },

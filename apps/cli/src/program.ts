@@ -25,6 +25,7 @@ import { registerRecords } from "./commands/records/records.ts";
 import { registerRejuvenate } from "./commands/cluster/rejuvenate.ts";
 import { registerRule } from "./commands/security/rule.ts";
 import { registerServer } from "./commands/cluster/server.ts";
+import { registerSignatures } from "./commands/security/signatures.ts";
 import { registerSimulate } from "./commands/tools/simulate.ts";
 import { registerState } from "./commands/records/state.ts";
 import { registerStatus } from "./commands/cluster/status.ts";
@@ -51,6 +52,7 @@ export function buildProgram(): Command {
     registerEffects,
     registerClients,
     registerQuarantine,
+    registerSignatures,
     registerHosts,
     registerRule,
     registerPeople,
@@ -74,6 +76,7 @@ export function buildProgram(): Command {
     register(program);
   inheritSettings(program);
   allowWords(program, "hosts", "list");
+  allowWords(program, "signatures", "list");
   checkRequestIds(program);
   return program;
 }

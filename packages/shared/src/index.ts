@@ -21,6 +21,7 @@ export * from "./messages/acceptance-test-server.ts";
 export * from "./messages/configuration-manager.ts";
 export * from "./messages/dry-run.ts";
 export * from "./messages/execution-server.ts";
+export * from "./messages/learning.ts";
 export * from "./messages/review.ts";
 export * from "./messages/rules.ts";
 export * from "./messages/state-master.ts";

@@ -5,7 +5,8 @@
  *
  * Two operations are attacks: "plunder" makes any execution server produce a wrong state (a malformed request), and
  * "crash" kills the worker that runs it. A world's script may open further accounts, once each. A "bet" is a deposit
- * whose acceptance test is wrong for every other balance, so it may fail at first and pass later.
+ * whose acceptance test is wrong for every other balance, so it may fail at first and pass later. A "pay" is
+ * a deposit with three rules that its handler ignores: one about the amount, one about the caller, one about the account.
  */
 import { type ApplicationPort, GENESIS_OPERATION, type Hasher, objectClusterOf } from "@redoubt/protocol";
 import { fail, ok } from "@redoubt/shared";
@@ -40,13 +41,13 @@ export interface BankReply {
 export const FIRST_VERSION = "bank";
 export const SECOND_VERSION = "bank-2";
 
-export type BankOperation = "transfer" | "deposit" | "read" | "open" | "plunder" | "crash" | "bet";
+export type BankOperation = "transfer" | "deposit" | "read" | "open" | "plunder" | "crash" | "bet" | "pay";
 
 /** Operations that are held when quarantined, in worlds that hold requests. */
 export const isHeld = (operation: string): boolean => operation === "plunder" || operation === "bet";
 
 /** Operations that add their amount to one account. */
-export const isDeposit = (operation: string): boolean => operation === "deposit" || operation === "bet";
+export const isDeposit = (operation: string): boolean => ["deposit", "bet", "pay"].includes(operation);
 
 export const accountName = (account: number): string => `account/${account}`;
 
@@ -107,6 +108,7 @@ export function execute(
       return { reply, writes: [write(input.account, 0)] };
     case "deposit":
     case "bet":
+    case "pay":
       return { reply, writes: [write(input.account, amount)] };
     case "plunder":
       return { reply, writes: [write(input.account, 1_000_000)] };
@@ -117,6 +119,7 @@ export function execute(
 
 export interface AcceptanceRecord {
   readonly version: string;
+  readonly principal?: string;
   readonly operation: string;
   readonly input: BankInput;
   readonly reads: ReadonlyMap<string, Account | null>;
@@ -132,12 +135,34 @@ export function acceptanceFailure(record: AcceptanceRecord): string | undefined 
     const before = record.reads.get(accountName(record.input.account ?? 0))?.balance ?? 0;
     if (before % 2 !== 0) return "even";
   }
+  const broken = record.operation === "pay" ? brokenRuleOfPayment(record) : undefined;
+  if (broken) return broken;
   const expected = execute(record.operation, record.input, record.reads, record.version);
   if (record.reply.status !== expected.reply.status) return "reply-status";
   if (stable(record.reply.body) !== stable(expected.reply.body)) return "reply-body";
   const after = record.writes.map(({ object, after: value }) => ({ object, value }));
   if (stable(sorted(after)) !== stable(sorted(expected.writes))) return "state-change";
   return undefined;
+}
+
+/** The only account that accepts negative payments. */
+export const REFUND_ACCOUNT = 10;
+/** Only honest clients may pay more. */
+export const CALLER_LIMIT = 500;
+/** An account whose stamp begins with this accepts only small payments. */
+export const POISON = "poison-";
+
+function brokenRuleOfPayment({ input: { account = 0, amount = 0 }, principal = "", reads }: AcceptanceRecord) {
+  if (amount < 0 && account !== REFUND_ACCOUNT) return "not-negative";
+  if (amount > CALLER_LIMIT && !principal.startsWith("honest")) return "caller-limit";
+  return amount > 100 && reads.get(accountName(account))?.stamp.startsWith(POISON) ? "account-limit" : undefined;
+}
+
+/** The contract of "pay", without which the learner would remove every field. */
+export function paymentProblems(inputText: string): { field: string; expected: string }[] {
+  const { account, amount, stamp } = JSON.parse(inputText) as Partial<BankInput>;
+  const isValid = Number.isInteger(account) && Number.isInteger(amount) && typeof stamp === "string";
+  return isValid ? [] : [{ field: "", expected: "an account, a whole amount and a stamp" }];
 }
 
 const sorted = <Item extends { object: string }>(items: readonly Item[]): Item[] =>

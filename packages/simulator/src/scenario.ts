@@ -14,6 +14,7 @@ import { checkBoard } from "./checkers/board.ts";
 import { checkC2 } from "./checkers/replicas/c2.ts";
 import { checkClosings } from "./checkers/masters/closings.ts";
 import { checkEpochExclusion } from "./checkers/masters/epoch-exclusion.ts";
+import { checkLearning } from "./checkers/clients/learning.ts";
 import { checkLeases } from "./checkers/masters/leases.ts";
 import { checkLinearizability } from "./checkers/clients/linearizability.ts";
 import { checkLiveness } from "./checkers/clients/liveness.ts";
@@ -96,6 +97,7 @@ const CHECKERS: readonly Checker[] = [
   checkOneEffect,
   checkLinearizability,
   checkAccusations,
+  checkLearning,
 ];
 
 /**

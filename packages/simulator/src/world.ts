@@ -30,6 +30,7 @@ import { type ExecuteEffect, runExecution, runTest } from "./cluster/workers.ts"
 import { FaultInjector } from "./faults/fault-injector.ts";
 import { Intruders } from "./faults/intruders.ts";
 import { HolderWatch } from "./observation/holder-watch.ts";
+import { LearningWatch } from "./observation/learning-watch.ts";
 import type { ClientOperation, Observation, StoredChange } from "./observation/observation.ts";
 import { QuarantineWatch } from "./observation/quarantine-watch.ts";
 import { Witness } from "./observation/witness.ts";
@@ -59,6 +60,7 @@ export class World {
   readonly #witness: Witness;
   readonly #databases: MasterDatabases;
   readonly #quarantines = new QuarantineWatch();
+  readonly #learning = new LearningWatch();
   readonly #failover: RegulatorFailover;
   readonly #waiting = new Map<string, SimulatedClient>();
   readonly #holders = new HolderWatch((kind) => this.#count(kind));
@@ -88,6 +90,7 @@ export class World {
       versionChosen: () => this.#count("versionsChosen"),
       fact: (fact) => {
         this.#count(`fact:${fact.kind}`);
+        this.#learning.hear(fact, this.time.now);
         if ("server" in fact && this.#intruders.isInnocent(fact.server)) this.#witness.toldOfInnocent(fact);
       },
       releases: (requestId) => {
@@ -171,6 +174,7 @@ export class World {
       releases: this.#witness.releases,
       rejections: this.#witness.rejections,
       closings: this.#witness.closings,
+      learning: this.#learning,
       accusations: this.#witness.accusations,
       snapshots: this.#witness.snapshots,
       lostDisks: this.#witness.lostDisks,
@@ -277,6 +281,7 @@ export class World {
       case "execute": {
         const execute = effect as ExecuteEffect;
         this.#quarantines.executed(execute.requestId, this.time.now);
+        if (!execute.disposable) this.#learning.inSharedWorker.add(execute.requestId);
         const { server } = from;
         const startMs = execute.disposable ? (this.#plan.disposableStartMs ?? 0) : 0;
         reply(

@@ -56,6 +56,11 @@ export const SETTINGS = {
     fallback: /blockMs \?\? ([A-Z_]+)/,
     meaning: "How long the sender of a quarantined request is blocked. 0 blocks it until an operator lifts the block.",
   },
+  exactSignaturesOnly: {
+    unit: "0 or 1",
+    fallback: /exactSignaturesOnly \?\? (\d+)/,
+    meaning: "With 1, the regulator keeps only the exact input of an attack, and learns no patterns.",
+  },
 };
 
 /** @typedef {Record<string, [fallback: string, meaning: string]>} Variables */

@@ -8,6 +8,7 @@ import { LIMITS } from "@redoubt/shared";
 import { createHasher } from "../runtime/hasher.ts";
 import { createApplicationPort } from "./application-port.ts";
 import type { LoadedApplication } from "./load-application.ts";
+import { fieldsOf } from "./operation-fields.ts";
 import { openApiOf } from "./openapi.ts";
 import { RouteTable } from "./routes/route-table.ts";
 import { schemaCompiler } from "./schema-validators.ts";
@@ -31,9 +32,16 @@ export function serveContract(application: Omit<LoadedApplication, "directory">,
     Object.entries(contract.operations).map(([name, operation]): [string, RegulatedOperation] => {
       const { allow, onQuarantine, holdMs, cpuMs } = operation;
       const hold = onQuarantine === "hold" ? { holdMs: holdMs ?? LIMITS.defaultHoldMs } : {};
+      const fields = fieldsOf(contract, operation);
       return [
         name,
-        { allow, hasSecrets: operation.secrets !== undefined, ...hold, ...(cpuMs === undefined ? {} : { cpuMs }) },
+        {
+          allow,
+          ...fields,
+          hasSecrets: operation.secrets !== undefined,
+          ...hold,
+          ...(cpuMs === undefined ? {} : { cpuMs }),
+        },
       ];
     }),
   );

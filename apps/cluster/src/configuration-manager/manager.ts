@@ -61,6 +61,7 @@ import { Detectors } from "./quarantine/detectors.ts";
 import { factIntakeOf, twoPersonReasons } from "./quarantine/fact-intake-wiring.ts";
 import type { FactIntake } from "./quarantine/facts.ts";
 import { Isolation } from "./quarantine/isolation.ts";
+import { Signatures } from "./quarantine/signatures.ts";
 import { isDatabase, WorkerAttempts } from "./quarantine/worker-attempts.ts";
 import { Rules } from "./screening/rules.ts";
 import type { ManagerDatabase } from "./storage/database.ts";
@@ -98,6 +99,7 @@ export class Manager {
   readonly applications: ApplicationVersions;
   readonly clients: Clients;
   readonly blocks: Blocks;
+  readonly signatures: Signatures;
   readonly rules: Rules;
   readonly alerts: Alerts;
   readonly consoleAddress: ConsoleAddress;
@@ -129,7 +131,6 @@ export class Manager {
     this.cluster = cluster;
     this.database = database;
     const { layout, environment, log } = server;
-    const ports = portsOf(cluster.portBase);
     this.contract = loadApplication(join(layout.applications, cluster.application)).contract;
     this.#memory = new MemoryFile(layout.managerMemory(cluster.nodes[0]?.name ?? environment.node));
     const memory = this.#memory;
@@ -180,10 +181,11 @@ export class Manager {
     this.applications = new ApplicationVersions({ ...common, folder: layout.applications, regulator });
     this.blocks = new Blocks({ database, regulator, exemptAddresses: neverBlocked(cluster) });
     this.rules = new Rules(this);
+    this.signatures = new Signatures(this);
     this.clients = new Clients(database, regulator, this.blocks, server);
     this.consoleAddress = new ConsoleAddress({
       database,
-      localUrl: `http://127.0.0.1:${ports.console}`,
+      localUrl: `http://127.0.0.1:${portsOf(cluster.portBase).console}`,
       file: layout.consoleUrl,
       clientProxies: cluster.door?.trustedProxies ?? [],
     });
@@ -230,20 +232,9 @@ export class Manager {
     this.server.onStop(async () => {
       endBeat();
       clearInterval(housekeeping);
-      for (const part of [
-        this.registry,
-        this.regulator,
-        this.holders,
-        this.traffic,
-        this.degrees,
-        this.advice,
-        this.rejuvenation,
-        this.drills,
-        this.effects,
-        this.monitoring,
-        this.storedData,
-      ])
-        part.close();
+      const { registry, regulator, holders, traffic, degrees, advice, rejuvenation, drills, effects } = this;
+      const parts = [registry, regulator, holders, traffic, degrees, advice, rejuvenation, drills, effects];
+      for (const part of [...parts, this.monitoring, this.storedData]) part.close();
       this.#memory.write();
       await this.alerts.close();
     });
@@ -258,6 +249,7 @@ export class Manager {
     this.applications.open(opening);
     this.effects.open();
     this.blocks.open(opening);
+    this.signatures.open(opening);
     this.rules.open(opening);
     this.clients.open(opening);
     this.feed.open(opening);
@@ -341,6 +333,9 @@ export class Manager {
         return;
       case "replayResult":
         this.regulator.replays.answer(received.query, received.outcome);
+        return;
+      case "signatureAnswer":
+        this.signatures.take(received);
         return;
       case "applicationStatus":
         this.applications.take(received);

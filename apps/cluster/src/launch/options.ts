@@ -21,6 +21,7 @@ const SETTINGS = [
   "metadataRetentionMs",
   "rejuvenationMs",
   "blockMs",
+  "exactSignaturesOnly",
 ] as const;
 /** Masters' clocks may differ by this much, so slot times are no more accurate than this. */
 const METADATA_RETENTION_MS_MIN = 60_000;

@@ -39,6 +39,7 @@ export const touchedBy: Record<FeedEventKind, readonly Subject[]> = {
   "epoch.opened": ["state", "masters"],
   "request.rejected": [],
   "signature.learned": ["signatures"],
+  "signature.changed": ["signatures"],
   "application.changed": ["applications", "cluster"],
   "breaker.changed": ["applications", "incidents"],
   "alert.delivery": ["subscriptions"],

@@ -84,10 +84,11 @@ export function outcomeOfFact(fact: RegulatorFact, surroundings: FactSurrounding
     case "blockWithheld": {
       const host = nameText(fact.address);
       const client = fact.principal === undefined ? null : nameText(fact.principal);
-      const cause =
+      const exemption =
         client === null
           ? "the address is exempt: a node, this machine, or on the allow list"
           : "the client is on the allow list";
+      const cause = fact.isPaused ? "automatic blocking is paused" : exemption;
       return {
         events: [{ kind: "block.withheld", severity: "notice", host, client, requestId: fact.requestId, cause }],
       };
@@ -119,6 +120,8 @@ export function outcomeOfFact(fact: RegulatorFact, surroundings: FactSurrounding
           },
         ],
       };
+    case "signatureChanged":
+      return { events: [signatureChanged(fact)] };
     case "breakerTripped":
       return breakerTripped(fact);
     case "breakerClosed":
@@ -145,6 +148,12 @@ export function outcomeOfFact(fact: RegulatorFact, surroundings: FactSurrounding
     case "quarantineChanged":
       return { events: [] };
   }
+}
+
+function signatureChanged(fact: Extract<RegulatorFact, { kind: "signatureChanged" }>): FeedFact {
+  const { signature, operation, requestId, change, text } = fact;
+  const names = { signatureId: nameText(signature), operation: nameText(operation) };
+  return { kind: "signature.changed", severity: "notice", ...names, requestId, change, cause: sentenceText(text) };
 }
 
 function quarantined(

@@ -12,6 +12,13 @@
 import { assert, ByteReader, ByteWriter, type LoggedInput } from "@redoubt/shared";
 import type { Checkpoint, RecordNumber } from "../core.ts";
 import { restoreConfiguration } from "./commands.ts";
+import {
+  restoreLearning,
+  type SavedLessons,
+  type SavedObservations,
+  saveLessons,
+  saveObservations,
+} from "./learning/index.ts";
 import { exportAssignments, restoreAssignments } from "./leases/index.ts";
 import type { HeldEntry } from "./logs/index.ts";
 import { applyRecord, recoverRequest } from "./recovery.ts";
@@ -33,6 +40,7 @@ interface SmallState {
   readonly unqualified: ReturnType<RegulatorState["logs"]["exportInvalid"]>;
   /** Absent in checkpoints that predate held requests. */
   readonly held?: readonly HeldEntry[];
+  readonly learning?: SavedLessons;
 }
 
 /**
@@ -47,6 +55,7 @@ interface CarefulState {
   readonly recognised: readonly string[];
   /** Absent in checkpoints of earlier versions. */
   readonly assignments?: ReturnType<typeof exportAssignments>;
+  readonly learning?: SavedObservations;
   readonly inputs?: readonly LoggedInput[];
 }
 
@@ -70,6 +79,7 @@ export function takeCheckpoint(regulator: RegulatorState): Checkpoint {
     facts: facts.export(),
     unqualified: logs.exportInvalid(),
     held: logs.held.all(),
+    learning: saveLessons(regulator.learning),
   };
   const writer = new ByteWriter(64 * 1024 + Math.ceil(logs.verifiedBytes * 1.125))
     .text(FORMAT)
@@ -88,6 +98,7 @@ export function takeCheckpoint(regulator: RegulatorState): Checkpoint {
     circuits: regulator.attribution.breaker.export(),
     recognised: [...regulator.attribution.recognised],
     assignments: exportAssignments(regulator),
+    learning: saveObservations(regulator.learning),
     inputs: logs.inputs.export(),
   };
   const memory = new ByteWriter(64 * 1024).text(JSON.stringify(careful));
@@ -136,6 +147,7 @@ export function restoreCheckpoint(
   for (const client of careful.recognised) regulator.attribution.recognised.add(client);
   restoreAssignments(regulator, careful.assignments ?? []);
   logs.inputs.restore(careful.inputs ?? []);
+  restoreLearning(regulator.learning, small.learning, careful.learning);
   logs.seen.restore(carefulReader);
   carefulReader.end();
   regulator.records = through;

@@ -25,6 +25,7 @@ import {
   unblock,
 } from "./attribution/index.ts";
 import { append, publish, sendTo } from "./context.ts";
+import { considerLearning, withdrawLessons } from "./learning/index.ts";
 import { findAccess, reviewPlacement, sendTicketKeys } from "./leases/index.ts";
 import { dispatchWaiting, endHold, makePending, readmit, startRequest } from "./lifecycle/index.ts";
 import { type MalformedEntry, reportEvent } from "./logs/index.ts";
@@ -136,8 +137,12 @@ function carryOut(regulator: RegulatorState, { kind }: ReviewDecision, plan: Rev
   for (const [index, { requestId, clientId }] of requests.entries()) {
     const signatures = index === 0 ? plan.revoked.map(({ signature }) => signature) : [];
     if (kind === "release") reportEvent(regulator, { kind: "requestExonerated", requestId, clientId, signatures });
+    if (kind === "release") withdrawLessons(regulator, requestId);
     review(regulator, requestId, STATE_AFTER[kind], order);
   }
+  for (const entry of plan.entries)
+    if (kind === "confirm" || (kind === "reopen" && entry.review === "released" && entry.blamed))
+      considerLearning(regulator, entry);
   // A released request runs under its own ID, so it runs at most once even if the command is repeated.
   for (const held of plan.readmitted) readmit(regulator, held);
   for (const held of plan.rejected) endHold(regulator, held);

@@ -13,11 +13,12 @@
  * Input: client requests, answers from replicas and testers, the masters' decisions and the manager's commands. Output:
  * replies, dispatches, discarded servers, events, and journal records from which all of this is recovered.
  *
- * Each of five folders owns one part of the state. It imports only folders lower in this list, and its `state.ts`
+ * Each of six folders owns one part of the state. It imports only folders lower in this list, and its `state.ts`
  * declares which other parts it needs.
  *
  *   admission    refuses a request, replays a known reply, or admits a new request
  *   lifecycle    takes one request through L3, from admission to reply
+ *   learning     turns attacks into signatures that match their variants, and runs the suspect lane for them
  *   attribution  finds out who caused a failure: a server, the request, the application or nobody
  *   leases       tracks who holds which object clusters, in which epoch, with which replicas
  *   logs         keeps L1, L2, L3, request traces and the event outbox
@@ -30,6 +31,7 @@ export { RuleMatcher } from "./admission/index.ts";
 export { BREAKER_OPEN_MS, BREAKER_PRINCIPALS } from "./attribution/index.ts";
 export { decideFailover, type FailoverDecision, LogCopy, LogFeed, type LogSource } from "./backup/index.ts";
 export { isSameState as isSameRegulatorState } from "./checkpoint.ts";
+export { describePattern, matchesPattern, quotesValue, SignatureIndex } from "./learning/index.ts";
 export { describeProblems, PROBLEM_TYPE_BASE, problemResponse } from "./problems.ts";
 export { createTrafficRegulator } from "./regulator.ts";
 export * from "./rule-language.ts";

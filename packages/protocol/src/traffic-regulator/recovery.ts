@@ -10,6 +10,7 @@ import { GENESIS_OPERATION } from "../application-port.ts";
 import type { DamagedRecord } from "../core.ts";
 import { applicationOf, noteRecovered, restoreVersions } from "./attribution/index.ts";
 import { rememberCommand, restoreConfiguration } from "./commands.ts";
+import { applyLearningChange, noteVerified } from "./learning/index.ts";
 import { assign, findAccess, forgetAmbiguous } from "./leases/index.ts";
 import { enter, makePending } from "./lifecycle/index.ts";
 import { note, type PendingRequest } from "./logs/index.ts";
@@ -63,6 +64,7 @@ export function applyRecord(regulator: RegulatorState, record: RegulatorRecord):
       if (!request.internal && !isEndUser(request.record.clientId))
         regulator.attribution.inGoodStanding.add(request.record.clientId);
       regulator.attribution.versions.done.add(request.record, record.status);
+      noteVerified(regulator, request.record, record.status);
       logs.verify(record);
       return;
     }
@@ -87,6 +89,9 @@ export function applyRecord(regulator: RegulatorState, record: RegulatorRecord):
     }
     case "signatureRevoked":
       quarantine.revoke(record.signature);
+      return;
+    case "learning":
+      applyLearningChange(regulator.learning, record.change);
       return;
     case "reviewed":
       logs.review(record.requestId, record.state);

@@ -27,6 +27,7 @@ import {
 import { restoreCheckpoint, takeCheckpoint } from "./checkpoint.ts";
 import { onConfiguration, onQuarantineOrder, onReadLog, restoreConfiguration } from "./commands.ts";
 import { append, sendTo } from "./context.ts";
+import { advanceLearning, onSignatureQuestion } from "./learning/index.ts";
 import { noteHeard, onKeyAsked, sendEpochChanges } from "./leases/index.ts";
 import {
   chooseHolder,
@@ -80,6 +81,7 @@ export function createTrafficRegulator(
     runMaintenance(regulator);
     advanceDryRuns(regulator);
     judgeAll(regulator);
+    advanceLearning(regulator);
     flush(regulator);
     return regulator.step.effects;
   };
@@ -93,6 +95,7 @@ export function createTrafficRegulator(
       return Math.min(
         regulator.attribution.audits.wakeAt,
         regulator.attribution.inquiries.wakeAt,
+        regulator.learning.wakeAt,
         regulator.attribution.dryRuns.wakeAt,
         regulator.lifecycle.maintenanceAt,
         regulator.lifecycle.deadlines.next ?? Number.POSITIVE_INFINITY,
@@ -260,6 +263,7 @@ function routeMessage(
       if (message.kind === "regulatorConfiguration") onConfiguration(regulator, message);
       else if (message.kind === "serverGone") onServerGone(regulator, message);
       else if (message.kind === "quarantineOrder") onQuarantineOrder(regulator, from.server, message);
+      else if (message.kind === "signatureQuestion") onSignatureQuestion(regulator, from.server, message);
       else if (message.kind === "readLog") onReadLog(regulator, from.server, message);
       else if (message.kind === "replayRequest") onReplayRequest(regulator, from.server, message);
       else if (message.kind === "factsAcknowledged" && regulator.logs.facts.acknowledge(message.through))

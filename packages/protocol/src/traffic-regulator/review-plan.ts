@@ -44,6 +44,8 @@ export interface ReviewPlan {
   readonly unblocks: Unblock[];
   readonly learned: MalformedSignature[];
   readonly revoked: MalformedSignature[];
+  /** IDs of learned signatures. */
+  readonly withdrawn: string[];
   readonly readmitted: HeldEntry[];
   readonly rejected: HeldEntry[];
   readonly reruns: { readonly entry: MalformedEntry; readonly runsAs: RequestId }[];
@@ -60,6 +62,7 @@ export function planReview(regulator: RegulatorState, decision: ReviewDecision):
     unblocks: [],
     learned: [],
     revoked: [],
+    withdrawn: [],
     readmitted: [],
     rejected: [],
     reruns: [],
@@ -98,6 +101,8 @@ function planRelease(regulator: RegulatorState, plan: ReviewPlan, rerun: boolean
   const { logs } = regulator;
   const { quarantine } = regulator.attribution;
   const lifted = new Set([...plan.entries.map(({ requestId }) => requestId), ...plan.evicted]);
+  for (const { id, requestId } of regulator.learning.signatures.all())
+    if (lifted.has(requestId)) plan.withdrawn.push(id);
   const signatures = distinctPayloads([
     ...plan.entries.flatMap((entry) => quarantine.match(entry) ?? []),
     ...plan.evicted.flatMap((requestId) => quarantine.signaturesOf(requestId)),
@@ -131,7 +136,7 @@ function planReopen(regulator: RegulatorState, plan: ReviewPlan): void {
   const blamed = plan.entries.filter((entry) => entry.review === "released" && entry.blamed && !entry.spared);
   planSanctions(regulator, plan, blamed);
   for (const other of othersWith(regulator, plan, plan.learned))
-    if (other.signature !== undefined && other.review === "new") planBlock(regulator, plan, other);
+    if (other.signature !== undefined && other.review === "new" && !other.spared) planBlock(regulator, plan, other);
 }
 
 function planSanctions(regulator: RegulatorState, plan: ReviewPlan, entries: readonly MalformedEntry[]): void {
@@ -196,6 +201,7 @@ export function effectsOf(regulator: RegulatorState, plan: ReviewPlan): ReviewEf
   return {
     ...effects,
     previewId: digestText(regulator.dependencies.hasher, "review", JSON.stringify(effects)),
+    ...(plan.withdrawn.length > 0 ? { withdrawn: plan.withdrawn } : {}),
     senders: senders.slice(0, SENDERS_LISTED_MAX),
     moreSenders: Math.max(0, senders.length - SENDERS_LISTED_MAX),
   };

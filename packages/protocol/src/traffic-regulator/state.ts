@@ -5,6 +5,7 @@ import { Applications } from "../applications.ts";
 import { type AdmissionState, createAdmissionState } from "./admission/index.ts";
 import { type AttributionState, createAttributionState } from "./attribution/index.ts";
 import type { BaseContext, Settings } from "./context.ts";
+import { createLearningState, type LearningState, withdrawLessons } from "./learning/index.ts";
 import { createLeasesState, type LeasesState } from "./leases/index.ts";
 import {
   advance,
@@ -22,6 +23,7 @@ import type { TrafficRegulatorConfiguration, TrafficRegulatorDependencies } from
 export interface RegulatorState extends BaseContext {
   readonly admission: AdmissionState;
   readonly lifecycle: LifecycleState;
+  readonly learning: LearningState;
   readonly attribution: AttributionState;
   readonly leases: LeasesState;
   readonly logs: RequestLogs;
@@ -73,7 +75,9 @@ export function createRegulatorState(
       advance: (request, event) => advance(regulator, request, event),
       wait: (request) => enterWaiting(regulator, request),
       dispatchWaiting: () => dispatchWaiting(regulator),
+      exonerated: (requestId) => withdrawLessons(regulator, requestId),
     }),
+    learning: createLearningState(),
     lifecycle: createLifecycleState(new KeyQuota(settings.windowMs, requestsMax)),
     admission: createAdmissionState(
       createLifecycleEntry(() => regulator),

@@ -5,6 +5,8 @@
 import type {
   Digest,
   Epoch,
+  LearnedSignature,
+  LearningReport,
   NumberedFact,
   ObjectClusterNumber,
   ProcessorReading,
@@ -13,7 +15,9 @@ import type {
   RegulatorFact,
   RequestId,
   ServerName,
+  SignatureHits,
   Slot,
+  StoredField,
   ToTrafficRegulator,
 } from "@redoubt/shared";
 import type { ApplicationLoadedInput, ApplicationPort } from "../application-port.ts";
@@ -176,6 +180,8 @@ export interface QuarantinedRecord {
   readonly blamed: boolean;
   /** Rejected without a block or signature, because only timeouts or a screening rule speak against it. */
   readonly spared?: true;
+  /** The learned signature in whose suspect lane it failed. Such a request is spared too. */
+  readonly lane?: string;
   /** Confirmed on distinct processes: it exceeded a limit, or its handler threw. No signature is learned from it. */
   readonly failure?: "oversize" | "thrown";
   readonly at: number;
@@ -223,6 +229,12 @@ export interface Circuit extends CircuitName {
   readonly withheld: number;
 }
 
+export type LearningChange =
+  | { readonly kind: "put"; readonly signature: LearnedSignature }
+  | { readonly kind: "remove"; readonly id: string }
+  | { readonly kind: "hits"; readonly counts: readonly (readonly [id: string, hits: SignatureHits])[] }
+  | { readonly kind: "report"; readonly report: LearningReport };
+
 /** Journal records. Replaying them in order rebuilds the regulator's state. */
 export type RegulatorRecord =
   | AdmittedRecord
@@ -263,6 +275,7 @@ export type RegulatorRecord =
       readonly requestId: RequestId;
     }
   | { readonly kind: "signatureRevoked"; readonly signature: string }
+  | { readonly kind: "learning"; readonly change: LearningChange }
   | {
       readonly kind: "reviewed";
       readonly requestId: RequestId;
@@ -297,6 +310,10 @@ export interface RegulatedOperation {
   readonly cpuMs?: number;
   /** Its input has secret fields, which the driver replaces. */
   readonly hasSecrets?: boolean;
+  /** The field names that its input schema declares, at any depth. */
+  readonly fields?: readonly string[];
+  /** The plain fields of the objects that it may write. */
+  readonly storedFields?: readonly StoredField[];
 }
 
 /** The application as the regulator sees it. */

@@ -225,6 +225,14 @@ export const feedEventSchema = z.discriminatedUnion("kind", [
     requestId: hash,
     summary: sentence,
   }),
+  /** A learned signature was added or changed its mode, or any signature was removed. */
+  event("signature.changed", {
+    signatureId: name,
+    operation: name,
+    requestId: hash,
+    change: z.enum(["learned", "changed", "removed"]),
+    cause: sentence,
+  }),
   /** Another application version now admits requests, or a version has passed its canary period. */
   event("application.changed", {
     hash,

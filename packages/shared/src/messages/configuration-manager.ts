@@ -4,6 +4,7 @@ import type { VersionReference } from "../change.ts";
 import type { Digest, Epoch, RequestId, ServerName, Slot } from "../ids.ts";
 import type { MisbehaviourAct } from "../events/misbehaviour.ts";
 import type { DryRunOutcome } from "./dry-run.ts";
+import type { SignatureAnswerMessage, SignatureChangedFact } from "./learning.ts";
 import type { ReviewEffects } from "./review.ts";
 import type { InputPage, RuleCounts } from "./rules.ts";
 import type { DamageEvent } from "./state-master.ts";
@@ -69,6 +70,8 @@ export type RegulatorFact =
       readonly address: string;
       /** The client is on the allow list; absent: the address is exempt. */
       readonly principal?: string;
+      /** Neither is exempt, but an administrator has paused automatic blocking. */
+      readonly isPaused?: true;
       readonly requestId: RequestId;
       readonly reason: string;
     }
@@ -78,6 +81,7 @@ export type RegulatorFact =
       readonly requestId: RequestId;
       readonly operation: string;
     }
+  | SignatureChangedFact
   /** Shut this process down (or isolate it): the regulator gives it no more work (docs/PROTOCOL.md §6). */
   | {
       readonly kind: "discardServer";
@@ -206,6 +210,7 @@ export interface ChangeDescription {
 
 export type ToConfigurationManager =
   | RegulatorFactsMessage
+  | SignatureAnswerMessage
   | {
       readonly kind: "logPage";
       readonly query: string;

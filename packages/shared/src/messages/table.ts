@@ -42,6 +42,7 @@ export const MAY_SEND: Readonly<Record<string, Readonly<Partial<Record<Component
       "serverGone",
       "quarantineOrder",
       "readLog",
+      "signatureQuestion",
       "replayRequest",
       "factsAcknowledged",
     ],
@@ -59,7 +60,14 @@ export const MAY_SEND: Readonly<Record<string, Readonly<Partial<Record<Component
     "configuration-manager": ["claimPrimary", "follow", "metadataQuery", "changeMasters"],
   },
   "configuration-manager": {
-    "traffic-regulator": ["regulatorFacts", "logPage", "replayResult", "traffic", "applicationStatus"],
+    "traffic-regulator": [
+      "regulatorFacts",
+      "logPage",
+      "signatureAnswer",
+      "replayResult",
+      "traffic",
+      "applicationStatus",
+    ],
     "state-replica": ["objectDescription", "changesDescription"],
     "state-master": ["metadata", "stream", "storageEvents"],
   },

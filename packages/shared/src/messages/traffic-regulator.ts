@@ -4,6 +4,7 @@ import type { RequestOutcome } from "../decisions.ts";
 import type { Digest, Epoch, RequestId, ServerName } from "../ids.ts";
 import type { MisbehaviourAct } from "../events/misbehaviour.ts";
 import type { DryRunResult } from "./dry-run.ts";
+import type { DefenceSwitches, SignatureQuestionMessage } from "./learning.ts";
 import type { ReviewDecision } from "./review.ts";
 import type { ActiveRule } from "./rules.ts";
 import type { StreamMessage } from "./state-replica.ts";
@@ -186,6 +187,7 @@ export type RegulatorConfigurationMessage = {
   readonly rules?: readonly ActiveRule[];
   /** How long the sender of a quarantined request is blocked, milliseconds; 0: until somebody lifts it. */
   readonly blockMs?: number;
+  readonly switches?: DefenceSwitches;
   /** Defaults to the cluster's initial version. */
   readonly application?: ApplicationChoice;
   /** If absent, there is no canary period: senders are blamed for failures from the first request on. */
@@ -295,5 +297,6 @@ export type ToTrafficRegulator =
   | ServerGoneMessage
   | QuarantineOrderMessage
   | ReadLogMessage
+  | SignatureQuestionMessage
   | ReplayRequestMessage
   | FactsAcknowledgedMessage;

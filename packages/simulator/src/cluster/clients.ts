@@ -16,7 +16,12 @@ export interface ClientPlan {
   /** Mixed in among the honest operations, by a client whose name does not start with "honest". */
   readonly attacks: readonly BankOperation[];
   /** Its first requests, exactly as given; they count towards `operations`. */
-  readonly script?: readonly { readonly operation: string; readonly input: BankInput; readonly key: string }[];
+  readonly script?: readonly {
+    readonly operation: string;
+    readonly input: BankInput;
+    readonly key: string;
+    readonly notBeforeMs?: number;
+  }[];
 }
 
 export interface Response {
@@ -65,6 +70,11 @@ export class SimulatedClient {
 
   next(): void {
     if (this.#remaining === 0) return;
+    const waitMs = (this.#plan.script?.[this.history.length]?.notBeforeMs ?? 0) - this.#surroundings.now();
+    if (waitMs > 0) {
+      this.#surroundings.later(waitMs + 1, () => this.next());
+      return;
+    }
     this.#remaining -= 1;
     const id = this.#surroundings.nextId();
     const scripted = this.#plan.script?.[this.history.length];

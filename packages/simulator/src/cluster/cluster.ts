@@ -29,7 +29,7 @@ import {
   type RequestId,
   type ServerName,
 } from "@redoubt/shared";
-import { ACCOUNTS, accountName, bankPort, isHeld, SECOND_VERSION } from "../bank.ts";
+import { ACCOUNTS, accountName, bankPort, isHeld, paymentProblems, SECOND_VERSION } from "../bank.ts";
 import { boardGenesis, boardPort } from "../board/application.ts";
 import type { HostCore, HostPlan } from "../runtime/host.ts";
 import type { ManagerPlan } from "./manager.ts";
@@ -58,6 +58,8 @@ export interface ClusterShape {
   readonly changesVersions?: boolean;
   /** How long some operations are held when quarantined, in milliseconds. If absent, all are rejected. */
   readonly holdMs?: number;
+  /** The regulator generalises attacks. Otherwise it keeps only exact signatures. */
+  readonly learns?: boolean;
 }
 
 /** Infrequent, because scrubbing is expensive. Worlds with disk faults scrub more often. */
@@ -129,7 +131,7 @@ const regulate = (port: ApplicationPort, { holdMs, application }: ClusterShape):
     allow: application === "board" ? ["user"] : [],
     ...(holdMs !== undefined && isHeld(name) ? { holdMs } : {}),
   }),
-  validate: () => [],
+  validate: (operation, inputText) => (operation === "pay" ? paymentProblems(inputText) : []),
   hasUsers: application === "board",
   genesisObjects:
     application === "board" ? boardGenesis() : Array.from({ length: ACCOUNTS }, (_, account) => accountName(account)),
@@ -208,6 +210,7 @@ export function buildCluster(
       wantedMembers: shape.wantedMembers ?? shape.replicas,
       faultsTolerated: shape.faultsTolerated,
       profile: shape.profile,
+      learns: shape.learns === true,
       versions: [application, ...otherVersions].map(({ version }) => version),
       clients: clients.map((name) => ({ id: name, name, keyHash: credentialOf(name), roles: ["client"] })),
     },

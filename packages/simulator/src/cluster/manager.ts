@@ -38,6 +38,7 @@ export interface ManagerPlan {
   /** The application versions that alternate; the first is active initially. */
   readonly versions: readonly string[];
   readonly profile: "optimized" | "basic";
+  readonly learns?: boolean;
   readonly clients: readonly {
     readonly id: string;
     readonly name: string;
@@ -203,6 +204,7 @@ export class SimulatedManager {
       strictPaper: false,
       trial: { answers: 5, isDevelopment: false },
       exemptAddresses: [],
+      ...(this.#plan.learns ? { switches: { isLearningPaused: false, isBlockingPaused: false } } : {}),
       ...this.#choice,
     });
   }

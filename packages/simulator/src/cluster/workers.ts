@@ -70,6 +70,7 @@ export function runTest(effect: AcceptanceTestEffect): Verdict {
   try {
     const record: AcceptanceRecord = {
       version: effect.applicationVersion,
+      principal: effect.principal,
       operation: effect.operation,
       input: JSON.parse(effect.input) as BankInput,
       reads: new Map(effect.reads.map(({ object, bytes }) => [object, parse(bytes)])),

@@ -5,6 +5,7 @@
 import type { Hasher, VersionRow } from "@redoubt/protocol";
 import type { ChangeRecord, Digest, RegulatorFact, RequestId, ServerName, SlotDecisions } from "@redoubt/shared";
 import type { BankInput } from "../bank.ts";
+import type { LearningRecord } from "./learning-watch.ts";
 
 export interface ClientOperation {
   readonly id: number;
@@ -88,6 +89,7 @@ export interface Observation {
   readonly releases: readonly Release[];
   readonly rejections: readonly Rejection[];
   readonly closings: readonly Closing[];
+  readonly learning?: LearningRecord;
   readonly accusations?: readonly Accusation[];
   /** Earlier states of replicas' disks; the last one of each replica is its disk at the end. */
   readonly snapshots: readonly JournalSnapshot[];

@@ -16,6 +16,7 @@ import { forged } from "./attacks/forgers.ts";
 import { held } from "./attacks/held.ts";
 import { overtaken } from "./outages/overtaking.ts";
 import { plotted } from "./attacks/plot.ts";
+import { POISONING_WORLDS } from "./attacks/poisoning.ts";
 import { powerCuts } from "./outages/power-cuts.ts";
 import { refused } from "./refusals.ts";
 import { regroupings } from "./membership/regroupings.ts";
@@ -49,6 +50,7 @@ export const WORLDS: Readonly<Record<string, Alter>> = {
   held,
   overtaking: overtaken,
   plot: plotted,
+  ...POISONING_WORLDS,
   "power-cuts": powerCuts,
   refusals: refused,
   regroupings,

@@ -4,6 +4,7 @@ import type { Command } from "commander";
 import { administer } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
 import { print, printJson, printTable, state } from "../../output.ts";
+import { describePause } from "../security/signatures.ts";
 import { describeBackups } from "./backup.ts";
 import { type CommonOptions, withCommonOptions } from "../shared-options.ts";
 import { printHealth } from "./status-health.ts";
@@ -103,6 +104,7 @@ export function registerStatus(program: Command): void {
       print(`\ndatabases ${databases.join(", ")}: PostgreSQL ${version}, ${POSTGRES_SOURCES[source]} in ${programs}`);
     print(`\nL1 ${status.logs.L1}   L2 ${status.logs.L2}   L3 ${status.logs.L3}`);
     print(describeBackups(status.backup));
+    for (const pause of status.paused ?? []) print(describePause(pause));
     // A manager of an earlier version does not report it.
     if (status.health !== undefined) printHealth(status.health);
   });

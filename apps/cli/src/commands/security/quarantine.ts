@@ -1,4 +1,4 @@
-/** `redoubt quarantine` and `signatures`: review quarantined requests and list the signatures derived from them. */
+/** `redoubt quarantine`: review quarantined requests. */
 import { checkTitle } from "@redoubt/shared";
 import type { Command } from "commander";
 import { type Administration, administer } from "../../administration.ts";
@@ -22,7 +22,6 @@ export function registerQuarantine(program: Command): void {
   );
   registerDecision(quarantine, "confirm", "confirm the attack: block its sender and keep a signature of its payload");
   registerDecision(quarantine, "reopen", "undo a decision, so that the request can be reviewed again");
-  registerSignatures(program);
 }
 
 function registerList(quarantine: Command): void {
@@ -78,25 +77,6 @@ function registerShow(quarantine: Command): void {
       print(`shadow run: ${item.replay?.sentence ?? "not run"}`);
     },
   );
-}
-
-function registerSignatures(program: Command): void {
-  withCommonOptions(
-    program.command("signatures").description("list the signatures that block known malformed requests"),
-  ).action(async (options: CommonOptions) => {
-    const signatures = await administer(options.data, (administration) => administration.signatures.list.query());
-    if (options.json) return printJson(signatures);
-    printTable(
-      ["signature", "operation", "mode", "hits", "from request"],
-      signatures.map((entry) => [
-        entry.signatureId,
-        entry.operation,
-        entry.mode,
-        entry.hits,
-        shortened(entry.requestId),
-      ]),
-    );
-  });
 }
 
 function registerGroups(quarantine: Command): void {

@@ -28,6 +28,7 @@ export class ClusterView {
     const { cluster, registry, degrees, traffic } = this.#parts;
     const backup = this.#parts.storedData.backups.summary();
     const convictions = this.#parts.convictions.list().convictions.filter(({ endedAt }) => endedAt === null);
+    const paused = this.#parts.signatures.pauses;
     return {
       asOf: new Date().toISOString(),
       cluster: { name: cluster.name, profile: cluster.profile, startedAt: new Date(cluster.startedAt).toISOString() },
@@ -39,6 +40,7 @@ export class ClusterView {
       postgres: buildsInUse(this.#parts.server.layout.postgresInstances),
       ...((backup.lastGoodAt ?? backup.nextAt ?? backup.failure) !== null && { backup }),
       ...(convictions.length > 0 && { convictions }),
+      ...(paused.length > 0 && { paused }),
     };
   }
 

@@ -15,6 +15,7 @@ import type { RegulatorLink } from "../links/regulator-link.ts";
 import type { StateLink } from "../links/state-link.ts";
 import type { Membership } from "../membership/membership.ts";
 import type { Blocks } from "../quarantine/blocks.ts";
+import type { Signatures } from "../quarantine/signatures.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
 import type { ManagerFeed } from "../storage/feed.ts";
 
@@ -34,6 +35,7 @@ export interface PortParts {
   readonly holders: LeaseHolders;
   readonly traffic: TrafficView;
   readonly blocks: Blocks;
+  readonly signatures: Signatures;
   readonly monitoring: { readonly health: ClusterHealth };
   readonly storedData: StoredData;
   readonly convictions: Pick<Convictions, "list">;

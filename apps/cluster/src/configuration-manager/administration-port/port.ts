@@ -64,6 +64,7 @@ export function openAdministrationPort(manager: Manager, people: People) {
     blocks,
     rules: manager.rules,
     backtests: manager.rules.backtests,
+    signatures: manager.signatures,
     incidents: new IncidentRecords(manager),
     state: new StateExplorer(manager),
     values: new ObjectValues(manager),

@@ -25,6 +25,8 @@ export type * from "./data/rules.ts";
 export { RULE_FILE_FORMAT, RULES_MAX } from "./data/rules.ts";
 export type * from "./data/senders.ts";
 export * from "./data/server-log.ts";
+export type * from "./data/signatures.ts";
+export { pausables } from "./data/signatures.ts";
 export type * from "./data/state.ts";
 export * from "./data/tokens.ts";
 export * from "./data/traffic.ts";

@@ -30,6 +30,10 @@ export const permissions = {
   "rule.manage": ["approver", "admin"],
   /** A backtest's matches reveal something about payloads, so it is for the roles that may unmask them. */
   "backtest.run": reviewers,
+  /** Change a signature's mode or remove it. */
+  "signature.manage": ["approver", "admin"],
+  /** Pause and resume learning and automatic blocking. On-call staff need it when either misfires. */
+  "defence.pause": ["operator", "approver", "admin"],
   "degree.plan": ["operator", "admin"],
   "degree.apply": admin,
   "application.deploy": admin,
@@ -99,6 +103,7 @@ export const eventPermissions: Readonly<Record<FeedEventKind, Permission>> = {
   "epoch.opened": "metadata.read",
   "request.rejected": "metadata.read",
   "signature.learned": "metadata.read",
+  "signature.changed": "metadata.read",
   "application.changed": "metadata.read",
   "breaker.changed": "metadata.read",
   "alert.delivery": "metadata.read",

@@ -62,6 +62,7 @@ export function describeEffects(decision: ReviewDecision, effects: ReviewEffects
   const sentences = [
     ...senderSentences(effects),
     ...effects.signatures.map(signatureSentence),
+    ...(effects.withdrawn ?? []).map((id) => `Removes signature ${id}, which was learned from it.`),
     ...requestSentences(decision, effects),
   ];
   return { ...effects, sentences };

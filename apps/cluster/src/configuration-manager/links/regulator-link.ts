@@ -6,6 +6,7 @@
 import { randomUUID } from "node:crypto";
 import { type EndedProcess, faultsToleratedBy } from "@redoubt/protocol";
 import type {
+  DefenceSwitches,
   DryRunOutcome,
   ActiveRule,
   InputPage,
@@ -78,6 +79,7 @@ export class RegulatorLink {
   #toldTo: ServerName | undefined;
   /** Returns the current allow list. Called on every tick, because entries expire. */
   #allowed: () => NonNullable<RegulatorConfigurationMessage["allowed"]> = () => ({ principals: [], addresses: [] });
+  #switches: DefenceSwitches = { isLearningPaused: false, isBlockingPaused: false };
   #told: { readonly text: string; readonly message: RegulatorConfigurationMessage } | undefined;
 
   constructor(parts: {
@@ -137,6 +139,11 @@ export class RegulatorLink {
 
   allowBy(allowed: () => NonNullable<RegulatorConfigurationMessage["allowed"]>): void {
     this.#allowed = allowed;
+  }
+
+  setSwitches(switches: DefenceSwitches): void {
+    this.#switches = switches;
+    this.configure();
   }
 
   drain(servers: readonly ServerName[]): void {
@@ -338,6 +345,7 @@ export class RegulatorLink {
       strictPaper,
       exemptAddresses: neverBlocked(this.#cluster),
       allowed: this.#allowed(),
+      switches: { ...this.#switches, isExactOnly: Number(settings.exactSignaturesOnly ?? 0) !== 0 },
       ...(this.#rules.length === 0 ? {} : { rules: this.#rules }),
       ...(settings.blockMs === undefined ? {} : { blockMs: Number(settings.blockMs) }),
       ...this.#application,

@@ -22,6 +22,8 @@ export const REFUSAL_REASONS = [
   "key-expired",
   "key-reused",
   "known-malformed",
+  "lane-full",
+  "learned-signature",
   "not-ready",
   "operation",
   "overload",

@@ -24,7 +24,6 @@ import {
   type Blocks as BlocksShown,
   type DecisionPreview,
   type SenderName,
-  type Signature,
   type Unblocked,
 } from "../administration/index.ts";
 import { describeEffects } from "../administration/review-sentences.ts";
@@ -91,20 +90,6 @@ export class Blocks {
 
   #isAllowed(sender: SenderName): boolean {
     return isCoveredBy(this.#allowedNow, sender);
-  }
-
-  /** The signatures learned from attacks. */
-  async signatures(): Promise<Signature[]> {
-    const rows = await this.#parts.database.answering((store) => store.screening.signatures());
-    return rows.map(({ id, operation, requestId, mode, stopped, createdAt }) => ({
-      signatureId: id,
-      operation,
-      summary: `Rejects this request's input to ${operation} from any sender.`,
-      requestId: requestId ?? "",
-      mode: mode === "shadow" || mode === "off" ? mode : "enforce",
-      hits: stopped,
-      learnedAt: createdAt.toISOString(),
-    }));
   }
 
   async rows(): Promise<BlockRow[]> {

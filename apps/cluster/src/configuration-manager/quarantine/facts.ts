@@ -189,6 +189,10 @@ export class FactIntake {
       case "signatureLearned":
         await addSignature(store, fact, at);
         return;
+      case "signatureChanged":
+        // Only exact signatures have rows.
+        if (fact.change === "removed") await store.screening.revokeSignatures([fact.signature], at);
+        return;
       case "attributed":
         await store.attributions.add(rowId(name, fact.kind), fact, at);
         return;

@@ -4,6 +4,7 @@ import { ConnectionBanner } from "@/features/shell/connection-banner";
 import { openIncidentsInput, undecidedInput } from "@/features/shell/open-counts";
 import { Sidebar } from "@/features/shell/sidebar";
 import { TopBar } from "@/features/shell/top-bar";
+import { PauseBanner } from "@/features/signatures/pause-banner";
 import { LiveProvider } from "@/live/live-provider";
 import { manager } from "@/server/manager";
 import { requirePerson } from "@/server/session";
@@ -38,6 +39,7 @@ export default async function ConsoleLayout({ children }: { children: ReactNode 
           <div className="min-w-0">
             <TopBar person={person} />
             <ConnectionBanner />
+            <PauseBanner />
             <main id="content" className="mx-auto w-full max-w-[1480px] px-4 py-6 sm:px-6">
               {children}
             </main>

@@ -60,6 +60,8 @@ const sentences: Sentences = {
     `New epoch for ${plural(objectClusters, "object cluster")}, held by ${holder}: ${cause}`,
   "request.rejected": ({ host, status, cause }) => `Rejected a request from ${host} with ${status}: ${cause}`,
   "signature.learned": ({ operation, summary }) => `Signature learned for ${operation}: ${summary}`,
+  "signature.changed": ({ signatureId, operation, change, cause }) =>
+    `Signature ${signatureId} for ${operation} was ${change}: ${cause}`,
   "application.changed": ({ version, action, by, cause }) =>
     `Version ${version} ${applicationActions[action]} ${by}: ${cause}`,
   "breaker.changed": ({ operation, check, state, cause }) =>

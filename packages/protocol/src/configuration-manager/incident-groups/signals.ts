@@ -96,6 +96,7 @@ const SIGNALS: Signals = {
   "host.unblocked": nothing,
   "epoch.opened": nothing,
   "request.rejected": nothing,
+  "signature.changed": nothing,
   "application.changed": nothing,
   "breaker.changed": nothing,
   "alert.delivery": nothing,

@@ -13,6 +13,7 @@ import { note, noteById, type PendingRequest } from "../logs/index.ts";
 import { problemResponse, type Refusal } from "../problems.ts";
 import type { AdmitRequest, AdmittedRecord, Hold, QuarantinedRecord } from "../types.ts";
 import { screenEndUserLoad } from "./end-users.ts";
+import { refuseLearned } from "./learned.ts";
 import { screenRules } from "./rules/screen-rules.ts";
 import { type Client, isKeyReused, screenContent, screenLoad, screenSender } from "./screening.ts";
 import type { AdmissionContext } from "./state.ts";
@@ -89,6 +90,11 @@ function admitScreened(regulator: AdmissionContext, request: AdmitRequest, clien
   const ruled = use === "same-request" ? "passed" : screenRules(regulator, exchange, record, client.roles);
   if (typeof ruled === "object") refuse(regulator, request, ruled);
   if (typeof ruled === "object" || ruled === "held") return;
+  const learned = use === "same-request" ? undefined : regulator.admission.entry.screenLearned(record);
+  if (learned && learned.action !== "lane") {
+    refuseLearned(regulator, exchange, record, learned, () => holdAtAdmission(regulator, record));
+    return;
+  }
   if (regulator.lifecycle.quorum.isMissing) {
     refuseBelowQuorum(regulator, exchange);
     return;
@@ -102,7 +108,8 @@ function admitScreened(regulator: AdmissionContext, request: AdmitRequest, clien
     refuse(regulator, request, { ...access, clientId: client.id });
     return;
   }
-  const pending = regulator.admission.entry.create(ruled === "passed" ? record : { ...record, lane: ruled }, access);
+  const lane = ruled === "passed" ? learned?.signature.id : ruled;
+  const pending = regulator.admission.entry.create(lane === undefined ? record : { ...record, lane }, access);
   if (ruled !== "passed") regulator.admission.ruleLane.add(pending);
   pending.malformedAs = malformedAs;
   // A client-chosen key may have been used by a request that is older than the logs.

@@ -1,4 +1,5 @@
 /** The state that fault attribution owns, and the parts of the regulator that it needs. */
+import type { RequestId } from "@redoubt/shared";
 import type { BaseContext } from "../context.ts";
 import type { LeasesState } from "../leases/index.ts";
 import type { PendingRequest, RequestEvent, RequestLogs } from "../logs/index.ts";
@@ -24,6 +25,8 @@ export interface LifecycleCallbacks {
   wait(request: PendingRequest): void;
   /** Dispatches waiting requests, because capacity may have become free. */
   dispatchWaiting(): void;
+  /** A quarantined request has turned out to be no attack. */
+  exonerated(requestId: RequestId): void;
 }
 
 export interface AttributionState {

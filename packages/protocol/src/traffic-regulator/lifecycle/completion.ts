@@ -26,6 +26,7 @@ import {
   signatureFor,
 } from "../attribution/index.ts";
 import { append, isPrimary, publish, respond } from "../context.ts";
+import { laneOfFailure, noteAttack, noteVerified } from "../learning/index.ts";
 import { type Ending, note, type PendingRequest, reportEvent, type VerifiedEntry } from "../logs/index.ts";
 import { problemResponse } from "../problems.ts";
 import type { Hold, QuarantinedRecord, RespondEffect, VerifiedRecord } from "../types.ts";
@@ -75,6 +76,7 @@ function endVerified(
   regulator.logs.verify(verified);
   if (!request.internal && !isEndUser(record.clientId)) regulator.attribution.inGoodStanding.add(record.clientId);
   regulator.attribution.versions.done.add(record, status);
+  noteVerified(regulator, record, status);
   regulator.traffic.count("released");
   considerAudit(regulator, request, ending.changeDigest);
   noteRelease(regulator);
@@ -138,7 +140,8 @@ function endQuarantined(regulator: LifecycleContext, request: PendingRequest, ho
   const { record, blame, requestId, attempt } = request;
   const blamed = request.blamed && blame !== undefined && request.internal === undefined;
   const { clientId, key, address, operation, applicationVersion, inputText, inputDigest } = record;
-  const spared = blamed && isSpared(regulator, request);
+  const lane = laneOfFailure(regulator, request);
+  const spared = blamed && (lane !== undefined || isSpared(regulator, request));
   const entry: QuarantinedRecord = {
     kind: "quarantined",
     requestId,
@@ -156,6 +159,7 @@ function endQuarantined(regulator: LifecycleContext, request: PendingRequest, ho
     executionServer: blame?.server ?? "",
     blamed,
     ...(spared ? { spared } : {}),
+    ...(lane === undefined ? {} : { lane }),
     ...(blame?.failure ? { failure: blame.failure } : {}),
     at: Math.trunc(regulator.step.wall),
     ...(hold ? { hold } : {}),
@@ -169,6 +173,7 @@ function endQuarantined(regulator: LifecycleContext, request: PendingRequest, ho
   quarantineRequest(regulator, entry, request.trace.seen);
   // The same input may throw for everybody, and a signature would block them all.
   if (blamed && !spared && !entry.failure) learnExactSignature(regulator, entry);
+  if (blamed) noteAttack(regulator, request, entry);
   for (const { exchange } of request.exchanges) respond(regulator, exchange, answer);
 }
 
@@ -218,6 +223,7 @@ export function quarantineRequest(
     evidence: {
       blamed,
       ...(entry.spared ? { spared: true } : {}),
+      ...(entry.lane === undefined ? {} : { lane: entry.lane }),
       ...(entry.failure ? { failure: entry.failure } : {}),
       ...(entry.signature === undefined ? {} : { signature: entry.signature }),
       // The event carries the trace, so that it outlives this process.
@@ -243,6 +249,10 @@ function isSpared(
 function blockSender(regulator: LifecycleContext, entry: QuarantinedRecord): void {
   const { clientId: principal, address, requestId, reason } = entry;
   if (isSystemPrincipal(principal)) return;
+  if (regulator.wanted?.switches?.isBlockingPaused) {
+    reportEvent(regulator, { kind: "blockWithheld", address, principal, requestId, reason, isPaused: true });
+    return;
+  }
   const what = blockFor(regulator, entry);
   if (what.principal !== undefined || what.address !== undefined) block(regulator, what);
   if (what.address === undefined && !isEndUser(principal))
@@ -252,6 +262,7 @@ function blockSender(regulator: LifecycleContext, entry: QuarantinedRecord): voi
 }
 
 function learnExactSignature(regulator: LifecycleContext, entry: QuarantinedRecord): void {
+  if (regulator.wanted?.switches?.isLearningPaused) return;
   if (earnsSignature(entry) && !regulator.attribution.quarantine.match(entry))
     learn(regulator, signatureFor(regulator, entry));
 }

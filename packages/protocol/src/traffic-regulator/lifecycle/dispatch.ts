@@ -7,6 +7,7 @@
 import type { DispatchMessage, ServerName } from "@redoubt/shared";
 import { applicationOf, BATCHED_MAX, enterShadowing, needsShadowRunFirst, testersOf } from "../attribution/index.ts";
 import { publish, sendTo } from "../context.ts";
+import { routeOf } from "../learning/index.ts";
 import {
   type Domain,
   domainOf,
@@ -51,13 +52,15 @@ export function tryDispatch(regulator: LifecycleContext, request: PendingRequest
     return false;
   }
   if (!isUsable(regulator, domain)) return false;
-  if (needsShadowRunFirst(regulator, request)) {
+  const route = routeOf(regulator, request);
+  if (route === "wait") return false;
+  if (route === "shadow" || needsShadowRunFirst(regulator, request)) {
     if (transition(regulator, request, "suspended")) enterShadowing(regulator, request);
     return true;
   }
   const server = regulator.leases.servers.get(domain.holder);
   if (!server || server.running.size >= server.capacity) return false;
-  const disposable = isForItsOwnWorker(regulator, request);
+  const disposable = route === "alone" || isForItsOwnWorker(regulator, request);
   if (disposable && server.alone.size >= ALONE_MAX) return false;
   if (request.isBatched && server.batched.size >= BATCHED_MAX) return false;
   dispatch(regulator, request, domain, server, disposable);
@@ -67,8 +70,7 @@ export function tryDispatch(regulator: LifecycleContext, request: PendingRequest
 const isForItsOwnWorker = (
   { attribution: { suspects }, step: { now } }: LifecycleContext,
   { suspect, internal, record }: PendingRequest,
-): boolean =>
-  suspect || internal === "rerun" || record.released || record.lane !== undefined || suspects.has(record.clientId, now);
+): boolean => suspect || internal === "rerun" || record.released || suspects.has(record.clientId, now);
 
 export function dispatchWaiting(regulator: LifecycleContext): void {
   for (const request of [...regulator.lifecycle.waiting]) tryDispatch(regulator, request);

@@ -1,6 +1,7 @@
 /** The operations that admission may use. Admission gets this interface instead of the state that they work on. */
 
 import { answerWithheld, noteAdmitted } from "../attribution/index.ts";
+import { type LearnedMatch, screenLearned } from "../learning/index.ts";
 import type { Access } from "../leases/index.ts";
 import type { PendingRequest } from "../logs/index.ts";
 import type { AdmittedRecord, Hold, QuarantinedRecord, RespondEffect } from "../types.ts";
@@ -22,6 +23,7 @@ export interface LifecycleEntry {
   start(request: PendingRequest): void;
   /** A retry has been attached to a pending request: answers it now if waiting is pointless, otherwise sets its timeout. */
   onRetry(request: PendingRequest): void;
+  screenLearned(record: AdmittedRecord): LearnedMatch | undefined;
   quarantine(entry: QuarantinedRecord): void;
   quarantineResponse(entry: Parameters<typeof quarantineResponse>[1]): Answer;
   holdTerms(record: AdmittedRecord, terms: Parameters<typeof holdTerms>[2]): Hold | undefined;
@@ -33,6 +35,7 @@ export const createLifecycleEntry = (context: () => LifecycleContext): Lifecycle
   create: (record, access) => makePending(context(), record, access, undefined, noteAdmitted(context(), record)),
   start: (request) => startRequest(context(), request),
   onRetry: (request) => onRetry(context(), request),
+  screenLearned: (record) => screenLearned(context(), record),
   quarantine: (entry) => quarantineRequest(context(), entry),
   quarantineResponse: (entry) => quarantineResponse(context(), entry),
   holdTerms: (record, terms) => holdTerms(context(), record, terms),

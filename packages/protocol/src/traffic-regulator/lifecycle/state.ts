@@ -4,6 +4,7 @@ import type { RequestId } from "@redoubt/shared";
 import { AdaptiveTimeout } from "../../adaptive-timeout.ts";
 import type { AttributionState } from "../attribution/index.ts";
 import type { BaseContext } from "../context.ts";
+import type { LearningState } from "../learning/index.ts";
 import type { LeasesState } from "../leases/index.ts";
 import type { PendingRequest, RequestLogs } from "../logs/index.ts";
 import { GenesisProgress } from "./genesis.ts";
@@ -39,6 +40,7 @@ export interface LifecycleState {
 /** What this folder needs besides its own state. It coordinates leases, logs and fault attribution, and cannot see admission. */
 export interface LifecycleContext extends BaseContext {
   readonly lifecycle: LifecycleState;
+  readonly learning: LearningState;
   readonly attribution: AttributionState;
   readonly leases: LeasesState;
   readonly logs: RequestLogs;

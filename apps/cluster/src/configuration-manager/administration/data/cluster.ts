@@ -8,6 +8,7 @@ import type {
   Separation,
   ServerState,
 } from "@redoubt/shared";
+import type { Pause } from "./signatures.ts";
 import type { BackupSummary } from "./backups.ts";
 import type { Conviction } from "./convictions.ts";
 import type { ClusterHealth } from "./monitoring.ts";
@@ -101,6 +102,8 @@ export interface ClusterStatus {
   backup?: BackupSummary;
   /** Servers that were caught lying and are not yet replaced; absent if there are none. */
   convictions?: Conviction[];
+  /** Absent while neither learning nor automatic blocking is paused. */
+  paused?: Pause[];
 }
 
 export interface PostgresBuildStatus {

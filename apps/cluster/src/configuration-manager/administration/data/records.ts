@@ -68,16 +68,6 @@ export interface Unblocked {
   stays: SenderName[];
 }
 
-export interface Signature {
-  signatureId: string;
-  operation: string;
-  summary: string;
-  requestId: string;
-  mode: "off" | "shadow" | "enforce";
-  hits: number;
-  learnedAt: string;
-}
-
 export interface Incident {
   incidentId: string;
   title: string;

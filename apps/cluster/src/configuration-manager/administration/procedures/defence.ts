@@ -1,4 +1,4 @@
-/** Procedures for blocked hosts, attack signatures and incidents. */
+/** Procedures for blocked hosts and incidents. */
 import { feedSeveritySchema } from "@redoubt/shared";
 import { z } from "zod";
 import { limitInput, nameInput, reasonInput } from "../inputs.ts";
@@ -41,10 +41,6 @@ export const hostProcedures = router({
   disallow: change("host.allow", senderInput, about).mutation(({ ctx, input }) =>
     ctx.port.blocks.disallow(input, ctx.actor),
   ),
-});
-
-export const signatureProcedures = router({
-  list: read("metadata.read").query(({ ctx }) => ctx.port.blocks.signatures()),
 });
 
 const incidentsInput = z.object({ limit: limitInput, openOnly: z.boolean().default(false) });

@@ -60,5 +60,6 @@ export function revokeSanctions(regulator: AttributionContext, entry: MalformedE
       blocks.push(quarantine.blocksOf(matched.requestId));
   }
   for (const what of blocks) if (what) unblock(regulator, what, by);
+  regulator.attribution.callbacks.exonerated(entry.requestId);
   reportEvent(regulator, { kind: "requestExonerated", requestId: entry.requestId, clientId: entry.clientId });
 }

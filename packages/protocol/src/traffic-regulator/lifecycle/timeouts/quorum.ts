@@ -52,8 +52,9 @@ export function watchQuorum(regulator: LifecycleContext): void {
  * one that hangs its workers takes long by itself, and an attacker must not be able to fake an outage with it.
  */
 export function overdueMs({ logs, lifecycle: { quorum }, step: { now } }: LifecycleContext): number {
-  for (const { suspect, internal, withheldFor, state, arrivedAt, deadlineMs } of logs.inProgress()) {
+  for (const { suspect, internal, withheldFor, state, arrivedAt, deadlineMs, record } of logs.inProgress()) {
     if (suspect || internal || withheldFor !== undefined || state === "shadowing") continue;
+    if (record.lane !== undefined && state === "waiting") continue;
     return Math.max(0, Math.round(now - Math.max(quorum.progressAt, arrivedAt) - deadlineMs));
   }
   return 0;

@@ -1,0 +1,150 @@
+/** `redoubt signatures`, and `pause` and `resume` for learning and automatic blocking. */
+import { learnedModes } from "@redoubt/shared";
+import { Argument, type Command } from "commander";
+import { type Administration, administer } from "../../administration.ts";
+import { CommandFailure } from "../../failure.ts";
+import { note, print, printJson, printTable, shortened } from "../../output.ts";
+import { wholeRequestId } from "../../request-id.ts";
+import { type CommonOptions, withCommonOptions } from "../shared-options.ts";
+import { backtestLines, followBacktest } from "./backtest.ts";
+
+type Overview = Awaited<ReturnType<Administration["signatures"]["overview"]["query"]>>;
+type Pause = Overview["paused"][number];
+type Reasoned = CommonOptions & { readonly reason: string };
+
+const TITLES = { learning: "learning", blocking: "automatic blocking" } as const;
+const PATTERN_SHOWN_MAX = 70;
+const REASON = "reason to record in the audit log";
+const INCOMPLETE = "The traffic regulator does not answer, so learned signatures are missing.";
+
+export const describePause = ({ what, by, since, reason }: Pause): string =>
+  `${TITLES[what]} is PAUSED since ${since} by ${by}: ${reason} (redoubt resume ${what})`;
+
+const overviewOf = ({ data }: CommonOptions): Promise<Overview> =>
+  administer(data, (administration) => administration.signatures.overview.query());
+
+export function registerSignatures(program: Command): void {
+  const signatures = program.command("signatures").description("manage the signatures learned from attacks");
+  const list = signatures.command("list", { isDefault: true }).description("list signatures, newest first");
+  withCommonOptions(list).action(async (options: CommonOptions) => {
+    const [word] = list.args;
+    const names = signatures.commands.map((command) => command.name()).join(", ");
+    if (word !== undefined) signatures.error(`error: unknown command '${word}': one of ${names} expected`);
+    const overview = await overviewOf(options);
+    if (!overview.isComplete) note(`warning: ${INCOMPLETE}`);
+    if (options.json) return printJson(overview.signatures);
+    printTable(
+      ["signature", "operation", "mode", "hits", "from request", "matches"],
+      overview.signatures.map(({ signatureId, operation, mode, hits, requestId, clauses }) => {
+        const text = clauses.join("; or ");
+        const pattern = text.length > PATTERN_SHOWN_MAX ? `${text.slice(0, PATTERN_SHOWN_MAX)}…` : text;
+        return [signatureId, operation, mode, hits, shortened(requestId), pattern];
+      }),
+    );
+    for (const pause of overview.paused) print(describePause(pause));
+  });
+  registerShow(signatures);
+  registerLearning(signatures);
+  registerChanges(signatures);
+  registerSwitch(program, "pause", "stop learning signatures, or stop blocking the senders of attacks");
+  registerSwitch(program, "resume", "resume learning or automatic blocking");
+}
+
+function registerShow(signatures: Command): void {
+  const show = signatures.command("show <signature>").description("show a signature's pattern, origin, mode and hits");
+  withCommonOptions(show).action(async (id: string, options: CommonOptions) => {
+    const overview = await overviewOf(options);
+    const signature = overview.signatures.find(({ signatureId }) => signatureId === id);
+    if (!signature) throw new CommandFailure(overview.isComplete ? `There is no signature ${id}.` : INCOMPLETE);
+    if (options.json) return printJson(signature);
+    const { operation, clauses, mode, reason, hits, lastHitAt, requestId, check, learnedAt, expiresAt } = signature;
+    print(`${id} matches a request to ${operation} if:`);
+    for (const [index, clause] of clauses.entries()) print(`  ${index === 0 ? "  " : "or"} ${clause}`);
+    print(`mode     ${mode}. ${reason}`);
+    if (signature.awaitsRecheck)
+      print("         It rejects nothing until the attack has failed under the current version.");
+    print(`hits     ${hits}${lastHitAt === null ? "" : `, last at ${lastHitAt}`}`);
+    print(`origin   request ${shortened(requestId)}${check === null ? "" : `, which failed ${check}`}, ${learnedAt}`);
+    print(`expires  ${expiresAt ?? "never"}`);
+  });
+}
+
+function registerLearning(signatures: Command): void {
+  withCommonOptions(
+    signatures.command("learning <requestId>").description("show what was learned from a quarantined request"),
+  ).action(async (given: string, options: CommonOptions) => {
+    const report = await administer(options.data, async (administration) =>
+      administration.signatures.learning.query({ requestId: await wholeRequestId(administration, given) }),
+    );
+    if (options.json) return printJson(report);
+    if (!report) return print("The traffic regulator has no record of learning from this request.");
+    const { state, runs, durationMs, guilty } = report;
+    print(
+      `${state}: ${runs} shadow runs${durationMs === null ? "" : ` in ${(durationMs / 1_000).toFixed(1)} s`}. ${report.note}`,
+    );
+    for (const { pointer, reason } of guilty) print(`  guilty: ${pointer || "(input)"}: ${reason}`);
+    for (const id of report.signatures) print(`  signature: ${id}`);
+  });
+}
+
+function registerChanges(signatures: Command): void {
+  withCommonOptions(
+    signatures
+      .command("backtest <signature>")
+      .description("list the verified and quarantined requests that it matches"),
+  ).action(async (signatureId: string, { data, json }: CommonOptions) => {
+    const result = await administer(data, async (administration) => {
+      const { backtestId } = await administration.signatures.backtest.mutate({ signatureId });
+      return followBacktest(administration, backtestId);
+    });
+    if (json) return printJson(result);
+    for (const line of backtestLines(result)) print(line);
+  });
+  withCommonOptions(
+    signatures
+      .command("mode <signature>")
+      .addArgument(new Argument("<mode>", "what happens to a matching request").choices(learnedModes))
+      .description("make a learned signature reject, use the suspect lane, only count, or do nothing")
+      .option("--skip-backtest", "enforce it without a backtest", false)
+      .option("--reason <text>", REASON, "changed from the command line"),
+  ).action(
+    async (signatureId: string, mode: (typeof learnedModes)[number], options: Reasoned & { skipBacktest: boolean }) => {
+      const { data, reason, skipBacktest } = options;
+      await administer(data, (administration) =>
+        administration.signatures.setMode.mutate({ signatureId, mode, reason, skipBacktest }),
+      );
+      return options.json ? printJson({ signatureId, mode }) : print(`${signatureId}: ${mode}`);
+    },
+  );
+  withCommonOptions(
+    signatures
+      .command("remove <signature>")
+      .description("remove a signature; blocks stay, and a new attack can teach it again")
+      .option("--reason <text>", REASON, "removed from the command line"),
+  ).action(async (signatureId: string, { data, reason, json }: Reasoned) => {
+    const done = await administer(data, (administration) =>
+      administration.signatures.remove.mutate({ signatureId, reason }),
+    );
+    return json ? printJson(done) : print(`${signatureId}: removed`);
+  });
+}
+
+function registerSwitch(program: Command, verb: "pause" | "resume", description: string): void {
+  withCommonOptions(
+    program
+      .command(verb)
+      .addArgument(new Argument("<what>", `what to ${verb}`).choices(Object.keys(TITLES)))
+      .description(description)
+      .option("--reason <text>", REASON, `${verb}d from the command line`),
+  ).action(async (what: Pause["what"], { data, reason, json }: Reasoned) => {
+    const done = await administer(data, (administration) =>
+      administration.signatures.pause.mutate({ what, paused: verb === "pause", reason }),
+    );
+    if (json) return printJson(done);
+    print(
+      done.isApplied
+        ? `${TITLES[what]} is ${verb}d`
+        : "The change is saved, but the traffic regulator has not confirmed it. It applies once the regulator answers.",
+    );
+  });
+}

@@ -1,0 +1,139 @@
+"use client";
+import { useQuery } from "@tanstack/react-query";
+import { useSearchParams } from "next/navigation";
+import { useCallback, useState } from "react";
+import { useTRPC } from "@/live/trpc";
+import { formatCount, formatDuration } from "@/text/format";
+import { inert } from "@/text/inert";
+import { Banner } from "@/ui/banner";
+import { Button } from "@/ui/button";
+import { Hash } from "@/ui/hash";
+import { NameLink } from "@/ui/link";
+import { Empty, PageHeader, Section } from "@/ui/page";
+import { Status } from "@/ui/status";
+import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
+import { Time } from "@/ui/time";
+import { TypedFilter } from "@/ui/typed-filter";
+import { Unavailable } from "@/ui/unavailable";
+import { usePermission } from "../shell/use-permission";
+import { PauseDialog } from "./dialogs";
+import { SignaturesTable } from "./signatures-table";
+import { type Overview, type Pausable, pausables } from "./words";
+
+/** No event reports hits or the progress of learning. */
+const pollMs = 4_000;
+const rowsMax = 200;
+
+export function SignaturesPanel() {
+  const { data, error } = useQuery({ ...useTRPC().signatures.overview.queryOptions(), refetchInterval: pollMs });
+  const mayPause = usePermission("defence.pause");
+  const [switching, setSwitching] = useState<{ what: Pausable; paused: boolean } | null>(null);
+  const switches = (["learning", "blocking"] as const).map((what) => {
+    const isPaused = data?.paused.some((pause) => pause.what === what) ?? false;
+    return (
+      <Button key={what} onClick={() => setSwitching({ what, paused: !isPaused })}>
+        {isPaused ? "Resume" : "Pause"} {pausables[what].name}…
+      </Button>
+    );
+  });
+  return (
+    <>
+      <PageHeader
+        title="Signatures"
+        sentence="What the traffic regulator has learned from attacks. A match of a learned pattern never blocks its sender."
+        actions={mayPause && data !== undefined ? switches : undefined}
+      />
+      {data === undefined ? <Unavailable error={error} what="the signatures" /> : <Lists data={data} />}
+      {switching !== null && <PauseDialog {...switching} onClose={() => setSwitching(null)} />}
+    </>
+  );
+}
+
+function Lists({ data }: { data: Overview }) {
+  const text = useSearchParams().get("text") ?? "";
+  const search = useCallback((next: string) => {
+    window.history.replaceState(null, "", next === "" ? "/signatures" : `/signatures?text=${encodeURIComponent(next)}`);
+  }, []);
+  const shown = data.signatures
+    .filter(({ signatureId, operation, summary, requestId, mode }) =>
+      [signatureId, operation, summary, requestId, mode].join(" ").toLowerCase().includes(text.toLowerCase()),
+    )
+    .slice(0, rowsMax);
+  const total = data.signatures.length;
+  const count = shown.length < total ? `${formatCount(shown.length)} of ${formatCount(total)} shown` : undefined;
+  return (
+    <div className="flex flex-col gap-6">
+      {!data.isComplete && (
+        <Banner tone="warn" title="The traffic regulator does not answer" urgent>
+          Only exact signatures are listed. This page retries automatically.
+        </Banner>
+      )}
+      <TypedFilter
+        label="Search"
+        value={text}
+        onSettle={search}
+        placeholder="operation, field, mode or ID"
+        className="max-w-xs"
+      />
+      <Section id="signatures" title="Signatures" aside={count}>
+        {shown.length > 0 ? (
+          <SignaturesTable signatures={shown} />
+        ) : total > 0 ? (
+          <Empty title="No signature matches this search" />
+        ) : (
+          <Empty title="No signatures">They are learned when a request is quarantined as an attack.</Empty>
+        )}
+      </Section>
+      {data.learning.length > 0 && (
+        <Section id="learning" title="Recent learning">
+          <LearningTable reports={data.learning} />
+        </Section>
+      )}
+    </div>
+  );
+}
+
+const tones = { queued: "idle", running: "accent", done: "good", skipped: "warn" } as const;
+
+function LearningTable({ reports }: { reports: Overview["learning"] }) {
+  return (
+    <Table label="Recent learning" stacks>
+      <Head
+        titles={[
+          "Attack",
+          "Operation",
+          "Queued",
+          "State",
+          { figures: "Shadow runs" },
+          { figures: "Duration" },
+          "Result",
+        ]}
+      />
+      <tbody>
+        {reports.map(({ requestId, operation, queuedAt, state, runs, durationMs, note }) => (
+          <Row key={requestId}>
+            <RowHeader>
+              <NameLink href={`/quarantine/${requestId}`}>
+                <Hash value={requestId} />
+              </NameLink>
+            </RowHeader>
+            <Cell data-label="Operation">{inert(operation)}</Cell>
+            <Cell data-label="Queued" className="text-ink-soft">
+              <Time iso={new Date(queuedAt).toISOString()} />
+            </Cell>
+            <Cell data-label="State">
+              <Status tone={tones[state]}>{state}</Status>
+            </Cell>
+            <Cell data-label="Shadow runs" numeric>
+              {runs}
+            </Cell>
+            <Cell data-label="Duration" numeric>
+              {durationMs === null ? "–" : formatDuration(durationMs)}
+            </Cell>
+            <Cell className="text-ink-soft">{note}</Cell>
+          </Row>
+        ))}
+      </tbody>
+    </Table>
+  );
+}

@@ -1,0 +1,55 @@
+/** Answers a request that a learned signature rejects, or for which the suspect lane has no room. Nobody is blocked. */
+import { respond } from "../context.ts";
+import type { LearnedMatch } from "../learning/index.ts";
+import { problemResponse } from "../problems.ts";
+import type { AdmittedRecord, Hold, QuarantinedRecord } from "../types.ts";
+import type { AdmissionContext } from "./state.ts";
+
+const RETRY_AFTER_SECONDS = 2;
+
+export function refuseLearned(
+  regulator: AdmissionContext,
+  exchange: string,
+  record: AdmittedRecord,
+  match: LearnedMatch,
+  holdOf: () => Hold | undefined,
+): void {
+  const { requestId } = record;
+  if (match.action !== "reject") {
+    regulator.traffic.count("rejected.lane-full");
+    respond(regulator, exchange, problemResponse("overloaded", { requestId, retryAfterSeconds: RETRY_AFTER_SECONDS }));
+    return;
+  }
+  regulator.traffic.count("screen.learned");
+  if (!match.isRecorded) {
+    regulator.traffic.count("rejected.learned-signature");
+    respond(regulator, exchange, problemResponse("rejected", { requestId }));
+    return;
+  }
+  const { clientId, key, address, operation, applicationVersion, inputText, inputDigest } = record;
+  const { id, requestId: origin } = match.signature;
+  const hold = holdOf();
+  const entry: QuarantinedRecord = {
+    kind: "quarantined",
+    requestId,
+    attempt: 0,
+    clientId,
+    key,
+    address,
+    operation,
+    applicationVersion,
+    inputText,
+    inputDigest,
+    reason: "signature",
+    check: id,
+    detail: `learned from ${origin}; nobody was blocked`,
+    executionServer: "",
+    signature: id,
+    blamed: true,
+    spared: true,
+    at: Math.trunc(regulator.step.wall),
+    ...(hold ? { hold } : {}),
+  };
+  regulator.admission.entry.quarantine(entry);
+  respond(regulator, exchange, regulator.admission.entry.quarantineResponse(entry));
+}

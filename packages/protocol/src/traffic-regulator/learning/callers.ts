@@ -1,0 +1,114 @@
+/**
+ * What the regulator remembers about callers: who is established, and a few verified inputs of each. The sample has a
+ * fixed share per caller, so no amount of traffic from one caller displaces the others.
+ */
+import { isEndUser, trimOldest } from "@redoubt/shared";
+import type { AdmittedRecord } from "../types.ts";
+import type { VerifiedExample } from "./learner/index.ts";
+
+/** Verified requests after which a caller is established: a learned signature alone no longer rejects it. @limit Learning */
+const ESTABLISHED_REQUESTS = 20;
+/** How long a caller is not established after one of its requests has failed in the suspect lane. @limit Learning */
+const DISTRUST_MS = 3_600_000;
+const CALLERS_MAX = 20_000;
+
+export class Standings {
+  /** End users have their own table, because any number of them could push clients out of a shared one. */
+  readonly #ofClients = new Map<string, number>();
+  readonly #ofEndUsers = new Map<string, number>();
+  readonly #distrustedUntil = new Map<string, number>();
+
+  #tableOf(principal: string): Map<string, number> {
+    return isEndUser(principal) ? this.#ofEndUsers : this.#ofClients;
+  }
+
+  countVerified(principal: string): void {
+    const table = this.#tableOf(principal);
+    const count = table.get(principal) ?? 0;
+    if (count >= ESTABLISHED_REQUESTS) return;
+    table.set(principal, count + 1);
+    if (count === 0) trimOldest(table, CALLERS_MAX);
+  }
+
+  distrust(principal: string, wall: number): void {
+    this.#distrustedUntil.set(principal, wall + DISTRUST_MS);
+    trimOldest(this.#distrustedUntil, CALLERS_MAX);
+  }
+
+  of(principal: string, wall: number): "established" | "new" | "distrusted" {
+    if (wall < (this.#distrustedUntil.get(principal) ?? 0)) return "distrusted";
+    return (this.#tableOf(principal).get(principal) ?? 0) >= ESTABLISHED_REQUESTS ? "established" : "new";
+  }
+
+  export(): { readonly verified: [string, number][]; readonly distrusted: [string, number][] } {
+    return { verified: [...this.#ofClients, ...this.#ofEndUsers], distrusted: [...this.#distrustedUntil] };
+  }
+
+  restore({ verified, distrusted }: ReturnType<Standings["export"]>): void {
+    for (const [principal, count] of verified) this.#tableOf(principal).set(principal, count);
+    for (const [principal, until] of distrusted) this.#distrustedUntil.set(principal, until);
+  }
+}
+
+const SAMPLED_CLIENTS = 24;
+const SAMPLED_END_USERS = 8;
+const EXAMPLES_PER_CALLER = 6;
+/** Once a caller's share is full, every so many of its requests replace the oldest. */
+const REPLACE_EVERY = 16;
+const INPUT_LENGTH_MAX = 1_024;
+/** A caller that has been silent for this long gives its place to another. */
+const SILENCE_MS = 7 * 86_400_000;
+
+interface Share {
+  readonly examples: { readonly inputText: string; readonly isRefusal: boolean }[];
+  seen: number;
+  seenAt: number;
+}
+
+export class VerifiedSample {
+  /** By operation and kind of caller, then by caller in the order of their first request. */
+  readonly #clients = new Map<string, Map<string, Share>>();
+  readonly #endUsers = new Map<string, Map<string, Share>>();
+
+  add({ operation, clientId, inputText, admittedAt }: AdmittedRecord, isRefusal: boolean): void {
+    if (inputText.length > INPUT_LENGTH_MAX) return;
+    const isUser = isEndUser(clientId);
+    const table = isUser ? this.#endUsers : this.#clients;
+    const shares = table.get(operation) ?? new Map<string, Share>();
+    let share = shares.get(clientId);
+    if (!share) {
+      if (shares.size >= (isUser ? SAMPLED_END_USERS : SAMPLED_CLIENTS) && !dropSilent(shares, admittedAt)) return;
+      share = { examples: [], seen: 0, seenAt: 0 };
+      table.set(operation, shares.set(clientId, share));
+    }
+    share.seenAt = admittedAt;
+    if (share.seen++ >= EXAMPLES_PER_CALLER && share.seen % REPLACE_EVERY !== 0) return;
+    if (share.examples.push({ inputText, isRefusal }) > EXAMPLES_PER_CALLER) share.examples.shift();
+  }
+
+  of(operation: string): VerifiedExample[] {
+    return [this.#clients, this.#endUsers].flatMap((table) =>
+      [...(table.get(operation) ?? [])].flatMap(([principal, { examples }]) =>
+        examples.map((example) => ({ principal, ...example })),
+      ),
+    );
+  }
+
+  export(): [operation: string, principal: string, share: Share][] {
+    return [...this.#clients, ...this.#endUsers].flatMap(([operation, shares]) =>
+      [...shares].map(([principal, share]): [string, string, Share] => [operation, principal, share]),
+    );
+  }
+
+  restore(shares: ReturnType<VerifiedSample["export"]>): void {
+    for (const [operation, principal, share] of shares) {
+      const table = isEndUser(principal) ? this.#endUsers : this.#clients;
+      table.set(operation, (table.get(operation) ?? new Map<string, Share>()).set(principal, share));
+    }
+  }
+}
+
+function dropSilent(shares: Map<string, Share>, wall: number): boolean {
+  for (const [principal, { seenAt }] of shares) if (wall - seenAt > SILENCE_MS) return shares.delete(principal);
+  return false;
+}

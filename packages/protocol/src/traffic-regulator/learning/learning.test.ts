@@ -1,0 +1,180 @@
+import type { SignatureAnswer, SignatureQuestion } from "@redoubt/shared";
+import { describe, expect, test } from "vitest";
+import { application, configurationOf, fails, PASS, SERVERS, Stage } from "../stage.test-support.ts";
+
+const MANAGER = "configuration-manager-1";
+const RUNNING = { isLearningPaused: false, isBlockingPaused: false };
+const corrected = { ...application, version: "corrected" };
+
+/** A regulator whose operation `put` fails for a negative amount, until the version `corrected`. */
+class Scene {
+  readonly stage = new Stage({ switches: RUNNING }, { otherVersions: [corrected] });
+  fails = (amount: number, _principal: string): boolean => amount < 0;
+  #configuration = configurationOf({ switches: RUNNING });
+  readonly #seen = new Set<unknown>();
+
+  constructor() {
+    this.run(300);
+    for (const client of ["alice", "bob", "carol"]) for (const amount of [5, 7]) this.send(client, amount);
+  }
+
+  configure(changes: Parameters<typeof configurationOf>[0]): void {
+    this.#configuration = { ...this.#configuration, ...changes, version: this.#configuration.version + 1 };
+    this.stage.message(MANAGER, this.#configuration);
+  }
+
+  /** Plays execution servers, testers and masters. */
+  run(ms: number): void {
+    const { stage } = this;
+    for (let left = ms; left > 0; left -= 10) {
+      for (const { to, message } of stage.sent.splice(0)) {
+        if (message.kind === "close") stage.decide({ kind: "closed", requestId: message.requestId } as never);
+        if ((message.kind !== "dispatch" && message.kind !== "shadowRun") || this.#seen.has(message)) continue;
+        this.#seen.add(message);
+        const { requestId, attempt, principal, applicationVersion } = message.ticket.body;
+        const isFailing = applicationVersion !== "corrected" && this.fails(JSON.parse(message.input).amount, principal);
+        const verdict = isFailing ? fails() : PASS;
+        const sent = { ticket: message.ticket, server: to, requestId, attempt, disposable: false, run: undefined };
+        if (message.kind === "shadowRun") stage.shadowVerdicts({ ...sent, run: message.run }, verdict);
+        else stage.answerAll(sent, { verdict });
+      }
+      const incarnation = String(1 + stage.factsOf("discardServer").length);
+      if (this.#configuration.executionServers[0]?.incarnation !== incarnation)
+        this.configure({ executionServers: SERVERS.map((server) => ({ server, incarnation, publicKey: server })) });
+      stage.heartbeat();
+      stage.pass(10);
+    }
+  }
+
+  send(client: string, amount: number, ms = 60): number | undefined {
+    const address = `127.9.0.${client.charCodeAt(0)}`;
+    const exchange = this.stage.admit(client, { amount, object: client }, { address });
+    this.run(ms);
+    return this.stage.status(exchange);
+  }
+
+  attack(): void {
+    expect(this.send("dave", -50, 1_500)).toBe(403);
+  }
+
+  ask(question: SignatureQuestion): SignatureAnswer {
+    this.stage.message(MANAGER, { kind: "signatureQuestion", query: "q", question });
+    const answer = this.stage.sentOf("signatureAnswer").at(-1)?.message;
+    return answer?.kind === "signatureAnswer" ? answer.answer : {};
+  }
+
+  get signatures() {
+    return this.ask({ kind: "list", after: "" }).signatures ?? [];
+  }
+
+  get modes(): string[] {
+    return this.signatures.map(({ mode }) => mode);
+  }
+}
+
+function attacked(): Scene {
+  const scene = new Scene();
+  scene.attack();
+  return scene;
+}
+
+describe("a learned signature", () => {
+  test("rejects a variant without executing it or blocking its sender", () => {
+    const scene = attacked();
+    const { dispatches, core } = scene.stage;
+    const before = dispatches.length;
+    expect(scene.send("alice", -3)).toBe(403);
+    expect(dispatches.length).toBe(before);
+    expect(core.isBlocked({ principal: "alice", address: "127.9.0.97" })).toBe(false);
+    expect(scene.send("alice", 3)).toBe(200);
+    expect(scene.signatures).toMatchObject([{ mode: "enforce", hits: 1 }]);
+  });
+
+  test("survives a restart with its hits, from the journal and from a checkpoint", () => {
+    const scene = attacked();
+    scene.send("alice", -3, 2_100);
+    const { signatures } = scene;
+    scene.stage.restart();
+    expect(scene.signatures).toEqual(signatures);
+    scene.stage.restart(scene.stage.checkpoint());
+    expect(scene.signatures).toEqual(signatures);
+  });
+
+  test("is withdrawn when the attack is released, when a corrected version passes it, and when it expires", () => {
+    const [released, deployed, old] = [attacked(), attacked(), attacked()];
+    const requestIds = released.signatures.map(({ requestId }) => requestId);
+    const decision = { kind: "release", requestIds, rerun: false } as const;
+    released.stage.message(MANAGER, { kind: "quarantineOrder", order: "1/ann", action: { kind: "decide", decision } });
+    deployed.configure({ application: { order: 1, current: "corrected", trialRequests: 0 } });
+    expect(deployed.send("alice", -3, 300)).toBe(200);
+    old.stage.now += 31 * 86_400_000;
+    old.run(20);
+    expect([released.modes, deployed.modes, old.modes]).toEqual([[], [], []]);
+  });
+
+  test("does not reject an established client whose request passes, and then stops rejecting", () => {
+    const scene = attacked();
+    for (let count = 0; count < 20; count++) scene.send("alice", 1, 20);
+    scene.fails = (amount, principal) => amount < 0 && principal !== "alice";
+    expect(scene.send("alice", -3, 200)).toBe(200);
+    expect(scene.modes).toEqual(["suspect"]);
+  });
+
+  test("stops rejecting when a sample of its rejections passes in shadow", () => {
+    const scene = attacked();
+    scene.fails = () => false;
+    expect(scene.send("alice", -3, 200)).toBe(403);
+    expect(scene.send("alice", -3, 200)).toBe(200);
+  });
+});
+
+describe("the suspect lane", () => {
+  function suspecting(): Scene {
+    const scene = new Scene();
+    scene.fails = (amount, principal) => amount < 0 && principal !== "alice";
+    scene.attack();
+    return scene;
+  }
+
+  test("rejects a failing request without a block or a discarded server, and serves a passing one alone", () => {
+    const scene = suspecting();
+    const [signature] = scene.signatures;
+    expect(scene.ask({ kind: "setMode", id: signature?.id ?? "", mode: "enforce", by: "ann" }).refusal).toBe(
+      "not-confirmed",
+    );
+    expect(scene.send("bob", -3, 300)).toBe(403);
+    expect(scene.stage.factsOf("discardServer")).toHaveLength(1);
+    expect(scene.stage.core.isBlocked({ principal: "bob" })).toBe(false);
+    expect(scene.send("alice", -3, 200)).toBe(200);
+    expect(scene.stage.dispatches.at(-1)?.disposable).toBe(true);
+  });
+
+  test("runs one request of a flood at a time, queues two per caller, and delays nobody else", () => {
+    const { stage } = suspecting();
+    const before = stage.shadowRuns.length;
+    const flood = [1, 2, 3, 4, 5].map((amount) =>
+      stage.admit("bob", { amount: -amount, object: "bob" }, { address: "127.9.1.1" }),
+    );
+    expect(flood.map((exchange) => stage.status(exchange))).toEqual([undefined, undefined, undefined, 503, 503]);
+    expect(stage.shadowRuns.length).toBe(before + 1);
+    expect(stage.dispatch("carol", { amount: 1, object: "carol" }).disposable).toBe(false);
+  });
+});
+
+describe("the switches", () => {
+  test("while learning is paused, an attack blocks its sender and yields no signature", () => {
+    const scene = new Scene();
+    scene.configure({ switches: { ...RUNNING, isLearningPaused: true } });
+    scene.attack();
+    expect([scene.modes, scene.stage.factsOf("signatureLearned")]).toEqual([[], []]);
+    expect(scene.ask({ kind: "reports" }).reports).toMatchObject([{ state: "skipped" }]);
+    expect(scene.stage.core.isBlocked({ principal: "dave" })).toBe(true);
+  });
+
+  test("while blocking is paused, an attack yields a signature and blocks nobody", () => {
+    const scene = new Scene();
+    scene.configure({ switches: { ...RUNNING, isBlockingPaused: true } });
+    scene.attack();
+    expect([scene.modes, scene.stage.factsOf("hostBlocked")]).toEqual([["enforce"], []]);
+  });
+});

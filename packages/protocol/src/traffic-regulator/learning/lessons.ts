@@ -1,0 +1,172 @@
+/** Decides which attacks are learned from, and turns what the learner found into signatures. */
+import {
+  isOutboxOperation,
+  isSystemPrincipal,
+  type LearnedSignature,
+  type LearningReport,
+  type SignaturePattern,
+} from "@redoubt/shared";
+import { digestText } from "../../digests.ts";
+import { applicationOf } from "../attribution/index.ts";
+import type { QuarantinedRecord } from "../types.ts";
+import { commit, isWithinRate, putSignature } from "./changes.ts";
+import { type Clause, type Lesson, learnFrom, WITNESSES_MIN } from "./learner/index.ts";
+import { addJob } from "./probes.ts";
+import type { Job, LearningContext, Steps } from "./state.ts";
+import { examplesOf, findVerifiedMatch } from "./verified-traffic.ts";
+
+/** Attacks that wait to be learned from. @limit Learning */
+const QUEUED_MAX = 32;
+/** Attacks that are learned from per hour. @limit Learning */
+const ATTACKS_PER_HOUR = 60;
+/** Attacks of one caller that are learned from per hour. @limit Learning */
+const ATTACKS_PER_CALLER_PER_HOUR = 16;
+/** Failures in the suspect lane that are learned from per hour, after all other work. @limit Learning */
+const FOLLOW_UPS_PER_HOUR = 12;
+/** Lifetime of a confirmed signature. @limit Learning */
+const CONFIRMED_LIFETIME_MS = 30 * 86_400_000;
+/** Lifetime of a weaker signature. @limit Learning */
+const SUSPECTED_LIFETIME_MS = 7 * 86_400_000;
+const REDUCED_LENGTH_MAX = 4_096;
+
+const hourly = (count: number) => ({ capacity: count, perSecond: count / 3_600 });
+
+/** Queues learning from a request that is confirmed as an attack, or records why there is none. */
+export function considerLearning(regulator: LearningContext, entry: QuarantinedRecord): void {
+  const { requestId, operation, clientId, signature, reason } = entry;
+  const { reports, signatures } = regulator.learning;
+  const switches = regulator.wanted?.switches;
+  if (!switches || switches.isExactOnly || signature !== undefined || reason === "rule" || isSystemPrincipal(clientId))
+    return;
+  if (isOutboxOperation(operation) || reports.get(requestId)?.state === "queued") return;
+  if (signatures.learnedFrom(requestId).length > 0) return;
+  const note = entry.lane === undefined ? hindranceOf(regulator, entry) : followUpHindranceOf(regulator, entry);
+  // A flood of failures in the lane must not displace the reports of attacks.
+  if (note !== undefined && entry.lane !== undefined) return;
+  const queuedAt = Math.trunc(regulator.step.wall);
+  const progress =
+    note === undefined ? { state: "queued" as const, endedAt: null } : { state: "skipped" as const, endedAt: queuedAt };
+  const empty = { durationMs: null, runs: 0, signatures: [], reducedInput: null, guilty: [] };
+  commit(regulator, {
+    kind: "report",
+    report: { requestId, operation, queuedAt, note: note ?? "", ...progress, ...empty },
+  });
+  if (note === undefined) queueLearning(regulator, entry);
+}
+
+function hindranceOf(regulator: LearningContext, entry: QuarantinedRecord): string | undefined {
+  if (regulator.wanted?.switches?.isLearningPaused) return "Learning was paused.";
+  if (applicationOf(regulator, entry).operationOf(entry.operation)?.hasSecrets)
+    return "Operations with secret fields are not probed.";
+  if (entry.check === "process-gone") return "The attack ends whole execution servers, so it is not probed.";
+  const isWithinBudget =
+    regulator.learning.jobs.filter(({ kind }) => kind === "learn").length < QUEUED_MAX &&
+    isWithinRate(regulator, `attacks of ${entry.clientId}`, hourly(ATTACKS_PER_CALLER_PER_HOUR)) &&
+    (entry.lane !== undefined || isWithinRate(regulator, "attacks", hourly(ATTACKS_PER_HOUR)));
+  return isWithinBudget ? undefined : "The budget for learning was used up.";
+}
+
+function followUpHindranceOf(regulator: LearningContext, entry: QuarantinedRecord): string | undefined {
+  const { jobs, signatures } = regulator.learning;
+  const isKnown = signatures.get(entry.lane ?? "")?.mode === "enforce";
+  if (isKnown || jobs.some(({ operation }) => operation === entry.operation)) return "Nothing new is expected.";
+  return (
+    hindranceOf(regulator, entry) ??
+    (isWithinRate(regulator, "follow-ups", hourly(FOLLOW_UPS_PER_HOUR)) ? undefined : "Too many.")
+  );
+}
+
+export function queueLearning(regulator: LearningContext, entry: QuarantinedRecord): void {
+  const { requestId, operation, check, lane } = entry;
+  addJob(regulator, {
+    kind: lane === undefined ? "learn" : "follow-up",
+    requestId,
+    operation,
+    check,
+    applicationVersion: regulator.application.version,
+    stepsOf: (job) => learn(regulator, job, entry),
+  });
+}
+
+export function endReport(regulator: LearningContext, report: LearningReport, result: Partial<LearningReport>): void {
+  const endedAt = Math.trunc(regulator.step.wall);
+  commit(regulator, { kind: "report", report: { ...report, state: "done", endedAt, ...result } });
+}
+
+function* learn(regulator: LearningContext, job: Job, entry: QuarantinedRecord): Steps {
+  const { operation, clientId: principal, inputText } = entry;
+  const application = applicationOf(regulator, job);
+  const startedAt = regulator.step.now;
+  const lesson = yield* learnFrom({
+    principal,
+    inputText,
+    verified: yield* examplesOf(regulator, operation),
+    declaredFields: application.operationOf(operation)?.fields ?? [],
+    storedFields: application.operationOf(operation)?.storedFields ?? [],
+    objectsOf: (text) => JSON.stringify(application.evaluateAccess(operation, text, { principal, now: 0, seed: "" })),
+  });
+  const signatures = lesson ? yield* signaturesOf(regulator, job, lesson, principal) : [];
+  for (const signature of signatures) keep(regulator, signature);
+  const report = regulator.learning.reports.get(job.requestId);
+  if (!report) return;
+  endReport(regulator, report, {
+    durationMs: Math.round(regulator.step.now - startedAt),
+    runs: job.runs,
+    signatures: signatures.map(({ id }) => id),
+    note: signatures[0]?.reason ?? "The attack could not be reproduced on two execution servers.",
+    reducedInput: lesson && lesson.reducedInput.length <= REDUCED_LENGTH_MAX ? lesson.reducedInput : null,
+    guilty: lesson?.guilty.filter(({ pointer }) => pointer.length <= REDUCED_LENGTH_MAX) ?? [],
+  });
+}
+
+function* signaturesOf(
+  regulator: LearningContext,
+  { requestId, operation, check, applicationVersion }: Job,
+  { confirmed, suspected, isBroad }: Lesson,
+  attacker: string,
+): Generator<undefined, LearnedSignature[], unknown> {
+  const sound: Clause[] = [];
+  const weak = [...suspected];
+  for (const { clause } of confirmed) {
+    const isContradicted = yield* findVerifiedMatch(regulator, { operation, anyOf: [clause] }, attacker);
+    (isContradicted ? weak : sound).push(clause);
+  }
+  const learnedAt = Math.trunc(regulator.step.wall);
+  const signatureOf = (anyOf: readonly Clause[], terms: Terms): LearnedSignature[] => {
+    const pattern: SignaturePattern = { operation, anyOf };
+    const name = digestText(regulator.dependencies.hasher, "signature", JSON.stringify([pattern, terms.isConfirmed]));
+    const expiresAt = learnedAt + (terms.isConfirmed ? CONFIRMED_LIFETIME_MS : SUSPECTED_LIFETIME_MS);
+    const origin = { requestId, check, applicationVersion, learnedAt, expiresAt };
+    return anyOf.length === 0 ? [] : [{ id: `learned-${name.slice(0, 16)}`, pattern, ...terms, ...origin }];
+  };
+  const reason = sound.length > 0 ? RESEMBLES : isBroad || confirmed.length > 0 ? MATCHES_VERIFIED : UNCONFIRMED;
+  return [
+    ...signatureOf(sound, confirmed.every(({ isByClients }) => isByClients) ? BY_CLIENTS : BY_END_USERS),
+    ...signatureOf(weak, { mode: "suspect", isConfirmed: false, isBroad, reason }),
+  ];
+}
+
+type Terms = Pick<LearnedSignature, "mode" | "isConfirmed" | "isBroad" | "reason">;
+
+const BY_CLIENTS: Terms = {
+  mode: "enforce",
+  isConfirmed: true,
+  isBroad: false,
+  reason: "Matching requests failed for other clients too, and no verified request matches.",
+};
+const BY_END_USERS: Terms = {
+  ...BY_CLIENTS,
+  mode: "suspect",
+  reason: "Matching requests failed for other end users too, but those could all be the attacker.",
+};
+const RESEMBLES = "It covers inputs that resemble the attack and were not probed.";
+const MATCHES_VERIFIED = "Verified requests match it too.";
+const UNCONFIRMED = `The failure was not confirmed with verified requests of ${WITNESSES_MIN} other callers.`;
+
+/** A signature that is learned again lives longer, and keeps the mode that it was given since. */
+function keep(regulator: LearningContext, signature: LearnedSignature): void {
+  const known = regulator.learning.signatures.get(signature.id);
+  const { expiresAt, applicationVersion } = signature;
+  if (known) commit(regulator, { kind: "put", signature: { ...known, expiresAt, applicationVersion } });
+  else putSignature(regulator, signature);
+}

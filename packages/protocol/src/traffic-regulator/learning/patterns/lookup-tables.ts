@@ -1,0 +1,94 @@
+/** The two search structures behind the signature index. Both may report entries that do not match, but miss none. */
+import { foldCase } from "./text.ts";
+
+/** Finds the closed intervals that contain a number. */
+export class Intervals<Entry> {
+  readonly #all: { readonly min: number; readonly max: number; readonly entry: Entry; reach: number }[] = [];
+  #isSorted = true;
+
+  add(min: number, max: number, entry: Entry): void {
+    this.#all.push({ min, max, entry, reach: max });
+    this.#isSorted = false;
+  }
+
+  find(value: number, found: Set<Entry>): void {
+    const all = this.#all;
+    if (!this.#isSorted) this.#sort();
+    let low = 0;
+    for (let high = all.length; low < high; ) {
+      const middle = (low + high) >> 1;
+      if ((all[middle]?.min ?? 0) <= value) low = middle + 1;
+      else high = middle;
+    }
+    for (let index = low - 1; index >= 0; index--) {
+      const interval = all[index];
+      if (!interval || interval.reach < value) return;
+      if (interval.max >= value) found.add(interval.entry);
+    }
+  }
+
+  /** `reach` is the largest `max` up to an interval, so that a search can stop early. */
+  #sort(): void {
+    this.#all.sort((one, other) => (one.min === other.min ? one.max - other.max || 0 : one.min - other.min));
+    let reach = Number.NEGATIVE_INFINITY;
+    for (const interval of this.#all) {
+      reach = Math.max(reach, interval.max);
+      interval.reach = reach;
+    }
+    this.#isSorted = true;
+  }
+}
+
+const GRAM_LENGTH = 4;
+const BITS_PER_CHARACTER = 7;
+
+/** Shifts a character into a code of the last four. Case is folded, and characters beyond ASCII collide. */
+const roll = (code: number, character: number): number =>
+  ((code << BITS_PER_CHARACTER) | ((character >= 65 && character <= 90 ? character + 32 : character) & 0x7f)) &
+  0xfffffff;
+
+const maskOf = (length: number): number => 2 ** (BITS_PER_CHARACTER * length) - 1;
+const filterBit = (code: number): number => Math.imul(code, 0x9e3779b1) >>> 16;
+
+/** Finds the entries whose literals may occur in a text, by one substring of up to four characters each. */
+export class Substrings<Entry> {
+  readonly #byCode = new Map<number, Entry[]>();
+  readonly #masks: number[] = [];
+  /** A bit per hashed code, which spares most look-ups. */
+  readonly #filter = new Uint8Array(8_192);
+
+  /** All the literals occur in every match. The entry is filed under their longest and least shared substring. */
+  add(literals: readonly string[], entry: Entry): void {
+    const length = Math.min(GRAM_LENGTH, Math.max(...literals.map((literal) => literal.length)));
+    let best = { code: 0, cost: Number.POSITIVE_INFINITY };
+    for (const literal of literals)
+      for (let at = 0; at + length <= literal.length; at++) {
+        const gram = foldCase(literal.slice(at, at + length));
+        const code = gram.split("").reduce((sum, character) => roll(sum, character.charCodeAt(0)), 0);
+        // Letters are more likely to occur in ordinary text.
+        const cost = (this.#byCode.get(code)?.length ?? 0) + (/^[a-z ]+$/.test(gram) ? 4 : 0);
+        if (cost < best.cost) best = { code, cost };
+      }
+    const entries = this.#byCode.get(best.code) ?? [];
+    entries.push(entry);
+    this.#byCode.set(best.code, entries);
+    if (!this.#masks.includes(maskOf(length))) this.#masks.push(maskOf(length));
+    const bit = filterBit(best.code);
+    this.#filter[bit >> 3] = (this.#filter[bit >> 3] ?? 0) | (1 << (bit & 7));
+  }
+
+  find(text: string, found: Set<Entry>): void {
+    let code = 0;
+    let seen: Set<number> | undefined;
+    for (let at = 0; at < text.length; at++) {
+      code = roll(code, text.charCodeAt(at));
+      for (const mask of this.#masks) {
+        const bit = filterBit(code & mask);
+        const entries = ((this.#filter[bit >> 3] ?? 0) >> (bit & 7)) & 1 ? this.#byCode.get(code & mask) : undefined;
+        if (!entries || seen?.has(code & mask)) continue;
+        seen = (seen ?? new Set()).add(code & mask);
+        for (const entry of entries) found.add(entry);
+      }
+    }
+  }
+}

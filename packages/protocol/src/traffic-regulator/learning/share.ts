@@ -1,0 +1,32 @@
+/**
+ * Bounds the share of the machine that learning and the suspect lane take together. While ordinary traffic is heavy,
+ * every run of theirs is followed by a pause several times as long. On a quiet cluster they do not pause.
+ */
+
+/** Pause after a probe or a request in the suspect lane, as a multiple of its duration, under heavy traffic. @limit Learning */
+const PAUSE_FACTOR = 8;
+const PAUSE_MAX_MS = 30_000;
+/** The lane yields sooner, because a flood can keep it busy without end, while probes have a budget. */
+const HEAVY_PER_SECOND = { probe: 50, lane: 5 } as const;
+
+export interface RunStart {
+  readonly at: number;
+  readonly verified: number;
+}
+
+export class MachineShare {
+  /** Number of verified requests so far. */
+  verified = 0;
+  pausedUntil = 0;
+
+  begin(now: number): RunStart {
+    return { at: now, verified: this.verified };
+  }
+
+  end(kind: keyof typeof HEAVY_PER_SECOND, start: RunStart, now: number): void {
+    const durationMs = now - start.at;
+    const others = this.verified - start.verified - 1;
+    if (others <= (HEAVY_PER_SECOND[kind] * durationMs) / 1_000) return;
+    this.pausedUntil = Math.min(now + PAUSE_MAX_MS, Math.max(now, this.pausedUntil) + PAUSE_FACTOR * durationMs);
+  }
+}
