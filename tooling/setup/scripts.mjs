@@ -130,6 +130,23 @@ export const scripts = {
     },
   },
   torture: { prepares: "all", program: ["e2e/torture/torture.mjs"], takesScratch: true },
+  learning: {
+    prepares: "all",
+    program: ["bench/learning/run.mjs"],
+    takesScratch: true,
+    about: {
+      does: "Attacks each vulnerability of examples/vulnerable-shop once on a temporary cluster, and measures how many variants and legitimate requests the learned signatures match. Exits with 1 if a target is missed.",
+      flags: {
+        seed: "<n>  seed of the attacks and the legitimate requests (default: 1)",
+        only: "<a,b>  attack only these vulnerabilities, such as overflow,path-traversal",
+        variants: "<n>  variants for each vulnerability (default: 50)",
+        legitimate: "<n>  legitimate requests to screen (default: 300000); the first 2000 also go through the cluster",
+        "all-in-cluster": "send every legitimate request and every variant through the cluster",
+        flood: "also measure honest throughput under a flood of variants from 100 addresses",
+        "flood-rate": "<n>  variants per second in the flood (default: 200)",
+      },
+    },
+  },
   drills: {
     prepares: "all",
     program: ["tooling/test/drills.mjs"],
