@@ -169,7 +169,7 @@ export const furtherParts = [
   {
     name: "signatures",
     limitMs: 6 * minuteMs,
-    run: clusterTests("e2e/cluster/suites/signatures.e2e.ts", "signatures"),
+    run: clusterTests("e2e/cluster/suites/screening/signatures.e2e.ts", "signatures"),
   },
   { name: "unit-more", limitMs: 20 * minuteMs, run: (limitMs) => runLongUnitTests(SLOW_UNIT_TESTS, limitMs) },
   { name: "replay", limitMs: 5 * minuteMs, run: clusterTests("e2e/cluster/suites/replay.e2e.mjs", "replay") },

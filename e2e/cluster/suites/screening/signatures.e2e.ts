@@ -1,10 +1,10 @@
 /** Learning on a real cluster, through the command line: a signature, its backtest and modes, a failover, and the switches. */
 import { expect } from "vitest";
-import { craftedBody, reworded } from "../../support/attack.mjs";
-import { serversOf, status } from "../cluster.mjs";
-import { check, useCluster } from "../harness.mjs";
-import { send } from "../http.mjs";
-import { redoubt, redoubtJson, until } from "../place.mjs";
+import { craftedBody, reworded } from "../../../support/attack.mjs";
+import { serversOf, status } from "../../cluster.mjs";
+import { check, useCluster } from "../../harness.mjs";
+import { send } from "../../http.mjs";
+import { redoubt, redoubtJson, until } from "../../place.mjs";
 
 const LIMIT_MS = 120_000;
 const { place, caller } = useCluster(["--degree", "traffic-regulator=2", "--setting", "exactSignaturesOnly=0"]);
