@@ -135,6 +135,8 @@ async function measure(cluster) {
   });
   if (!flags.flood) return { seed, vulnerabilities, legitimate };
 
+  for (const line of linesOf({ seed, vulnerabilities, legitimate })) log(line);
+  log("these are the figures without the flood, which starts now");
   await cluster.setPaused("blocking", false);
   const flood = await measureFlood(shop, { names, rate, rounds: FLOOD_ROUNDS, seconds: FLOOD_SECONDS }, log);
   return { seed, vulnerabilities, legitimate, flood };
