@@ -14,7 +14,7 @@ export function maskPayload(
   requestId: string,
   text: string,
   unmask: boolean,
-): QuarantinePayload {
+): Omit<QuarantinePayload, "reduced"> {
   const masked = new Set<string>();
   const shown = unmask ? text : maskText(text, confidentialNames(contracts), masked);
   const bytes = Buffer.from(shown);

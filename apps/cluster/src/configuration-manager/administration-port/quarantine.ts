@@ -22,7 +22,8 @@ import type { RequestDecision } from "../administration/review-sentences.ts";
 import { describeEffects } from "../administration/review-sentences.ts";
 import type { PortParts } from "./parts.ts";
 import { quarantineItem, toSummary } from "./quarantine-item.ts";
-import { maskPayload } from "./quarantine-payload.ts";
+import { confidentialNames, maskPayload } from "./quarantine-payload.ts";
+import { markGuiltyFields } from "./replay/reduced-attack.ts";
 
 const CLAIM_MS = 30 * 60_000;
 const UNDECIDED: readonly QuarantineState[] = ["new", "claimed", "waiting-second"];
@@ -118,9 +119,26 @@ export class Quarantine {
   }
 
   async payload({ requestId, unmask }: { requestId: string; unmask: boolean }): Promise<QuarantinePayload> {
-    const payload = await this.#parts.database.answering((store) => store.quarantine.payload(requestId));
-    if (!payload) throw notFound();
-    return maskPayload(this.#parts.applications.contracts, requestId, Buffer.from(payload).toString("utf8"), unmask);
+    const [row, payload] = await this.#parts.database.answering(({ quarantine }) =>
+      Promise.all([quarantine.get(requestId), quarantine.payload(requestId)]),
+    );
+    if (!row || !payload) throw notFound();
+    const { contracts } = this.#parts.applications;
+    const reduced = await this.#reduced(row, unmask ? new Set() : confidentialNames(contracts));
+    return { ...maskPayload(contracts, requestId, Buffer.from(payload).toString("utf8"), unmask), reduced };
+  }
+
+  /** The first request with this payload is the one that was learned from. The payload stays readable without it. */
+  async #reduced(row: QuarantineBrief, confidential: ReadonlySet<string>): Promise<QuarantinePayload["reduced"]> {
+    const [first = row] = await this.#samePayload(row);
+    try {
+      const { reducedInput = null, guilty = [] } =
+        (await this.#parts.signatures.learning(first.requestId as RequestId)) ?? {};
+      return reducedInput === null ? null : markGuiltyFields({ reducedInput, guilty }, confidential);
+    } catch (error) {
+      if (error instanceof AdministrationError) return null;
+      throw error;
+    }
   }
 
   async claim(requestId: string, actor: Actor): Promise<QuarantineDecision> {

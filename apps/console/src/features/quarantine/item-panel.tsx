@@ -61,7 +61,7 @@ export function ItemPanel({ requestId }: { requestId: string }) {
           <Section id="request" title="Request">
             <RequestFacts item={item} />
             <div className="mt-4">
-              <PayloadViewer requestId={requestId} />
+              <PayloadViewer key={requestId} item={item} />
             </div>
           </Section>
           <Section id="did" title="Execution">

@@ -1,39 +1,60 @@
 "use client";
 import { useMutation } from "@tanstack/react-query";
-import { type ReactNode, useMemo, useState } from "react";
+import { useMemo, useState } from "react";
 import { problemOf } from "@/live/problem";
 import { useTRPC } from "@/live/trpc";
-import type { QuarantinePayload } from "@/live/types";
+import type { QuarantineItem, QuarantinePayload } from "@/live/types";
 import { formatBytes, formatCount } from "@/text/format";
-import { inert } from "@/text/inert";
 import { Banner } from "@/ui/banner";
 import { Button } from "@/ui/button";
-import { classes } from "@/ui/classes";
 import { TextField } from "@/ui/field";
-import { ScrollBox } from "@/ui/scroll-box";
 import { Tabs } from "@/ui/tabs";
 import { usePermission } from "../shell/use-permission";
+import { Frame, Marked } from "./frame";
 import { bytesOf, decoded, hexLines, shownBytesMax, textSegments } from "./payload";
+import { ReducedAttack } from "./reduced-attack";
 
 /** Fetches the bytes only on request: reading them needs a separate permission and is audited. */
-export function PayloadViewer({ requestId }: { requestId: string }) {
+export function PayloadViewer({ item: { requestId, samePayload } }: { item: QuarantineItem }) {
   const trpc = useTRPC();
+  const payload = useMutation(trpc.quarantine.payload.mutationOptions());
+  const show = (reason: string | undefined) =>
+    payload.mutate(reason === undefined ? { requestId } : { requestId, reason, unmask: true });
+  return (
+    <>
+      {payload.data === undefined ? (
+        <PayloadForm onShow={show} isPending={payload.isPending} error={payload.error} />
+      ) : (
+        <Bytes payload={payload.data} />
+      )}
+      <ReducedAttack
+        requestId={samePayload[0]?.requestId ?? requestId}
+        reduced={payload.data?.reduced}
+        onRefresh={() => show(payload.variables?.reason)}
+      />
+    </>
+  );
+}
+
+interface PayloadFormProps {
+  onShow: (reason: string | undefined) => void;
+  isPending: boolean;
+  error: unknown;
+}
+
+function PayloadForm({ onShow, isPending, error }: PayloadFormProps) {
   const mayReadMasked = usePermission("payload.read");
   const mayUnmask = usePermission("payload.unmask");
   const [reason, setReason] = useState("");
-  const payload = useMutation(trpc.quarantine.payload.mutationOptions());
-  if (payload.data !== undefined) return <Bytes payload={payload.data} />;
   if (!mayReadMasked && !mayUnmask) {
     return <p className="text-ink-soft">Your role sees what is known about the request, but not its payload.</p>;
   }
-  const given = reason.trim();
-  const show = () => payload.mutate(given === "" ? { requestId } : { requestId, reason: given, unmask: true });
   return (
     <form
       className="flex flex-wrap items-end gap-2"
       onSubmit={(event) => {
         event.preventDefault();
-        show();
+        onShow(reason.trim() || undefined);
       }}
     >
       <TextField
@@ -46,10 +67,10 @@ export function PayloadViewer({ requestId }: { requestId: string }) {
         minLength={3}
         maxLength={500}
       />
-      <Button type="submit" disabled={payload.isPending} className="mb-[21px]">
+      <Button type="submit" disabled={isPending} className="mb-[21px]">
         Show payload
       </Button>
-      {payload.isError && <Banner tone="bad" title={problemOf(payload.error).sentence} urgent className="w-full" />}
+      {error !== null && <Banner tone="bad" title={problemOf(error).sentence} urgent className="w-full" />}
     </form>
   );
 }
@@ -77,39 +98,10 @@ function Bytes({ payload }: { payload: QuarantinePayload }) {
   );
 }
 
-/** The frame shared by all views of the bytes: monospaced, always left to right, with its own scrolling. */
-export function Frame({ label, wrap, children }: { label: string; wrap: boolean; children: ReactNode }) {
-  return (
-    <ScrollBox label={label} className="max-h-96 rounded-md border border-line bg-sunken">
-      <pre
-        dir="ltr"
-        className={classes(
-          "p-3 font-mono text-xs leading-[19px]",
-          wrap ? "whitespace-pre-wrap break-all" : "whitespace-pre",
-        )}
-      >
-        {children}
-      </pre>
-    </ScrollBox>
-  );
-}
-
 function TextView({ bytes, payload }: { bytes: Uint8Array; payload: QuarantinePayload }) {
   return (
     <Frame label="Payload as text" wrap>
-      {textSegments(bytes, payload.matched).map((segment) =>
-        segment.why === null ? (
-          <span key={segment.from}>{segment.text}</span>
-        ) : (
-          <mark
-            key={segment.from}
-            title={inert(segment.why)}
-            className="rounded-[2px] bg-bad-soft text-bad underline decoration-2 decoration-bad-mark underline-offset-2"
-          >
-            {segment.text}
-          </mark>
-        ),
-      )}
+      <Marked segments={textSegments(bytes, payload.matched)} />
     </Frame>
   );
 }

@@ -6,7 +6,7 @@ import { inert } from "@/text/inert";
 import { Banner } from "@/ui/banner";
 import { Cell, Head, Row, RowHeader, Table } from "@/ui/table";
 import type { Tone } from "@/ui/tone";
-import { Frame } from "./payload-viewer";
+import { Frame } from "./frame";
 
 type Replay = Answers["quarantine"]["replay"];
 type Changes = NonNullable<Replay["changes"]>;

@@ -205,6 +205,21 @@ export interface QuarantinePayload {
   maskedFields: string[];
   /** Byte ranges the failed check points at, [from, to). */
   matched: { from: number; to: number; why: string }[];
+  /** What signature learning has reduced the payload to, masked in the same way; null if that is not available. */
+  reduced: ReducedAttack | null;
+}
+
+export interface ReducedAttack {
+  segments: ReducedSegment[];
+  /** JSON Pointers into the reduced input, each with the condition that makes it guilty. */
+  guilty: { pointer: string; reason: string }[];
+}
+
+/** A piece of the reduced attack's JSON text. */
+export interface ReducedSegment {
+  text: string;
+  /** Why this field is guilty; null for the rest. */
+  why: string | null;
 }
 
 export interface QuarantineDecision {
