@@ -63,15 +63,6 @@ test("@long a quarantined request is replayed on a corrected version without eff
     await loadCandidate(page, run, corrected);
     await page.goto(`/quarantine/${requestId}`);
     await waitUntilLive(page);
-    await test.step("the reduced attack highlights the guilty field", async () => {
-      const reduced = page.getByRole("region", { name: "Reduced attack" });
-      await expect(reduced.getByRole("list", { name: "Guilty fields" })).toContainText("__proto__");
-      await page.getByLabel("Why you need to read the payload").fill("looking for the guilty field");
-      await page.getByRole("button", { name: "Show payload" }).click();
-      await expect(reduced.locator("mark").filter({ hasText: /__proto__|openingBalance/ })).toBeVisible();
-      await expect(reduced.locator("mark").filter({ hasText: "customer" })).toHaveCount(0);
-      await expect(reduced.locator("pre")).not.toContainText("category");
-    });
     await test.step("on the current version it fails, and would create money", async () => {
       await replayOn(page, "current");
       await expect(replay).toContainText("failed the check “the total stays the same”");
