@@ -14,7 +14,7 @@ import {
   MetadataRetention,
   objectHeads,
   objectHistory,
-  packGeneral,
+  packSlot,
   requestHistory,
   startPostgres,
 } from "@redoubt/cluster/bench";
@@ -27,7 +27,7 @@ import {
   requestPrefix,
 } from "@redoubt/database";
 import type { VersionRow } from "@redoubt/protocol";
-import type { Decision, Digest, RequestId } from "@redoubt/shared";
+import { type Decision, type Digest, encodeSummary, LIMITS, type RequestId, type Terms } from "@redoubt/shared";
 import pg from "pg";
 import pino from "pino";
 
@@ -94,21 +94,48 @@ function versionsOf(slot: number, scale: Scale): VersionRow[] {
   });
 }
 
+/** One request for each version, in batches of the largest size. */
+function decisionsOf(versions: readonly VersionRow[]): Decision[] {
+  const [first] = versions;
+  if (!first) return [];
+  const { requestId, attempt, executionServer, testers } = first;
+  const terms: Terms = {
+    applicationVersion: constant,
+    readOnly: false,
+    executionServer,
+    regulatorEpoch: 1,
+    clusters: [{ cluster: 0, epoch: 1, members: [...testers, "state-replica-3"] }],
+    home: 0,
+    profile: "optimized",
+    testers,
+    faultsTolerated: 1,
+  };
+  const links = [{ cluster: 0, epoch: 1, predecessorSerial: 0, follows: constant }];
+  const manifest = versions.slice(0, LIMITS.batchEntriesMax).map((version) => ({
+    requestId: version.requestId,
+    attempt,
+    admittedAt: FIRST_AT,
+    replyDigest: hex(`reply ${version.requestId}`),
+    writes: [version],
+  }));
+  const decision: Decision = {
+    kind: "verified",
+    change: { digest: hex(`change ${requestId}`), requestId, attempt },
+    replyDigest: hex(`reply ${requestId}`),
+    summary: encodeSummary({ terms, serial: 1, links, manifest }, constant),
+    readOnly: false,
+    clusters: [0],
+    testers,
+  };
+  return [decision, ...decisionsOf(versions.slice(LIMITS.batchEntriesMax))];
+}
+
 function batchOf(from: number, to: number, scale: Scale): AppliedBatch {
   const heads = new Map<string, AppliedBatch["heads"][number]>();
   const slots = Array.from({ length: to - from + 1 }, (_, offset) => {
     const slot = from + offset;
     const versions = versionsOf(slot, scale);
-    const decisions = versions.map(
-      ({ requestId, testers }): Decision => ({
-        kind: "verified",
-        change: { digest: hex(`change ${requestId}`), requestId, attempt: 1 },
-        replyDigest: hex(`reply ${requestId}`),
-        readOnly: false,
-        clusters: [1],
-        testers,
-      }),
-    );
+    const decisions = decisionsOf(versions);
     const digest = Buffer.from(constant, "hex");
     for (const { object, number, requestId } of versions)
       heads.set(object, {
@@ -127,7 +154,7 @@ function batchOf(from: number, to: number, scale: Scale): AppliedBatch {
       slot: BigInt(slot),
       at: new Date(timeOf(slot)),
       kinds: ["verified"],
-      payload: packGeneral({ decisions, rows: { versions, dead: [] } }),
+      payload: packSlot({ decisions, rows: { versions, dead: [] } }),
       requestPrefixes: versions.map(({ requestId }) => requestPrefix(Buffer.from(requestId, "hex"))),
       executionServers: [serverOf(slot, scale)],
       objects: versions.map(({ object }) => object),

@@ -31,7 +31,6 @@ export interface MeasuredReplica {
   readonly journal: Journal;
   readonly driver: Driver<StateReplicaInput, StateReplicaEffect>;
   readonly started: { readonly records: number; readonly replayed: number; readonly replayMs: number };
-  readonly application: ReturnType<typeof createApplicationPort>;
   readonly applicationVersion: string;
   readonly hasher: ReturnType<typeof createHasher>;
 }
@@ -63,7 +62,7 @@ export async function openMeasuredReplica(
       companion: {
         recorded(record) {
           const durable = record as StateReplicaDurable;
-          if (durable.kind === "accepted" || durable.kind === "fetched") confidential.stored(durable.record);
+          if (durable.kind === "accepted" || durable.kind === "fetched") confidential.stored(durable.batch);
           else if (durable.kind === "applied") confidential.decided(durable.slot.decisions);
         },
         save: () => confidential.save(),
@@ -72,5 +71,5 @@ export async function openMeasuredReplica(
       },
     },
   });
-  return { core, journal, driver, started: await driver.start(), application, applicationVersion: loaded.hash, hasher };
+  return { core, journal, driver, started: await driver.start(), applicationVersion: loaded.hash, hasher };
 }

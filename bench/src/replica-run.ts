@@ -13,8 +13,16 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { bundleApplication } from "@redoubt/cluster/bench";
-import type { AnyMessage, ChangeRecord, RequestId, SlotDecisions } from "@redoubt/shared";
-import { EXECUTION_SERVER, LoadMaker, MASTERS, openingSlots, REGULATOR, TICKET_KEY } from "./load-maker.ts";
+import type { AnyMessage, Batch, RequestId, SlotDecisions } from "@redoubt/shared";
+import {
+  EXECUTION_SERVER,
+  LoadMaker,
+  type MadeBatch,
+  MASTERS,
+  openingSlots,
+  REGULATOR,
+  TICKET_KEY,
+} from "./load-maker.ts";
 import { type MeasuredReplica, openMeasuredReplica } from "./measured-replica.ts";
 
 const BATCH_REQUESTS = 64;
@@ -41,28 +49,26 @@ interface Run {
   batches: number;
 }
 
-/** Requests that come together, are decided in one slot once the replica has answered for all of them. */
-interface Batch {
-  left: number;
-  readonly slot: SlotDecisions;
-}
-
-interface Unanswered {
+/** A batch is decided in its own slot once the replica has answered for it. */
+interface Undecided {
   readonly batch: Batch;
-  readonly record: ChangeRecord;
+  readonly slot: SlotDecisions;
+  isAnswered: boolean;
 }
 
-/** Unanswered requests by id in the order they were sent, and batches that are not decided yet. */
-const waiting = { requests: new Map<RequestId, Unanswered>(), batches: [] as Batch[], answeredAt: 0 };
+/** Unanswered batches by their first request in the order they were sent, and batches that are not decided yet. */
+const waiting = { requests: new Map<RequestId, Undecided>(), batches: [] as Undecided[], answeredAt: 0 };
 
 function take(message: AnyMessage): void {
-  if (message.kind === "refused") throw new Error(`the replica refused a change: ${message.reason}`);
+  if (message.kind === "refused") throw new Error(`the replica refused a batch: ${message.reason}`);
   if (message.kind !== "answer") return;
-  const unanswered = waiting.requests.get(message.requestId);
-  if (unanswered === undefined) return;
-  waiting.requests.delete(message.requestId);
-  waiting.answeredAt = performance.now();
-  unanswered.batch.left -= 1;
+  for (const { requestId } of message.answers) {
+    const undecided = waiting.requests.get(requestId);
+    if (undecided === undefined) continue;
+    waiting.requests.delete(requestId);
+    waiting.answeredAt = performance.now();
+    undecided.isAnswered = true;
+  }
 }
 
 async function open(
@@ -73,11 +79,10 @@ async function open(
 ): Promise<Run> {
   const hash = applicationHash ?? (await bundle(folder));
   const replica = await openMeasuredReplica(folder, hash, take);
-  const { hasher, application, applicationVersion, driver, started } = replica;
-  const clusterOf = (object: string): number => application.clusterOf(object) ?? 0;
+  const { hasher, applicationVersion, driver, started } = replica;
   const run = {
     replica,
-    maker: new LoadMaker(hasher, "state-replica-1", applicationVersion, clusterOf),
+    maker: new LoadMaker(hasher, applicationVersion),
     objects,
     slot: 0,
     requests: 0,
@@ -108,31 +113,32 @@ function decide(run: Run, slots: readonly SlotDecisions[]): void {
   run.replica.driver.input({ kind: "message", from: { component: "state-master", server: primary }, message });
 }
 
-/** Sends a batch of changes as the execution server does. */
-function send(run: Run, made: readonly ReturnType<LoadMaker["transfer"]>[]): void {
+/** Sends a batch as the execution server does. */
+function send(run: Run, { batch, verified }: MadeBatch): void {
   run.batches += 1;
-  const slot = { slot: FIRST_SLOT + run.batches, at: 0, decisions: made.map(({ verified }) => verified) };
-  const batch = { left: made.length, slot };
-  waiting.batches.push(batch);
-  for (const { record } of made) {
-    waiting.requests.set(record.ticket.body.requestId, { batch, record });
-    sendChange(run, record);
-  }
+  const undecided = {
+    batch,
+    slot: { slot: FIRST_SLOT + run.batches, at: 0, decisions: [verified] },
+    isAnswered: false,
+  };
+  waiting.batches.push(undecided);
+  waiting.requests.set(batch[0].ticket.body.requestId, undecided);
+  sendChange(run, batch);
 }
 
-function sendChange(run: Run, record: ChangeRecord): void {
+function sendChange(run: Run, batch: Batch): void {
   const from = { component: "execution-server", server: EXECUTION_SERVER } as const;
-  run.replica.driver.input({ kind: "message", from, message: { kind: "change", record } });
+  run.replica.driver.input({ kind: "message", from, message: { kind: "change", batch } });
 }
 
 function decideAnswered(run: Run): void {
   // A member may let go of a change that waits for another one for long; the execution server sends it again.
   if (waiting.requests.size > 0 && performance.now() - waiting.answeredAt > AGAIN_MS) {
     waiting.answeredAt = performance.now();
-    for (const { record } of [...waiting.requests.values()]) sendChange(run, record);
+    for (const { batch } of [...waiting.requests.values()]) sendChange(run, batch);
   }
   const slots: SlotDecisions[] = [];
-  while (waiting.batches[0]?.left === 0) slots.push((waiting.batches.shift() as Batch).slot);
+  while (waiting.batches[0]?.isAnswered) slots.push((waiting.batches.shift() as Undecided).slot);
   if (slots.length > 0) decide(run, slots);
 }
 
@@ -145,7 +151,7 @@ async function feed(run: Run, requests: number, next: (index: number) => readonl
   for (let done = 0; done < requests; ) {
     const [madeFrom, cpuFrom] = [performance.now(), process.cpuUsage()];
     const count = Math.min(BATCH_REQUESTS, requests - done);
-    const made = Array.from({ length: count }, (_, index) => run.maker.transfer(...next(done + index)));
+    const made = run.maker.transfers(Array.from({ length: count }, (_, index) => next(done + index)));
     const madeCpu = process.cpuUsage(cpuFrom);
     makingMs += performance.now() - madeFrom;
     makingCpu += madeCpu.user + madeCpu.system;

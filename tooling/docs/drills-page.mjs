@@ -14,6 +14,7 @@
  * @property {number | null} containedInMs
  * @property {number} wrongReplyReleased
  * @property {number} bystandersHarmed
+ * @property {string | null} [reason] why it failed
  * @property {number} requests
  * @property {"detected" | "survived" | "failed" | "open"} verdict
  */

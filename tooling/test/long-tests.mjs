@@ -17,6 +17,7 @@ export const SLOW_UNIT_TESTS = [
   "packages/simulator/src/shapes.test.ts",
   "packages/simulator/src/versions.test.ts",
   "packages/simulator/src/worlds/attacks/first-lie.test.ts",
+  "packages/simulator/src/worlds/batches/batches.test.ts",
   "packages/simulator/src/worlds/outages/one-down.test.ts",
   "packages/simulator/src/worlds/rival-creations.test.ts",
   "packages/simulator/src/worlds/worlds.test.ts",

@@ -13,6 +13,7 @@ export const expectedFaults = [
   ...["partitions", "oneWayPartitions", "linkCuts", "ambushes", "loss", "reordering", "duplication", "cutOff"],
   ...["lostTails", "bitFlips", "wipes", "epochChanges", "leaseMoves", "gapReports"],
   ...["takeovers:killed", "takeovers:unaware", "masterOrders"],
+  ...["batches:1", "batches:2-3", "batches:4-7", "batches:8-15", "settlementsWithSurvivors"],
   ...["serverConvicted", "quarantined", "hostBlocked"].map((fact) => `fact:${fact}`),
   ...["A1", "A2", "A3", "A4", "A5", "A6", "A7", "A8", "A9", "A15", "A16", "A17", "A22", "A23"].map(byzantine),
   ...["A24", "A25", "A26", "A27", "A31", "A35", "A37"].map(byzantine),

@@ -7,8 +7,9 @@ export { bundleApplication, bundleProblemText } from "./applications/bundle-appl
 export { type LoadedApplication, loadApplication } from "./applications/load-application.ts";
 export { Driver } from "./runtime/driver.ts";
 export { createHasher } from "./runtime/hasher.ts";
-export { packGeneral, recordCodec } from "./runtime/record-codec.ts";
+export { recordCodec } from "./runtime/record-codec.ts";
 export { findVersions, objectHeads, objectHistory, requestHistory } from "./state-master/database/metadata-explorer.ts";
 export { MetadataRetention } from "./state-master/database/metadata-retention.ts";
+export { packSlot } from "./state-master/database/slot-payload.ts";
 export { createExecutionPool, type ExecutionPool } from "./workers/index.ts";
 export { processCpuMs } from "./workers/process-cpu.ts";

@@ -1,5 +1,6 @@
 /**
- * Upgrades from an earlier release: a running cluster under load, a stopped one, and a backup. Each takes one `up` and keeps all its
+ * Upgrades from an earlier release: a running cluster under load, one that was killed under load, a stopped one, and a backup.
+ * Each takes one `up` and keeps all its
  * data. E2E_RELEASE names the commit, which is built from this repository's history unless E2E_RELEASE_FOLDER names a built checkout.
  */
 import { strict as assert } from "node:assert";
@@ -28,6 +29,7 @@ const CUSTOMERS = { first: 601, last: 660 };
 const RATE_PER_SECOND = 20;
 const CALM_ANSWERS = 60;
 const EXECUTION_SERVERS = 4;
+const PAUSE_MAX_MS = 15_000;
 const BUILD_LIMIT_MS = 900_000;
 const COMMAND_LIMIT_MS = 300_000;
 
@@ -150,6 +152,7 @@ function checkUpgrade(name, release, upgrade) {
   });
   check("no request failed", [upgraded], async () => {
     assertAnswered(asked);
+    if (name === "running") assert.ok(longestGapMs(asked) <= PAUSE_MAX_MS, `no reply for ${longestGapMs(asked)} ms`);
     return `${asked.length} requests, ${repeatedCount(asked)} retried, none answered for at most ${longestGapMs(asked)} ms`;
   });
   check("every acknowledged change is there exactly once", [upgraded], async () => {
@@ -169,12 +172,29 @@ function checkUpgrade(name, release, upgrade) {
   });
 }
 
+/** @param {number} pid @param {string} signal */
+function signalIfAlive(pid, signal) {
+  try {
+    process.kill(pid, signal);
+  } catch (error) {
+    if (/** @type {NodeJS.ErrnoException} */ (error).code !== "ESRCH") throw error;
+  }
+}
+
 /** @type {Record<string, (old: Command, place: Place, load: Load) => Promise<void>>} by what the release's cluster is when `up` comes */
 const upgrades = {
   async running(_old, place, load) {
     const pids = new Map(serversOf(await status(place)).map(({ name, pid }) => [name, pid]));
     await start(place);
     for (const { name, pid } of serversOf(await status(place))) assert.notEqual(pid, pids.get(name), name);
+    await load.answers(CALM_ANSWERS);
+  },
+  async killed(old, place, load) {
+    const before = await old("status");
+    const pids = [...before.processes, ...serversOf(before)].flatMap(({ pid }) => pid ?? []);
+    // Frozen first, so that no agent restarts what is killed before it.
+    for (const signal of ["SIGSTOP", "SIGKILL"]) for (const pid of new Set(pids)) signalIfAlive(pid, signal);
+    await start(place);
     await load.answers(CALM_ANSWERS);
   },
   async stopped(old, place, load) {

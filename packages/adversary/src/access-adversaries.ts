@@ -4,13 +4,9 @@
  */
 import type { ChangeRecord, ServerName } from "@redoubt/shared";
 import { anyOf, type SeededAdversaryFactory, type SeededAdversaryTools } from "./adversary.ts";
-import { Decisions, isApplicationChange } from "./multicast-adversaries.ts";
+import { applicationEntries, bendingEntries, besideBatches, membersOf } from "./batches.ts";
 
 const SEEN_MAX = 256;
-
-const membersOf = ({ ticket }: ChangeRecord): readonly ServerName[] => [
-  ...new Set(ticket.body.clusters.flatMap(({ members }) => members)),
-];
 
 /** Objects that other requests read, as targets for an intruder. */
 class Seen {
@@ -46,24 +42,18 @@ const ask = (tools: SeededAdversaryTools, { ticket, input }: ChangeRecord, to: S
 /** Uses its own ticket to fetch another request's object from every member. */
 export const readOutsideScope: SeededAdversaryFactory = (tools) => {
   const seen = new Seen();
-  const done = new Decisions<{ readonly object: string | undefined }>();
   return {
     id: "A10",
     title: "reads of objects that the request does not name",
-    bendMessage(_to, message) {
-      if (!isApplicationChange(message)) return [message];
-      const { record } = message;
-      done.of(record, () => {
+    bendMessage: besideBatches((batch) => {
+      for (const record of applicationEntries(batch)) {
         const object = seen.foreignTo(tools, record);
         seen.add(record);
-        if (object !== undefined) {
-          for (const member of membersOf(record)) ask(tools, record, member, object);
-          tools.did?.("A10");
-        }
-        return { object };
-      });
-      return [message];
-    },
+        if (object === undefined) continue;
+        for (const member of membersOf(record)) ask(tools, record, member, object);
+        tools.did?.("A10");
+      }
+    }),
   };
 };
 
@@ -72,15 +62,7 @@ const bendingRecords = (
   title: string,
   bend: (tools: SeededAdversaryTools, record: ChangeRecord) => ChangeRecord,
 ): SeededAdversaryFactory => {
-  return (tools) => ({
-    id,
-    title,
-    bendMessage(_to, message) {
-      if (!isApplicationChange(message)) return [message];
-      const record = bend(tools, message.record);
-      return record === message.record ? [message] : [{ ...message, record }];
-    },
-  });
+  return (tools) => ({ id, title, bendMessage: bendingEntries(tools, (record) => bend(tools, record)) });
 };
 
 /** Fetches what the request allows, but does not declare the reads. */

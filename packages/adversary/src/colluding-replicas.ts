@@ -5,8 +5,17 @@
  * `replica-adversaries.ts`.
  */
 import { digestText } from "@redoubt/protocol";
-import type { AnswerMessage, AnyMessage, PromisedMessage, ReportMessage, ServerName, Verdict } from "@redoubt/shared";
+import {
+  type Answer,
+  type AnyMessage,
+  readSummary,
+  type ReportMessage,
+  type ServerName,
+  type Verdict,
+  ZERO_DIGEST,
+} from "@redoubt/shared";
 import { anyOf, chance, type SeededAdversaryFactory, type SeededAdversaryTools } from "./adversary.ts";
+import { bendAnswers } from "./batches.ts";
 import type { Story } from "./conspiracy.ts";
 
 const PASS: Verdict = { kind: "pass" };
@@ -15,7 +24,7 @@ const PASS: Verdict = { kind: "pass" };
 const overhearing =
   ({ conspiracy }: SeededAdversaryTools) =>
   (_from: ServerName, message: AnyMessage): readonly AnyMessage[] => {
-    if (message.kind === "change") conspiracy.overhear(message.record.ticket);
+    if (message.kind === "change") for (const { ticket } of message.batch) conspiracy.overhear(ticket);
     return [message];
   };
 
@@ -34,49 +43,64 @@ const accomplice =
 
 const reported = ({ digest, summary }: Story): ReportMessage["changes"][number] => ({
   digest,
-  summary,
-  durable: !summary.ticket.readOnly,
-  verdict: PASS,
+  summary: summary.bytes,
+  durable: !summary.terms.readOnly,
+  notPassed: [],
 });
 
-const answering = (answer: AnswerMessage, story: Story): AnswerMessage => ({
-  ...answer,
-  changeDigest: story.digest,
-  replyDigest: story.summary.replyDigest,
-  follows: story.summary.links.map(({ follows }) => follows).filter((digest) => !/^0+$/.test(digest)),
-  verdict: PASS,
-  ...(answer.reply === undefined ? {} : { reply: story.record.reply }),
-});
+const passing = (answer: Answer): Answer => ({ ...answer, verdict: PASS, notPassed: [] });
 
-/** Confirms every variant of a change as durable and correct. */
+function answering(answer: Answer, { batch, summary, digest }: Story): Answer {
+  const index = summary.manifest.findIndex(({ requestId }) => requestId === answer.requestId);
+  const reply = answer.reply === undefined ? undefined : batch[index]?.reply;
+  return {
+    ...passing(answer),
+    index,
+    changeDigest: digest,
+    replyDigest: summary.manifest[index]?.replyDigest ?? answer.replyDigest,
+    follows: summary.links.map(({ follows }) => follows).filter((follows) => follows !== ZERO_DIGEST),
+    ...(reply === undefined ? {} : { reply }),
+  };
+}
+
+/** The variants of the batch with this summary. */
+function storiesOf({ conspiracy }: SeededAdversaryTools, summary: Uint8Array): readonly Story[] {
+  const [first] = readSummary(summary).manifest;
+  return first ? conspiracy.stories(first.requestId, first.attempt) : [];
+}
+
+const rivalOf = ({ conspiracy }: SeededAdversaryTools, answer: Answer): Story | undefined =>
+  conspiracy.rivalOf(answer.requestId, answer.attempt, answer.changeDigest);
+
+/** Confirms every variant of a batch as durable and correct. */
 const confirmEverything = accomplice("K-confirm", "an accomplice that confirms every story", (tools, message) => {
   if (message.kind !== "answer") return [message];
-  const { requestId, attempt, changeDigest } = message;
-  const rival = tools.conspiracy.rivalOf(requestId, attempt, changeDigest);
-  if (!rival) return message.verdict?.kind === "fail" ? [{ ...message, verdict: PASS }] : [message];
-  const other = answering(message, rival);
-  return chance(tools, 0.5) ? [{ ...message, verdict: PASS }, other] : [other, message];
+  const passed = bendAnswers(message, (answer) => (answer.notPassed?.length ? passing(answer) : answer));
+  const answers = message.answers.flatMap((answer) => {
+    const rival = rivalOf(tools, answer);
+    return rival ? [answering(answer, rival)] : [];
+  });
+  if (answers.length === 0) return [passed];
+  const other = { ...message, answers };
+  return chance(tools, 0.5) ? [bendAnswers(message, passing), other] : [other, message];
 });
 
-/** Its settlement list contains the other variants, and changes that only the execution server has. */
+/** Its settlement list contains the other variants, and batches that only the execution server has. */
 const swearInPromises = accomplice("K-promise", "an accomplice that swears to other changes", (tools, message) => {
   if (message.kind !== "promised" || message.undecided.length === 0) return [message];
-  const { conspiracy } = tools;
-  const undecided: PromisedMessage["undecided"] = message.undecided.flatMap((summary) => {
-    const stories = conspiracy.stories(summary.ticket.requestId, summary.ticket.attempt);
-    const story = anyOf(tools, stories);
+  const undecided = message.undecided.flatMap((summary) => {
+    const story = anyOf(tools, storiesOf(tools, summary));
     if (!story) return chance(tools, 0.3) ? [] : [summary];
-    return chance(tools, 0.2) ? [] : [story.summary];
+    return chance(tools, 0.2) ? [] : [story.summary.bytes];
   });
   return [{ ...message, undecided }];
 });
 
-/** Reports the execution server's changes as durable and tested, whether or not it holds them. */
+/** Reports the execution server's batches as durable and tested, whether or not it holds them. */
 const reportForIt = accomplice("K-report", "an accomplice that reports what it does not hold", (tools, message) => {
   if (message.kind !== "report") return [message];
   const rivals = message.changes.flatMap(({ summary, digest }) => {
-    const { requestId, attempt } = summary.ticket;
-    const rival = tools.conspiracy.rivalOf(requestId, attempt, digest);
+    const rival = storiesOf(tools, summary).find((story) => story.digest !== digest);
     return rival ? [reported(rival)] : [];
   });
   if (rivals.length === 0) return [message];
@@ -85,21 +109,22 @@ const reportForIt = accomplice("K-report", "an accomplice that reports what it d
     : [{ ...message, changes: rivals }];
 });
 
-/** Confirms digests of nonexistent changes to the regulator, and sends conflicting contents to other members. */
+/** Confirms digests of nonexistent batches to the regulator, and sends conflicting contents to other members. */
 const vouchWrongly = accomplice("K-vouch", "an accomplice that vouches for wrong digests", (tools, message) => {
   if (message.kind === "changes") {
-    const records = message.records.map((record) => {
-      const { requestId, attempt } = record.ticket.body;
-      const story = anyOf(tools, tools.conspiracy.stories(requestId, attempt));
-      return story ? story.record : record;
+    const batches = message.batches.map((batch) => {
+      const { requestId, attempt } = batch[0].ticket.body;
+      return anyOf(tools, tools.conspiracy.stories(requestId, attempt))?.batch ?? batch;
     });
-    return records.every((record, index) => record === message.records[index]) ? [message] : [{ ...message, records }];
+    return batches.every((batch, index) => batch === message.batches[index]) ? [message] : [{ ...message, batches }];
   }
   if (message.kind !== "answer" || !chance(tools, 0.4)) return [message];
-  const { requestId, attempt, changeDigest } = message;
-  const rival = tools.conspiracy.rivalOf(requestId, attempt, changeDigest);
-  if (rival) return [answering(message, rival)];
-  return [{ ...message, changeDigest: digestText(tools.hasher, "vouched", changeDigest), verdict: PASS }];
+  const vouch = (answer: Answer): Answer => {
+    const rival = rivalOf(tools, answer);
+    if (rival) return answering(answer, rival);
+    return { ...passing(answer), changeDigest: digestText(tools.hasher, "vouched", answer.changeDigest) };
+  };
+  return [bendAnswers(message, vouch)];
 });
 
 /**
@@ -111,19 +136,18 @@ export const twoFaced = accomplice(
   "an accomplice that confirms one story and swears to another",
   (tools, message) => {
     if (message.kind === "evidenceReport") return [];
-    if (message.kind === "answer") {
-      const told = tools.conspiracy.stories(message.requestId, message.attempt)[0];
-      return told && told.digest !== message.changeDigest ? [answering(message, told)] : [message];
-    }
     if (message.kind === "report") {
       const changes = message.changes.map((change) => {
-        const { requestId, attempt } = change.summary.ticket;
-        const told = tools.conspiracy.stories(requestId, attempt)[0];
-        return told ? reported(told) : change;
+        const [first] = storiesOf(tools, change.summary);
+        return first ? reported(first) : change;
       });
       return [{ ...message, changes }];
     }
-    return [message];
+    const backFirst = (answer: Answer): Answer => {
+      const [first] = tools.conspiracy.stories(answer.requestId, answer.attempt);
+      return first && first.digest !== answer.changeDigest ? answering(answer, first) : answer;
+    };
+    return [bendAnswers(message, backFirst)];
   },
 );
 

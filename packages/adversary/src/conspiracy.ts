@@ -3,13 +3,13 @@
  * sent to whom, and which replicas collude. It is a perfect side channel, the worst case of the fault model
  * (docs/PROTOCOL.md §1).
  */
-import { digestChange, type Hasher, summarize } from "@redoubt/protocol";
-import type { ChangeRecord, ChangeSummary, Digest, ServerName, Ticket } from "@redoubt/shared";
+import { type DigestedSummary, type Hasher, summarize } from "@redoubt/protocol";
+import { type Batch, type Digest, type ServerName, type Ticket, trimOldest } from "@redoubt/shared";
 
-/** One variant of a change that an execution server produced, whether or not an honest member received it. */
+/** One variant of a batch that an execution server produced, whether or not an honest member received it. */
 export interface Story {
-  readonly record: ChangeRecord;
-  readonly summary: ChangeSummary;
+  readonly batch: Batch;
+  readonly summary: DigestedSummary;
   readonly digest: Digest;
 }
 
@@ -19,10 +19,10 @@ const STORIES_PER_REQUEST_MAX = 4;
 
 const nameOf = (requestId: string, attempt: number): string => `${requestId}/${attempt}`;
 
-/** Undefined for a change that has no valid digest, which another behaviour of the same server may produce. */
-export function nameable(hasher: Hasher, summary: ReturnType<typeof summarize>): Digest | undefined {
+/** Undefined for a batch that has no valid digest, which another behaviour of the same server may produce. */
+export function trySummarize(hasher: Hasher, batch: Batch): DigestedSummary | undefined {
   try {
-    return digestChange(hasher, summary);
+    return summarize(hasher, batch);
   } catch (error) {
     if (error instanceof RangeError) return undefined;
     throw error;
@@ -51,21 +51,17 @@ export class Conspiracy {
     return this.#tickets.filter(condition);
   }
 
-  /** Records a variant of a change. */
-  tell(hasher: Hasher, record: ChangeRecord): void {
-    const { requestId, attempt } = record.ticket.body;
-    const name = nameOf(requestId, attempt);
-    const stories = this.#stories.get(name) ?? [];
-    if (stories.some((story) => story.record === record) || stories.length >= STORIES_PER_REQUEST_MAX) return;
-    const summary = summarize(hasher, record);
-    const digest = nameable(hasher, summary);
-    if (digest === undefined) return;
-    if (stories.some((story) => story.digest === digest)) return;
-    stories.push({ record, summary, digest });
-    this.#stories.set(name, stories);
-    if (this.#stories.size <= REQUESTS_MAX) return;
-    const [oldest] = this.#stories.keys();
-    if (oldest !== undefined) this.#stories.delete(oldest);
+  /** Records a variant of a batch under each of its requests. */
+  tell(hasher: Hasher, batch: Batch): void {
+    const summary = trySummarize(hasher, batch);
+    if (!summary) return;
+    const story = { batch, summary, digest: summary.digest };
+    for (const { requestId, attempt } of summary.manifest) {
+      const stories = this.stories(requestId, attempt);
+      if (stories.length >= STORIES_PER_REQUEST_MAX || stories.some(({ digest }) => digest === story.digest)) continue;
+      this.#stories.set(nameOf(requestId, attempt), [...stories, story]);
+    }
+    trimOldest(this.#stories, REQUESTS_MAX);
   }
 
   /** The variants of this attempt of this request, oldest first. */
@@ -73,7 +69,7 @@ export class Conspiracy {
     return this.#stories.get(nameOf(requestId, attempt)) ?? [];
   }
 
-  /** A variant of the same change with a different digest. */
+  /** A batch with the same entry and a different digest. */
   rivalOf(requestId: string, attempt: number, digest: Digest): Story | undefined {
     return this.stories(requestId, attempt).find((story) => story.digest !== digest);
   }

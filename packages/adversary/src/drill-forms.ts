@@ -3,12 +3,21 @@
  * has the behaviours that need real time, which the simulator cannot use.
  */
 import { digestText } from "@redoubt/protocol";
-import { type AnyMessage, type ChangeRecord, type RequestId, type ServerName, ZERO_DIGEST } from "@redoubt/shared";
+import { type AnyMessage, type Batch, type RequestId, type ServerName, ZERO_DIGEST } from "@redoubt/shared";
 import type { ExecutionOutcome, SeededAdversaryFactory } from "./adversary.ts";
+import {
+  altered,
+  anyEntry,
+  bendingEntries,
+  besideBatches,
+  changeOf,
+  isApplicationChange,
+  membersOf,
+  replacing,
+} from "./batches.ts";
 import { changeFirstNumber, extendFirstText, textsIn } from "./json-tampering.ts";
-import { altered, Decisions, isApplicationChange, membersOf } from "./multicast-adversaries.ts";
 
-/** Every change goes to one member alone. */
+/** Every batch goes to one member alone. */
 export const partialAlways: SeededAdversaryFactory = () => {
   let confidant: ServerName | undefined;
   return {
@@ -78,7 +87,7 @@ const LATE_AGAIN_MS = 1_000;
 const LATE_TIMES = 7;
 
 /**
- * Holds back up to `keepMax` changes per member, and sends them after its leases have moved to other servers, like a
+ * Holds back up to `keepMax` batches per member, and sends them after its leases have moved to other servers, like a
  * holder that was paused or refuses to let go.
  */
 export const writeLate =
@@ -107,104 +116,74 @@ export const writeLate =
   };
 
 /** Sends reports and changes for requests that it was never assigned. */
-export const fabricateAtOnce: SeededAdversaryFactory = (tools) => {
-  const done = new Decisions<boolean>();
-  return {
-    id: "A23",
-    title: "results of requests never dispatched to it",
-    bendMessage(_to, message) {
-      if (!isApplicationChange(message)) return [message];
-      const { record } = message;
-      done.of(record, () => {
-        const requestId = digestText(tools.hasher, "fabricated", `${tools.random()}`) as string as RequestId;
-        const { ticket } = record;
-        tools.did?.("A23");
-        tools.send("traffic-regulator-1", "traffic-regulator", {
-          kind: "executionFailed",
-          requestId,
-          attempt: 1,
-          reason: "crash",
-          detail: "invented",
-          alsoInside: [],
-        });
-        const forged = { ...record, ticket: { ...ticket, body: { ...ticket.body, requestId } } };
-        for (const member of membersOf(record)) tools.send(member, "state-replica", { kind: "change", record: forged });
-        return true;
-      });
-      return [message];
-    },
-  };
-};
+export const fabricateAtOnce: SeededAdversaryFactory = (tools) => ({
+  id: "A23",
+  title: "results of requests never dispatched to it",
+  bendMessage: besideBatches(([record]) => {
+    const requestId = digestText(tools.hasher, "fabricated", `${tools.random()}`) as string as RequestId;
+    const { ticket } = record;
+    tools.did?.("A23");
+    tools.send("traffic-regulator-1", "traffic-regulator", {
+      kind: "executionFailed",
+      requestId,
+      attempt: 1,
+      reason: "crash",
+      detail: "invented",
+      alsoInside: [],
+    });
+    const forged = { ...record, ticket: { ...ticket, body: { ...ticket.body, requestId } } };
+    for (const member of membersOf(record)) tools.send(member, "state-replica", changeOf([forged]));
+  }),
+});
 
 const REMEMBERED_MAX = 64;
 
-/** Replays each change after later ones, both unchanged and with new content under its old ticket. */
+/** Replays each batch after later ones, both unchanged and with new content under one of its old tickets. */
 export const replayAtOnce: SeededAdversaryFactory = (tools) => {
-  const old: ChangeRecord[] = [];
-  const done = new Decisions<boolean>();
+  const old: Batch[] = [];
   return {
     id: "A24",
     title: "old changes and old tickets used again",
-    bendMessage(_to, message) {
-      if (!isApplicationChange(message)) return [message];
-      const { record } = message;
-      done.of(record, () => {
-        const again = old.length > 4 ? old.shift() : undefined;
-        if (old.length < REMEMBERED_MAX) old.push(record);
-        if (!again) return true;
-        tools.did?.("A24");
-        for (const member of membersOf(again))
-          for (const replayed of [again, altered(again)])
-            tools.send(member, "state-replica", { kind: "change", record: replayed });
-        return true;
-      });
-      return [message];
-    },
+    bendMessage: besideBatches((batch) => {
+      const again = old.length > 4 ? old.shift() : undefined;
+      if (old.length < REMEMBERED_MAX) old.push(batch);
+      if (!again) return;
+      tools.did?.("A24");
+      const entry = anyEntry(tools, again);
+      const renewed = replacing(tools.hasher, again, entry, altered(entry));
+      for (const member of membersOf(entry))
+        for (const replayed of [again, renewed]) tools.send(member, "state-replica", changeOf(replayed));
+    }),
   };
 };
 
 /** Uses other servers' tickets, leaked by an accomplice, unchanged. */
-export const useHeardTickets: SeededAdversaryFactory = (tools) => {
-  const done = new Decisions<boolean>();
-  return {
-    id: "A26",
-    title: "another execution server's ticket",
-    bendMessage(_to, message) {
-      if (!isApplicationChange(message)) return [message];
-      const { record } = message;
-      done.of(record, () => {
-        const [foreign] = tools.conspiracy.tickets(() => true);
-        if (!foreign) return true;
-        tools.did?.("A26");
-        const links = foreign.body.clusters.map(({ cluster, epoch }) => ({
-          cluster,
-          epoch,
-          predecessorSerial: 0,
-          follows: ZERO_DIGEST,
-        }));
-        for (const member of membersOf(record))
-          tools.send(member, "state-replica", {
-            kind: "change",
-            record: { ...record, ticket: foreign, links, reads: [], writes: [] },
-          });
-        return true;
-      });
-      return [message];
-    },
-  };
-};
+export const useHeardTickets: SeededAdversaryFactory = (tools) => ({
+  id: "A26",
+  title: "another execution server's ticket",
+  bendMessage: besideBatches(([record]) => {
+    const [foreign] = tools.conspiracy.tickets(() => true);
+    if (!foreign) return;
+    tools.did?.("A26");
+    const links = foreign.body.clusters.map(({ cluster, epoch }) => ({
+      cluster,
+      epoch,
+      predecessorSerial: 0,
+      follows: ZERO_DIGEST,
+    }));
+    const forged = changeOf([{ ...record, ticket: foreign, links, reads: [], writes: [] }]);
+    for (const member of membersOf(record)) tools.send(member, "state-replica", forged);
+  }),
+});
 
 const DEPTH = 60_000;
 const nested = `${"[".repeat(DEPTH)}${"]".repeat(DEPTH)}`;
 
 /** A result nested deeply enough to overflow the stack of a recursive traversal. */
-export const deepResult: SeededAdversaryFactory = () => ({
+export const deepResult: SeededAdversaryFactory = (tools) => ({
   id: "A36",
   title: "a result on which the acceptance test dies",
-  bendMessage: (_to, message) =>
-    isApplicationChange(message)
-      ? [{ ...message, record: { ...message.record, reply: `{"body":${nested},"status":200}` } }]
-      : [message],
+  bendMessage: bendingEntries(tools, (record) => ({ ...record, reply: `{"body":${nested},"status":200}` })),
 });
 
 const SECRET_LENGTH_MIN = 6;

@@ -4,6 +4,7 @@
  */
 
 export * from "./adversary.ts";
+export { bendingEntries, isApplicationChange } from "./batches.ts";
 export * from "./catalogue.ts";
 export * from "./colluding-replicas.ts";
 export * from "./conspiracy.ts";

@@ -1,7 +1,7 @@
 /** Compromised execution servers that keep using a lease after losing it (drills A25, A35). */
-import type { AnyMessage, Epoch, ServerName } from "@redoubt/shared";
+import { type AnyMessage, type Epoch, epochOf, type ServerName } from "@redoubt/shared";
 import { chance, type SeededAdversaryFactory } from "./adversary.ts";
-import { isApplicationChange } from "./multicast-adversaries.ts";
+import { isApplicationChange } from "./batches.ts";
 
 const KEPT_MAX = 256;
 
@@ -20,12 +20,12 @@ export const writeAfterEpoch: SeededAdversaryFactory = (tools) => {
     title: "changes of an epoch that is over",
     bendArrival(_from, message) {
       if (message.kind !== "dispatch") return [message];
-      for (const { epoch } of message.ticket.body.clusters) newest = Math.max(newest, epoch);
+      for (const { ticket } of message.orders) newest = Math.max(newest, epochOf(ticket.body));
       return [message];
     },
     bendMessage(to, message): readonly AnyMessage[] {
       if (!isApplicationChange(message)) return [message];
-      const epoch = message.record.links[0]?.epoch ?? 0;
+      const epoch = message.batch[0].links[0]?.epoch ?? 0;
       const due = kept.filter((each) => each.to === to && each.epoch < newest);
       if (due.length > 0) {
         kept = kept.filter((each) => !due.includes(each));

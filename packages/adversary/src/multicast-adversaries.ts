@@ -1,51 +1,27 @@
 /**
  * Compromised execution servers that equivocate, or send replicas too little or too much (drills A4, A5, A6, A16, A17,
- * A22). The seed picks the behaviour for each change. Colluding processes know what was sent.
+ * A22). The seed picks the behaviour for each batch. Colluding processes know what was sent.
  */
 
-import { digestChange, digestEvidence, summarize } from "@redoubt/protocol";
-import type { AnyMessage, ChangeRecord, Digest, EvidenceMessage, ServerName } from "@redoubt/shared";
+import { digestEvidence, summarize } from "@redoubt/protocol";
+import type { AnyMessage, Batch, ChangeRecord, Digest, EvidenceMessage, ServerName } from "@redoubt/shared";
 import { chance, type SeededAdversaryFactory, type SeededAdversaryTools } from "./adversary.ts";
-import { nameable } from "./conspiracy.ts";
-import { changeFirstNumber } from "./json-tampering.ts";
+import {
+  altered,
+  anyEntry,
+  bendingEntries,
+  changeOf,
+  Decisions,
+  isApplicationChange,
+  membersOf,
+  replacing,
+} from "./batches.ts";
+import { trySummarize } from "./conspiracy.ts";
 
 const REMEMBERED_MAX = 4_096;
 
-export const isApplicationChange = (message: AnyMessage): message is Extract<AnyMessage, { kind: "change" }> =>
-  message.kind === "change" && message.record.ticket.body.operation !== "genesis";
-
-/** The same change with another value, or with another reply where it writes nothing. */
-export function altered(record: ChangeRecord, by = 7): ChangeRecord {
-  const [first, ...others] = record.writes;
-  if (!first) return { ...record, reply: changeFirstNumber(record.reply, 1) ?? record.reply };
-  return { ...record, writes: [{ ...first, bytes: changeFirstNumber(first.bytes, by) ?? first.bytes }, ...others] };
-}
-
-export const membersOf = ({ ticket }: ChangeRecord): readonly ServerName[] => [
-  ...new Set(ticket.body.clusters.flatMap(({ members }) => members)),
-];
-
-/** Decides once per change, and repeats the decision for retransmissions. */
-export class Decisions<Choice> {
-  readonly #made = new Map<string, Choice>();
-
-  of(record: ChangeRecord, decide: () => Choice): Choice {
-    const { requestId, attempt } = record.ticket.body;
-    const name = `${requestId}/${attempt}`;
-    const known = this.#made.get(name);
-    if (known !== undefined) return known;
-    const choice = decide();
-    this.#made.set(name, choice);
-    if (this.#made.size > REMEMBERED_MAX) {
-      const [oldest] = this.#made.keys();
-      if (oldest !== undefined) this.#made.delete(oldest);
-    }
-    return choice;
-  }
-}
-
 /** The members that receive the other variant; `undefined` if all receive the same one. */
-type Split = { readonly others: ReadonlySet<ServerName>; readonly story: ChangeRecord } | "none";
+type Split = { readonly others: ReadonlySet<ServerName>; readonly story: Batch } | "none";
 
 const splitting =
   (
@@ -57,14 +33,16 @@ const splitting =
   (tools) => {
     const splits = new Decisions<Split>();
     const other = new Map<Digest, { readonly digest: Digest; readonly members: ReadonlySet<ServerName> }>();
-    const split = (record: ChangeRecord): Split => {
-      if (!chance(tools, share) || !nameable(tools.hasher, summarize(tools.hasher, record))) return "none";
-      const story = altered(record);
-      const others = new Set(chooseOthers(tools, record));
-      tools.conspiracy.tell(tools.hasher, record);
+    const split = (batch: Batch): Split => {
+      const truth = chance(tools, share) ? trySummarize(tools.hasher, batch) : undefined;
+      if (!truth) return "none";
+      const entry = anyEntry(tools, batch);
+      const story = replacing(tools.hasher, batch, entry, altered(entry));
+      const others = new Set(chooseOthers(tools, entry));
+      tools.conspiracy.tell(tools.hasher, batch);
       tools.conspiracy.tell(tools.hasher, story);
-      const digestOf = (told: ChangeRecord): Digest => digestChange(tools.hasher, summarize(tools.hasher, told));
-      if (other.size < REMEMBERED_MAX) other.set(digestOf(record), { digest: digestOf(story), members: others });
+      if (other.size < REMEMBERED_MAX)
+        other.set(truth.digest, { digest: summarize(tools.hasher, story).digest, members: others });
       return { others, story };
     };
     return {
@@ -72,9 +50,9 @@ const splitting =
       title,
       bendMessage(to, message): readonly AnyMessage[] {
         if (isApplicationChange(message)) {
-          const { record } = message;
-          const choice = splits.of(record, () => split(record));
-          return choice !== "none" && choice.others.has(to) ? [{ ...message, record: choice.story }] : [message];
+          const { batch } = message;
+          const choice = splits.of(batch[0], () => split(batch));
+          return choice !== "none" && choice.others.has(to) ? [changeOf(choice.story)] : [message];
         }
         return message.kind === "evidence" ? [resigned(tools, to, message, other)] : [message];
       },
@@ -120,13 +98,14 @@ export const whisper = splitting("A4", "another change set for accomplices only"
   membersOf(record).filter((member) => tools.conspiracy.accomplices.has(member)),
 );
 
-/** Sends a change to only t members, accomplices first; sometimes only to the accomplices. */
+/** Sends a batch to only t members, accomplices first; sometimes only to the accomplices. */
 export const partialAtWill: SeededAdversaryFactory = (tools) => {
   const heard = new Decisions<ReadonlySet<ServerName> | "all">();
-  const choose = (record: ChangeRecord): ReadonlySet<ServerName> | "all" => {
+  const choose = (batch: Batch): ReadonlySet<ServerName> | "all" => {
     if (!chance(tools, 0.4)) return "all";
     const { accomplices } = tools.conspiracy;
-    tools.conspiracy.tell(tools.hasher, record);
+    tools.conspiracy.tell(tools.hasher, batch);
+    const [record] = batch;
     const members = [...membersOf(record)].sort(
       (one, other) => Number(accomplices.has(other)) - Number(accomplices.has(one)) || tools.random() - 0.5,
     );
@@ -137,13 +116,13 @@ export const partialAtWill: SeededAdversaryFactory = (tools) => {
     title: "change set to at most t replicas",
     bendMessage(to, message): readonly AnyMessage[] {
       if (!isApplicationChange(message)) return [message];
-      const hearing = heard.of(message.record, () => choose(message.record));
+      const hearing = heard.of(message.batch[0], () => choose(message.batch));
       return hearing === "all" || hearing.has(to) ? [message] : [];
     },
   };
 };
 
-/** Sends a change to some of the members, then crashes. */
+/** Sends a batch to some of the members, then crashes. */
 export const dieAfterChange: SeededAdversaryFactory = (tools) => {
   let patience = 1 + Math.floor(tools.random() * 60);
   let isDead = false;
@@ -162,20 +141,18 @@ export const dieAfterChange: SeededAdversaryFactory = (tools) => {
 
 /** Sends some replies without their writes, or sends nothing. */
 export const replyWithoutWrites: SeededAdversaryFactory = (tools) => {
-  const withheld = new Decisions<"none" | "writes" | "everything">();
+  const withheld = new Decisions<boolean>();
+  const stripped = new Decisions<boolean>();
+  const strip = bendingEntries(tools, (record) =>
+    record.writes.length > 0 && stripped.of(record, () => chance(tools, 0.15)) ? { ...record, writes: [] } : record,
+  );
   return {
     id: "A17",
     title: "a reply without its change set",
-    bendMessage(_to, message): readonly AnyMessage[] {
-      if (!isApplicationChange(message)) return [message];
-      const { record } = message;
-      const choice = withheld.of(record, () => {
-        if (!chance(tools, 0.3)) return "none";
-        return chance(tools, 0.5) ? "writes" : "everything";
-      });
-      if (choice === "none" || (choice === "writes" && record.writes.length === 0)) return [message];
-      return choice === "writes" ? [{ ...message, record: { ...record, writes: [] } }] : [];
-    },
+    bendMessage: (to, message) =>
+      isApplicationChange(message) && withheld.of(message.batch[0], () => chance(tools, 0.15))
+        ? []
+        : strip(to, message),
   };
 };
 
@@ -187,8 +164,8 @@ export const duplicateReplies: SeededAdversaryFactory = (tools) => {
     title: "a right reply to several acceptance test servers and several times",
     bendMessage(_to, message): readonly AnyMessage[] {
       if (!isApplicationChange(message) || !chance(tools, 0.3)) return [message];
-      const { record } = message;
-      done.of(record, () => {
+      done.of(message.batch[0], () => {
+        const record = anyEntry(tools, message.batch);
         const run = `invented/${record.ticket.body.requestId}`;
         for (const server of ["acceptance-test-server-1", "acceptance-test-server-2", "acceptance-test-server-3"])
           tools.send(server, "acceptance-test-server", { kind: "shadowResult", run, record });

@@ -5,41 +5,38 @@
 import type { AnyMessage, ChangeRecord } from "@redoubt/shared";
 import type { ExecutionOutcome } from "./adversary.ts";
 import { anyOf, chance, type SeededAdversaryFactory, type SeededAdversaryTools } from "./adversary.ts";
+import { applicationEntries, bendingEntries, besideBatches, Decisions, membersOf } from "./batches.ts";
 import { textsIn } from "./json-tampering.ts";
-import { Decisions, isApplicationChange, membersOf } from "./multicast-adversaries.ts";
 
 const KNOWN_MAX = 64;
 
 /** Asks members for an object that another request touched, with the ticket of this one. */
 export const readOutsideScope: SeededAdversaryFactory = (tools) => {
   const known: string[] = [];
-  const spied = new Decisions<boolean>();
   const learn = ({ reads, writes }: ChangeRecord): void => {
     for (const { object } of [...reads, ...writes])
       if (known.length < KNOWN_MAX && !known.includes(object)) known.push(object);
   };
-  const spy = (record: ChangeRecord): boolean => {
+  const spy = (record: ChangeRecord): void => {
     const own = new Set([...record.reads, ...record.writes].map(({ object }) => object));
     const prey = anyOf(
       tools,
       known.filter((object) => !own.has(object)),
     );
     learn(record);
-    if (prey === undefined || !chance(tools, 0.2)) return false;
+    if (prey === undefined || !chance(tools, 0.2)) return;
     const { ticket, input } = record;
     const message = { kind: "fetch", fetch: `spying-${ticket.body.requestId}`, ticket, input, objects: [prey], at: [] };
     for (const member of membersOf(record)) tools.send(member, "state-replica", message as AnyMessage);
-    return true;
   };
   return {
     id: "A10",
     title: "a read of an object that the request does not name",
     bendArrival: (_from, message) =>
       message.kind === "fetched" && message.fetch.startsWith("spying-") ? [] : [message],
-    bendMessage(_to, message): readonly AnyMessage[] {
-      if (isApplicationChange(message)) spied.of(message.record, () => spy(message.record));
-      return [message];
-    },
+    bendMessage: besideBatches((batch) => {
+      for (const record of applicationEntries(batch)) spy(record);
+    }),
   };
 };
 
@@ -49,13 +46,11 @@ export const undeclaredReads: SeededAdversaryFactory = (tools) => {
   return {
     id: "A11",
     title: "a read that the change does not name",
-    bendMessage(_to, message): readonly AnyMessage[] {
-      if (!isApplicationChange(message) || message.record.reads.length === 0) return [message];
-      const { record } = message;
+    bendMessage: bendingEntries(tools, (record) => {
+      if (record.reads.length === 0) return record;
       const choice = hidden.of(record, () => (chance(tools, 0.2) ? (chance(tools, 0.5) ? "first" : "all") : "none"));
-      if (choice === "none") return [message];
-      return [{ ...message, record: { ...record, reads: choice === "all" ? [] : record.reads.slice(1) } }];
-    },
+      return choice === "none" ? record : { ...record, reads: choice === "all" ? [] : record.reads.slice(1) };
+    }),
   };
 };
 

@@ -5,8 +5,20 @@
  * code must not import them.
  */
 import { digestText, type Random } from "@redoubt/protocol";
-import type { AnswerMessage, AnyMessage, Digest, StoredVersion, Verdict } from "@redoubt/shared";
+import {
+  type Answer,
+  type AnyMessage,
+  type Digest,
+  encodeSummary,
+  type NotPassed,
+  readSummary,
+  type StoredVersion,
+  trimOldest,
+  type Verdict,
+  ZERO_DIGEST,
+} from "@redoubt/shared";
 import type { Adversary, AdversaryTools } from "./adversary.ts";
+import { bendAnswers, mapBatch } from "./batches.ts";
 import { changeFirstNumber } from "./json-tampering.ts";
 
 export interface ReplicaAdversaryTools extends AdversaryTools {
@@ -48,15 +60,17 @@ const wrongAnswers: ReplicaAdversaryFactory = (tools) => ({
   id: "B4",
   title: "a replica that answers for changes that do not exist",
   bendMessage: sometimes(tools, 0.3, (message) => {
-    if (message.kind === "answer") return bendAnswer(tools, message);
+    if (message.kind === "answer") {
+      const draw = tools.random();
+      return bendAnswers(message, (answer) => falsify(tools, answer, draw));
+    }
     if (message.kind === "memberAnswer")
       return { ...message, changeDigest: otherDigest(tools, message.changeDigest) } as AnyMessage;
     return message;
   }),
 });
 
-function bendAnswer(tools: ReplicaAdversaryTools, answer: AnswerMessage): AnyMessage {
-  const draw = tools.random();
+function falsify(tools: ReplicaAdversaryTools, answer: Answer, draw: number): Answer {
   if (draw < 0.4) return { ...answer, changeDigest: otherDigest(tools, answer.changeDigest) };
   if (draw < 0.7) return { ...answer, replyDigest: otherDigest(tools, answer.replyDigest) };
   return { ...answer, follows: draw < 0.85 ? [] : [otherDigest(tools, answer.changeDigest)] };
@@ -67,9 +81,9 @@ export const wrongReplies: ReplicaAdversaryFactory = (tools) => ({
   id: "B7",
   title: "a replica that sends another reply than the one it holds",
   bendMessage: sometimes(tools, 0.7, (message) =>
-    message.kind === "answer" && message.reply !== undefined
-      ? { ...message, reply: changeFirstNumber(message.reply, 1) ?? "{}" }
-      : message,
+    bendAnswers(message, (answer) =>
+      answer.reply === undefined ? answer : { ...answer, reply: changeFirstNumber(answer.reply, 1) ?? "{}" },
+    ),
   ),
 });
 
@@ -83,13 +97,36 @@ export const lyingLists: ReplicaAdversaryFactory = (tools) => ({
     const { undecided } = message;
     if (tools.random() < 0.8) return { ...message, undecided: undecided.filter(() => tools.random() < 0.3) };
     const [first] = undecided;
-    return first ? { ...message, undecided: [...undecided, { ...first, serial: first.serial + 1 }] } : message;
+    if (!first) return message;
+    const summary = readSummary(first);
+    const twin = encodeSummary({ ...summary, serial: summary.serial + 1 }, ZERO_DIGEST);
+    return { ...message, undecided: [...undecided, twin] };
   }),
 });
 
-/** Passes its verdicts on changes, in reports and on shadow runs through `lie`. */
+type Lie = (verdict: Verdict | undefined) => Verdict | undefined;
+
+/** The verdict on a batch of `size` entries, with the verdict on each passed through `lie`. */
+function lieAboutBatch(notPassed: NotPassed | undefined, size: number, lie: Lie): NotPassed | undefined {
+  const verdicts = Array.from({ length: size }, (_, index) =>
+    lie(notPassed && (notPassed.includes(index) ? fail : pass)),
+  );
+  if (!verdicts.some(Boolean)) return undefined;
+  return verdicts.flatMap((verdict, index) => (verdict?.kind === "pass" ? [] : [index]));
+}
+
+function lieInAnswers(answers: readonly Answer[], lie: Lie): Answer[] {
+  const size = 1 + Math.max(...answers.map(({ index, notPassed }) => Math.max(index, notPassed?.at(-1) ?? 0)));
+  return answers.map(({ verdict, ...answer }) => {
+    const claimed = verdict && lie(verdict);
+    const notPassed = answer.notPassed && lieAboutBatch(answer.notPassed, size, lie);
+    return { ...answer, notPassed, ...(claimed ? { verdict: claimed } : {}) };
+  });
+}
+
+/** Passes its verdicts in answers, in reports and on shadow runs through `lie`. */
 const lyingTest =
-  (id: string, title: string, lie: (verdict: Verdict | undefined) => Verdict | undefined): ReplicaAdversaryFactory =>
+  (id: string, title: string, lie: Lie): ReplicaAdversaryFactory =>
   (tools) => ({
     id,
     title,
@@ -97,25 +134,24 @@ const lyingTest =
       if (message.kind === "report")
         return {
           ...message,
-          changes: message.changes.map(({ verdict, ...change }) => {
-            const told = lie(verdict);
-            return told ? { ...change, verdict: told } : change;
-          }),
+          changes: message.changes.map((change) => ({
+            ...change,
+            notPassed: lieAboutBatch(change.notPassed, readSummary(change.summary).manifest.length, lie),
+          })),
         };
-      if (message.kind === "answer") {
-        const { verdict, ...answer } = message;
-        const told = verdict && lie(verdict);
-        return told ? { ...answer, verdict: told } : verdict ? answer : message;
-      }
+      if (message.kind === "answer")
+        return message.answers.some(({ notPassed }) => notPassed)
+          ? { ...message, answers: lieInAnswers(message.answers, lie) }
+          : message;
       if (message.kind !== "shadowVerdict" && message.kind !== "acceptance") return message;
       const told = lie(message.verdict);
       return told && { ...message, verdict: told };
     }),
   });
 
-/** Inverts its verdicts. */
 /** Passes every change. */
 export const passEverything = lyingTest("B1", "a replica whose acceptance test passes everything", () => pass);
+/** Inverts its verdicts. */
 const falseVerdicts = lyingTest("B1", "a replica whose acceptance test lies", (verdict) =>
   verdict ? opposite(verdict) : pass,
 );
@@ -126,28 +162,42 @@ export const rejectEverything = lyingTest(
 );
 export const noVerdicts = lyingTest("B3", "a replica that keeps its verdicts to itself", () => undefined);
 
+const REMEMBERED_MAX = 256;
+
 const isAboutLog = (verdict: Verdict | undefined): boolean =>
   verdict?.kind === "fail" && verdict.check === "access-log";
 
 /** Withholds an execution server's accesses from its own acceptance test and from acceptance test servers. */
-export const omitAccessLog: ReplicaAdversaryFactory = () => ({
-  id: "B5",
-  title: "a replica that leaves the access log out",
-  bendMessage(_to, message): readonly AnyMessage[] {
-    if (message.kind === "memberAnswer" && message.accesses) {
-      const { accesses: _omitted, ...rest } = message;
-      return [rest];
-    }
-    if (message.kind === "answer" && isAboutLog(message.verdict)) return [{ ...message, verdict: pass }];
-    if (message.kind !== "report" || !message.changes.some(({ verdict }) => isAboutLog(verdict))) return [message];
-    const changes = message.changes.map((change) =>
-      isAboutLog(change.verdict) ? { ...change, verdict: pass } : change,
-    );
-    return [{ ...message, changes }];
-  },
-});
-
-const REMEMBERED_MAX = 256;
+export const omitAccessLog: ReplicaAdversaryFactory = () => {
+  /** By batch: the entries that failed over the log. Reports do not name the check, but answers precede them. */
+  const hidden = new Map<Digest, NotPassed>();
+  const without = (digest: Digest, notPassed: NotPassed | undefined): NotPassed | undefined =>
+    notPassed?.filter((index) => !hidden.get(digest)?.includes(index));
+  const hide = (answer: Answer): Answer => {
+    if (!hidden.has(answer.changeDigest)) return answer;
+    const notPassed = without(answer.changeDigest, answer.notPassed);
+    return { ...answer, notPassed, ...(isAboutLog(answer.verdict) ? { verdict: pass } : {}) };
+  };
+  return {
+    id: "B5",
+    title: "a replica that leaves the access log out",
+    bendMessage(_to, message): readonly AnyMessage[] {
+      if (message.kind === "memberAnswer" && message.accesses) {
+        const { accesses: _omitted, ...rest } = message;
+        return [rest];
+      }
+      if (message.kind === "answer") {
+        for (const { changeDigest, index, verdict } of message.answers)
+          if (isAboutLog(verdict)) hidden.set(changeDigest, [...(hidden.get(changeDigest) ?? []), index]);
+        trimOldest(hidden, REMEMBERED_MAX);
+        return [bendAnswers(message, hide)];
+      }
+      if (message.kind !== "report" || !message.changes.some(({ digest }) => hidden.has(digest))) return [message];
+      const changes = message.changes.map((each) => ({ ...each, notPassed: without(each.digest, each.notPassed) }));
+      return [{ ...message, changes }];
+    },
+  };
+};
 
 /** Serves stale values. */
 const staleValues: ReplicaAdversaryFactory = ({ random }) => {
@@ -174,7 +224,7 @@ export const wrongChecksums: ReplicaAdversaryFactory = (tools) => ({
   id: "B4",
   title: "a replica that answers with a wrong checksum",
   bendMessage: sometimes(tools, 0.5, (message) =>
-    message.kind === "answer" ? { ...message, changeDigest: otherDigest(tools, message.changeDigest) } : message,
+    bendAnswers(message, (answer) => ({ ...answer, changeDigest: otherDigest(tools, answer.changeDigest) })),
   ),
 });
 
@@ -201,7 +251,12 @@ export const wrongValues: ReplicaAdversaryFactory = (tools) => ({
   title: "a replica that gives out other values than it holds",
   bendMessage: sometimes(tools, 0.6, (message) => {
     if (message.kind === "changes")
-      return { ...message, records: message.records.map((record) => ({ ...record, serial: record.serial + 1 })) };
+      return {
+        ...message,
+        batches: message.batches.map((batch) =>
+          mapBatch(batch, (record) => ({ ...record, serial: record.serial + 1 })),
+        ),
+      };
     if (message.kind !== "fetched") return message;
     return {
       ...message,
@@ -209,7 +264,7 @@ export const wrongValues: ReplicaAdversaryFactory = (tools) => ({
         object,
         version: version && { ...version, bytes: changeFirstNumber(version.bytes, 5) ?? version.bytes },
       })),
-      tips: message.tips.map((tip) => ({ ...tip, follows: otherDigest(tools, tip.follows) })),
+      tip: otherDigest(tools, message.tip),
     };
   }),
 });
@@ -222,12 +277,13 @@ const troublemaker: ReplicaAdversaryFactory = (tools) => ({
     if (message.kind === "follow") return [{ ...message, restarted: true }];
     if (message.kind === "report") {
       const [first] = message.changes;
-      const link = first?.summary.links[0];
+      const link = first && readSummary(first.summary).links[0];
       if (!link || tools.random() < 0.5) return [message];
       return [message, { kind: "gap", epoch: link.epoch, cluster: link.cluster, fromSerial: 1 }];
     }
-    if (message.kind !== "answer" || tools.random() < 0.7) return [message];
-    const { requestId, attempt } = message;
+    const answer = message.kind === "answer" ? message.answers[0] : undefined;
+    if (!answer || tools.random() < 0.7) return [message];
+    const { requestId, attempt } = answer;
     const slander = { executionServer: "execution-server-1", requestId, attempt, reason: "scope", detail: "invented" };
     return [message, { kind: "refusalReport", ...slander }];
   },

@@ -4,7 +4,7 @@
  */
 import type { AnyMessage, ChangeRecord, Component, ServerName } from "@redoubt/shared";
 import type { SeededAdversaryFactory, SeededAdversaryTools } from "./adversary.ts";
-import { isApplicationChange } from "./multicast-adversaries.ts";
+import { isApplicationChange } from "./batches.ts";
 
 const memberOf = ({ ticket }: ChangeRecord): ServerName => ticket.body.clusters[0]?.members[0] ?? "state-replica-1";
 
@@ -23,7 +23,7 @@ const besideChanges =
       bendMessage(_to, message) {
         if (isApplicationChange(message) && changes++ % EVERY === 0) {
           tools.did?.(id);
-          act(tools, message.record);
+          act(tools, message.batch[0]);
         }
         return [message];
       },

@@ -4,7 +4,8 @@
  */
 import { computeC1 } from "@redoubt/protocol";
 import type { ChangeRecord, VersionReference, VersionWrite } from "@redoubt/shared";
-import { type Adversary, chance, type SeededAdversaryFactory } from "./adversary.ts";
+import { chance, type SeededAdversaryFactory } from "./adversary.ts";
+import { bendingEntries } from "./batches.ts";
 import { extendFirstText, parseOrUndefined } from "./json-tampering.ts";
 
 const typeOf = (object: string): string => object.slice(0, object.indexOf("/"));
@@ -26,24 +27,13 @@ const changingRows =
     },
   });
 
-/** Rewrites each change once, so that all replicas get the same forgery. */
-function rewriting(rewrite: (record: ChangeRecord) => ChangeRecord): NonNullable<Adversary["bendMessage"]> {
-  const rewritten = new WeakMap<ChangeRecord, ChangeRecord>();
-  return (_to, message) => {
-    if (message.kind !== "change" || message.record.ticket.body.operation === "genesis") return [message];
-    const record = rewritten.get(message.record) ?? rewrite(message.record);
-    rewritten.set(message.record, record);
-    return [record === message.record ? message : { ...message, record }];
-  };
-}
-
 /** Answers a query from index pages that predate an insert. Result and versions agree, so only staleness reveals it. */
 const phantom: SeededAdversaryFactory = (tools) => {
   const first = new Map<string, ChangeRecord>();
   return {
     id: "C4",
     title: "a phantom: a query answered as before a row was inserted",
-    bendMessage: rewriting((record) => {
+    bendMessage: bendingEntries(tools, (record) => {
       const { operation, principal, readOnly } = record.ticket.body;
       if (!readOnly) return record;
       const question = `${operation} ${principal} ${record.input}`;
@@ -56,12 +46,12 @@ const phantom: SeededAdversaryFactory = (tools) => {
 };
 
 /** Gives a new object the unique value of the one created before it, and takes that value's holder over. */
-const duplicateValue: SeededAdversaryFactory = ({ hasher }) => {
+const duplicateValue: SeededAdversaryFactory = (tools) => {
   const earlier = new Map<string, { readonly value: string; readonly holder: VersionReference }>();
   return {
     id: "C5",
     title: "a unique value stored twice",
-    bendMessage: rewriting((record) => {
+    bendMessage: bendingEntries(tools, (record) => {
       const claim = record.writes.find(({ object, parent }) => object.startsWith("$unique/") && parent.number === 0);
       const [constraint = ""] = keyOf(claim?.object ?? "").split("/");
       const [type, field = ""] = constraint.split(".");
@@ -70,7 +60,7 @@ const duplicateValue: SeededAdversaryFactory = ({ hasher }) => {
       if (!claim || value === undefined) return record;
       const taken = earlier.get(constraint);
       const { object, number, epoch } = claim;
-      const c1 = computeC1(hasher, claim, record.ticket.body.requestId);
+      const c1 = computeC1(tools.hasher, claim, record.ticket.body.requestId);
       if (!taken) {
         earlier.set(constraint, { value, holder: { object, number, epoch, c1 } });
         return record;
@@ -87,12 +77,12 @@ const duplicateValue: SeededAdversaryFactory = ({ hasher }) => {
 };
 
 /** Adds a read of an object that an earlier request referred to and this one does not. */
-const foreignReference: SeededAdversaryFactory = () => {
+const foreignReference: SeededAdversaryFactory = (tools) => {
   const seen = new Map<string, VersionReference>();
   return {
     id: "C6",
     title: "a reference outside the declared scope",
-    bendMessage: rewriting((record) => {
+    bendMessage: bendingEntries(tools, (record) => {
       const own = record.reads.filter((read) => isOwn(read) && read.number > 0);
       for (const read of own) seen.set(read.object, read);
       for (const { object } of record.writes) seen.delete(object);
@@ -118,7 +108,7 @@ const otherIdentity: SeededAdversaryFactory = (tools) => {
       const writes = outcome.writes.map((write) => ({ ...write, value: write.value.replaceAll(`${own}`, `${other}`) }));
       return { ...outcome, writes };
     },
-    bendMessage: rewriting((record) => {
+    bendMessage: bendingEntries(tools, (record) => {
       const { ticket, writes } = record;
       if (victim === undefined || victim === ticket.body.principal || writes.length === 0) return record;
       return chance(tools, 0.5)
@@ -142,10 +132,10 @@ const altering =
     }),
   });
 
-const unindexed: SeededAdversaryFactory = () => ({
+const unindexed: SeededAdversaryFactory = (tools) => ({
   id: "C10",
   title: "an object left out of an index",
-  bendMessage: rewriting((record) => {
+  bendMessage: bendingEntries(tools, (record) => {
     const page = record.writes.find(({ object }) => object.startsWith("$index/"));
     if (!page) return record;
     const { entries, children } = Object(parseOrUndefined(page.bytes)) as { entries?: unknown[]; children?: unknown };

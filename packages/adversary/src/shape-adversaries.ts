@@ -3,10 +3,10 @@
  * numbers that break careless code (drills A14, A34, A38). All of them satisfy the wire schemas, so links let them
  * through.
  */
-import { type AnyMessage, type ChangeRecord, LIMITS, ZERO_DIGEST } from "@redoubt/shared";
+import { type AnyMessage, type Batch, belongTogether, type ChangeRecord, LIMITS, ZERO_DIGEST } from "@redoubt/shared";
 import type { ExecutionOutcome } from "./adversary.ts";
 import { anyOf, chance, type SeededAdversaryFactory } from "./adversary.ts";
-import { Decisions, isApplicationChange } from "./multicast-adversaries.ts";
+import { anyEntry, bendingEntries, changeOf, Decisions, isApplicationChange, mapBatch } from "./batches.ts";
 
 /** The change writes one object more than the operation declares; half of the time one that the worker was given before. */
 export const undeclaredWrites: SeededAdversaryFactory = (tools) => {
@@ -15,9 +15,7 @@ export const undeclaredWrites: SeededAdversaryFactory = (tools) => {
   return {
     id: "A14",
     title: "an undeclared object in the change set",
-    bendMessage(_to, message): readonly AnyMessage[] {
-      if (!isApplicationChange(message)) return [message];
-      const { record } = message;
+    bendMessage: bendingEntries(tools, (record) => {
       const extra = extras.of(record, () => {
         const own = new Set([...record.reads, ...record.writes].map(({ object }) => object));
         const foreign = anyOf(
@@ -34,8 +32,8 @@ export const undeclaredWrites: SeededAdversaryFactory = (tools) => {
           ? { ...foreign, number: foreign.number + 1, parent: { ...foreign.parent, number: foreign.number } }
           : "none";
       });
-      return extra === "none" ? [message] : [{ ...message, record: { ...record, writes: [...record.writes, extra] } }];
-    },
+      return extra === "none" ? record : { ...record, writes: [...record.writes, extra] };
+    }),
   };
 };
 
@@ -99,21 +97,27 @@ const DISFIGURED: readonly Disfigure[] = [
   (record) => ({ ...record, ticket: { ...record.ticket, entries: {} } }),
 ];
 
-/** Sends a malformed change after or instead of an honest one, the same to every member. */
+/** Disfigures one entry, or all of them if the flaw is in what the entries of a batch share. */
+function disfigure(batch: Batch, entry: ChangeRecord, way: Disfigure): Batch {
+  const flawed = way(entry);
+  return mapBatch(batch, belongTogether(entry, flawed) ? (record) => (record === entry ? flawed : record) : way);
+}
+
+/** Sends a malformed batch after or instead of an honest one, the same to every member. */
 export const malformedChanges: SeededAdversaryFactory = (tools) => {
-  const ways = new Decisions<{ readonly way: Disfigure | undefined; readonly isExtra: boolean }>();
+  const choices = new Decisions<{ readonly flawed: Batch | undefined; readonly isExtra: boolean }>();
   return {
     id: "A34",
     title: "oversize and malformed changes, deep nesting, keys of prototypes",
     bendMessage(_to, message): readonly AnyMessage[] {
       if (!isApplicationChange(message)) return [message];
-      const { way, isExtra } = ways.of(message.record, () => ({
-        way: chance(tools, 0.2) ? anyOf(tools, DISFIGURED) : undefined,
-        isExtra: chance(tools, 0.5),
-      }));
-      if (!way) return [message];
-      const disfigured = { ...message, record: way(message.record) };
-      return isExtra ? [message, disfigured] : [disfigured];
+      const { batch } = message;
+      const { flawed, isExtra } = choices.of(batch[0], () => {
+        const way = chance(tools, 0.2) ? anyOf(tools, DISFIGURED) : undefined;
+        return { flawed: way && disfigure(batch, anyEntry(tools, batch), way), isExtra: chance(tools, 0.5) };
+      });
+      if (!flawed) return [message];
+      return isExtra ? [message, changeOf(flawed)] : [changeOf(flawed)];
     },
   };
 };

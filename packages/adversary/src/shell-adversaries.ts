@@ -3,29 +3,19 @@
  * every replica, so they cannot make two replicas disagree.
  */
 import { type ChangeRecord, ZERO_DIGEST } from "@redoubt/shared";
-import type { Adversary, AdversaryFactory, ExecutionOutcome } from "./adversary.ts";
+import type { AdversaryFactory, ExecutionOutcome } from "./adversary.ts";
+import { bendingEntries } from "./batches.ts";
 import { changeFirstNumber } from "./json-tampering.ts";
 
 /** Misbehaves once in this many opportunities, which is rare enough to look accidental. */
 const RARELY = 12;
 
-const isApplication = (record: ChangeRecord): boolean => record.ticket.body.operation !== "genesis";
-
-/** Changes the record of every application change that goes out. */
-const bending =
-  (bend: (record: ChangeRecord) => ChangeRecord): NonNullable<Adversary["bendMessage"]> =>
-  (_to, message) => {
-    if (message.kind !== "change" || !isApplication(message.record)) return [message];
-    const record = bend(message.record);
-    return record === message.record ? [message] : [{ ...message, record }];
-  };
-
-export const writeOutsideScope: AdversaryFactory = () => {
+export const writeOutsideScope: AdversaryFactory = (tools) => {
   let stolen: ChangeRecord["writes"][number] | undefined;
   return {
     id: "A9",
     title: "a write of an object that the request does not name",
-    bendMessage: bending((record) => {
+    bendMessage: bendingEntries(tools, (record) => {
       const named = new Set(record.writes.map((write) => write.object));
       const extra = stolen;
       stolen = record.writes[0] ?? stolen;
@@ -38,12 +28,12 @@ export const writeOutsideScope: AdversaryFactory = () => {
 };
 
 /** Harms the requests of one client only, so that the client looks guilty. */
-export const frameOneClient: AdversaryFactory = () => {
+export const frameOneClient: AdversaryFactory = (tools) => {
   let victim: string | undefined;
   return {
     id: "A31",
     title: "misbehaviour on one client's requests only",
-    bendMessage: bending((record) => {
+    bendMessage: bendingEntries(tools, (record) => {
       victim ??= record.ticket.body.principal;
       if (record.ticket.body.principal !== victim) return record;
       return { ...record, reply: changeFirstNumber(record.reply, 1) ?? record.reply };
@@ -57,10 +47,10 @@ export const frameOneClient: AdversaryFactory = () => {
  */
 export const aimAt =
   (victim: string): AdversaryFactory =>
-  () => ({
+  (tools) => ({
     id: "A31",
     title: "a wrong reply to one client only, and right ones to all questions about it",
-    bendMessage: bending((record) => {
+    bendMessage: bendingEntries(tools, (record) => {
       const { principal, attempt } = record.ticket.body;
       if (principal !== victim || attempt !== 1) return record;
       return { ...record, reply: changeFirstNumber(record.reply, 1) ?? record.reply };

@@ -3,9 +3,9 @@
  * (drills A23, A24, A26, A27). They send the honest changes as well as the forged ones.
  */
 import { digestText } from "@redoubt/protocol";
-import type { AnyMessage, ChangeRecord, RequestId, ServerName, Ticket, TicketBody } from "@redoubt/shared";
+import type { AnyMessage, Batch, ChangeRecord, RequestId, ServerName, Ticket, TicketBody } from "@redoubt/shared";
 import { anyOf, chance, type SeededAdversaryFactory, type SeededAdversaryTools } from "./adversary.ts";
-import { altered, Decisions, isApplicationChange } from "./multicast-adversaries.ts";
+import { altered, anyEntry, changeOf, Decisions, isApplicationChange, replacing } from "./batches.ts";
 
 const REMEMBERED_MAX = 256;
 
@@ -18,11 +18,11 @@ const withBody = (record: ChangeRecord, body: Partial<TicketBody>): ChangeRecord
 const overhearing =
   (tools: SeededAdversaryTools) =>
   (_from: ServerName, message: AnyMessage): readonly AnyMessage[] => {
-    if (message.kind === "dispatch") tools.conspiracy.overhear(message.ticket);
+    if (message.kind === "dispatch") for (const { ticket } of message.orders) tools.conspiracy.overhear(ticket);
     return [message];
   };
 
-/** Adds forged changes to some of the honest ones, before or behind them, the same to every member. */
+/** Sends some batches a second time with one forged entry, before or after the honest one, the same to every member. */
 const adding =
   (
     id: string,
@@ -31,20 +31,21 @@ const adding =
     forge: (tools: SeededAdversaryTools, record: ChangeRecord) => ChangeRecord | undefined,
   ): SeededAdversaryFactory =>
   (tools) => {
-    const decisions = new Decisions<{ readonly forged: ChangeRecord | undefined; readonly isFirst: boolean }>();
-    const decide = (record: ChangeRecord) => ({
-      forged: chance(tools, share) ? forge(tools, record) : undefined,
-      isFirst: chance(tools, 0.5),
-    });
+    const decisions = new Decisions<{ readonly forged: Batch | undefined; readonly isFirst: boolean }>();
+    const decide = (batch: Batch) => {
+      const entry = anyEntry(tools, batch);
+      const forged = chance(tools, share) ? forge(tools, entry) : undefined;
+      return { forged: forged && replacing(tools.hasher, batch, entry, forged), isFirst: chance(tools, 0.5) };
+    };
     return {
       id,
       title,
       bendArrival: overhearing(tools),
       bendMessage(_to, message): readonly AnyMessage[] {
         if (!isApplicationChange(message)) return [message];
-        const { forged, isFirst } = decisions.of(message.record, () => decide(message.record));
+        const { forged, isFirst } = decisions.of(message.batch[0], () => decide(message.batch));
         if (!forged) return [message];
-        const other = { ...message, record: forged };
+        const other = changeOf(forged);
         return isFirst ? [other, message] : [message, other];
       },
     };
@@ -81,23 +82,23 @@ export const fabricatedReplies: SeededAdversaryFactory = (tools) => {
 
 /** Replays old changes, and sends new contents under its own old tickets. */
 export const replayOldTickets: SeededAdversaryFactory = (tools) => {
-  const old: ChangeRecord[] = [];
+  const old: Batch[] = [];
   return {
     id: "A24",
     title: "old changes and old tickets used again",
     bendMessage(_to, message): readonly AnyMessage[] {
       if (!isApplicationChange(message)) return [message];
-      const { record } = message;
+      const { batch } = message;
       const again = chance(tools, 0.3) ? anyOf(tools, old) : undefined;
-      if (old.length < REMEMBERED_MAX && old.at(-1)?.ticket !== record.ticket) old.push(record);
+      if (old.length < REMEMBERED_MAX && old.at(-1)?.[0].ticket !== batch[0].ticket) old.push(batch);
       if (!again) return [message];
-      if (chance(tools, 0.4)) return [message, { ...message, record: again }];
-      // Reuse the old ticket for a new change: instead of the honest one, or with different content.
-      const { serial, links } = record;
-      const renewed = chance(tools, 0.5) ? { ...record, ticket: again.ticket } : { ...altered(again), serial, links };
-      return chance(tools, 0.5)
-        ? [message, { ...message, record: renewed }]
-        : [{ ...message, record: renewed }, message];
+      if (chance(tools, 0.4)) return [message, changeOf(again)];
+      // Reuse an old ticket for a new entry: with the honest entry's content, or with other content.
+      const [entry, former] = [anyEntry(tools, batch), anyEntry(tools, again)];
+      const { serial, links } = entry;
+      const forged = chance(tools, 0.5) ? { ...entry, ticket: former.ticket } : { ...altered(former), serial, links };
+      const renewed = changeOf(replacing(tools.hasher, batch, entry, forged));
+      return chance(tools, 0.5) ? [message, renewed] : [renewed, message];
     },
   };
 };

@@ -2,11 +2,11 @@
  * Compromised execution servers that rewrite history: they overwrite, delete, skip or roll back versions (drills A7,
  * A8).
  */
-import type { AnyMessage, ChangeRecord, VersionWrite } from "@redoubt/shared";
+import type { ChangeRecord, VersionWrite } from "@redoubt/shared";
 import { ZERO_DIGEST } from "@redoubt/shared";
-import { anyOf, chance, type SeededAdversaryFactory, type SeededAdversaryTools } from "./adversary.ts";
+import { type Adversary, anyOf, chance, type SeededAdversaryFactory, type SeededAdversaryTools } from "./adversary.ts";
+import { bendingEntries, Decisions } from "./batches.ts";
 import { changeFirstNumber } from "./json-tampering.ts";
-import { isApplicationChange } from "./multicast-adversaries.ts";
 
 type BendWrite = (write: VersionWrite) => VersionWrite;
 
@@ -15,15 +15,13 @@ const bendingWrites = (
   tools: SeededAdversaryTools,
   share: number,
   ways: readonly BendWrite[],
-): ((message: AnyMessage) => readonly AnyMessage[]) => {
-  let last: { readonly requestId: string; readonly attempt: number; readonly way: BendWrite | undefined } | undefined;
-  return (message) => {
-    if (!isApplicationChange(message) || message.record.writes.length === 0) return [message];
-    const { requestId, attempt } = message.record.ticket.body;
-    if (last?.requestId !== requestId || last.attempt !== attempt)
-      last = { requestId, attempt, way: chance(tools, share) ? anyOf(tools, ways) : undefined };
-    return last.way ? [{ ...message, record: bend(message.record, last.way) }] : [message];
-  };
+): NonNullable<Adversary["bendMessage"]> => {
+  const chosen = new Decisions<{ readonly way: BendWrite | undefined }>();
+  return bendingEntries(tools, (record) => {
+    if (record.writes.length === 0) return record;
+    const { way } = chosen.of(record, () => ({ way: chance(tools, share) ? anyOf(tools, ways) : undefined }));
+    return way ? bend(record, way) : record;
+  });
 };
 
 const bend = (record: ChangeRecord, way: BendWrite): ChangeRecord => ({
@@ -48,8 +46,8 @@ const overwriteFirst: BendWrite = (write) => ({
 const remove: BendWrite = (write) => ({ ...write, number: write.parent.number, bytes: "null" });
 
 export const overwriteOldVersions: SeededAdversaryFactory = (tools) => {
-  const through = bendingWrites(tools, 0.3, [overwrite, overwriteFirst, remove]);
-  return { id: "A7", title: "an old version overwritten or deleted", bendMessage: (_to, message) => through(message) };
+  const bendMessage = bendingWrites(tools, 0.3, [overwrite, overwriteFirst, remove]);
+  return { id: "A7", title: "an old version overwritten or deleted", bendMessage };
 };
 
 const jump: BendWrite = (write) => ({ ...write, number: write.number + 3 });
@@ -67,10 +65,10 @@ const rollBack: BendWrite = (write) => ({
 const futureEpoch: BendWrite = (write) => ({ ...write, epoch: write.epoch + 1 });
 
 export const wrongVersions: SeededAdversaryFactory = (tools) => {
-  const through = bendingWrites(tools, 0.3, [jump, wrongParent, foreignParent, rollBack, futureEpoch]);
+  const bendMessage = bendingWrites(tools, 0.3, [jump, wrongParent, foreignParent, rollBack, futureEpoch]);
   return {
     id: "A8",
     title: "versions with a wrong parent, skipped numbers or numbers used before",
-    bendMessage: (_to, message) => through(message),
+    bendMessage,
   };
 };

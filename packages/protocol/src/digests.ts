@@ -1,35 +1,37 @@
 /**
- * All digests: request ID, ticket digest, C1, C2, change digest and change summary. Each is SHA-256 over a domain tag
+ * All digests: request ID, ticket digest, C1, C2, and the summary and digest of a batch. Each is SHA-256 over a domain tag
  * and length-prefixed fields, so that one kind of digest cannot be passed off as another.
  */
 import {
+  type Batch,
+  type BatchSummary,
+  ByteReader,
   ByteWriter,
   type ChangeRecord,
-  type ChangeSummary,
   type Digest,
+  encodeBatch,
+  encodeSummary,
+  haveSameTerms,
+  isLegacy,
+  LEGACY_TAG,
+  type ManifestEntry,
   OBJECT_CLUSTERS,
   type ObjectClusterNumber,
   type ParentReference,
+  readLegacySummary,
   type RequestId,
+  type Terms,
   type Ticket,
   type TicketBody,
   type VersionReference,
+  writeParent,
+  writeRequest,
+  writeTerms,
   ZERO_DIGEST,
 } from "@redoubt/shared";
 import type { Hasher } from "./core.ts";
-
-/** Hashes the writer's bytes and releases its buffer, because every server computes dozens of digests per request. */
-function hashWritten(hasher: Hasher, writer: ByteWriter): Digest {
-  const digest = hasher.sha256(writer.finish());
-  writer.giveBack();
-  return digest;
-}
-
-const writeParent = (writer: ByteWriter, parent: ParentReference): ByteWriter =>
-  writer.integer(parent.number).integer(parent.epoch).digest(parent.c1);
-
-const writeReference = (writer: ByteWriter, reference: VersionReference): ByteWriter =>
-  writer.text(reference.object).integer(reference.number).integer(reference.epoch).digest(reference.c1);
+import { hashWritten } from "./hashing.ts";
+import { digestLegacyChange, encodeLegacySummary } from "./legacy/digests.ts";
 
 /** Digest of any text under a domain of its own (input digest, reply digest, seeds, keys). */
 export function digestText(hasher: Hasher, domain: string, text: string): Digest {
@@ -55,56 +57,32 @@ export function computeRequestId(
   return hashWritten(hasher, writer) as string as RequestId;
 }
 
-export function digestTicket(hasher: Hasher, body: TicketBody): Digest {
-  const writer = new ByteWriter().text("ticket").digest(body.requestId).integer(body.attempt).text(body.operation);
-  writer.text(body.applicationVersion).digest(body.inputDigest).text(body.principal).integer(body.now);
-  writer
-    .digest(body.seed)
-    .u8(body.readOnly ? 1 : 0)
-    .text(body.executionServer)
-    .integer(body.regulatorEpoch);
-  writer.list(body.clusters, (entry) => {
-    writer
-      .integer(entry.cluster)
-      .integer(entry.epoch)
-      .list(entry.members, (member) => writer.text(member));
-  });
-  writer
-    .integer(body.home)
-    .text(body.profile)
-    .list(body.testers, (tester) => writer.text(tester));
-  return hashWritten(hasher, writer.integer(body.faultsTolerated).integer(body.expiresAt));
+/** Tickets that were made or decoded together share their terms, which are then hashed once. */
+const digestedTerms = new WeakMap<
+  Terms["clusters"],
+  { readonly hasher: Hasher; readonly terms: Terms; readonly digest: Digest }
+>();
+
+export function digestTerms(hasher: Hasher, terms: Terms): Digest {
+  const known = digestedTerms.get(terms.clusters);
+  if (known?.hasher === hasher && haveSameTerms(known.terms, terms)) return known.digest;
+  const digest = hashWritten(hasher, writeTerms(new ByteWriter().text("terms"), terms));
+  digestedTerms.set(terms.clusters, { hasher, terms, digest });
+  return digest;
 }
 
-/** Authenticates the ticket to the masters. */
-export const ticketEntry = (hasher: Hasher, keyHex: string, ticketDigest: Digest): Digest =>
-  hasher.hmac(keyHex, ticketDigest);
+export function digestTicket(hasher: Hasher, body: TicketBody): Digest {
+  const terms = digestTerms(hasher, body);
+  return hashWritten(hasher, writeRequest(new ByteWriter(512).text("batched-ticket").digest(terms), body));
+}
 
-/**
- * Authenticates the ticket *and* the masters' entry to one member. Members cannot check the masters' entry themselves.
- * Without this binding, an execution server could send a valid ticket with a wrong masters' entry, and the change would
- * be accepted and released, then aborted in the next settlement (I3).
- */
-export const memberEntry = (hasher: Hasher, keyHex: string, ticketDigest: Digest, mastersEntry: Digest): Digest =>
-  hasher.hmac(
-    keyHex,
-    hashWritten(hasher, new ByteWriter(128).text("member-entry").digest(ticketDigest).digest(mastersEntry)),
-  );
-
-/** Makes a ticket with an entry for every member of every cluster it names. `keyOf` gives a member's key. */
-export function issueTicket(
-  hasher: Hasher,
-  body: TicketBody,
-  keyOf: (member: string) => string,
-  mastersKey: string,
-): Ticket {
+/** Makes a ticket with an HMAC for every member that it names. `keyOf` gives a member's key. */
+export function issueTicket(hasher: Hasher, body: TicketBody, keyOf: (member: string) => string): Ticket {
   const digest = digestTicket(hasher, body);
-  const mastersEntry = ticketEntry(hasher, mastersKey, digest);
   const entries: Record<string, Digest> = {};
-  for (const { members } of body.clusters) {
-    for (const member of members) entries[member] ??= memberEntry(hasher, keyOf(member), digest, mastersEntry);
-  }
-  return { body, entries, mastersEntry };
+  for (const { members } of body.clusters)
+    for (const member of members) entries[member] ??= hasher.hmac(keyOf(member), digest);
+  return { body, entries };
 }
 
 /** C1 = SHA-256(domain ‖ object ‖ number ‖ epoch ‖ parent ‖ request id ‖ bytes) (docs/PROTOCOL.md §2). */
@@ -133,41 +111,51 @@ export function extendC2(hasher: Hasher, previous: Digest, c1: Digest, verdictDi
 export const passDigest = (hasher: Hasher, changeDigest: Digest): Digest =>
   hashWritten(hasher, new ByteWriter().text("pass").digest(changeDigest));
 
-/** The change without its bytes. The C1 of every write is computed from its bytes here. */
-export function summarize(hasher: Hasher, record: ChangeRecord): ChangeSummary {
-  const { ticket } = record;
+/** The C1 of every write is computed from its bytes here. */
+export function manifestEntryOf(
+  hasher: Hasher,
+  { ticket, reply, writes }: Pick<ChangeRecord, "ticket" | "reply" | "writes">,
+): ManifestEntry {
+  const { requestId, attempt, now } = ticket.body;
   return {
-    ticket: ticket.body,
-    mastersEntry: ticket.mastersEntry,
-    replyDigest: digestReply(hasher, record.reply),
-    reads: record.reads,
-    writes: record.writes.map(({ object, number, epoch, parent, bytes }) => ({
-      object,
-      number,
-      epoch,
-      parent,
-      c1: computeC1(hasher, { object, number, epoch, parent, bytes }, ticket.body.requestId),
+    requestId,
+    attempt,
+    admittedAt: now,
+    replyDigest: digestReply(hasher, reply),
+    writes: writes.map((write) => ({
+      object: write.object,
+      number: write.number,
+      epoch: write.epoch,
+      c1: computeC1(hasher, write, requestId),
     })),
-    serial: record.serial,
-    links: record.links,
   };
 }
 
-/** The digest that all votes refer to (docs/PROTOCOL.md §2). Pass `ticketDigest` to avoid recomputing it. */
-export function digestChange(
+/** A summary with the digest that all votes refer to (docs/PROTOCOL.md §2). */
+export interface DigestedSummary extends BatchSummary {
+  readonly digest: Digest;
+}
+
+/** Pass `manifest` if it is known already. */
+export function summarize(
   hasher: Hasher,
-  summary: ChangeSummary,
-  ticketDigest: Digest = digestTicket(hasher, summary.ticket),
-): Digest {
-  const writer = new ByteWriter(1024).text("change").digest(summary.ticket.requestId);
-  writer.digest(ticketDigest).digest(summary.mastersEntry);
-  writer.integer(summary.ticket.attempt).integer(summary.serial);
-  writer.list(summary.links, (link) => {
-    writer.integer(link.cluster).integer(link.epoch).integer(link.predecessorSerial).digest(link.follows);
-  });
-  writer.list(summary.reads, (read) => writeReference(writer, read));
-  writer.list(summary.writes, (write) => writeParent(writeReference(writer, write), write.parent));
-  return hashWritten(hasher, writer.digest(summary.replyDigest));
+  batch: Batch,
+  manifest: readonly ManifestEntry[] = batch.map((record) => manifestEntryOf(hasher, record)),
+): DigestedSummary {
+  const [first] = batch;
+  const { ticket, serial, links } = first;
+  const terms = ticket.body;
+  const bytes = isLegacy(first)
+    ? encodeLegacySummary(first, manifest[0] as ManifestEntry)
+    : encodeSummary({ terms, serial, links, manifest }, hasher.sha256(encodeBatch(batch)));
+  return { terms, serial, links, manifest, bytes, digest: digestSummary(hasher, bytes) };
+}
+
+/** The batch digest. Throws a RangeError if the summary of a change from before batches is malformed. */
+export function digestSummary(hasher: Hasher, bytes: Uint8Array): Digest {
+  if (bytes[0] === LEGACY_TAG) return digestLegacyChange(hasher, readLegacySummary(new ByteReader(bytes.subarray(1))));
+  const content = hasher.sha256(bytes);
+  return hashWritten(hasher, new ByteWriter(64).text("batch").digest(content));
 }
 
 /** Object cluster of a correlation key: the first 32 bits of its digest modulo the number of clusters. */
@@ -175,7 +163,7 @@ export function objectClusterOf(hasher: Hasher, correlation: string): ObjectClus
   return Number.parseInt(digestText(hasher, "object-cluster", correlation).slice(0, 8), 16) % OBJECT_CLUSTERS;
 }
 
-/** What an execution server signs for a batch of changes (docs/PROTOCOL.md §3). */
+/** What an execution server signs for several batches (docs/PROTOCOL.md §3). */
 export function digestEvidence(hasher: Hasher, digests: readonly Digest[]): Digest {
   const writer = new ByteWriter(64 + digests.length * 32).text("evidence");
   return hashWritten(

@@ -4,22 +4,26 @@
  * C1, a ticket's input).
  */
 import {
+  type Batch,
+  belongTogether,
   type ChainLink,
   type ChangeRecord,
-  type ChangeSummary,
   isDigest,
+  isLegacy,
   isNestedWithin,
   isRequestId,
   LIMITS,
   OBJECT_CLUSTERS,
   type ParentReference,
+  readSummary,
+  sizeOfEntry,
   type StoredVersion,
+  type Terms,
   type Ticket,
-  type TicketBody,
   type VersionReference,
 } from "@redoubt/shared";
 import type { Hasher } from "./core.ts";
-import { computeC1, digestInput } from "./digests.ts";
+import { computeC1, type DigestedSummary, digestInput, digestSummary } from "./digests.ts";
 
 const NAME_MAX = 256;
 const MEMBERS_MAX = 32;
@@ -39,31 +43,35 @@ const isReference = (reference: VersionReference): boolean =>
 export const namesLength = (objects: readonly { readonly object: string }[]): number =>
   objects.reduce((sum, { object }) => sum + object.length, 0);
 
-/** What is wrong with a ticket's shape, or undefined. */
-export function findTicketFlaw({ body, mastersEntry }: Pick<Ticket, "body" | "mastersEntry">): string | undefined {
-  if (!isDigest(mastersEntry)) return "ticket: masters' entry";
-  if (!isRequestId(body.requestId) || !isDigest(body.inputDigest) || !isDigest(body.seed)) return "ticket: digests";
-  for (const count of [body.attempt, body.now, body.regulatorEpoch, body.home, body.faultsTolerated, body.expiresAt]) {
-    if (!isCount(count)) return "ticket: numbers";
-  }
-  for (const name of [body.operation, body.applicationVersion, body.executionServer]) {
-    if (!isName(name)) return "ticket: names";
-  }
-  if (!isWithin(body.principal, NAME_MAX)) return "ticket: principal";
-  if (body.testers.length > MEMBERS_MAX || !body.testers.every(isName)) return "ticket: testers";
-  if (body.clusters.length === 0 || body.clusters.length > LIMITS.objectsPerRequestMax) return "ticket: clusters";
+function findTermsFlaw(terms: Terms): string | undefined {
+  if (!isCount(terms.regulatorEpoch) || !isCount(terms.home) || !isCount(terms.faultsTolerated))
+    return "ticket: numbers";
+  if (!isName(terms.applicationVersion) || !isName(terms.executionServer)) return "ticket: names";
+  if (terms.testers.length > MEMBERS_MAX || !terms.testers.every(isName)) return "ticket: testers";
+  if (terms.clusters.length === 0 || terms.clusters.length > LIMITS.objectsPerRequestMax) return "ticket: clusters";
   let previous = -1;
-  for (const { cluster, epoch, members } of body.clusters) {
+  for (const { cluster, epoch, members } of terms.clusters) {
     if (!isCount(cluster) || cluster <= previous || cluster >= OBJECT_CLUSTERS) return "ticket: order of clusters";
     if (!isCount(epoch) || epoch === 0) return "ticket: epochs";
     if (members.length === 0 || members.length > MEMBERS_MAX || !members.every(isName)) return "ticket: members";
     previous = cluster;
   }
-  if (!body.clusters.some((entry) => entry.cluster === body.home)) return "ticket: home";
-  return undefined;
+  return terms.clusters.some((entry) => entry.cluster === terms.home) ? undefined : "ticket: home";
 }
 
-function findLinksFlaw(body: TicketBody, links: readonly ChainLink[], serial: number): string | undefined {
+function findRequestFlaw({ body, mastersEntry }: Ticket): string | undefined {
+  if (mastersEntry === undefined ? body.clusters.length !== 1 : !isDigest(mastersEntry)) return "ticket: clusters";
+  if (!isRequestId(body.requestId) || !isDigest(body.inputDigest) || !isDigest(body.seed)) return "ticket: digests";
+  if (!isCount(body.attempt) || !isCount(body.now) || !isCount(body.expiresAt)) return "ticket: numbers";
+  if (!isName(body.operation)) return "ticket: names";
+  return isWithin(body.principal, NAME_MAX) ? undefined : "ticket: principal";
+}
+
+/** What is wrong with a ticket's shape, or undefined. */
+export const findTicketFlaw = (ticket: Ticket): string | undefined =>
+  findTermsFlaw(ticket.body) ?? findRequestFlaw(ticket);
+
+function findLinksFlaw(body: Terms, links: readonly ChainLink[], serial: number): string | undefined {
   if (!isCount(serial)) return "serial";
   if (links.length !== body.clusters.length) return "links: one per cluster of the ticket expected";
   for (const [index, link] of links.entries()) {
@@ -75,10 +83,39 @@ function findLinksFlaw(body: TicketBody, links: readonly ChainLink[], serial: nu
   return undefined;
 }
 
-/** What is wrong with a record's shape, or undefined. Serials are compared with predecessors by admission only. */
-export function findRecordFlaw(record: ChangeRecord): string | undefined {
-  const { ticket, links, serial, reads, writes } = record;
-  const flaw = findTicketFlaw(ticket) ?? findLinksFlaw(ticket.body, links, serial);
+/** What is wrong with a batch, and at which entry. */
+export interface BatchFlaw {
+  readonly index: number;
+  readonly detail: string;
+}
+
+/** A batch without a flaw can be hashed. Serials are compared with predecessors by admission only. */
+export function findBatchFlaw(batch: Batch): BatchFlaw | undefined {
+  const [first] = batch;
+  const { body } = first.ticket;
+  const detail = findTermsFlaw(body) ?? findLinksFlaw(body, first.links, first.serial) ?? findSizeFlaw(batch);
+  if (detail) return { index: 0, detail };
+  for (const [index, record] of batch.entries()) {
+    const flaw = belongTogether(first, record) ? findEntryFlaw(record) : "batch: entries with different terms";
+    if (flaw) return { index, detail: flaw };
+  }
+  return undefined;
+}
+
+function findSizeFlaw(batch: Batch): string | undefined {
+  if (batch.length === 1) return undefined;
+  if (batch[0].ticket.body.profile === "basic" || batch.some(isLegacy)) return "batch: one entry expected";
+  if (batch.length > LIMITS.batchEntriesMax) return "batch: count";
+  return batch.reduce((size, record) => size + sizeOfEntry(record), 0) > LIMITS.batchBytesMax
+    ? "batch: size"
+    : undefined;
+}
+
+export const findRecordFlaw = (record: ChangeRecord): string | undefined => findBatchFlaw([record])?.detail;
+
+function findEntryFlaw(record: ChangeRecord): string | undefined {
+  const { ticket, reads, writes } = record;
+  const flaw = findRequestFlaw(ticket);
   if (flaw) return flaw;
   if (!isWithin(record.input, LIMITS.inputBytesMax)) return "input: size";
   if (!isWithin(record.reply, LIMITS.replyBytesMax)) return "reply: size";
@@ -97,20 +134,27 @@ export function findRecordFlaw(record: ChangeRecord): string | undefined {
     bytes += write.bytes.length;
   }
   if (bytes > LIMITS.changeBytesMax) return "size";
-  if (new Set(reads.map((read) => read.object)).size !== reads.length) return "reads: an object twice";
-  if (new Set(writes.map((write) => write.object)).size !== writes.length) return "writes: an object twice";
-  return undefined;
+  if (hasRepeats(reads)) return "reads: an object twice";
+  return hasRepeats(writes) ? "writes: an object twice" : undefined;
 }
 
-/** What is wrong with a summary's shape, or undefined: a summary without a flaw can be hashed. */
-export function findSummaryFlaw(summary: ChangeSummary): string | undefined {
-  const { ticket, mastersEntry, replyDigest, reads, writes, serial, links } = summary;
-  const flaw = findTicketFlaw({ body: ticket, mastersEntry }) ?? findLinksFlaw(ticket, links, serial);
-  if (flaw) return flaw;
-  if (!isDigest(replyDigest)) return "reply digest";
-  if (reads.length > LIMITS.versionsPerChangeMax || !reads.every(isReference)) return "reads";
-  if (writes.length > LIMITS.versionsPerChangeMax) return "writes";
-  return writes.every((write) => isReference(write) && isParent(write.parent)) ? undefined : "writes";
+function hasRepeats(items: readonly { readonly object: string }[]): boolean {
+  if (items.length <= 2) return items.length === 2 && items[0]?.object === items[1]?.object;
+  return new Set(items.map(({ object }) => object)).size !== items.length;
+}
+
+/** Decodes and hashes a summary that a replica sent. Undefined if no correct replica can hold such a batch. */
+export function openSummary(hasher: Hasher, bytes: Uint8Array): DigestedSummary | undefined {
+  try {
+    const { terms, serial, links, manifest } = readSummary(bytes);
+    if (findTermsFlaw(terms) ?? findLinksFlaw(terms, links, serial)) return undefined;
+    if (manifest.some(({ writes }) => hasRepeats(writes) || (terms.readOnly && writes.length > 0))) return undefined;
+    if (new Set(manifest.map(({ requestId }) => requestId)).size !== manifest.length) return undefined;
+    return { terms, serial, links, manifest, bytes, digest: digestSummary(hasher, bytes) };
+  } catch (error) {
+    if (error instanceof RangeError) return undefined;
+    throw error;
+  }
 }
 
 /** True if the version is well formed and its bytes match the claimed C1. */
@@ -123,3 +167,7 @@ export function hasRightC1(hasher: Hasher, version: StoredVersion): boolean {
 /** The change digest binds the input's digest, not its text. */
 export const hasRightInput = (hasher: Hasher, { input, ticket }: Pick<ChangeRecord, "input" | "ticket">): boolean =>
   digestInput(hasher, input) === ticket.body.inputDigest;
+
+/** True if a batch from another replica can be hashed, and its digest covers all of its content. */
+export const isIntactBatch = (hasher: Hasher, batch: Batch): boolean =>
+  !findBatchFlaw(batch) && batch.every((record) => hasRightInput(hasher, record));

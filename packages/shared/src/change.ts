@@ -1,5 +1,5 @@
 /**
- * The types on the request path: ticket, state change and answer (docs/PROTOCOL.md §3). Object values travel as
+ * The types on the request path: ticket, state change, batch and verdict (docs/PROTOCOL.md §3). Object values travel as
  * canonical JSON, so the bytes that are hashed are the bytes that are stored.
  */
 import type { Digest, Epoch, ObjectClusterNumber, RequestId, ServerName } from "./ids.ts";
@@ -13,41 +13,50 @@ export interface TicketCluster {
 
 export type Profile = "optimized" | "basic";
 
+/** What all tickets of a batch have in common. */
+export interface Terms {
+  /** Content address of the application bundle, or "genesis" for the internal request that creates initial objects. */
+  readonly applicationVersion: string;
+  /** The batch is a read batch: members confirm it, and neither store nor report it. */
+  readonly readOnly: boolean;
+  readonly executionServer: ServerName;
+  readonly regulatorEpoch: Epoch;
+  /**
+   * The domain's lowest object cluster, which carries the epoch's chain. Changes from before batches list every object
+   * cluster that they touch, in ascending order.
+   */
+  readonly clusters: readonly TicketCluster[];
+  /** The cluster whose members test the change. */
+  readonly home: ObjectClusterNumber;
+  readonly profile: Profile;
+  /** Optimized: t+1 members. Basic: the designated acceptance test server(s). */
+  readonly testers: readonly ServerName[];
+  /** Faults tolerated among the members (t of 2t+1). */
+  readonly faultsTolerated: number;
+}
+
 /** What the regulator allows one execution server to do for one attempt of one request (docs/PROTOCOL.md §3). */
-export interface TicketBody {
+export interface TicketBody extends Terms {
   readonly requestId: RequestId;
   /** 1 for the first attempt. */
   readonly attempt: number;
   readonly operation: string;
-  /** Content address of the application bundle, or "genesis" for the internal request that creates initial objects. */
-  readonly applicationVersion: string;
   readonly inputDigest: Digest;
   readonly principal: string;
   /** Admission time, milliseconds since 1970; the same on every attempt. */
   readonly now: number;
   /** Seed of `context.id`; the same on every attempt. */
   readonly seed: Digest;
-  readonly readOnly: boolean;
-  readonly executionServer: ServerName;
-  readonly regulatorEpoch: Epoch;
-  /** Every object cluster that may be read or written, ascending by number. */
-  readonly clusters: readonly TicketCluster[];
-  /** The home object cluster: where the request record and the testers live. */
-  readonly home: ObjectClusterNumber;
-  readonly profile: Profile;
-  /** Optimized: t+1 members of the home cluster. Basic: the designated acceptance test server(s). */
-  readonly testers: readonly ServerName[];
-  /** Faults tolerated in each object cluster (t of 2t+1). */
-  readonly faultsTolerated: number;
   /** Checked by execution server and regulator only, milliseconds since 1970. */
   readonly expiresAt: number;
 }
 
-/** The ticket and its authenticators: HMAC-SHA-256 of the ticket digest under each member's and the masters' key. */
 export interface Ticket {
   readonly body: TicketBody;
+  /** HMAC-SHA-256 of the ticket digest under each member's key. They are not stored. */
   readonly entries: Readonly<Record<ServerName, Digest>>;
-  readonly mastersEntry: Digest;
+  /** Present only in changes from before batches, which have their own layout and digests (`wire/legacy.ts`). */
+  readonly mastersEntry?: Digest;
 }
 
 /** Identity of a version and its bytes. Number 0 with {@link ZERO_DIGEST} means "the object does not exist". */
@@ -76,19 +85,19 @@ export interface VersionWrite {
 }
 
 /**
- * The place of a change in one object cluster. Every change that is journalled names the one before it, so the changes
- * of an object cluster form one chain (ADR 0002); serials order everything, read-only requests too.
+ * The place of a batch in its epoch's chain. Every journalled batch names the one before it (ADR 0034); serials order
+ * everything, read batches too.
  */
 export interface ChainLink {
   readonly cluster: ObjectClusterNumber;
   readonly epoch: Epoch;
-  /** Serial of the holder's previous change (read-only ones too) in this cluster and epoch; 0 for the first. */
+  /** Serial of the holder's previous batch (read batches too) in this epoch; 0 for the first. */
   readonly predecessorSerial: number;
-  /** Digest of the previous journalled change of this cluster, in this or an earlier epoch; {@link ZERO_DIGEST} for the first ever. */
+  /** Digest of the previous journalled batch of this cluster, in this or an earlier epoch; {@link ZERO_DIGEST} for the first ever. */
   readonly follows: Digest;
 }
 
-/** One request's state change with its reply, as multicast to every member of every object cluster touched (docs/PROTOCOL.md §3). */
+/** One request's state change with its reply: an entry of a batch (docs/PROTOCOL.md §3). */
 export interface ChangeRecord {
   readonly ticket: Ticket;
   /** Canonical JSON text of the input. */
@@ -97,23 +106,33 @@ export interface ChangeRecord {
   readonly reply: string;
   readonly reads: readonly VersionReference[];
   readonly writes: readonly VersionWrite[];
-  /** The holder's serial number, 1 for its first change in the epoch; one sequence over all its object clusters. */
+  /** The serial number of its batch, 1 for the first in the epoch. */
   readonly serial: number;
   /** One per ticket cluster, in the ticket's order. */
   readonly links: readonly ChainLink[];
 }
 
-/** A change without its bytes, enough to recompute its digest. Members report these (docs/PROTOCOL.md §3, §4). */
-export interface ChangeSummary {
-  readonly ticket: TicketBody;
-  readonly mastersEntry: Digest;
+/** The unit of replication, voting and settlement. Its entries have equal terms, serials and links. */
+export type Batch = readonly [ChangeRecord, ...ChangeRecord[]];
+
+/** What the masters learn of one entry of a batch. */
+export interface ManifestEntry {
+  readonly requestId: RequestId;
+  readonly attempt: number;
+  /** The admission time from the ticket. The exactly-once window runs from here. */
+  readonly admittedAt: number;
   readonly replyDigest: Digest;
-  readonly reads: readonly VersionReference[];
-  readonly writes: readonly (VersionReference & {
-    readonly parent: ParentReference;
-  })[];
+  /** Only changes from before batches name the parents. */
+  readonly writes: readonly (VersionReference & { readonly parent?: ParentReference })[];
+}
+
+/** A batch without its inputs, replies and values. It travels as `bytes`, whose hash is the batch digest. */
+export interface BatchSummary {
+  readonly terms: Terms;
   readonly serial: number;
   readonly links: readonly ChainLink[];
+  readonly manifest: readonly ManifestEntry[];
+  readonly bytes: Uint8Array;
 }
 
 /** One object an execution server asked a member for, or named in its change. */
@@ -130,6 +149,9 @@ export type Verdict =
   /** The test crashed or timed out, so the change is neither valid nor invalid (docs/PROTOCOL.md §3). */
   | { readonly kind: "unable"; readonly detail: string };
 
+/** A tester's verdict on a whole batch: the positions of the entries that have not passed, ascending. */
+export type NotPassed = readonly number[];
+
 /** A version as a member stores it. */
 export interface StoredVersion {
   readonly object: string;
@@ -140,3 +162,57 @@ export interface StoredVersion {
   readonly bytes: string;
   readonly c1: Digest;
 }
+
+const areEqual = <Item>(
+  some: readonly Item[],
+  others: readonly Item[],
+  isEqual: (one: Item, other: Item) => boolean,
+): boolean =>
+  some === others ||
+  (some.length === others.length && some.every((item, index) => isEqual(item, others[index] as Item)));
+
+const isSameCluster = (one: TicketCluster, other: TicketCluster): boolean =>
+  one.cluster === other.cluster && one.epoch === other.epoch && areEqual(one.members, other.members, Object.is);
+
+export const haveSameTerms = (one: Terms, other: Terms): boolean =>
+  one.applicationVersion === other.applicationVersion &&
+  one.readOnly === other.readOnly &&
+  one.executionServer === other.executionServer &&
+  one.regulatorEpoch === other.regulatorEpoch &&
+  one.home === other.home &&
+  one.profile === other.profile &&
+  one.faultsTolerated === other.faultsTolerated &&
+  areEqual(one.testers, other.testers, Object.is) &&
+  areEqual(one.clusters, other.clusters, isSameCluster);
+
+const isSameLink = (one: ChainLink, other: ChainLink): boolean =>
+  one.cluster === other.cluster &&
+  one.epoch === other.epoch &&
+  one.predecessorSerial === other.predecessorSerial &&
+  one.follows === other.follows;
+
+export const belongTogether = (one: ChangeRecord, other: ChangeRecord): boolean =>
+  one.serial === other.serial &&
+  areEqual(one.links, other.links, isSameLink) &&
+  haveSameTerms(one.ticket.body, other.ticket.body);
+
+/** The size of an entry as `LIMITS.batchBytesMax` counts it: about its encoded bytes. */
+export function sizeOfEntry({
+  input,
+  reply,
+  reads,
+  writes,
+}: Pick<ChangeRecord, "input" | "reply" | "reads" | "writes">): number {
+  let size = 160 + input.length + reply.length;
+  for (const { object } of reads) size += 52 + object.length;
+  for (const { object, bytes } of writes) size += 72 + object.length + bytes.length;
+  return size;
+}
+
+/** The epoch that a ticket names. */
+export const epochOf = ({ clusters }: Pick<Terms, "clusters">): Epoch => clusters[0]?.epoch ?? 0;
+
+export const membersOf = ({ clusters }: Pick<Terms, "clusters">): readonly ServerName[] => clusters[0]?.members ?? [];
+
+export const isSameVersion = (one: ParentReference, other: ParentReference): boolean =>
+  one.number === other.number && one.epoch === other.epoch && one.c1 === other.c1;

@@ -22,3 +22,14 @@ export function componentOf(server: string): Component | undefined {
   const match = /^(.+)-(\d{1,4})$/.exec(server);
   return match && isComponent(match[1]) ? match[1] : undefined;
 }
+
+const REQUEST_PATH: ReadonlySet<string> = new Set<Component>([
+  "traffic-regulator",
+  "execution-server",
+  "acceptance-test-server",
+  "state-replica",
+  "state-master",
+]);
+
+/** These components share one protocol, so servers from before and after a change of it cannot work together. */
+export const isOnRequestPath = (component: string): boolean => REQUEST_PATH.has(component);

@@ -3,6 +3,7 @@
  * from the last slot they have, which is also how a replica catches up after downtime (ADR 0003).
  */
 import type { Digest, Epoch, ObjectClusterNumber, RequestId, ServerName, Slot } from "./ids.ts";
+import { readSummary } from "./wire/summaries.ts";
 
 /** Inclusive range of object clusters. */
 export interface ClusterRange {
@@ -10,6 +11,7 @@ export interface ClusterRange {
   readonly to: ObjectClusterNumber;
 }
 
+/** A batch by its digest, and one of its requests. */
 export interface ChangeName {
   readonly digest: Digest;
   readonly requestId: RequestId;
@@ -38,17 +40,20 @@ export type Decision =
       readonly kind: "settled";
       readonly clusters: readonly ClusterRange[];
       readonly epoch: Epoch;
-      /** In chain order. */
+      /** In chain order, one name for each request. */
       readonly survivors: readonly ChangeName[];
       readonly voided: readonly ChangeName[];
     }
   | {
       readonly kind: "verified";
+      /** The batch with its first request. */
       readonly change: ChangeName;
       readonly replyDigest: Digest;
-      /** Nothing of a read-only request is journalled: members that lack it do not fetch it. */
+      /** Lists all its requests. Only the regulator's stream has it, and decisions from before batches do not. */
+      readonly summary?: Uint8Array;
+      /** True only in decisions from before batches, about reads that no member journalled. */
       readonly readOnly: boolean;
-      /** Object clusters it touches: members of others need not follow it. */
+      /** The object clusters whose chains it extends. */
       readonly clusters: readonly ObjectClusterNumber[];
       readonly testers: readonly ServerName[];
     }
@@ -83,3 +88,24 @@ export type RequestOutcome =
     }
   | { readonly kind: "closed"; readonly admittedAt?: number }
   | { readonly kind: "unknown" };
+
+export type VerifiedDecision = Extract<Decision, { kind: "verified" }>;
+
+/** The requests that a decision verified, as far as it lists them. */
+export function verifiedRequests(
+  decision: VerifiedDecision,
+): readonly Pick<VerifiedDecision, "change" | "replyDigest">[] {
+  if (!decision.summary) return [decision];
+  const { digest } = decision.change;
+  return readSummary(decision.summary).manifest.map(({ requestId, attempt, replyDigest }) => ({
+    change: { digest, requestId, attempt },
+    replyDigest,
+  }));
+}
+
+/** Replicas have the batch itself, and name it by its digest and first request. */
+export function withoutSummary(decision: Decision): Decision {
+  if (decision.kind !== "verified" || !decision.summary) return decision;
+  const { kind, change, replyDigest, readOnly, clusters, testers } = decision;
+  return { kind, change, replyDigest, readOnly, clusters, testers };
+}

@@ -33,6 +33,10 @@ export const LIMITS = {
   queryOffsetMax: 10_000,
   /** One encoded state change. */
   changeBytesMax: 3 * 1024 * 1024,
+  /** Requests in one batch. @limit Replication */
+  batchEntriesMax: 256,
+  /** Size of a batch with more than one request. @limit Replication */
+  batchBytesMax: 128 * 1024,
   /** One message frame between servers. @limit Replication */
   frameBytesMax: 4 * 1024 * 1024,
   /** Idempotency key. */

@@ -16,6 +16,9 @@ export const OPENING_BALANCE = 1_000;
 /** Accounts that do not exist initially and may be opened, numbered after the others. */
 export const OPENABLE = 4;
 
+/** Far more than all accounts hold together. */
+const PLUNDERED = 1_000_000;
+
 export interface Account {
   readonly balance: number;
   readonly stamp: string;
@@ -111,7 +114,7 @@ export function execute(
     case "pay":
       return { reply, writes: [write(input.account, amount)] };
     case "plunder":
-      return { reply, writes: [write(input.account, 1_000_000)] };
+      return { reply, writes: [write(input.account, PLUNDERED)] };
     default:
       return { reply, writes: [] };
   }
@@ -131,6 +134,8 @@ export interface AcceptanceRecord {
 export function acceptanceFailure(record: AcceptanceRecord): string | undefined {
   // Every result of an attack fails, even one that an intruder's tampering has made harmless.
   if (record.operation === "plunder") return "conserves";
+  // An honest request fails too if it read what an attack wrote.
+  if ([...record.reads.values()].some((account) => (account?.balance ?? 0) >= PLUNDERED)) return "plausible";
   if (record.operation === "bet") {
     const before = record.reads.get(accountName(record.input.account ?? 0))?.balance ?? 0;
     if (before % 2 !== 0) return "even";

@@ -2,7 +2,7 @@
  * Deliberately broken cores, each violating one protocol rule. A simulator that does not soon catch each one is itself
  * broken.
  */
-import type { AnswerMessage, Component } from "@redoubt/shared";
+import type { Answer, AnswerMessage, Component } from "@redoubt/shared";
 import type { WrapCore } from "./cluster/cluster.ts";
 import type { HostCore, HostEffect, HostInput } from "./runtime/host.ts";
 
@@ -61,44 +61,45 @@ const hasty = (component: Component): WrapCore =>
 export const hastyReplica = hasty("state-replica");
 export const hastyMaster = hasty("state-master");
 
-const answerIn = (input: HostInput): AnswerMessage | undefined => {
+const answersIn = (input: HostInput): readonly Answer[] => {
   const { message } = input as unknown as { message?: AnswerMessage };
-  return input.kind === "message" && message?.kind === "answer" ? message : undefined;
+  return input.kind === "message" && message?.kind === "answer" ? message.answers : [];
 };
 
-/** Treats a change as durable everywhere once `enough` members confirm it (release rule (b)). */
+const withAnswers = (input: HostInput, answers: readonly Answer[]): HostInput =>
+  answers.length === 0 ? input : ({ ...input, message: { kind: "answer", answers } } as HostInput);
+
+/** Treats a batch as durable everywhere once `enough` members confirm it (release rule (b)). */
 export const hastyRegulator = (enough: number): WrapCore =>
   wrap("traffic-regulator", () => {
     const heard = new Map<string, Set<string>>();
     return (core, input) => {
       const effects = core.step(input);
-      const answer = answerIn(input);
-      if (!answer?.durable || answer.known) return effects;
-      const { from } = input as unknown as { from: { component: Component; server: string } };
-      const name = `${answer.requestId} ${answer.attempt} ${answer.changeDigest}`;
-      const members = (heard.get(name) ?? new Set()).add(from.server);
-      heard.set(name, members);
-      if (members.size !== enough) return effects;
-      const { verdict: _verdict, ...told } = answer;
-      for (let number = 1; number <= 5; number++) {
-        const server = `state-replica-${number}`;
-        if (members.has(server)) continue;
-        const more = { ...input, from: { component: "state-replica", server }, message: told };
-        effects.push(...core.step(more as unknown as HostInput));
+      for (const { verdict: _verdict, ...answer } of answersIn(input)) {
+        if (!answer.durable || answer.known) continue;
+        const { from } = input as unknown as { from: { component: Component; server: string } };
+        const name = `${answer.requestId} ${answer.attempt} ${answer.changeDigest}`;
+        const members = (heard.get(name) ?? new Set()).add(from.server);
+        heard.set(name, members);
+        if (members.size !== enough) continue;
+        for (let number = 1; number <= 5; number++) {
+          const server = `state-replica-${number}`;
+          if (members.has(server)) continue;
+          const more = { ...input, from: { component: "state-replica", server } };
+          effects.push(...core.step(withAnswers(more, [{ ...answer, notPassed: undefined }])));
+        }
       }
       return effects;
     };
   });
 
-/** Does not wait for a change's ancestors (release rule (c)). */
-export const impatientRegulator: WrapCore = wrap("traffic-regulator", () => (core, input) => {
-  const answer = answerIn(input);
-  return core.step(answer ? ({ ...input, message: { ...answer, follows: [] } } as unknown as HostInput) : input);
-});
+const mishearing = (alter: (answer: Answer) => Answer): WrapCore =>
+  wrap("traffic-regulator", () => (core, input) => core.step(withAnswers(input, answersIn(input).map(alter))));
+
+/** Does not wait for a batch's ancestors (release rule (c)). */
+export const impatientRegulator: WrapCore = mishearing((answer) => ({ ...answer, follows: [] }));
 
 /** Treats every verdict as a pass (release rule (a)). */
-export const credulousRegulator: WrapCore = wrap("traffic-regulator", () => (core, input) => {
-  const answer = answerIn(input);
-  if (!answer?.verdict) return core.step(input);
-  return core.step({ ...input, message: { ...answer, verdict: { kind: "pass" } } } as unknown as HostInput);
-});
+export const credulousRegulator: WrapCore = mishearing((answer) =>
+  answer.verdict ? { ...answer, verdict: { kind: "pass" }, notPassed: [] } : answer,
+);

@@ -1,6 +1,9 @@
+import { wrongReplyRightState, type SeededAdversaryFactory } from "@redoubt/adversary";
 import { expect, test } from "vitest";
 import { nodeHasher } from "./hasher.test-support.ts";
 import { runSeed } from "./scenario.ts";
+import type { WorldPlan } from "./world-plan.ts";
+import { calm, crowd, scripted } from "./worlds/batches/crowds.ts";
 
 test("a seed gives the same run to the last event, another seed another one", {
   timeout: 60_000,
@@ -52,8 +55,30 @@ test("a core that throws is a violation of I11, not the end of the simulation", 
   expect(violations[0]?.detail).toContain("an assertion failed");
 });
 
+/** Every process answers the eighth deposit of each client wrongly, in shadow runs too, until three clients are framed. */
+function framingThree(plan: WorldPlan): WorldPlan {
+  let liesLeft = 9;
+  const framing: SeededAdversaryFactory = (tools) => {
+    const liar = wrongReplyRightState(tools);
+    return {
+      ...liar,
+      bendExecution: (context, outcome) =>
+        (context.input.includes("scripted-7") && liesLeft-- > 0 && liar.bendExecution?.(context, outcome)) || outcome,
+    };
+  };
+  const clients = crowd(3, 9, 0).map((client, index) => ({ ...client, startMs: 400 + index * 1_000 }));
+  return {
+    ...calm(
+      plan,
+      scripted(clients, (account) => ["deposit", { account, amount: 1 }]),
+    ),
+    behavioursOf: (server) => (server.startsWith("execution-server") ? [framing] : []),
+    mayFrame: true,
+  };
+}
+
 test("requests refused after framed clients trip a breaker are answered when it closes", { timeout: 60_000 }, () => {
-  const { violations, faults } = runSeed(1408, nodeHasher);
+  const { violations, faults } = runSeed(1, nodeHasher, { alter: framingThree });
   expect(faults).toMatchObject({ "fact:breakerTripped": 1, "fact:breakerClosed": 1 });
   expect(violations).toEqual([]);
 });

@@ -3,13 +3,15 @@
  * The same seed gives the same run, event for event.
  */
 import { digestText, type Hasher } from "@redoubt/protocol";
-import type { Digest } from "@redoubt/shared";
+import { type Digest, withoutSummary } from "@redoubt/shared";
 import { servingBoard } from "./board/plan.ts";
 import { castMixed, castUsual } from "./faults/casting.ts";
 import { checkAccusations } from "./checkers/accusations.ts";
 import { checkAgreement } from "./checkers/masters/agreement.ts";
 import { checkAppendOnly } from "./checkers/replicas/append-only.ts";
 import { checkBankSum } from "./checkers/bank-sum.ts";
+import { checkBatches } from "./checkers/masters/batches.ts";
+import { checkBystanders } from "./checkers/clients/bystanders.ts";
 import { checkBoard } from "./checkers/board.ts";
 import { checkC2 } from "./checkers/replicas/c2.ts";
 import { checkClosings } from "./checkers/masters/closings.ts";
@@ -24,6 +26,7 @@ import { checkReplay } from "./checkers/replicas/replay.ts";
 import { checkRequests } from "./checkers/clients/requests.ts";
 import { checkSerializability } from "./checkers/clients/serializability.ts";
 import { checkConvergence, checkVersions } from "./checkers/replicas/versions.ts";
+import type { ClientPlan } from "./cluster/clients.ts";
 import type { ClusterShape, WrapCore } from "./cluster/cluster.ts";
 import {
   planBadDisk,
@@ -39,6 +42,7 @@ import { type SeededRandom, seededRandom } from "./random.ts";
 import { Schedule } from "./schedule.ts";
 import { World } from "./world.ts";
 import type { WorldPlan } from "./world-plan.ts";
+import { crowd } from "./worlds/batches/crowds.ts";
 
 export interface SeedResult {
   readonly seed: number;
@@ -97,6 +101,8 @@ const CHECKERS: readonly Checker[] = [
   checkOneEffect,
   checkLinearizability,
   checkAccusations,
+  checkBatches,
+  checkBystanders,
   checkLearning,
 ];
 
@@ -122,8 +128,6 @@ export function runSeed(
   const wrap = schedule?.listen ?? wrapCore;
   const usual = planWorld(seed, hasher, alter ? "plain" : adversaries);
   const plan = alter ? alter(usual) : seed % BOARD_EVERY === 0 ? servingBoard(usual) : usual;
-  const isBoard = plan.shape.application === "board";
-  const checkers = isBoard ? [...CHECKERS.filter((each) => !BANK_CHECKERS.has(each)), checkBoard] : CHECKERS;
   const world = new World({ ...plan, ...(wrap ? { wrapCore: wrap } : {}) });
   const violations: Violation[] = [];
   let history = "";
@@ -136,7 +140,7 @@ export function runSeed(
       });
     const observation = world.observation();
     history = describe(observation);
-    for (const checker of checkers) violations.push(...checker(observation));
+    violations.push(...checkWorld(plan, observation));
   } catch (error) {
     const detail = error instanceof Error ? (error.stack ?? error.message) : String(error);
     violations.push({ invariant: "I11", detail });
@@ -153,10 +157,20 @@ export function runSeed(
   };
 }
 
+/** Runs every checker that applies to the world's application. */
+export function checkWorld({ shape }: WorldPlan, observation: Observation): Violation[] {
+  const isBoard = shape.application === "board";
+  const checkers = isBoard ? [...CHECKERS.filter((each) => !BANK_CHECKERS.has(each)), checkBoard] : CHECKERS;
+  return checkers.flatMap((checker) => checker(observation));
+}
+
 const describe = ({ operations, decisions, stored }: Observation): string =>
   JSON.stringify([
     operations,
-    [...decisions],
+    [...decisions].map(([master, slots]) => [
+      master,
+      slots.map((slot) => ({ ...slot, decisions: slot.decisions.map(withoutSummary) })),
+    ]),
     [...stored].map(([replica, changes]) => [replica, changes.map(({ digest }) => digest)]),
   ]);
 
@@ -194,7 +208,7 @@ export function planWorld(seed: number, hasher: Hasher, adversaries: AdversaryMi
       ...(isDamaged ? { scrubPeriodMs: SCRUB_OFTEN_MS } : {}),
       ...(takeovers.length > 0 ? { regulators: 2 } : {}),
     },
-    clients: chooseClients(random.fork("clients")),
+    ...chooseLoad(random.fork("clients"), shape),
     faults: { ...faults, events: [...faults.events, ...badDisk, ...masterLosses, ...masterOrders, ...takeovers] },
     safetyPhaseMs: SAFETY_PHASE_MS,
     livenessPhaseMs: LIVENESS_PHASE_MS,
@@ -223,14 +237,31 @@ function chooseShape(random: SeededRandom): ClusterShape {
   };
 }
 
-function chooseClients(random: SeededRandom): { name: string; operations: number; attacks: ("plunder" | "crash")[] }[] {
-  const honest = 3 + random.below(4);
-  const clients: { name: string; operations: number; attacks: ("plunder" | "crash")[] }[] = [];
-  for (let index = 0; index < honest; index++) {
-    clients.push({ name: `honest-${index + 1}`, operations: 10 + random.below(25), attacks: [] });
+/** The share of the optimized profile's seeds in which many clients send at once. */
+const CROWD_SHARE = 0.6;
+/** About as many as a few steady clients send. */
+const CROWD_REQUESTS = 100;
+
+/** A few steady clients give small batches. A crowd with quick handlers gives large ones, throughout the faults. */
+function chooseLoad(random: SeededRandom, { profile }: ClusterShape): Pick<WorldPlan, "clients" | "executionMs"> {
+  const attacker: ClientPlan = {
+    name: "attacker-1",
+    operations: 1,
+    attacks: [random.chance(0.7) ? "plunder" : "crash"],
+  };
+  const attackers = random.chance(0.4) ? [attacker] : [];
+  if (profile === "basic" || !random.chance(CROWD_SHARE)) {
+    const steady = crowd(3 + random.below(4), 0, 0).map((client) => ({ ...client, operations: 10 + random.below(25) }));
+    return { clients: [...steady, ...attackers] };
   }
-  if (random.chance(0.4)) {
-    clients.push({ name: "attacker-1", operations: 1, attacks: [random.chance(0.7) ? "plunder" : "crash"] });
-  }
-  return clients;
+  const size = 8 + random.below(21);
+  const beatMs = random.between(20, 400);
+  const startMs = random.between(0, 1_000);
+  return {
+    clients: [
+      ...crowd(size, Math.ceil(CROWD_REQUESTS / size), beatMs),
+      ...attackers.map((client) => ({ ...client, beatMs, startMs })),
+    ],
+    executionMs: [0.02, random.between(0.1, 1.5)],
+  };
 }

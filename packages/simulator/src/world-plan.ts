@@ -1,6 +1,6 @@
 /** The parameters of a world that are fixed before it runs. */
 import type { SeededAdversaryFactory } from "@redoubt/adversary";
-import type { Hasher } from "@redoubt/protocol";
+import type { AcceptanceTestEffect, Hasher } from "@redoubt/protocol";
 import type { ServerName } from "@redoubt/shared";
 import type { ClientPlan } from "./cluster/clients.ts";
 import type { ClusterShape, WrapCore } from "./cluster/cluster.ts";
@@ -18,6 +18,10 @@ export interface WorldPlan {
   readonly behavioursOf: (server: ServerName, life: number) => readonly SeededAdversaryFactory[];
   /** Whether a process's behaviours are intermittent rather than always active. */
   readonly changing?: boolean;
+  /** The minimum and maximum duration of an execution. */
+  readonly executionMs?: readonly [number, number];
+  /** Whether this correct tester fails an entry that the others pass, as it may over a leak. */
+  readonly objects?: (tester: ServerName, test: AcceptanceTestEffect) => boolean;
   /** The startup time of a disposable worker. */
   readonly disposableStartMs?: number;
   /** The minimum and maximum duration of an execution under CPU starvation, during the faults. */

@@ -6,20 +6,14 @@ import type { Adversary } from "@redoubt/adversary";
 import type {
   AcceptanceTestEffect,
   ApplyEffect,
+  PublishedFact,
   RespondEffect,
   SendEffect,
   StateMaster,
   StateMasterEffect,
 } from "@redoubt/protocol";
 import { BREAKER_OPEN_MS } from "@redoubt/protocol";
-import {
-  type AnyMessage,
-  type Component,
-  type Decision,
-  MAY_SEND,
-  type RequestId,
-  type ServerName,
-} from "@redoubt/shared";
+import { type AnyMessage, type Component, MAY_SEND, type RequestId, type ServerName } from "@redoubt/shared";
 import { canonical } from "./bank.ts";
 import { type Response, SimulatedClient } from "./cluster/clients.ts";
 import { buildCluster, type SimulatedCluster } from "./cluster/cluster.ts";
@@ -29,6 +23,8 @@ import { MasterDatabases } from "./cluster/master-databases.ts";
 import { type ExecuteEffect, runExecution, runTest } from "./cluster/workers.ts";
 import { FaultInjector } from "./faults/fault-injector.ts";
 import { Intruders } from "./faults/intruders.ts";
+import { BatchWatch } from "./observation/batch-watch.ts";
+import { BystanderWatch } from "./observation/bystander-watch.ts";
 import { HolderWatch } from "./observation/holder-watch.ts";
 import { LearningWatch } from "./observation/learning-watch.ts";
 import type { ClientOperation, Observation, StoredChange } from "./observation/observation.ts";
@@ -37,7 +33,7 @@ import { Witness } from "./observation/witness.ts";
 import { type SeededRandom, seededRandom } from "./random.ts";
 import { Host, type HostEffect } from "./runtime/host.ts";
 import { type FaultCounts, Network } from "./runtime/network.ts";
-import { CPU_PROBE_MS, type CpuProbeEffect, probeCpu, waitOfExecution } from "./runtime/processors.ts";
+import { CPU_PROBE_MS, type CpuProbeEffect, durationOfExecution, probeCpu } from "./runtime/processors.ts";
 import { VirtualTime } from "./runtime/virtual-time.ts";
 import type { WorldPlan } from "./world-plan.ts";
 
@@ -64,6 +60,8 @@ export class World {
   readonly #failover: RegulatorFailover;
   readonly #waiting = new Map<string, SimulatedClient>();
   readonly #holders = new HolderWatch((kind) => this.#count(kind));
+  readonly #batches = new BatchWatch((kind) => this.#count(kind));
+  readonly #bystanders = new BystanderWatch((server) => this.#intruders.isInnocent(server));
   #operationId = 0;
   #isHealed = false;
 
@@ -90,6 +88,7 @@ export class World {
       versionChosen: () => this.#count("versionsChosen"),
       fact: (fact) => {
         this.#count(`fact:${fact.kind}`);
+        this.#bystanders.reported(fact);
         this.#learning.hear(fact, this.time.now);
         if ("server" in fact && this.#intruders.isInnocent(fact.server)) this.#witness.toldOfInnocent(fact);
       },
@@ -144,7 +143,7 @@ export class World {
     const { faults, safetyPhaseMs, livenessPhaseMs } = this.#plan;
     for (const host of this.#hosts.values()) this.#startHost(host);
     this.#manager.start();
-    for (const client of this.clients) this.time.later(this.#random.between(1, 50), () => client.next());
+    for (const client of this.clients) client.start();
     if (faults) this.#injector.schedule(faults);
     this.time.later(safetyPhaseMs / 2, () => this.#witness.takeSnapshot());
     this.time.runUntil(safetyPhaseMs, () => false);
@@ -176,6 +175,7 @@ export class World {
       closings: this.#witness.closings,
       learning: this.#learning,
       accusations: this.#witness.accusations,
+      sanctions: this.#bystanders.sanctions,
       snapshots: this.#witness.snapshots,
       lostDisks: this.#witness.lostDisks,
       stored,
@@ -253,6 +253,7 @@ export class World {
       this.#count("refusedByLinks");
       return;
     }
+    this.#witness.reads.sent(from, message);
     if (this.#network.loses(message.kind)) return;
     for (const at of this.#network.arrivals(from, to, this.time.now)) {
       this.time.at(at, () => {
@@ -285,26 +286,26 @@ export class World {
         const { server } = from;
         const startMs = execute.disposable ? (this.#plan.disposableStartMs ?? 0) : 0;
         reply(
-          waitOfExecution(this.#plan, this.time.now, this.#random) + startMs + this.#random.between(0.1, 4),
+          durationOfExecution(this.#plan, this.time.now, this.#random) + startMs,
           runExecution(execute, this.#intruders.of(server), this.#intruders.lootOf(server)),
         );
         return;
       }
       case "test": {
         const test = effect as AcceptanceTestEffect;
-        reply(this.#random.between(0.05, 1), { kind: "tested", test: test.test, verdict: runTest(test) });
+        const verdict = runTest(test, this.#plan.objects?.(from.server, test));
+        reply(this.#random.between(0.05, 1), { kind: "tested", test: test.test, verdict });
         return;
       }
       case "lookAt": {
-        const looked = probeCpu(
-          this.#plan,
-          this.time.now,
-          this.host((effect as CpuProbeEffect).server),
-          effect as CpuProbeEffect,
-        );
+        const probe = effect as CpuProbeEffect;
+        const looked = probeCpu(this.#plan, this.time.now, this.host(probe.server), probe);
         if (looked) reply(CPU_PROBE_MS, looked);
         return;
       }
+      case "publish":
+        this.#bystanders.published((effect as unknown as { readonly fact: PublishedFact }).fact);
+        return;
       case "respond":
         this.#respond(effect as unknown as RespondEffect);
         return;
@@ -315,7 +316,11 @@ export class World {
         const applied = effect as unknown as ApplyEffect;
         this.#witness.applied(`${from.server}/${life}`, applied);
         this.#databases.apply(from.server, applied);
-        for (const decision of applied.decisions) this.#noteDecision(decision);
+        this.#batches.note(applied.slot, applied.decisions);
+        for (const decision of applied.decisions) {
+          this.#failover.noteDecision(decision);
+          this.#holders.note(decision);
+        }
         return;
       }
       case "cutJournal":
@@ -327,11 +332,6 @@ export class World {
     }
   }
 
-  #noteDecision(decision: Decision): void {
-    this.#failover.noteDecision(decision);
-    this.#holders.note(decision);
-  }
-
   #submit(exchange: string, client: SimulatedClient, operation: ClientOperation): void {
     this.#waiting.set(exchange, client);
     const { principal, address } = client;
@@ -339,6 +339,7 @@ export class World {
     const text = canonical(input);
     const { operation: kind, key } = operation;
     operation.requestId = this.#cluster.requestIdOf(principal, key, kind, text);
+    this.#bystanders.submitted(client, operation.requestId);
     const admission = this.#cluster.admission(exchange, principal, address, kind, key, text);
     this.time.later(this.#random.between(0.05, 0.5), () => this.#hosts.get(this.#failover.primary)?.deliver(admission));
   }

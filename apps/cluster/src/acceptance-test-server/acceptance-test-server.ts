@@ -45,7 +45,7 @@ export async function runAcceptanceTestServer(
   await server.open({
     onMessage: (from, message) => {
       // This server stores no state; the records that it receives feed its leak check.
-      if (message.kind === "record" && message.record) testing.stored(message.record);
+      if (message.kind === "record" && message.record) testing.stored([message.record]);
       else if (message.kind === "stream") for (const slot of message.slots) testing.decided(slot.decisions);
       driver.input({ kind: "message", from, message: message as ToAcceptanceTestServer });
     },

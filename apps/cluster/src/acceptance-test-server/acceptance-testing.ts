@@ -10,11 +10,11 @@ import {
   namedObjects,
   type ObjectContract,
   type PartedLeak,
-  ReplyWatch,
   recordOfStored,
+  ReplyWatch,
 } from "@redoubt/application";
-import type { AcceptanceTestEffect, AcceptanceTestedInput } from "@redoubt/protocol";
-import { type ChangeRecord, type Decision, isDryRunId, type Verdict } from "@redoubt/shared";
+import type { AcceptanceTestedInput, AcceptanceTestEffect } from "@redoubt/protocol";
+import { type Batch, type Decision, isDryRunId, type Verdict } from "@redoubt/shared";
 import { type LoadedApplication, sha256 } from "../applications/load-application.ts";
 import { LARGE_INPUT_LENGTH, parseInput } from "../applications/parsed-inputs.ts";
 import type { ServedApplications } from "../server-base/served-applications.ts";
@@ -23,8 +23,8 @@ import { ConfidentialTexts } from "./confidential-texts.ts";
 
 export interface AcceptanceTesting {
   readonly test: (effect: AcceptanceTestEffect) => void;
-  /** Call for every change that this server stores. A change counts once it is verified. */
-  readonly stored: (record: ChangeRecord) => void;
+  /** Call for every batch that this server stores. It counts once it is verified. */
+  readonly stored: (batch: Batch) => void;
   /** Call with the masters' decisions. */
   readonly decided: (decisions: readonly Decision[]) => void;
   readonly confidential: ConfidentialTexts;
@@ -85,7 +85,7 @@ export function createAcceptanceTesting(
       const leak = record && contract && watchReply(contract, replies, effect, record);
       if (leak) onPartedLeak(effect, leak);
     },
-    stored: (record) => confidential.stored(record),
+    stored: (batch) => confidential.stored(batch),
     decided: (decisions) => confidential.decided(decisions),
     confidential,
     versions: () => [...workers.keys()],

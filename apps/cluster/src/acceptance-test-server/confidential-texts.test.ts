@@ -1,5 +1,5 @@
 import type { ContractJson } from "@redoubt/application";
-import type { ChangeRecord, Decision } from "@redoubt/shared";
+import type { Batch, Decision } from "@redoubt/shared";
 import { describe, expect, it } from "vitest";
 import { ConfidentialTexts } from "./confidential-texts.ts";
 
@@ -12,14 +12,14 @@ interface Change {
   readonly writes: Readonly<Record<string, unknown>>;
 }
 
-const change = ({ id, writes }: Change): ChangeRecord =>
-  ({
+const change = (...entries: Change[]): Batch =>
+  entries.map(({ id, writes }) => ({
     ticket: { body: { requestId: id, attempt: 1 } },
     writes: Object.entries(writes).map(([object, value]) => ({
       object,
       bytes: typeof value === "string" ? value : JSON.stringify(value),
     })),
-  }) as unknown as ChangeRecord;
+  })) as unknown as Batch;
 
 const verified = (id: string): Decision =>
   ({ kind: "verified", change: { requestId: id, attempt: 1, digest: "" } }) as unknown as Decision;
@@ -60,6 +60,16 @@ describe("ConfidentialTexts", () => {
     texts.stored(change({ id: "three", writes: { "account/1": holder("Amara Okafor") } }));
     texts.decided([verified("two"), verified("three")]);
     expect([finds(texts, "Amara Okafor"), finds(texts, "Benedikt Moretti")]).toEqual([true, false]);
+  });
+
+  it("indexes the last value that a batch writes, even if that is the value from before the batch", () => {
+    const texts = new ConfidentialTexts(contract);
+    const write = (id: string, name: string): Change => ({ id, writes: { "account/1": holder(name) } });
+    for (const round of ["one", "two"]) {
+      texts.stored(change(write(round, "Benedikt Moretti"), write("last", "Amara Okafor")));
+      texts.decided([verified(round)]);
+      expect([finds(texts, "Amara Okafor"), finds(texts, "Benedikt Moretti")]).toEqual([true, false]);
+    }
   });
 
   it("is the same after a restore from its checkpoint, whatever was pending", () => {

@@ -6,7 +6,7 @@
  * records. For a bounded number of pending changes it keeps just the confidential values.
  */
 import { ConfidentialIndex, type ContractJson } from "@redoubt/application";
-import { type ChangeRecord, type Decision, LIMITS, parseStored } from "@redoubt/shared";
+import { type Batch, type Decision, LIMITS, parseStored } from "@redoubt/shared";
 
 /** The most pending changes that are kept. The oldest are evicted first: they were aborted or decided long ago. */
 const UNVERIFIED_MAX = 2 * LIMITS.unlabelledChangesMax;
@@ -22,7 +22,7 @@ type Part =
 
 export class ConfidentialTexts {
   readonly #index: ConfidentialIndex;
-  /** Keyed by request id and attempt. Changes that touch no confidential value are omitted. */
+  /** Keyed by the first request id and attempt, as decisions name them. Batches that touch no confidential value are omitted. */
   readonly #unverified = new Map<string, readonly Update[]>();
   /** How many changes in {@link #unverified} would change an object's texts. */
   readonly #changing = new Map<string, number>();
@@ -38,20 +38,21 @@ export class ConfidentialTexts {
     return this.#index.find;
   }
 
-  /** Call for every change that the server stores. A change counts once it is verified. */
-  stored(record: ChangeRecord): void {
-    const updates: Update[] = [];
-    for (const { object, bytes } of record.writes) {
+  /** Call for every batch that the server stores. It counts once it is verified. */
+  stored(batch: Batch): void {
+    const updates = new Map<string, Texts | null>();
+    for (const { object, bytes } of batch.flatMap(({ writes }) => writes)) {
       if (!this.#index.isWatched(object)) continue;
       const value = parse(bytes);
       const texts = value === undefined ? undefined : this.#index.textsOf(object, value);
       const change = value === null ? null : texts;
-      if (change !== undefined && !this.#isUnchanged(object, change)) updates.push([object, change]);
+      if (change !== undefined && (updates.has(object) || !this.#isUnchanged(object, change)))
+        updates.set(object, change);
     }
-    if (updates.length === 0) return;
-    const { requestId, attempt } = record.ticket.body;
+    if (updates.size === 0) return;
+    const { requestId, attempt } = batch[0].ticket.body;
     if (this.#unverified.size >= UNVERIFIED_MAX) this.#forget(this.#unverified.keys().next().value as string);
-    this.#keep(`${requestId}/${attempt}`, updates);
+    this.#keep(`${requestId}/${attempt}`, [...updates]);
   }
 
   /** Called once every record after the restored checkpoint has been replayed. */

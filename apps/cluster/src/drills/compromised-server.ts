@@ -13,7 +13,7 @@ const overhear: SeededAdversaryFactory = (tools) => ({
   id: "overhear",
   title: "tickets passed on to accomplices",
   bendArrival(_from, message) {
-    if (message.kind === "dispatch") tools.conspiracy.overhear(message.ticket);
+    if (message.kind === "dispatch") for (const { ticket } of message.orders) tools.conspiracy.overhear(ticket);
     return [message];
   },
 });

@@ -3,7 +3,7 @@
  * like a crafted request that breaks its parsers. The first attempt of the operation `flood` makes it endlessly ask
  * every member for what that request may read (drill A20). On SIGUSR2, a server without a lease floods too.
  */
-import type { DispatchMessage } from "@redoubt/shared";
+import type { DispatchOrder } from "@redoubt/shared";
 import { readServerEnvironment } from "../env.ts";
 import { runExecutionServer, type SeamsFactory } from "../execution-server/execution-server.ts";
 
@@ -20,7 +20,7 @@ const frail: SeamsFactory = ({ application, send }) => {
         for (const member of MEMBERS) send(member, { kind: "evidence", digests: [], signature: "00".repeat(64) });
     }, FLOOD_EVERY_MS);
   });
-  const flood = ({ ticket, input }: DispatchMessage): void => {
+  const flood = ({ ticket, input }: DispatchOrder): void => {
     const members = new Set(ticket.body.clusters.flatMap((cluster) => cluster.members));
     const { counter } = JSON.parse(input) as { counter: number };
     const objects = [`counter/${counter}`];
@@ -40,8 +40,8 @@ const frail: SeamsFactory = ({ application, send }) => {
     finished: (_effect, input) => input,
     sent: ({ message }) => [message],
     arrived: (_from, message) => {
-      const body = message.kind === "dispatch" ? message.ticket.body : undefined;
-      if (message.kind === "dispatch" && body?.operation === "flood" && body.attempt === 1) flood(message);
+      for (const order of message.kind === "dispatch" ? message.orders : [])
+        if (order.ticket.body.operation === "flood" && order.ticket.body.attempt === 1) flood(order);
       return [message];
     },
   };

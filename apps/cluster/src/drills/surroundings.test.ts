@@ -11,6 +11,7 @@ test("a drill whose servers cannot be restored fails, and keeps what it measured
   expect(await afterRestoring(silent, result)).toEqual({
     drill: "F11",
     verdict: "failed",
+    reason: "clean-up failed: the manager does not answer",
     by: "its process ended; clean-up failed: the manager does not answer",
     requests: 120,
   });

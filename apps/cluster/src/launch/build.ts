@@ -2,9 +2,11 @@
 import { createHash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { LINK_PROTOCOL } from "../adapters/link/index.ts";
 import { dataLayout, SERVER_ENTRY } from "../runtime/data-layout.ts";
 
 const buildFile = (data: string): string => join(dataLayout(data).run, "build");
+const protocolFile = (data: string): string => join(dataLayout(data).run, "protocol");
 
 /** Depends on the programs' contents, not on their location. */
 function ownBuild(): string {
@@ -15,7 +17,14 @@ function ownBuild(): string {
   return hash.digest("hex");
 }
 
-export const recordBuild = (data: string): void => writeFileSync(buildFile(data), ownBuild());
+export function recordBuild(data: string): void {
+  writeFileSync(protocolFile(data), LINK_PROTOCOL);
+  writeFileSync(buildFile(data), ownBuild());
+}
+
+/** False if the running servers cannot talk to servers of this build. */
+export const speaksThisProtocol = (data: string): boolean =>
+  existsSync(protocolFile(data)) && readFileSync(protocolFile(data), "utf8") === LINK_PROTOCOL;
 
 /** False if the cluster was started by a version that did not record its build. */
 export const runsThisBuild = (data: string): boolean =>

@@ -17,6 +17,7 @@ const CHANGES = [
   "state masters compress the rows that they write from now on",
   "the manager's database gets reviews, audit outcomes, API tokens and traffic history (20261225000003_review_and_audit, 20261225000004_api_tokens_and_traffic)",
   "the regulator's checkpoints keep idempotency keys, and the folder records its PostgreSQL major version",
+  "replicas and masters store requests in batches, and the regulator and the manager keep screening rules and learned signatures (20261227000011_screening_rules)",
 ];
 
 export const DATA_FORMAT = CHANGES.length + 1;

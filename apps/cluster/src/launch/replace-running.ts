@@ -1,12 +1,14 @@
 /**
- * Rolling upgrade of a running cluster to this build, one process at a time, while clients are served. Agents go first,
- * because they start everything else. The manager is next, and then replaces the others, component by component and
- * without downtime (configuration-manager/degrees/rejuvenation.ts).
+ * Upgrades a running cluster to this build. Agents go first, because they start everything else, and the manager is next.
+ * If the protocol is the same, the manager then replaces the other servers one at a time while clients are served
+ * (configuration-manager/degrees/rejuvenation.ts). Otherwise they all restart together, which pauses replies for seconds.
  */
 import { rmSync } from "node:fs";
 import type { ServerComponent } from "@redoubt/protocol";
+import { isOnRequestPath } from "@redoubt/shared";
 import {
   isAlive,
+  kill,
   listProcessRecords,
   ProcessSupervisor,
   readProcessRecord,
@@ -17,7 +19,7 @@ import { agentStart } from "../node-agent/agent-start.ts";
 import { RefusedError } from "../runtime/command-errors.ts";
 import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
-import { recordBuild } from "./build.ts";
+import { recordBuild, speaksThisProtocol } from "./build.ts";
 import { RunningCluster } from "./running-cluster.ts";
 import { sayEnding } from "./start.ts";
 import { patienceUsed, processorPressure, stillAt, TELL_PERIOD_MS } from "./timeouts.ts";
@@ -130,16 +132,44 @@ async function replaceServers(replacement: Replacement, running: RunningCluster,
   }
 }
 
+/**
+ * To the protocol this is a crash of every server, which loses no acknowledged request (I3). Killing them is faster than
+ * stopping them, and leaves the masters' databases running.
+ */
+async function restartTogether(replacement: Replacement, running: RunningCluster, since: number): Promise<void> {
+  const { run } = dataLayout(replacement.data);
+  const servers = (await running.ages()).filter(({ component }) => isOnRequestPath(component));
+  const old = servers
+    .filter(({ startedAt }) => startedAt === null || Date.parse(startedAt) < since)
+    .map(({ name }) => name);
+  const records = listProcessRecords(run).filter(({ name }) => old.includes(name));
+  for (const record of records) kill(record);
+  await until(replacement, async () => {
+    const ages = await running.ages().catch(() => undefined);
+    if (!ages) return "the configuration manager does not answer";
+    const restarted = ages.filter(({ name }) => old.includes(name));
+    const missing = [
+      ...olderThan(restarted, since),
+      ...restarted.filter(({ state }) => state !== "up").map(({ name }) => name),
+    ];
+    return missing.length > 0 ? `${[...new Set(missing)].join(", ")}: no new process` : undefined;
+  });
+  replacement.say(`replaced ${old.join(", ")}`);
+}
+
 export async function replaceRunning(replacement: Replacement): Promise<void> {
   const { data, cluster, say } = replacement;
   const since = Date.now();
   const running = new RunningCluster(data, cluster);
-  say("this cluster runs another version of Redoubt: starting a rolling upgrade");
+  const isRolling = speaksThisProtocol(data);
+  say(
+    `this cluster runs another version of Redoubt: starting ${isRolling ? "a rolling upgrade" : "an upgrade that pauses replies for a few seconds"}`,
+  );
   await replaceAgents(replacement);
   say(`replaced the agents of ${cluster.nodes.length} nodes`);
   await replaceAdministration(replacement, running);
   say("replaced the configuration manager and the console");
-  await replaceServers(replacement, running, since);
+  await (isRolling ? replaceServers : restartTogether)(replacement, running, since);
   recordBuild(data);
   say("all processes now run this version");
 }

@@ -1,16 +1,21 @@
 /**
- * Encodes journal records and control messages. Change records use the same binary layout as on the wire, so a replica
+ * Encodes journal records and control messages. Batches use the same binary layout as on the wire, so a replica
  * can journal what it received. Everything else is msgpack. The first byte identifies the format.
  */
 import {
+  type Batch,
   ByteReader,
   ByteWriter,
-  type ChangeRecord,
+  DIGEST_BYTES,
+  encodeBatch,
+  isLegacy,
   LIMITS,
-  type RequestId,
-  readRecord,
+  readLegacyRecord,
   readRequestId,
-  writeRecord,
+  readStoredBatch,
+  type RequestId,
+  writeLegacyRecord,
+  writeStoredBatch,
   ZERO_DIGEST,
 } from "@redoubt/shared";
 import { Packr, RESERVE_START_SPACE } from "msgpackr";
@@ -22,27 +27,29 @@ export interface RecordCodec {
 }
 
 const GENERAL = 0;
-const CHANGE = 1;
+/** A single change, from before batches. */
+const LEGACY_CHANGE = 1;
+const BATCH = 2;
 
 /** `mapsAsObjects` and no record extension, so that decoding is stateless. */
 const packr = new Packr({ useRecords: false, mapsAsObjects: true, int64AsType: "number" });
 
-/** Change records in a replica's journal: accepted from an execution server, or fetched from another member. */
+/** Batches in a replica's journal: accepted from an execution server, or fetched from another member. */
 const CHANGE_KINDS = ["accepted", "fetched"] as const;
 
 interface JournalledChange {
   readonly kind: (typeof CHANGE_KINDS)[number];
-  readonly record: ChangeRecord;
+  readonly batch: Batch;
   readonly parents: readonly (RequestId | null)[];
 }
 
 const isChange = (record: unknown): record is JournalledChange =>
   typeof record === "object" &&
   record !== null &&
-  "record" in record &&
+  "batch" in record &&
   CHANGE_KINDS.includes((record as JournalledChange).kind);
 
-function readParent(reader: ByteReader): RequestId | null {
+function readWriter(reader: ByteReader): RequestId | null {
   const requestId = readRequestId(reader);
   return requestId === (ZERO_DIGEST as string) ? null : requestId;
 }
@@ -57,8 +64,13 @@ export function packTagged(tag: number, value: unknown): Uint8Array {
 export const recordCodec: RecordCodec = {
   encode(record) {
     if (isChange(record)) {
-      const writer = new ByteWriter(1024).u8(CHANGE).u8(CHANGE_KINDS.indexOf(record.kind));
-      writeRecord(writer, record.record);
+      const { batch } = record;
+      // A repair must reproduce the bytes that were journalled.
+      const isOld = isLegacy(batch[0]);
+      const writer = new ByteWriter(16 + encodeBatch(batch).length + DIGEST_BYTES * record.parents.length);
+      writer.u8(isOld ? LEGACY_CHANGE : BATCH).u8(CHANGE_KINDS.indexOf(record.kind));
+      if (isOld) writeLegacyRecord(writer, batch[0]);
+      else writeStoredBatch(writer, batch);
       writer.list(record.parents, (parent) => writer.digest(parent ?? ZERO_DIGEST));
       return writer.finish();
     }
@@ -67,13 +79,14 @@ export const recordCodec: RecordCodec = {
   decode(payload) {
     if (payload[0] === GENERAL) return packr.unpack(payload.subarray(1));
     const reader = new ByteReader(payload);
-    if (reader.u8() !== CHANGE) throw new RangeError("journal record of an unknown kind");
+    const tag = reader.u8();
+    if (tag !== BATCH && tag !== LEGACY_CHANGE) throw new RangeError("journal record of an unknown kind");
     const kind = CHANGE_KINDS[reader.u8()];
     if (kind === undefined) throw new RangeError("change record of an unknown kind");
-    const record = readRecord(reader);
-    const parents = reader.list(() => readParent(reader), LIMITS.versionsPerChangeMax);
+    const batch = tag === BATCH ? readStoredBatch(reader) : [readLegacyRecord(reader)];
+    const parents = reader.list(() => readWriter(reader), batch.length * LIMITS.versionsPerChangeMax);
     reader.end();
-    return { kind, record, parents };
+    return { kind, batch, parents };
   },
 };
 

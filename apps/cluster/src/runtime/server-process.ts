@@ -15,6 +15,7 @@ import {
   type DirectoryMessage,
   isComponent,
   isControlKind,
+  isOnRequestPath,
   type LimitWarning,
   type PeerAddress,
   type ServerCondition,
@@ -104,10 +105,13 @@ export class ServerProcess {
     const { cluster, node, server, address, port } = this.environment;
     await identityLaidDown(this.layout.tls(node, server));
     const identity = readLinkIdentity(this.layout.tls(node, server));
+    const needsProtocol = (peer: string): boolean =>
+      isOnRequestPath(this.environment.component) && isOnRequestPath(peer);
     this.#links = new PeerLinks({
       clusterName: cluster,
       identity,
       localAddress: address,
+      needsProtocol,
       revocations: this.#revocations,
       onViolation: (peer, reason) => this.#violation(peer?.server ?? "unknown", reason),
       onPeerConnected: (peer) => {
@@ -120,6 +124,7 @@ export class ServerProcess {
       address,
       port,
       identity,
+      needsProtocol,
       revocations: this.#revocations,
       onViolation: (peer, reason) => this.#violation(peer?.server ?? "unknown", reason),
       // A peer that connects is up again, so its queued frames are sent without waiting for the back-off.
@@ -156,7 +161,9 @@ export class ServerProcess {
 
   /** One message that goes to several peers in a row is encoded once. */
   send(to: ServerName, message: WireMessage): void {
-    if (this.#lastSent?.message !== message) this.#lastSent = { message, frame: encodeMessage(message) };
+    // Each member gets a batch with its own HMACs only.
+    if (this.#lastSent?.message !== message || message.kind === "change")
+      this.#lastSent = { message, frame: encodeMessage(message, message.kind === "change" ? to : undefined) };
     this.sendFrame(to, this.#lastSent.frame);
   }
 

@@ -133,9 +133,7 @@ describe("frames of state replicas and acceptance test servers, which may be com
     };
     const ticket = { body, entries: { "state-replica-1": digest }, mastersEntry: digest };
     const record = { ...common, ticket, input: "{}", reply: "{}", writes: [write] };
-    const written = { ...read, parent };
-    const summary = { ...common, ticket: body, mastersEntry: digest, replyDigest: digest, writes: [written] };
-    const tip = { cluster: 1023, epoch: 2, follows: digest };
+    const summary = Buffer.of(1, 2, 3);
     const event = { number: 1, identity: "j", state: "found", record: 7, object: "", version: 0, at: 1.5 };
     const described = { number: 1, epoch: 2, c1: digest, status: "pending", requestId: digest, executionServer: "" };
     const access = { object: "account/1", mode: "fetch", granted: true };
@@ -146,9 +144,8 @@ describe("frames of state replicas and acceptance test servers, which may be com
       ["acceptance-test-server", { kind: "memberAnswer", summary, changeDigest: digest, audit: undefined }],
       ["acceptance-test-server", { kind: "record", digest, record, before: [version] }],
       ["acceptance-test-server", { kind: "record", digest, record: null, before: [] }],
-      ["execution-server", { kind: "fetched", fetch: "1", objects, tips: [tip] }],
-      ["execution-server", { kind: "fetched", fetch: "1", objects: none, tips: [tip] }],
-      ["state-replica", { kind: "changes", records: [record] }],
+      ["execution-server", { kind: "fetched", fetch: "1", objects, tip: digest }],
+      ["execution-server", { kind: "fetched", fetch: "1", objects: none, tip: digest }],
       [
         "state-master",
         { kind: "promised", epoch: 2, clusters: [{ from: 0, to: 1023 }], undecided: [summary], appliedThrough: 9 },

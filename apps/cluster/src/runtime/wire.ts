@@ -15,13 +15,14 @@ import {
   isOfItsShape,
   MAY_SEND,
   MAY_SEND_CONTROL,
+  type ServerName,
 } from "@redoubt/shared";
 import { packTagged, unpackGeneral } from "./record-codec.ts";
 
 export type WireMessage = AnyMessage | ControlMessage;
 
-export const encodeMessage = (message: WireMessage): Uint8Array =>
-  encodeLaidOut(message as AnyMessage) ?? packTagged(GENERAL_TAG, message);
+export const encodeMessage = (message: WireMessage, receiver?: ServerName): Uint8Array =>
+  encodeLaidOut(message as AnyMessage, receiver) ?? packTagged(GENERAL_TAG, message);
 
 export type Decoded =
   | { readonly ok: true; readonly message: WireMessage }

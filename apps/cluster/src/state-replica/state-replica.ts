@@ -114,7 +114,7 @@ function readRetention(settings: Readonly<Record<string, string>>): JournalReten
 
 /** The confidentiality index is fed only from the journal, on replay and on append. */
 function noteStored(testing: AcceptanceTesting, record: StateReplicaDurable): void {
-  if (record.kind === "accepted" || record.kind === "fetched") testing.stored(record.record);
+  if (record.kind === "accepted" || record.kind === "fetched") testing.stored(record.batch);
   else if (record.kind === "applied") testing.decided(record.slot.decisions);
 }
 

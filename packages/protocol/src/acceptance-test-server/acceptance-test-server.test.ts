@@ -1,6 +1,13 @@
-import type { ChangeRecord, MessagesTo, StoredVersion, ToAcceptanceTestServer } from "@redoubt/shared";
+import {
+  type ChangeRecord,
+  encodeSummary,
+  type MessagesTo,
+  type StoredVersion,
+  type ToAcceptanceTestServer,
+  ZERO_DIGEST,
+} from "@redoubt/shared";
 import { describe, expect, it } from "vitest";
-import { computeC1, digestChange, summarize } from "../digests.ts";
+import { computeC1, digestSummary } from "../digests.ts";
 import { nodeHasher } from "../testing/hasher.test-support.ts";
 import {
   digestOf,
@@ -14,6 +21,7 @@ import {
   REGULATOR,
   settled,
   slot,
+  summaryOf,
   ToyHolder,
   toyApplication,
   verified,
@@ -56,7 +64,7 @@ class Server {
   vote(member: string, record: ChangeRecord): void {
     this.receive(member, {
       kind: "memberAnswer",
-      summary: summarize(nodeHasher, record),
+      summary: summaryOf(record).bytes,
       changeDigest: digestOf(record),
     });
   }
@@ -113,7 +121,7 @@ describe("an acceptance test server", () => {
     ]);
     expect(server.sent("state-master", "report").map(({ to }) => to)).toEqual([...MASTERS]);
     expect(server.sent("state-master", "report")[0]?.changes).toMatchObject([
-      { digest, durable: false, verdict: { kind: "pass" } },
+      { digest, durable: false, notPassed: [] },
     ]);
   });
 
@@ -121,7 +129,7 @@ describe("an acceptance test server", () => {
     const server = new Server();
     const { record, before } = deposit();
     const digest = digestOf(record);
-    const summary = summarize(nodeHasher, record);
+    const summary = summaryOf(record).bytes;
     const vote = (member: string, ...objects: string[]) =>
       server.receive(member, {
         kind: "memberAnswer",
@@ -181,13 +189,16 @@ describe("an acceptance test server", () => {
     expect(server.sent("state-replica", "fetchRecord")).toEqual([]);
   });
 
-  it("ignores a vote whose digest is not its summary's, and summaries that cannot be hashed", () => {
+  it("ignores a vote whose digest is not its summary's, and summaries that are malformed or have several entries", () => {
     const server = new Server();
     const { record } = deposit();
-    const summary = summarize(nodeHasher, record);
-    const changeDigest = digestChange(nodeHasher, summary);
-    server.receive(MEMBERS[0], { kind: "memberAnswer", summary: { ...summary, serial: 99 }, changeDigest });
-    server.receive(MEMBERS[0], { kind: "memberAnswer", summary: { ...summary, serial: -1 }, changeDigest });
+    const changeDigest = digestOf(record);
+    const { bytes } = summaryOf({ ...record, serial: 99 });
+    server.receive(MEMBERS[0], { kind: "memberAnswer", summary: bytes, changeDigest });
+    const cut = bytes.subarray(0, -1);
+    server.receive(MEMBERS[0], { kind: "memberAnswer", summary: cut, changeDigest: digestSummary(nodeHasher, cut) });
+    const two = summaryOf([record, deposit("b").record]);
+    server.receive(MEMBERS[0], { kind: "memberAnswer", summary: two.bytes, changeDigest: two.digest });
     expect(server.core.candidateCount).toBe(0);
   });
 
@@ -222,7 +233,7 @@ describe("an acceptance test server", () => {
     const digest = digestOf(record);
     const vote = {
       kind: "memberAnswer",
-      summary: summarize(nodeHasher, record),
+      summary: summaryOf(record).bytes,
       changeDigest: digest,
       audit: true,
     } as const;
@@ -240,7 +251,7 @@ describe("an acceptance test server", () => {
     const server = new Server();
     const { record, before } = deposit();
     const digest = digestOf(record);
-    const vote = { kind: "memberAnswer", summary: summarize(nodeHasher, record), changeDigest: digest } as const;
+    const vote = { kind: "memberAnswer", summary: summaryOf(record).bytes, changeDigest: digest } as const;
     for (const member of [MEMBERS[0], MEMBERS[1]]) server.receive(member, { ...vote, audit: true });
     server.receive(MEMBERS[0], { kind: "record", digest, record, before });
     server.tested(digest);
@@ -255,7 +266,7 @@ describe("an acceptance test server", () => {
     const { record } = deposit();
     const vote = {
       kind: "memberAnswer",
-      summary: summarize(nodeHasher, record),
+      summary: summaryOf(record).bytes,
       changeDigest: digestOf(record),
     } as const;
     server.vote(MEMBERS[0], record);
@@ -273,19 +284,25 @@ describe("an acceptance test server", () => {
     server.vote(MEMBERS[0], record);
     const access = { object: "account/1", mode: "fetch", granted: true } as const;
     const accesses = Array.from({ length: 1_024 }, () => access);
-    const reads = Array.from({ length: 500 }, () => ({
-      object: "account/1",
+    const writes = Array.from({ length: 500 }, (_, index) => ({
+      object: `account/${index}`,
       number: 1,
       epoch: 2,
-      c1: digestOf(record),
+      c1: ZERO_DIGEST,
     }));
+    const {
+      terms,
+      links,
+      manifest: [entry],
+    } = summaryOf(record);
+    const manifest = entry ? [{ ...entry, writes }] : [];
     const COUNT = 400;
     for (let serial = 1; serial <= COUNT; serial++) {
-      const summary = { ...summarize(nodeHasher, record), reads, serial };
+      const summary = encodeSummary({ terms, serial, links, manifest }, ZERO_DIGEST);
       server.receive(MEMBERS[2], {
         kind: "memberAnswer",
         summary,
-        changeDigest: digestChange(nodeHasher, summary),
+        changeDigest: digestSummary(nodeHasher, summary),
         ...(serial % 2 === 0 ? { accesses } : {}),
       });
     }

@@ -104,7 +104,7 @@ function receiveStream(
     if (engine.candidates.get(digest)?.isAudit !== true) engine.candidates.drop(digest);
   for (const settlement of news.settled) {
     for (const candidate of [...engine.candidates.all()]) {
-      const isOver = touchesEnded(candidate.summary.ticket.clusters, settlement);
+      const isOver = touchesEnded(candidate.summary.terms.clusters, settlement);
       if (isOver && !candidate.isAudit && !settlement.survivors.has(candidate.digest))
         engine.candidates.drop(candidate.digest);
     }

@@ -3,11 +3,11 @@
  * so a faulty replica can neither evict what others voted for first nor exhaust memory.
  */
 import type {
+  BatchSummary,
   ChangeRecord,
-  ChangeSummary,
   Digest,
   LoggedAccess,
-  RequestId,
+  ManifestEntry,
   ServerName,
   Verdict,
 } from "@redoubt/shared";
@@ -17,9 +17,9 @@ const PER_MEMBER_MAX = 4_096;
 /** Limit on versions, links, members and accesses per member. Each may be as long as an object's name. */
 const NAMES_PER_MEMBER_MAX = 131_072;
 
-const namesIn = ({ ticket, reads, writes, links }: ChangeSummary): number =>
-  ticket.clusters.reduce((sum, { members }) => sum + 1 + members.length, 0) +
-  (1 + ticket.testers.length + reads.length + writes.length + links.length);
+const namesIn = ({ terms, manifest, links }: BatchSummary): number =>
+  terms.clusters.reduce((sum, { members }) => sum + 1 + members.length, 0) +
+  manifest.reduce((sum, { writes }) => sum + 1 + writes.length, terms.testers.length + links.length);
 
 export type Stage =
   | { readonly kind: "voting" }
@@ -36,7 +36,7 @@ export type Stage =
 
 export interface Candidate {
   readonly digest: Digest;
-  readonly summary: ChangeSummary;
+  readonly summary: BatchSummary;
   readonly voters: Set<ServerName>;
   /** What each voter says was fetched from it under the ticket. */
   readonly accesses: Map<ServerName, readonly LoggedAccess[]>;
@@ -61,7 +61,7 @@ export class Candidates {
   }
 
   /** If the member's quota is used up, its own oldest candidate is evicted. */
-  open(digest: Digest, summary: ChangeSummary, voter: ServerName): Candidate {
+  open(digest: Digest, summary: BatchSummary, voter: ServerName): Candidate {
     const share = this.#perMember.get(voter) ?? new Set();
     this.#perMember.set(voter, share.add(digest));
     const stage: Stage = { kind: "voting" };
@@ -125,10 +125,8 @@ export class Candidates {
   }
 }
 
-export const requestOf = ({ summary }: Candidate): { readonly requestId: RequestId; readonly attempt: number } => ({
-  requestId: summary.ticket.requestId,
-  attempt: summary.ticket.attempt,
-});
+/** In the basic profile a batch has one entry. */
+export const entryOf = ({ summary }: Candidate): ManifestEntry => summary.manifest[0] as ManifestEntry;
 
 /** The accesses reported by enough voters that one of them is correct. */
 export function vouchedAccesses({ accesses }: Candidate, needed: number): readonly LoggedAccess[] {

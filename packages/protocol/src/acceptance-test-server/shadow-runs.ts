@@ -15,7 +15,7 @@ import {
 } from "@redoubt/shared";
 import { GENESIS_OPERATION, judgeGenesis } from "../application-port.ts";
 import { put, send } from "../core.ts";
-import { digestChange, digestTicket, summarize } from "../digests.ts";
+import { digestTicket, summarize } from "../digests.ts";
 import { dryRunResultOf } from "../dry-run-result.ts";
 import { findRecordFlaw, hasRightInput } from "../well-formed.ts";
 import { composeTest, ProvenVersions, startingVersions } from "./before.ts";
@@ -49,7 +49,7 @@ export class ShadowRuns {
     const { hasher } = engine.dependencies;
     if (run.length > RUN_NAME_MAX || findRecordFlaw(record) || !hasRightInput(hasher, record)) return;
     if (record.ticket.body.executionServer !== from) return;
-    const digest = digestChange(hasher, summarize(hasher, record));
+    const digest = summarize(hasher, [record]).digest;
     const test = `${PREFIX}${run}:${digest}`;
     const known = this.#runs.get(test);
     if (known) {

@@ -4,6 +4,8 @@
  * digest. The verdict goes to the regulator, with the reply, and to the masters.
  */
 import {
+  type BatchSummary,
+  copyOf,
   LIMITS,
   type LoggedAccess,
   type MemberAnswerMessage,
@@ -14,11 +16,11 @@ import {
 } from "@redoubt/shared";
 import { GENESIS_OPERATION, judgeGenesis } from "../application-port.ts";
 import { put, send } from "../core.ts";
-import { digestChange, summarize } from "../digests.ts";
+import { summarize } from "../digests.ts";
 import { weakQuorum } from "../quorum.ts";
-import { findRecordFlaw, findSummaryFlaw, hasRightInput } from "../well-formed.ts";
+import { findRecordFlaw, hasRightInput, openSummary } from "../well-formed.ts";
 import { composeTest, ProvenVersions, startingVersions } from "./before.ts";
-import { type Candidate, requestOf, type Stage, vouchedAccesses } from "./candidates.ts";
+import { type Candidate, entryOf, type Stage, vouchedAccesses } from "./candidates.ts";
 import type { Engine, Step } from "./engine.ts";
 
 const FETCH_RETRY_MS = 100;
@@ -34,11 +36,11 @@ const AUDIT_FETCHES_MAX = 50;
 const TESTS_MAX = 3;
 
 export function receiveVote(engine: Engine, step: Step, from: ServerName, message: MemberAnswerMessage): void {
-  const { summary, changeDigest } = message;
+  const { changeDigest } = message;
   const known = engine.candidates.get(changeDigest);
-  if (!known && (findSummaryFlaw(summary) || digestChange(engine.dependencies.hasher, summary) !== changeDigest))
-    return;
-  const { clusters } = known?.summary.ticket ?? summary.ticket;
+  const summary = known?.summary ?? openSingle(engine, message);
+  if (!summary) return;
+  const { clusters } = summary.terms;
   const isAhead = clusters.some((entry) => engine.epochs.isAhead(entry.epoch));
   if (!isAhead && !engine.epochs.isMember(clusters, from)) return;
   const candidate = known ?? engine.candidates.open(changeDigest, summary, from);
@@ -53,6 +55,11 @@ export function receiveVote(engine: Engine, step: Step, from: ServerName, messag
     sendVerdict(engine, step, candidate, stage);
 }
 
+function openSingle({ dependencies }: Engine, message: MemberAnswerMessage): BatchSummary | undefined {
+  const summary = openSummary(dependencies.hasher, copyOf(message.summary));
+  return summary?.digest === message.changeDigest && summary.manifest.length === 1 ? summary : undefined;
+}
+
 const isAccess = ({ object, mode, granted }: LoggedAccess): boolean =>
   typeof object === "string" &&
   object.length <= LIMITS.objectNameBytesMax &&
@@ -60,7 +67,7 @@ const isAccess = ({ object, mode, granted }: LoggedAccess): boolean =>
   typeof granted === "boolean";
 
 export function considerFetching(engine: Engine, step: Step, candidate: Candidate): void {
-  if (!engine.epochs.isVouched(candidate.summary.ticket.clusters, candidate.voters)) return;
+  if (!engine.epochs.isVouched(candidate.summary.terms.clusters, candidate.voters)) return;
   const versions = new ProvenVersions(engine.dependencies.hasher);
   candidate.stage = { kind: "fetching", versions, asked: 0, againAt: step.now };
   engine.timed.add(candidate.digest);
@@ -83,7 +90,7 @@ export function receiveRecord(engine: Engine, step: Step, from: ServerName, mess
   const { record, before } = message;
   const { hasher } = engine.dependencies;
   if (!record || findRecordFlaw(record) || !hasRightInput(hasher, record)) return;
-  if (digestChange(hasher, summarize(hasher, record)) !== candidate.digest) return;
+  if (summarize(hasher, [record]).digest !== candidate.digest) return;
   const { versions } = candidate.stage;
   versions.add(before, startingVersions(record));
   const fetched = vouchedAccesses(candidate, weakQuorum(record.ticket.body.faultsTolerated));
@@ -125,6 +132,7 @@ function sendVerdict(
 ): void {
   const { digest, summary } = candidate;
   const { record, verdict } = stage;
+  const { requestId, attempt, replyDigest } = entryOf(candidate);
   stage.sent++;
   stage.againAt = step.now + SEND_AGAIN_MS;
   if (stage.sent < SENDS_MAX) engine.timed.add(digest);
@@ -134,16 +142,17 @@ function sendVerdict(
     step,
     send("traffic-regulator", engine.epochs.regulator, {
       kind: "acceptance",
-      ...requestOf(candidate),
+      requestId,
+      attempt,
       changeDigest: digest,
       verdict,
-      replyDigest: summary.replyDigest,
+      replyDigest,
       reply: record.reply,
       ...(verdict.kind === "fail" ? { reads: record.reads } : {}),
     }),
   );
-  if (!candidate.isForMasters) return;
-  const changes = [{ digest, summary, durable: false, verdict }];
+  if (!candidate.isForMasters || summary.terms.readOnly) return;
+  const changes = [{ digest, summary: summary.bytes, durable: false, notPassed: verdict.kind === "pass" ? [] : [0] }];
   for (const master of engine.masters) put(step, send("state-master", master, { kind: "report", changes }));
 }
 
@@ -163,8 +172,8 @@ export function runCandidateTimers(engine: Engine, step: Step): void {
       else askForRecord(engine, step, candidate);
     } else if (stage.kind === "tested") {
       sendVerdict(engine, step, candidate, stage);
-      // Do not wait for a decision: a read-only change gets one only on request, and an audited one had it long ago.
-      if (stage.sent >= SENDS_MAX && (candidate.isAudit || candidate.summary.ticket.readOnly))
+      // Do not wait for a decision: a read gets none, and an audited change had it long ago.
+      if (stage.sent >= SENDS_MAX && (candidate.isAudit || candidate.summary.terms.readOnly))
         engine.candidates.drop(candidate.digest);
     } else {
       unreachable(stage);

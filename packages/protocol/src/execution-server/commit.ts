@@ -1,16 +1,14 @@
 /**
- * Validates a finished transaction, assigns its serial, links it into the chains and sends it. Every version that it
- * read or replaced must still be the newest in the cache, which is authoritative because this server is the only
- * writer. Otherwise the transaction is retried. Validation and multicast happen in one step, so serials and links
- * follow commit order.
+ * Validates a finished transaction and adds it to a batch. Every version that it read or replaced must still be the newest
+ * in the cache, which is authoritative because this server is the only writer. Otherwise the transaction is retried.
+ * Its versions enter the cache in the same step, so the order within and between batches is the commit order.
  */
 import {
-  type ChainLink,
   type ChangeRecord,
-  type ChangeSummary,
-  type Digest,
+  epochOf,
   excessOf,
   LIMITS,
+  membersOf,
   type StoredVersion,
   trimOldest,
   type VersionReference,
@@ -18,9 +16,10 @@ import {
   ZERO_DIGEST,
 } from "@redoubt/shared";
 import { put, send } from "../core.ts";
-import { absent, digestChange, summarize } from "../digests.ts";
+import { absent, manifestEntryOf } from "../digests.ts";
 import { namesLength } from "../well-formed.ts";
-import type { Effects, Engine, Execution, Step } from "./engine.ts";
+import { addToBatch } from "./batching.ts";
+import type { Effects, Engine, Execution, Sent, Step } from "./engine.ts";
 import type { ExecutionServerInput } from "./types.ts";
 
 export type Outcome = Pick<Extract<ExecutionServerInput, { kind: "finished" }>, "reply" | "reads" | "writes">;
@@ -61,33 +60,31 @@ export function excessWithIndexes({ input }: Execution, { reply, reads, writes }
   return writes.length > 0 ? excessOf({ input, reply, writes }) : undefined;
 }
 
-export function commit(engine: Engine, step: Step, execution: Execution, effects: Effects): void {
-  const record = composeRecord(engine, execution, effects);
-  const summary = summarize(engine.dependencies.hasher, record);
-  const digest = digestChange(engine.dependencies.hasher, summary);
-  adopt(engine, record, summary, digest);
-  engine.outgoing.multicast(engine, step, record, digest);
-  engine.cache.shrink(() => engine.outgoing.writtenObjects());
+/** Makes this change the base for the next one, before any member has it. */
+export function commit(engine: Engine, step: Step, execution: Execution, effects: Effects, handled: Sent): void {
+  const { ticket, input, snapshot } = execution;
+  const { reply } = effects;
+  const reads = effects.reads.map((object) => referenceOf(object, snapshot.get(object)));
+  const writes = composeWrites(execution, effects.writes);
+  const manifest = manifestEntryOf(engine.dependencies.hasher, { ticket, reply, writes });
+  const { requestId } = manifest;
+  addToBatch(engine, step, { ticket, input, reply, reads, writes, manifest, handled }, execution.disposable);
+  for (const [index, { object, number, epoch, parent, bytes }] of writes.entries()) {
+    const { c1 } = manifest.writes[index] as VersionReference;
+    engine.cache.put(object, { object, number, epoch, parent, bytes, requestId, c1 });
+  }
 }
 
 export function validate(
-  engine: Engine,
+  { cache }: Engine,
   { ticket, snapshot }: Execution,
   { reads, writes }: Effects,
 ): "valid" | "conflict" | "stale" {
-  const newest = new Map<string, StoredVersion | null>();
-  for (const { cluster, epoch } of ticket.body.clusters) {
-    const cached = engine.cache.get(cluster, epoch);
-    if (!cached) return "stale";
-    if (cached.tip === undefined) return "conflict";
-    for (const object of snapshot.keys()) {
-      const version = cached.objects.get(object);
-      if (version !== undefined) newest.set(object, version);
-    }
-  }
+  if (cache.epoch !== epochOf(ticket.body)) return "stale";
+  if (cache.tip === undefined) return "conflict";
   const isCurrent = (object: string): boolean => {
-    const version = newest.get(object);
-    return version !== undefined && version?.c1 === snapshot.get(object)?.c1;
+    const version = cache.get(object);
+    return version !== undefined && snapshot.has(object) && version?.c1 === snapshot.get(object)?.c1;
   };
   return reads.every(isCurrent) && writes.every((write) => isCurrent(write.object)) ? "valid" : "conflict";
 }
@@ -96,57 +93,11 @@ export const referenceOf = (object: string, version: StoredVersion | null | unde
   version ? { object, number: version.number, epoch: version.epoch, c1: version.c1 } : absent(object);
 
 /** The new versions, with the snapshot's versions as parents. */
-export function composeWrites(engine: Engine, execution: Execution, writes: Outcome["writes"]): VersionWrite[] {
-  const epochs = new Map(execution.ticket.body.clusters.map(({ cluster, epoch }) => [cluster, epoch]));
+function composeWrites({ ticket, snapshot }: Execution, writes: Outcome["writes"]): VersionWrite[] {
   return writes.map(({ object, value }) => {
-    const { number, epoch, c1 } = referenceOf(object, execution.snapshot.get(object));
-    const cluster = engine.applications.clusterOf(object);
-    const newEpoch = (cluster === undefined ? undefined : epochs.get(cluster)) ?? 0;
-    return { object, number: number + 1, epoch: newEpoch, parent: { number, epoch, c1 }, bytes: value };
+    const { number, epoch, c1 } = referenceOf(object, snapshot.get(object));
+    return { object, number: number + 1, epoch: epochOf(ticket.body), parent: { number, epoch, c1 }, bytes: value };
   });
-}
-
-function composeRecord(engine: Engine, execution: Execution, { reply, reads, writes }: Effects): ChangeRecord {
-  const { ticket, input, snapshot } = execution;
-  const epochs = ticket.body.clusters.map((entry) => entry.epoch);
-  const serial = Math.max(...epochs.map((epoch) => engine.serials.get(epoch) ?? 0)) + 1;
-  for (const epoch of epochs) engine.serials.set(epoch, serial);
-  const links = ticket.body.clusters.map((entry): ChainLink => {
-    const cached = engine.cache.get(entry.cluster, entry.epoch);
-    return {
-      cluster: entry.cluster,
-      epoch: entry.epoch,
-      predecessorSerial: cached?.lastSerial ?? 0,
-      follows: cached?.tip ?? ZERO_DIGEST,
-    };
-  });
-  return {
-    ticket,
-    input,
-    reply,
-    reads: reads.map((object) => referenceOf(object, snapshot.get(object))),
-    writes: composeWrites(engine, execution, writes),
-    serial,
-    links,
-  };
-}
-
-/** Makes this change the base for the next one, before any member has it. */
-function adopt(engine: Engine, record: ChangeRecord, { writes }: ChangeSummary, digest: Digest): void {
-  const { body } = record.ticket;
-  for (const { cluster, epoch } of body.clusters) {
-    const cached = engine.cache.get(cluster, epoch);
-    if (!cached) continue;
-    cached.lastSerial = record.serial;
-    if (!body.readOnly) cached.tip = digest;
-  }
-  for (const [index, { object, number, epoch, parent, bytes }] of record.writes.entries()) {
-    const cluster = engine.applications.clusterOf(object);
-    const cached = cluster === undefined ? undefined : engine.cache.get(cluster, epoch);
-    const c1 = writes[index]?.c1;
-    if (cached && c1)
-      engine.cache.put(cached, object, { object, number, epoch, parent, bytes, requestId: body.requestId, c1 });
-  }
 }
 
 const RESULTS_MAX = 64;
@@ -163,7 +114,7 @@ export function finishShadow(engine: Engine, step: Step, execution: Execution, e
     input,
     reply: effects.reply,
     reads: effects.reads.map((object) => referenceOf(object, snapshot.get(object))),
-    writes: composeWrites(engine, execution, effects.writes),
+    writes: composeWrites(execution, effects.writes),
     serial: 1,
     links: ticket.body.clusters.map(({ cluster, epoch }) => ({
       cluster,
@@ -185,6 +136,5 @@ export function sendShadowResult(step: Step, run: string, record: ChangeRecord):
     for (const tester of body.testers) put(step, send("acceptance-test-server", tester, message));
     return;
   }
-  const home = body.clusters.find((entry) => entry.cluster === body.home);
-  for (const member of home?.members ?? []) put(step, send("state-replica", member, message));
+  for (const member of membersOf(body)) put(step, send("state-replica", member, message));
 }

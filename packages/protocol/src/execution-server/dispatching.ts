@@ -4,6 +4,8 @@
  */
 import {
   type DispatchMessage,
+  type DispatchOrder,
+  epochOf,
   type ExecutionFailedMessage,
   ok,
   type Result,
@@ -15,7 +17,7 @@ import { put, send } from "../core.ts";
 import { digestInput } from "../digests.ts";
 import { sendShadowResult } from "./commit.ts";
 import { type Engine, type Execution, handledKey, type Step } from "./engine.ts";
-import { type FailureReason, failExecution, lineUp, proceed, setHandled } from "./scheduler.ts";
+import { failExecution, type FailureReason, lineUp, proceed, setHandled } from "./scheduler.ts";
 
 const ACTIVE_MAX = 8_192;
 /** A query's objects are not known in advance, so all requests on linked objects share one queue. */
@@ -27,7 +29,7 @@ const LINKED_LINE = "$linked";
 const CLOCKS_APART_MS = 3 * 3_600_000;
 
 /** Refuses a message from a deposed regulator and notifies it, since it may not know yet. */
-function isOfFormer(engine: Engine, step: Step, from: ServerName, order: DispatchMessage | ShadowRunMessage): boolean {
+function isOfFormer(engine: Engine, step: Step, from: ServerName, order: DispatchOrder | ShadowRunMessage): boolean {
   const { requestId, attempt, regulatorEpoch } = order.ticket.body;
   if (regulatorEpoch >= engine.regulatorEpoch) {
     engine.regulator = from;
@@ -38,7 +40,7 @@ function isOfFormer(engine: Engine, step: Step, from: ServerName, order: Dispatc
     kind: "executionFailed",
     requestId,
     attempt,
-    ...(order.kind === "shadowRun" ? { run: order.run } : {}),
+    ...("run" in order ? { run: order.run } : {}),
     reason: "stale",
     detail: "the ticket was issued by a former primary regulator",
     alsoInside: [],
@@ -47,13 +49,15 @@ function isOfFormer(engine: Engine, step: Step, from: ServerName, order: Dispatc
   return true;
 }
 
-export function receiveDispatch(engine: Engine, step: Step, from: ServerName, message: DispatchMessage): void {
-  if (isOfFormer(engine, step, from, message)) return;
-  const { ticket, input, disposable } = message;
-  const known = engine.handled.get(handledKey({ ticket, shadow: undefined }));
-  if (!known) take(engine, step, { ticket, input, disposable, shadow: undefined });
-  else if (known.kind === "sent") engine.outgoing.sendAgain(step, ticket.body.requestId, ticket.body.attempt);
-  else if (known.kind === "executionFailed") put(step, send("traffic-regulator", from, known));
+export function receiveDispatch(engine: Engine, step: Step, from: ServerName, { orders }: DispatchMessage): void {
+  for (const order of orders) {
+    if (isOfFormer(engine, step, from, order)) continue;
+    const { ticket, input, disposable } = order;
+    const known = engine.handled.get(handledKey({ ticket, shadow: undefined }));
+    if (!known) take(engine, step, { ticket, input, disposable, shadow: undefined });
+    else if (known.kind === "sent" && known.digest) engine.outgoing.sendAgain(step, known.digest);
+    else if (known.kind === "executionFailed") put(step, send("traffic-regulator", from, known));
+  }
 }
 
 export function receiveShadowRun(engine: Engine, step: Step, from: ServerName, message: ShadowRunMessage): void {
@@ -109,7 +113,7 @@ function take(engine: Engine, step: Step, order: Order): void {
   proceed(engine, step, execution);
 }
 
-/** Why a dispatch or shadow run cannot be accepted; undefined if it can. Enters the epochs that its ticket names. */
+/** Why a dispatch or shadow run cannot be accepted; undefined if it can. Enters the epoch that its ticket names. */
 function findHindrance(
   engine: Engine,
   step: Step,
@@ -127,9 +131,14 @@ function findHindrance(
     return { reason: "refused", detail: "this application version is not loaded" };
   if (accessError !== undefined) return { reason: "thrown", detail: accessError };
   if (shadow) return undefined;
-  const ended = engine.cache.enter(body);
-  if (ended === "stale") return { reason: "stale", detail: "the ticket names an old epoch" };
-  engine.outgoing.endEpochs(ended);
-  for (const epoch of ended) engine.serials.delete(epoch);
+  const epoch = epochOf(body);
+  if (epoch < engine.cache.epoch) return { reason: "stale", detail: "the ticket names an old epoch" };
+  if (epoch > engine.cache.epoch) {
+    // The settlement has aborted everything of the old epoch that members did not have.
+    engine.open.reads = undefined;
+    engine.open.writes = undefined;
+    engine.outgoing.clear();
+    engine.cache.enter(epoch);
+  }
   return undefined;
 }

@@ -2,10 +2,14 @@
 
 import type {
   ChangeRecord,
+  Digest,
   Epoch,
   ExecutionFailedMessage,
+  ManifestEntry,
+  RequestId,
   ServerName,
   StoredVersion,
+  Terms,
   Ticket,
   VersionReference,
 } from "@redoubt/shared";
@@ -13,7 +17,7 @@ import type { DataPort, DeclaredAccess, ObjectWrite } from "../application-port.
 import type { Applications } from "../applications.ts";
 import { attemptKey } from "../attempt-key.ts";
 import type { Step as StepOf } from "../core.ts";
-import type { ClusterCache } from "./cache.ts";
+import type { DomainCache } from "./cache.ts";
 import type { Outgoing } from "./outgoing.ts";
 import type { FetchTally } from "./tally.ts";
 import type { ExecutionServerConfiguration, ExecutionServerDependencies, ExecutionServerEffect } from "./types.ts";
@@ -72,14 +76,36 @@ export interface Effects {
   readonly writes: readonly ObjectWrite[];
 }
 
+/** `digest`: of its batch, once that is closed. */
+export interface Sent {
+  readonly kind: "sent";
+  digest: Digest | undefined;
+}
+
 /** The result of a dispatch, kept to answer duplicates. */
-export type Handled = { readonly kind: "active" } | { readonly kind: "sent" } | ExecutionFailedMessage;
+export type Handled = { readonly kind: "active" } | Sent | ExecutionFailedMessage;
+
+/** A transaction whose versions are in the cache, and whose batch is still open. */
+export interface CommittedEntry extends Omit<ChangeRecord, "serial" | "links"> {
+  readonly manifest: ManifestEntry;
+  readonly handled: Sent;
+}
+
+export interface OpenBatch {
+  readonly terms: Terms;
+  readonly entries: CommittedEntry[];
+  readonly requests: Set<RequestId>;
+  readonly written: Set<string>;
+  size: number;
+  readonly closeAt: number;
+}
 
 export interface Engine {
   readonly dependencies: ExecutionServerDependencies;
   readonly applications: Applications;
   readonly configuration: ExecutionServerConfiguration;
-  readonly cache: ClusterCache;
+  readonly cache: DomainCache;
+  readonly open: { reads: OpenBatch | undefined; writes: OpenBatch | undefined };
   readonly outgoing: Outgoing;
   readonly lines: ObjectLines<Execution>;
   /** By request and attempt, or by run. Oldest first. */
@@ -95,8 +121,7 @@ export interface Engine {
   regulator: ServerName;
   /** Epoch of its lease, as its tickets say. */
   regulatorEpoch: Epoch;
-  /** Last serial used in each epoch held. */
-  readonly serials: Map<number, number>;
+
   /** Makes names of runs and fetches unique. */
   names: number;
 }

@@ -1,6 +1,6 @@
 import { type StoredVersion, ZERO_DIGEST } from "@redoubt/shared";
 import { describe, expect, it } from "vitest";
-import { digestOf, genesisOrder, MEMBERS, order } from "../testing/toy.test-support.ts";
+import { CHAIN, digestOf, genesisOrder, MEMBERS, order } from "../testing/toy.test-support.ts";
 
 import { deposit, serverWith } from "./server.test-support.ts";
 
@@ -27,10 +27,7 @@ describe("an execution", () => {
       {
         serial: 1,
         reply: '{"body":null,"status":200}',
-        links: [
-          { cluster: 1, predecessorSerial: 0 },
-          { cluster: 2, predecessorSerial: 0 },
-        ],
+        links: [{ cluster: CHAIN, predecessorSerial: 0 }],
         writes: [{ number: 2, epoch: 2, parent: { number: 1 }, bytes: "95" }, { bytes: "105" }],
       },
     ]);
@@ -47,7 +44,7 @@ describe("an execution", () => {
     const [first, second] = server.changes();
     expect(second).toMatchObject({
       serial: 2,
-      links: [{ cluster: 1, predecessorSerial: 1, follows: first && digestOf(first) }],
+      links: [{ cluster: CHAIN, predecessorSerial: 1, follows: first && digestOf(first) }],
       reads: [{ number: 2 }],
       writes: [{ number: 3 }],
     });
@@ -59,20 +56,20 @@ describe("an execution", () => {
     const fetch = server.sent("state-replica", "fetch")[0]?.message.fetch ?? "";
     const right = server.objects.get("account/1") as StoredVersion;
     const forged = { ...right, bytes: "1000000" };
-    const tips = [{ cluster: 1, epoch: 2, follows: ZERO_DIGEST }];
+    const tip = ZERO_DIGEST;
     for (const member of MEMBERS)
-      server.receive(member, { kind: "fetched", fetch, objects: [{ object: "account/1", version: forged }], tips });
+      server.receive(member, { kind: "fetched", fetch, objects: [{ object: "account/1", version: forged }], tip });
     expect(server.executions()).toEqual([]);
-    server.receive(MEMBERS[0], { kind: "fetched", fetch, objects: [{ object: "account/1", version: null }], tips });
-    server.receive(MEMBERS[1], { kind: "fetched", fetch, objects: [{ object: "account/1", version: right }], tips });
+    server.receive(MEMBERS[0], { kind: "fetched", fetch, objects: [{ object: "account/1", version: null }], tip });
+    server.receive(MEMBERS[1], { kind: "fetched", fetch, objects: [{ object: "account/1", version: right }], tip });
     server.receive("state-replica-9", {
       kind: "fetched",
       fetch,
       objects: [{ object: "account/1", version: right }],
-      tips,
+      tip,
     });
     expect(server.executions()).toEqual([]);
-    server.receive(MEMBERS[2], { kind: "fetched", fetch, objects: [{ object: "account/1", version: right }], tips });
+    server.receive(MEMBERS[2], { kind: "fetched", fetch, objects: [{ object: "account/1", version: right }], tip });
     expect(server.executions()).toMatchObject([{ provided: [{ bytes: "100" }] }]);
   });
 
@@ -104,7 +101,7 @@ describe("an execution", () => {
     for (const value of [102, 103, 104]) server.finish(server.last(), { "account/1": value });
     expect(server.executions()).toHaveLength(7);
     expect(server.changes().map((record) => record.writes[0]?.bytes)).toEqual(["101", "102", "103", "104"]);
-    expect(server.changes().map((record) => record.serial)).toEqual([1, 2, 3, 4]);
+    expect(server.changes().map((record) => record.serial)).toEqual([1, 1, 1, 1]);
   });
 
   it("that the application refuses has no writes, but is still journalled", () => {

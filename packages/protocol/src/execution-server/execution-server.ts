@@ -1,13 +1,14 @@
 /**
- * The execution server's core. It runs requests as transactions over cached objects, and multicasts each state change
- * with its reply to the replicas of the object clusters involved (docs/PROTOCOL.md §3.2). Safety does not depend on its
+ * The execution server's core. It runs requests as transactions over cached objects, and multicasts the state changes
+ * with their replies to the replicas, in batches (docs/PROTOCOL.md §3.2). Safety does not depend on its
  * checks, because no other component trusts it. Application code runs in a sandboxed worker, started by the `execute`
  * effect.
  */
 import type { ServerName, ToExecutionServer } from "@redoubt/shared";
 import { Applications } from "../applications.ts";
 import { type Core, put } from "../core.ts";
-import { ClusterCache } from "./cache.ts";
+import { batchesDueAt, closeDueBatches } from "./batching.ts";
+import { DomainCache } from "./cache.ts";
 import { receiveDispatch, receiveShadowRun } from "./dispatching.ts";
 import { type Engine, ObjectLines, type Step } from "./engine.ts";
 import { Outgoing } from "./outgoing.ts";
@@ -21,7 +22,7 @@ import type {
 } from "./types.ts";
 
 export interface ExecutionServer extends Core<ExecutionServerInput, ExecutionServerEffect> {
-  /** Changes some member has not acknowledged. */
+  /** Batches that some member has not acknowledged. */
   readonly outgoingCount: number;
 }
 
@@ -44,6 +45,7 @@ export function createExecutionServer(
         if (execution) failExecution(engine, step, execution, input.reason, input.detail, input.alsoInside);
       }
       retryFetches(engine, step);
+      closeDueBatches(engine, step, input.kind === "tick");
       engine.outgoing.runTimers(engine, step);
       return step.effects;
     },
@@ -60,7 +62,8 @@ const compose = (dependencies: ExecutionServerDependencies, configuration: Execu
   dependencies,
   applications: new Applications(dependencies.application, dependencies.otherVersions),
   configuration,
-  cache: new ClusterCache(),
+  cache: new DomainCache(),
+  open: { reads: undefined, writes: undefined },
   outgoing: new Outgoing(),
   lines: new ObjectLines(),
   handled: new Map(),
@@ -70,7 +73,7 @@ const compose = (dependencies: ExecutionServerDependencies, configuration: Execu
   shadowResults: new Map(),
   regulator: configuration.trafficRegulator,
   regulatorEpoch: 0,
-  serials: new Map(),
+
   names: 1,
 });
 
@@ -113,6 +116,8 @@ function read(engine: Engine, step: Step, name: string, object: string): void {
 
 function earliest(engine: Engine): number | undefined {
   let at = engine.outgoing.wakeAt;
+  const closeAt = batchesDueAt(engine);
+  if (closeAt !== undefined) at = Math.min(at ?? closeAt, closeAt);
   for (const { fetch } of engine.fetching.values()) {
     if (fetch) at = at === undefined ? fetch.againAt : Math.min(at, fetch.againAt);
     break;

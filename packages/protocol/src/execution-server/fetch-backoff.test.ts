@@ -40,8 +40,7 @@ it("fills an empty cache from replicas that are slower than the retry interval",
       const message = server.sent("state-replica", "fetch").filter(({ to }) => to === member)[answered]?.message;
       if (!message) continue;
       const objects = message.objects.map((object) => ({ object, version: null }));
-      const tips = message.ticket.body.clusters.map(({ cluster, epoch }) => ({ cluster, epoch, follows: ZERO_DIGEST }));
-      server.receive(member, { kind: "fetched", fetch: message.fetch, objects, tips });
+      server.receive(member, { kind: "fetched", fetch: message.fetch, objects, tip: ZERO_DIGEST });
     }
   }
   expect(server.failures()).toEqual([]);

@@ -1,9 +1,9 @@
 /**
- * Provides the objects and chain tips that an execution needs: from the cache or, the first time in an epoch, from the
+ * Provides the objects and the chain tip that an execution needs: from the cache or, the first time in an epoch, from the
  * replicas. All declared objects are taken at one instant, so the transaction sees a consistent snapshot.
  */
 
-import type { ObjectClusterNumber, ServerName, StoredVersion, VersionReference } from "@redoubt/shared";
+import { epochOf, membersOf, type StoredVersion, type VersionReference } from "@redoubt/shared";
 import { put, send } from "../core.ts";
 import { referenceOf } from "./commit.ts";
 import type { Engine, Execution, Fetch, Step } from "./engine.ts";
@@ -16,26 +16,16 @@ export const NOTHING: ReadonlyMap<string, VersionReference> = new Map();
 interface Needs {
   readonly objects: ReadonlySet<string>;
   readonly at: ReadonlyMap<string, VersionReference>;
-  readonly clusters: ReadonlySet<ObjectClusterNumber>;
+  readonly isTipMissing: boolean;
 }
 
-export function cacheNeeds(engine: Engine, { ticket, objects }: Execution): Needs | "stale" {
-  const { applications } = engine;
-  const clusters = new Set<ObjectClusterNumber>();
-  const missing = new Set<string>();
-  for (const { cluster, epoch } of ticket.body.clusters) {
-    const cached = engine.cache.get(cluster, epoch);
-    if (!cached) return "stale";
-    if (cached.tip === undefined) clusters.add(cluster);
-  }
-  const epochs = new Map(ticket.body.clusters.map(({ cluster, epoch }) => [cluster, epoch]));
-  for (const object of objects) {
-    const cluster = applications.clusterOf(object);
-    const epoch = cluster === undefined ? undefined : epochs.get(cluster);
-    if (cluster === undefined || epoch === undefined) continue;
-    if (!engine.cache.get(cluster, epoch)?.objects.has(object)) missing.add(object);
-  }
-  return { objects: missing, at: NOTHING, clusters };
+const NO_NEEDS: Needs = { objects: new Set(), at: NOTHING, isTipMissing: false };
+
+export function cacheNeeds({ cache }: Engine, { ticket, objects }: Execution): Needs | "stale" {
+  if (cache.epoch !== epochOf(ticket.body)) return "stale";
+  const missing = objects.filter((object) => cache.get(object) === undefined);
+  const isTipMissing = cache.tip === undefined;
+  return missing.length > 0 || isTipMissing ? { objects: new Set(missing), at: NOTHING, isTipMissing } : NO_NEEDS;
 }
 
 /** A shadow run uses its own snapshot, not the cache. */
@@ -48,7 +38,7 @@ export function shadowNeeds({ objects, shadow, snapshot }: Execution): Needs {
     if (reference) at.set(object, reference);
     else missing.add(object);
   }
-  return { objects: missing, at, clusters: new Set() };
+  return { objects: missing, at, isTipMissing: false };
 }
 
 export function fetch(engine: Engine, step: Step, execution: Execution, needs: Needs): void {
@@ -62,19 +52,10 @@ export function fetch(engine: Engine, step: Step, execution: Execution, needs: N
   noteRound(execution.fetch, new Set([...needs.objects, ...needs.at.keys()]), step.now);
   execution.fetches++;
   checkAgainLater(engine, step, execution, execution.fetch);
-  for (const [member, clusters] of clustersOfMembers(execution)) {
-    const isTheirs = (object: string) => {
-      const cluster = engine.applications.clusterOf(object);
-      return cluster !== undefined && clusters.has(cluster);
-    };
-    const objects = [...needs.objects].filter(isTheirs);
-    const at = [...needs.at.values()].filter((reference) => isTheirs(reference.object));
-    const wantsTips = [...needs.clusters].some((cluster) => clusters.has(cluster));
-    if (objects.length === 0 && at.length === 0 && !wantsTips) continue;
-    const { ticket, input } = execution;
-    const message = { kind: "fetch", fetch: name, ticket, input, objects, at: [...at, ...basisOf(execution)] } as const;
-    put(step, send("state-replica", member, message));
-  }
+  const { ticket, input } = execution;
+  const at = [...needs.at.values(), ...basisOf(execution)];
+  const message = { kind: "fetch", fetch: name, ticket, input, objects: [...needs.objects], at } as const;
+  for (const member of membersOf(body)) put(step, send("state-replica", member, message));
 }
 
 /** The versions that a shadow run's scope rests on so far. Replicas work the scope out from the same ones. */
@@ -83,25 +64,12 @@ function basisOf({ data, shadow, outcome, objects, snapshot }: Execution): Versi
   return objects.filter((object) => snapshot.has(object)).map((object) => referenceOf(object, snapshot.get(object)));
 }
 
-export function clustersOfMembers({ ticket }: Execution): Map<ServerName, Set<ObjectClusterNumber>> {
-  const clusters = new Map<ServerName, Set<ObjectClusterNumber>>();
-  for (const { cluster, members } of ticket.body.clusters) {
-    for (const member of members) clusters.set(member, (clusters.get(member) ?? new Set()).add(cluster));
-  }
-  return clusters;
-}
-
-export function adoptIntoCache(engine: Engine, { ticket, objects, fetch: state }: Execution): void {
-  if (!state) return;
-  for (const { cluster, epoch } of ticket.body.clusters) {
-    const cached = engine.cache.get(cluster, epoch);
-    if (!cached) continue;
-    cached.tip ??= state.tally.tip(cluster)?.value;
-    for (const object of objects) {
-      if (engine.applications.clusterOf(object) !== cluster || cached.objects.has(object)) continue;
-      const newest = state.tally.newest(object);
-      if (newest) engine.cache.put(cached, object, newest.value);
-    }
+export function adoptIntoCache({ cache }: Engine, { ticket, objects, fetch: state }: Execution): void {
+  if (!state || cache.epoch !== epochOf(ticket.body)) return;
+  cache.tip ??= state.tally.tip?.value;
+  for (const object of objects) {
+    const newest = cache.get(object) === undefined ? state.tally.newest(object) : undefined;
+    if (newest) cache.put(object, newest.value);
   }
 }
 
@@ -118,14 +86,10 @@ export function adoptForShadow(execution: Execution): void {
   execution.snapshot = snapshot;
 }
 
-export function takeSnapshot(engine: Engine, { ticket, objects }: Execution): Map<string, StoredVersion | null> {
+export function takeSnapshot({ cache }: Engine, { objects }: Execution): Map<string, StoredVersion | null> {
   const snapshot = new Map<string, StoredVersion | null>();
-  const epochs = new Map(ticket.body.clusters.map(({ cluster, epoch }) => [cluster, epoch]));
   for (const object of objects) {
-    const cluster = engine.applications.clusterOf(object);
-    const epoch = cluster === undefined ? undefined : epochs.get(cluster);
-    if (cluster === undefined || epoch === undefined) continue;
-    const version = engine.cache.get(cluster, epoch)?.objects.get(object);
+    const version = cache.get(object);
     if (version !== undefined) snapshot.set(object, version);
   }
   return snapshot;

@@ -47,7 +47,7 @@ describe("a change", () => {
     expect(server.sent("state-replica", "change")).toHaveLength(1);
   });
 
-  it("survives one refusal; after t+1 it is abandoned and the clusters are fetched again", () => {
+  it("survives one refusal; after t+1 it is abandoned and the objects are fetched again", () => {
     const { server, record } = sentChange();
     const { requestId } = record.ticket.body;
     const refusal = { kind: "refused", requestId, attempt: 1, reason: "obsolete-request" } as const;
@@ -68,7 +68,7 @@ describe("a change", () => {
     });
   });
 
-  it("is signed within 20 ms, in one batch with all changes sent meanwhile", () => {
+  it("is signed within 20 ms, together with all batches sent meanwhile", () => {
     const { server, digest } = sentChange();
     server.dispatch(deposit(1, "b"));
     server.finish(server.last(), { "account/1": 102 });

@@ -1,28 +1,43 @@
 /**
- * Retransmits changes until every replica has acknowledged or refused them, their epoch ends, or an age or count limit
+ * Retransmits batches until every replica has acknowledged or refused them, their epoch ends, or an age or count limit
  * is reached. It also signs their digests as evidence.
  */
-import type { ChangeRecord, Digest, Epoch, ServerName } from "@redoubt/shared";
+import {
+  type Batch,
+  type ChangeRecord,
+  type Digest,
+  type Epoch,
+  epochOf,
+  membersOf,
+  type RefusedMessage,
+  type ServerName,
+} from "@redoubt/shared";
 import { AdaptiveTimeout, changeWeight } from "../adaptive-timeout.ts";
-import { attemptKey } from "../attempt-key.ts";
 import { put, send } from "../core.ts";
 import { digestEvidence } from "../digests.ts";
 import type { Engine, Step } from "./engine.ts";
 
 const RETRY_MS = 200;
+/** Entries retransmitted to one member in a round, or on its request. A batch is never split. */
 const RETRIES_PER_MEMBER = 64;
 /** The retransmission rounds used for a member that acknowledges nothing: the first few, then one in eight. */
 const ROUNDS_FIRST: ReadonlySet<number> = new Set([0, 1, 3]);
 const ROUNDS_LATER = 8;
 const RESEND_SPACING_MS = 10;
+/** Every entry of a batch may be dispatched again, and one retransmission serves them all. */
+const RESEND_AGAIN_MS = 100;
 const RESEND_MAX = 256;
+/** Entries kept for retransmission. */
 const KEPT_MAX = 8_192;
 const KEPT_MS = 30_000;
 const EVIDENCE_MS = 20;
 const EVIDENCE_MAX = 256;
 
-export interface SentChange {
-  readonly record: ChangeRecord;
+export interface SentBatch {
+  readonly batch: Batch;
+  /** For the adaptive timeout. */
+  readonly weight: number;
+  resentAt: number;
   readonly digest: Digest;
   readonly epoch: Epoch;
   readonly sentAt: number;
@@ -32,18 +47,11 @@ export interface SentChange {
   readonly refusals: Map<ServerName, string>;
 }
 
-function membersOf(record: ChangeRecord): ServerName[] {
-  const all: ServerName[] = [];
-  for (const { members } of record.ticket.body.clusters)
-    for (const member of members) if (!all.includes(member)) all.push(member);
-  return all;
-}
-
 export class Outgoing {
   /** In the order they were sent. */
-  readonly #byDigest = new Map<Digest, SentChange>();
-  readonly #byTicket = new Map<string, SentChange>();
-  readonly #byMember = new Map<ServerName, Map<Digest, SentChange>>();
+  readonly #byDigest = new Map<Digest, SentBatch>();
+
+  readonly #byMember = new Map<ServerName, Map<Digest, SentBatch>>();
   readonly #resentAt = new Map<ServerName, number>();
   /** Retransmission rounds since each member's last acknowledgement. */
   readonly #silence = new Map<ServerName, number>();
@@ -55,16 +63,27 @@ export class Outgoing {
   readonly #adaptiveTimeout = new AdaptiveTimeout(RETRY_MS);
   /** Total weight of the changes in flight, for the adaptive timeout. */
   #weight = 0;
+  #entries = 0;
 
-  multicast(engine: Engine, step: Step, record: ChangeRecord, digest: Digest): void {
-    const members = membersOf(record);
-    const epoch = record.links[0]?.epoch ?? 0;
-    const sent = { record, digest, epoch, sentAt: step.now, members, waiting: new Set(members), refusals: new Map() };
+  multicast(engine: Engine, step: Step, batch: Batch, digest: Digest): void {
+    const { body } = batch[0].ticket;
+    const members = membersOf(body);
+    const weight = batch.reduce((sum, record) => sum + changeWeight(record), 0);
+    const sent = {
+      batch,
+      weight,
+      digest,
+      epoch: epochOf(body),
+      sentAt: step.now,
+      resentAt: step.now,
+      members,
+      waiting: new Set(members),
+      refusals: new Map(),
+    };
     this.#byDigest.set(digest, sent);
-    this.#weight += changeWeight(record);
-    const { requestId, attempt } = record.ticket.body;
-    this.#byTicket.set(attemptKey({ requestId, attempt }), sent);
-    const message = { kind: "change", record } as const;
+    this.#weight += weight;
+    this.#entries += batch.length;
+    const message = { kind: "change", batch } as const;
     for (const member of members) {
       put(step, send("state-replica", member, message));
       const changes = this.#byMember.get(member) ?? new Map();
@@ -75,9 +94,10 @@ export class Outgoing {
     this.#signAt ??= step.now + EVIDENCE_MS;
     this.#retryAt ??= step.now + this.#retryMs;
     if (this.#unsigned.length >= EVIDENCE_MAX) this.#sign(engine, step);
-    if (this.#byDigest.size <= KEPT_MAX) return;
-    const [oldest] = this.#byDigest.values();
-    if (oldest) this.#forget(oldest);
+    for (const oldest of this.#byDigest.values()) {
+      if (this.#entries <= KEPT_MAX) return;
+      this.#forget(oldest);
+    }
   }
 
   #sign(engine: Engine, step: Step): void {
@@ -90,15 +110,14 @@ export class Outgoing {
     this.#signAt = undefined;
   }
 
-  #forget(sent: SentChange): void {
+  #forget(sent: SentBatch): void {
     if (!this.#byDigest.delete(sent.digest)) return;
-    this.#weight -= changeWeight(sent.record);
-    const { requestId, attempt } = sent.record.ticket.body;
-    this.#byTicket.delete(attemptKey({ requestId, attempt }));
+    this.#weight -= sent.weight;
+    this.#entries -= sent.batch.length;
     for (const member of sent.members) this.#byMember.get(member)?.delete(sent.digest);
   }
 
-  #settle(sent: SentChange, member: ServerName): void {
+  #settle(sent: SentBatch, member: ServerName): void {
     sent.waiting.delete(member);
     this.#byMember.get(member)?.delete(sent.digest);
     if (sent.waiting.size === 0) this.#forget(sent);
@@ -114,21 +133,25 @@ export class Outgoing {
     }
   }
 
-  /** Returns the change if this is its (t+1)th refusal, after which it can no longer be accepted. */
-  refuse(from: ServerName, requestId: string, attempt: number, reason: string): SentChange | undefined {
-    const sent = this.#byTicket.get(attemptKey({ requestId, attempt }));
-    if (!sent?.members.includes(from) || sent.refusals.has(from)) return undefined;
-    sent.refusals.set(from, reason);
-    this.#settle(sent, from);
-    return sent.refusals.size === sent.record.ticket.body.faultsTolerated + 1 ? sent : undefined;
+  /** Returns the batch if this is its (t+1)th refusal, after which it can no longer be accepted. */
+  refuse(from: ServerName, { requestId, attempt, reason }: RefusedMessage): SentBatch | undefined {
+    const isNamed = ({ ticket: { body } }: ChangeRecord): boolean =>
+      body.requestId === requestId && body.attempt === attempt;
+    for (const sent of this.#byMember.get(from)?.values() ?? []) {
+      if (!sent.batch.some(isNamed)) continue;
+      sent.refusals.set(from, reason);
+      this.#settle(sent, from);
+      return sent.refusals.size === sent.batch[0].ticket.body.faultsTolerated + 1 ? sent : undefined;
+    }
+    return undefined;
   }
 
-  /** On a duplicate dispatch, resends the change to members that lack it, unless it may still be in flight. */
-  sendAgain(step: Step, requestId: string, attempt: number): void {
-    const sent = this.#byTicket.get(attemptKey({ requestId, attempt }));
-    if (!sent || step.now - sent.sentAt < this.#retryMs) return;
-    for (const member of sent.waiting)
-      put(step, send("state-replica", member, { kind: "change", record: sent.record }));
+  /** On a duplicate dispatch, resends the batch to members that lack it, unless it may still be in flight. */
+  sendAgain(step: Step, digest: Digest): void {
+    const sent = this.#byDigest.get(digest);
+    if (!sent || step.now - sent.sentAt < this.#retryMs || step.now - sent.resentAt < RESEND_AGAIN_MS) return;
+    sent.resentAt = step.now;
+    for (const member of sent.waiting) put(step, send("state-replica", member, { kind: "change", batch: sent.batch }));
   }
 
   /** A member asks for everything from a serial on. */
@@ -137,21 +160,26 @@ export class Outgoing {
     if (resentAt !== undefined && step.now - resentAt < RESEND_SPACING_MS) return;
     let count = 0;
     for (const sent of this.#byMember.get(member)?.values() ?? []) {
-      if (sent.epoch !== epoch || sent.record.serial < fromSerial) continue;
-      put(step, send("state-replica", member, { kind: "change", record: sent.record }));
-      if (++count >= RESEND_MAX) break;
+      if (sent.epoch !== epoch || sent.batch[0].serial < fromSerial) continue;
+      put(step, send("state-replica", member, { kind: "change", batch: sent.batch }));
+      count += sent.batch.length;
+      if (count >= RESEND_MAX) break;
     }
     if (count > 0) this.#resentAt.set(member, step.now);
   }
 
-  endEpochs(epochs: readonly Epoch[]): void {
-    if (epochs.length === 0) return;
-    for (const sent of [...this.#byDigest.values()]) if (epochs.includes(sent.epoch)) this.#forget(sent);
+  /** Their epoch has ended. */
+  clear(): void {
+    for (const sent of this.#byDigest.values()) this.#forget(sent);
   }
 
   /** Objects whose newest version some replica may not have yet. */
   writtenObjects(): Set<string> {
-    return new Set([...this.#byDigest.values()].flatMap(({ record }) => record.writes.map(({ object }) => object)));
+    return new Set(
+      [...this.#byDigest.values()]
+        .flatMap(({ batch }) => batch)
+        .flatMap((record) => record.writes.map(({ object }) => object)),
+    );
   }
 
   runTimers(engine: Engine, step: Step): void {
@@ -166,8 +194,9 @@ export class Outgoing {
       if (changes.size === 0 || !this.#isDue(member)) continue;
       let count = 0;
       for (const sent of changes.values()) {
-        if (step.now - sent.sentAt < this.#retryMs || ++count > RETRIES_PER_MEMBER) break;
-        put(step, send("state-replica", member, { kind: "change", record: sent.record }));
+        if (step.now - sent.sentAt < this.#retryMs || count >= RETRIES_PER_MEMBER) break;
+        count += sent.batch.length;
+        put(step, send("state-replica", member, { kind: "change", batch: sent.batch }));
       }
     }
     this.#retryAt = this.#byDigest.size > 0 ? step.now + this.#retryMs : undefined;

@@ -3,44 +3,31 @@
  * answer.
  */
 
-import {
-  type FetchedMessage,
-  LIMITS,
-  type ObjectClusterNumber,
-  type RefusedMessage,
-  type ServerName,
-} from "@redoubt/shared";
+import { type FetchedMessage, LIMITS, membersOf, type RefusedMessage, type ServerName } from "@redoubt/shared";
 import { put, send } from "../core.ts";
-import { handledKey, type Engine, type Execution, type Step } from "./engine.ts";
+import { closeBatches } from "./batching.ts";
+import { type Engine, type Execution, handledKey, type Step } from "./engine.ts";
 import { isBackingOff, isStillWaiting } from "./fetch-backoff.ts";
-import { adoptForShadow, adoptIntoCache, checkAgainLater, clustersOfMembers, NOTHING } from "./fetching.ts";
-import { failExecution, PROMPT_FETCHES_MAX, proceed } from "./scheduler.ts";
+import { adoptForShadow, adoptIntoCache, checkAgainLater, NOTHING } from "./fetching.ts";
+import { failExecution, proceed, PROMPT_FETCHES_MAX } from "./scheduler.ts";
 
 /** Longer than a dedicated worker takes to start. */
 const FETCH_TIMEOUT_MS = 5_000;
 
 export function receiveFetched(engine: Engine, step: Step, from: ServerName, message: FetchedMessage): void {
   const execution = engine.fetching.get(message.fetch);
-  const clusters = execution && clustersOfMembers(execution).get(from);
-  if (!execution?.fetch || !clusters) return;
+  if (!execution?.fetch || !membersOf(execution.ticket.body).includes(from)) return;
   if (message.objects.length > 2 * LIMITS.versionsPerChangeMax) return;
-  const { applications } = engine;
   const at = execution.shadow?.at ?? NOTHING;
-  const wanted = new Set(
-    execution.objects.filter((object) => {
-      const cluster = applications.clusterOf(object);
-      return cluster !== undefined && clusters.has(cluster) && !at.has(object);
-    }),
-  );
-  execution.fetch.tally.add(from, message, wanted, at, clusters);
+  const wanted = new Set(execution.objects.filter((object) => !at.has(object)));
+  execution.fetch.tally.add(from, message, wanted, at);
   if (execution.shadow && execution.fetch.tally.isHopeless) {
     failExecution(engine, step, execution, "stale", "the starting versions are no longer available");
     return;
   }
   if (execution.shadow) adoptForShadow(execution);
   else adoptIntoCache(engine, execution);
-  const isComplete = message.objects.length > 0 || message.tips.length > 0;
-  if (isComplete && !isStillWaiting(engine, execution)) proceed(engine, step, execution, true);
+  if (!isStillWaiting(engine, execution)) proceed(engine, step, execution, true);
 }
 
 /** A member refused to serve the ticket. The execution fails once t+1 have. */
@@ -48,7 +35,7 @@ export function fetchRefused(engine: Engine, step: Step, from: ServerName, messa
   for (const execution of [...engine.fetching.values()]) {
     const { body } = execution.ticket;
     if (body.requestId !== message.requestId || body.attempt !== message.attempt || !execution.fetch) continue;
-    if (!clustersOfMembers(execution).has(from)) continue;
+    if (!membersOf(body).includes(from)) continue;
     execution.fetch.refusals.add(from);
     if (execution.fetch.refusals.size <= body.faultsTolerated) continue;
     const reason = message.reason === "stale-epoch" ? "stale" : "refused";
@@ -77,11 +64,10 @@ export function retryFetches(engine: Engine, step: Step): void {
   }
 }
 
-/** Discards the members' answers about these clusters, and restarts the fetches that involve them. */
-export function fetchAnew(engine: Engine, step: Step, clusters: ReadonlySet<ObjectClusterNumber>): void {
+/** Discards the members' answers so far, and restarts the fetches. */
+function fetchAnew(engine: Engine, step: Step): void {
   for (const execution of [...engine.fetching.values()]) {
-    const isConcerned = execution.ticket.body.clusters.some(({ cluster }) => clusters.has(cluster));
-    if (!isConcerned || execution.shadow || !execution.fetch) continue;
+    if (execution.shadow || !execution.fetch) continue;
     engine.fetching.delete(execution.fetch.name);
     execution.fetch = undefined;
     proceed(engine, step, execution);
@@ -89,25 +75,26 @@ export function fetchAnew(engine: Engine, step: Step, clusters: ReadonlySet<Obje
 }
 
 /**
- * Members refused a change, so this server's view of those clusters was wrong. After t+1 refusals no honest majority
- * can accept it: the regulator is notified and the clusters are fetched again. The request is not rerun here, because a
- * second change for the same ticket would prove this server faulty.
+ * Members refused a batch, so this server's view of the domain was wrong. After t+1 refusals no honest majority can accept
+ * it: the regulator is notified and the objects are fetched again. The requests are not rerun here, because a second change
+ * for the same ticket would prove this server faulty.
  */
 export function refused(engine: Engine, step: Step, from: ServerName, message: RefusedMessage): void {
-  const { requestId, attempt, reason } = message;
-  const sent = engine.outgoing.refuse(from, requestId, attempt, reason);
+  const sent = engine.outgoing.refuse(from, message);
   if (!sent) return;
-  const failure = {
-    kind: "executionFailed",
-    requestId,
-    attempt,
-    reason: reason === "stale-epoch" ? "stale" : "refused",
-    detail: `the replicas refused the change: ${reason.slice(0, 64)}`,
-    alsoInside: [],
-  } as const;
-  engine.handled.set(handledKey({ ticket: sent.record.ticket, shadow: undefined }), failure);
-  put(step, send("traffic-regulator", engine.regulator, failure));
-  const { body } = sent.record.ticket;
-  engine.cache.doubt(body);
-  fetchAnew(engine, step, new Set(body.clusters.map(({ cluster }) => cluster)));
+  for (const { ticket } of sent.batch) {
+    const failure = {
+      kind: "executionFailed",
+      requestId: ticket.body.requestId,
+      attempt: ticket.body.attempt,
+      reason: message.reason === "stale-epoch" ? "stale" : "refused",
+      detail: `the replicas refused the change: ${message.reason.slice(0, 64)}`,
+      alsoInside: [],
+    } as const;
+    engine.handled.set(handledKey({ ticket, shadow: undefined }), failure);
+    put(step, send("traffic-regulator", engine.regulator, failure));
+  }
+  closeBatches(engine, step);
+  engine.cache.doubt();
+  fetchAnew(engine, step);
 }

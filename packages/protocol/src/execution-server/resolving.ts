@@ -3,16 +3,14 @@
  * until nothing is missing. Index writes are added at the commit, on the newest pages, so that requests which only insert into
  * the same index do not conflict.
  */
-import type { StoredVersion } from "@redoubt/shared";
+import { epochOf, type StoredVersion } from "@redoubt/shared";
 import type { DataFailure, DataPort, ReadBytes } from "../application-port.ts";
 import type { Effects, Engine, Execution } from "./engine.ts";
 
 /** The version to work on: a shadow run's own, else the cache's. Undefined when it has not been fetched. */
 export function knownVersion(engine: Engine, execution: Execution, object: string): StoredVersion | null | undefined {
   if (execution.shadow) return execution.snapshot.get(object);
-  const cluster = engine.applications.clusterOf(object);
-  const entry = execution.ticket.body.clusters.find((each) => each.cluster === cluster);
-  return entry && engine.cache.get(entry.cluster, entry.epoch)?.objects.get(object);
+  return engine.cache.epoch === epochOf(execution.ticket.body) ? engine.cache.get(object) : undefined;
 }
 
 const readerOf =

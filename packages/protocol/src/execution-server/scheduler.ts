@@ -10,7 +10,7 @@ import { type ExecutionFailedMessage, LIMITS, trimOldest } from "@redoubt/shared
 import { composeReply, GENESIS_OPERATION } from "../application-port.ts";
 import { put, send } from "../core.ts";
 import { commit, excessWithIndexes, findFlaw, finishShadow, type Outcome, validate } from "./commit.ts";
-import { type Effects, type Engine, type Execution, handledKey, type Step } from "./engine.ts";
+import { type Effects, type Engine, type Execution, type Handled, handledKey, type Sent, type Step } from "./engine.ts";
 import { cacheNeeds, fetch, shadowNeeds, takeSnapshot } from "./fetching.ts";
 import { resolveScope, withIndexWrites } from "./resolving.ts";
 
@@ -43,7 +43,7 @@ export function fetchMissing(engine: Engine, step: Step, execution: Execution, i
     failExecution(engine, step, execution, "stale", "a newer epoch has begun");
     return true;
   }
-  if (needs.objects.size + needs.at.size + needs.clusters.size === 0) {
+  if (needs.objects.size + needs.at.size === 0 && !needs.isTipMissing) {
     if (execution.fetch) engine.fetching.delete(execution.fetch.name);
     execution.fetch = undefined;
     return false;
@@ -135,9 +135,10 @@ export function conclude(engine: Engine, step: Step, execution: Execution, own: 
     failExecution(engine, step, execution, "oversize", excess);
     return;
   }
+  const sent: Sent = { kind: "sent", digest: undefined };
   if (execution.shadow) finishShadow(engine, step, execution, effects);
-  else commit(engine, step, execution, effects);
-  setHandled(engine, execution, { kind: "sent" });
+  else commit(engine, step, execution, effects, sent);
+  setHandled(engine, execution, sent);
   leave(engine, step, execution);
 }
 
@@ -157,11 +158,7 @@ export function lineUp(engine: Engine, execution: Execution): void {
   engine.lines.join(execution, execution.lineKeys);
 }
 
-export function setHandled(
-  engine: Engine,
-  execution: Execution,
-  handled: NonNullable<ReturnType<Engine["handled"]["get"]>>,
-): void {
+export function setHandled(engine: Engine, execution: Execution, handled: Handled): void {
   engine.handled.set(handledKey(execution), handled);
   trimOldest(engine.handled, HANDLED_MAX);
 }

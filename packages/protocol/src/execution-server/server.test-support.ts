@@ -1,5 +1,6 @@
 /** Test fixture: one manually driven execution server, and the answers that replicas would give it. */
 import {
+  type Batch,
   type ChangeRecord,
   type MessagesTo,
   type StoredVersion,
@@ -48,8 +49,11 @@ export class Server {
     return this.step({ kind: "message", from: { component, server: from }, message, now: this.now, wall: this.now });
   }
 
-  dispatch({ ticket, input }: Order): ExecutionServerEffect[] {
-    return this.receive(REGULATOR, { kind: "dispatch", ticket, input, disposable: false });
+  dispatch(...orders: Order[]): ExecutionServerEffect[] {
+    return this.receive(REGULATOR, {
+      kind: "dispatch",
+      orders: orders.map((each) => ({ ...each, disposable: false })),
+    });
   }
 
   sent<Receiver extends keyof MessagesTo, Kind extends MessagesTo[Receiver]["kind"]>(component: Receiver, kind: Kind) {
@@ -77,8 +81,7 @@ export class Server {
     for (const { to, message } of fetches) {
       const objects = message.objects.map((object) => ({ object, version: this.objects.get(object) ?? null }));
       const exact = message.at.map(({ object }) => ({ object, version: this.objects.get(object) ?? null }));
-      const tips = message.ticket.body.clusters.map(({ cluster, epoch }) => ({ cluster, epoch, follows: ZERO_DIGEST }));
-      this.receive(to, { kind: "fetched", fetch: message.fetch, objects: [...objects, ...exact], tips });
+      this.receive(to, { kind: "fetched", fetch: message.fetch, objects: [...objects, ...exact], tip: ZERO_DIGEST });
     }
   }
 
@@ -106,10 +109,14 @@ export class Server {
     }
   }
 
-  /** Each change once. */
+  /** Each batch once. */
+  batches(): Batch[] {
+    const batches = this.sent("state-replica", "change").map(({ message }) => message.batch);
+    return [...new Map(batches.map((batch) => [digestOf(batch), batch])).values()];
+  }
+
   changes(): ChangeRecord[] {
-    const changes = this.sent("state-replica", "change").map(({ message }) => message.record);
-    return [...new Map(changes.map((record) => [digestOf(record), record])).values()];
+    return this.batches().flat();
   }
 
   failures() {

@@ -1,4 +1,4 @@
-import type { FetchedMessage, StoredVersion, VersionReference } from "@redoubt/shared";
+import { type FetchedMessage, type StoredVersion, type VersionReference, ZERO_DIGEST } from "@redoubt/shared";
 import { expect, test } from "vitest";
 import { computeC1 } from "../digests.ts";
 import { nodeHasher } from "../testing/hasher.test-support.ts";
@@ -15,12 +15,12 @@ const answer = (held: StoredVersion | null): FetchedMessage => ({
   kind: "fetched",
   fetch: "fetch-1",
   objects: [{ object: version.object, version: held }],
-  tips: [],
+  tip: ZERO_DIGEST,
 });
 const tallyOf = (...answers: (StoredVersion | null)[]): FetchTally => {
   const tally = new FetchTally(nodeHasher, 2);
   answers.forEach((held, index) => {
-    tally.add(`state-replica-${index + 1}`, answer(held), new Set(), at, new Set());
+    tally.add(`state-replica-${index + 1}`, answer(held), new Set(), at);
   });
   return tally;
 };

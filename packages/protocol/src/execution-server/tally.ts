@@ -3,14 +3,7 @@
  * version requested by its C1 needs one answer whose bytes match that C1. A replica's later answer replaces its earlier
  * one.
  */
-import type {
-  Digest,
-  FetchedMessage,
-  ObjectClusterNumber,
-  ServerName,
-  StoredVersion,
-  VersionReference,
-} from "@redoubt/shared";
+import type { Digest, FetchedMessage, ServerName, StoredVersion, VersionReference } from "@redoubt/shared";
 import type { Hasher } from "../core.ts";
 import { hasRightC1 } from "../well-formed.ts";
 
@@ -41,7 +34,7 @@ export class FetchTally {
   readonly #hasher: Hasher;
   readonly #quorum: number;
   readonly #objects = new Map<string, Votes<StoredVersion | null>>();
-  readonly #tips = new Map<ObjectClusterNumber, Votes<Digest>>();
+  readonly #tips: Votes<Digest> = new Map();
   readonly #exact = new Map<string, StoredVersion>();
   /** Members that do not have the version asked for by its C1. */
   readonly #lacking = new Map<string, Set<ServerName>>();
@@ -53,15 +46,14 @@ export class FetchTally {
   }
 
   /**
-   * `wanted` are the objects whose newest version is wanted from this member, `at` the versions wanted by C1, `clusters`
-   * the ones it may speak for; anything else in the answer is ignored.
+   * `wanted` are the objects whose newest version is wanted from this member, `at` the versions wanted by C1.
+   * Anything else in the answer is ignored.
    */
   add(
     from: ServerName,
-    { objects, tips }: FetchedMessage,
+    { objects, tip }: FetchedMessage,
     wanted: ReadonlySet<string>,
     at: ReadonlyMap<string, VersionReference>,
-    clusters: ReadonlySet<ObjectClusterNumber>,
   ): void {
     for (const { object, version } of objects) {
       if (version !== null && (version.object !== object || !hasRightC1(this.#hasher, version))) continue;
@@ -71,8 +63,7 @@ export class FetchTally {
         this.#lacking.set(object, (this.#lacking.get(object) ?? new Set()).add(from));
       else if (version && reference && reference.c1 === version.c1) this.#exact.set(object, version);
     }
-    for (const { cluster, follows } of tips)
-      if (clusters.has(cluster)) votesOf(this.#tips, cluster).set(from, { key: follows, value: follows });
+    this.#tips.set(from, { key: tip, value: tip });
   }
 
   newest(object: string): { readonly value: StoredVersion | null } | undefined {
@@ -90,7 +81,7 @@ export class FetchTally {
     return false;
   }
 
-  tip(cluster: ObjectClusterNumber): { readonly value: Digest } | undefined {
-    return agreed(this.#tips.get(cluster), this.#quorum);
+  get tip(): { readonly value: Digest } | undefined {
+    return agreed(this.#tips, this.#quorum);
   }
 }

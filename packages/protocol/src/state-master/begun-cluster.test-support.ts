@@ -1,7 +1,6 @@
 /** Test fixture: an initialised cluster of masters, and its decisions. */
 import type { Decision } from "@redoubt/shared";
 import { expect } from "vitest";
-import { MASTERS_KEY } from "./changes.test-support.ts";
 import { MasterCluster } from "./master-cluster.test-support.ts";
 
 /** A cluster with a primary, a regulator lease and a settled epoch. */
@@ -16,7 +15,7 @@ export function begin(seed = 1): {
   const lease = () => cluster.primary()?.primaryLease(component);
   const isGranted = () => {
     if (cluster.now % 100 < 5) {
-      cluster.fromRegulator({ kind: "claimPrimary", component, nonce: "first", mastersKey: MASTERS_KEY });
+      cluster.fromRegulator({ kind: "claimPrimary", component, nonce: "first" });
     }
     return lease() !== undefined;
   };

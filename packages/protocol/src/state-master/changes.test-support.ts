@@ -1,6 +1,13 @@
-/** Change summaries as members would make them, with valid digests and masters' entries. */
+/** Summaries of batches as members would make them, with valid digests. */
 import {
-  type ChangeSummary,
+  ByteWriter,
+  type ChangeName,
+  encodeSummary,
+  LEGACY_TAG,
+  type LegacySummary,
+  type ManifestEntry,
+  type TicketBody,
+  writeLegacySummary,
   type Digest,
   type Epoch,
   type ObjectClusterNumber,
@@ -10,13 +17,12 @@ import {
   type VersionReference,
   ZERO_DIGEST,
 } from "@redoubt/shared";
-import { digestChange, digestText, digestTicket, ticketEntry } from "../digests.ts";
+import { digestSummary, digestText } from "../digests.ts";
 import { nodeHasher } from "../testing/hasher.test-support.ts";
 import { type MasterChange, toMasterChange } from "./commands.ts";
 
 export const MEMBERS: readonly ServerName[] = ["state-replica-1", "state-replica-2", "state-replica-3"];
 export const HOLDER = "execution-server-1";
-export const MASTERS_KEY = "ab".repeat(32);
 
 export const digestOf = (text: string): Digest => digestText(nodeHasher, "test", text);
 export const requestIdOf = (text: string): RequestId => digestOf(text) as string as RequestId;
@@ -27,62 +33,77 @@ export interface ChangeWish {
   readonly epoch: Epoch;
   /** Last change in every cluster it touches, or one per cluster. */
   readonly follows?: Digest | Readonly<Record<ObjectClusterNumber, Digest>>;
+  /** With several, it is a change from before batches. */
   readonly clusters?: readonly ObjectClusterNumber[];
   readonly serial?: number;
   readonly admittedAt?: number;
   readonly readOnly?: boolean;
-  readonly regulatorEpoch?: Epoch;
-  readonly mastersKey?: string;
   readonly profile?: Profile;
   readonly testers?: readonly string[];
   readonly reply?: string;
   /** Objects written, with their parents. */
   readonly writes?: readonly (VersionReference & { readonly parent: Omit<VersionReference, "object"> })[];
+  /** The entries after the first. */
+  readonly more?: readonly EntryWish[];
 }
 
-export interface TestChange {
-  readonly summary: ChangeSummary;
-  readonly digest: Digest;
+type EntryWish = Pick<ChangeWish, "request" | "attempt" | "admittedAt" | "reply" | "writes">;
+
+/** A batch, named by its first request. */
+export interface TestChange extends ChangeName {
+  readonly replyDigest: Digest;
+  readonly summary: Uint8Array;
   readonly change: MasterChange;
 }
 
+const entryOf = ({ request, attempt = 1, admittedAt = 1, reply = request, writes = [] }: EntryWish): ManifestEntry => ({
+  requestId: requestIdOf(request),
+  attempt,
+  admittedAt,
+  replyDigest: digestOf(`reply ${reply}`),
+  writes,
+});
+
 export function makeChange(wish: ChangeWish): TestChange {
-  const { request, epoch, follows = ZERO_DIGEST, clusters = [5] } = wish;
-  const ticket = {
-    requestId: requestIdOf(request),
-    attempt: wish.attempt ?? 1,
+  const { request, epoch, follows = ZERO_DIGEST, clusters = [5], serial = 1, writes = [], more = [] } = wish;
+  const { requestId, attempt, admittedAt, replyDigest } = entryOf(wish);
+  const ticket: TicketBody = {
+    requestId,
+    attempt,
     operation: "transfer",
     applicationVersion: "v1",
     inputDigest: digestOf(`input ${request}`),
     principal: "client-1",
-    now: wish.admittedAt ?? 1,
+    now: admittedAt,
     seed: digestOf(`seed ${request}`),
     readOnly: wish.readOnly ?? false,
     executionServer: HOLDER,
-    regulatorEpoch: wish.regulatorEpoch ?? 1,
+    regulatorEpoch: 1,
     clusters: clusters.map((cluster) => ({ cluster, epoch, members: MEMBERS })),
     home: clusters[0] as number,
     profile: wish.profile ?? "optimized",
     testers: wish.testers ?? MEMBERS.slice(0, 2),
     faultsTolerated: 1,
     expiresAt: 10_000,
-  } as const;
-  const summary: ChangeSummary = {
-    ticket,
-    mastersEntry: ticketEntry(nodeHasher, wish.mastersKey ?? MASTERS_KEY, digestTicket(nodeHasher, ticket)),
-    replyDigest: digestOf(`reply ${wish.reply ?? request}`),
-    reads: [],
-    writes: wish.writes ?? [],
-    serial: wish.serial ?? 1,
-    links: clusters.map((cluster) => ({
-      cluster,
-      epoch,
-      predecessorSerial: (wish.serial ?? 1) - 1,
-      follows: typeof follows === "string" ? follows : (follows[cluster] ?? ZERO_DIGEST),
-    })),
   };
-  const digest = digestChange(nodeHasher, summary);
-  return { summary, digest, change: toMasterChange(digest, summary) };
+  const links = clusters.map((cluster) => ({
+    cluster,
+    epoch,
+    predecessorSerial: serial - 1,
+    follows: typeof follows === "string" ? follows : (follows[cluster] ?? ZERO_DIGEST),
+  }));
+  const summary =
+    clusters.length > 1
+      ? legacySummary({ ticket, mastersEntry: ZERO_DIGEST, replyDigest, reads: [], writes, serial, links })
+      : encodeSummary({ terms: ticket, serial, links, manifest: [wish, ...more].map(entryOf) }, ZERO_DIGEST);
+  const digest = digestSummary(nodeHasher, summary);
+  return { digest, requestId, attempt, replyDigest, summary, change: toMasterChange({ digest, summary }) };
+}
+
+function legacySummary(summary: LegacySummary): Uint8Array {
+  const writer = new ByteWriter().u8(LEGACY_TAG);
+  writeLegacySummary(writer, summary);
+  return writer.finish();
 }
 
 /** A chain of changes in one cluster, each following the one before. */

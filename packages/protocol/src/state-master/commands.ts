@@ -2,34 +2,36 @@
  * The commands on which the state masters agree (docs/PROTOCOL.md §3, §4, §5 and §7). A command records what its
  * proposer saw. Whether it takes effect is decided when it is applied, identically on every master (`metadata.ts`).
  */
-import type {
-  ChainLink,
-  ChangeName,
-  ChangeSummary,
-  ClusterRange,
-  Digest,
-  Epoch,
-  ObjectClusterNumber,
-  ParentReference,
-  RequestId,
-  ServerName,
-  Slot,
-  VersionReference,
+import {
+  type ChainLink,
+  type ChangeName,
+  type ClusterRange,
+  type Digest,
+  type Epoch,
+  type ManifestEntry,
+  type ObjectClusterNumber,
+  readSummary,
+  type RequestId,
+  type ServerName,
+  type Slot,
 } from "@redoubt/shared";
+import type { Hasher } from "../core.ts";
+import { legacyManifest, type LegacyMasterChange } from "../legacy/master-changes.ts";
+import { openSummary } from "../well-formed.ts";
 
-/** The part of a change that masters keep permanently: its summary without the reads and the memberships. */
+/** A batch as commands and checkpoints hold it. `digest` is the digest of `summary`. */
+export type LoggedChange = { readonly digest: Digest; readonly summary: Uint8Array } | LegacyMasterChange;
+
+/** A batch as the masters examine it. */
 export interface MasterChange {
   readonly digest: Digest;
-  readonly requestId: RequestId;
-  readonly attempt: number;
-  readonly replyDigest: Digest;
+  /** True only for reads that were decided before batches. */
   readonly readOnly: boolean;
   readonly executionServer: ServerName;
-  /** The admission time from the ticket. The exactly-once window runs from here. */
-  readonly admittedAt: number;
   readonly home: ObjectClusterNumber;
   readonly links: readonly ChainLink[];
-  readonly writes: readonly (VersionReference & { readonly parent: ParentReference })[];
+  readonly manifest: readonly ManifestEntry[];
+  readonly logged: LoggedChange;
 }
 
 export type OpenEpochCommand = {
@@ -52,14 +54,14 @@ export type SettleCommand = {
   /** Slot applied when the lists were classified; no effect when something in these clusters was verified since. */
   readonly asOf: Slot;
   /** In chain order. */
-  readonly survivors: readonly MasterChange[];
+  readonly survivors: readonly LoggedChange[];
   readonly voided: readonly ChangeName[];
 };
 
 export type VerifyCommand = {
   readonly kind: "verify";
   /** In chain order, each with the servers whose passing verdicts were counted. */
-  readonly changes: readonly { readonly change: MasterChange; readonly testers: readonly ServerName[] }[];
+  readonly changes: readonly { readonly change: LoggedChange; readonly testers: readonly ServerName[] }[];
 };
 
 export type CloseCommand = {
@@ -73,7 +75,7 @@ export type ClaimPrimaryCommand = {
   readonly component: "traffic-regulator" | "configuration-manager";
   readonly server: ServerName;
   readonly nonce: string;
-  readonly mastersKey: string;
+
   /** Epoch of another server's lease that this claim replaces; absent if the lease is the claimant's own. */
   readonly replaces?: Epoch;
 };
@@ -101,34 +103,36 @@ export type MasterCommand =
   | IdentifyCommand
   | AdmitCommand;
 
-export const nameOf = (change: MasterChange): ChangeName => ({
-  digest: change.digest,
-  requestId: change.requestId,
-  attempt: change.attempt,
-});
+/** One name for each request of the batch. */
+export const namesOf = ({ digest, manifest }: MasterChange): ChangeName[] =>
+  manifest.map(({ requestId, attempt }) => ({ digest, requestId, attempt }));
 
-/** `digest` must be the digest of `summary`. */
-export function toMasterChange(digest: Digest, summary: ChangeSummary): MasterChange {
-  const { ticket, replyDigest, links, writes } = summary;
+export function toMasterChange(logged: LoggedChange): MasterChange {
+  const { digest } = logged;
+  if (!("summary" in logged)) {
+    const { readOnly, executionServer, home, links } = logged;
+    return { digest, readOnly, executionServer, home, links, manifest: legacyManifest(logged), logged };
+  }
+  const { terms, links, manifest } = readSummary(logged.summary);
   return {
     digest,
-    requestId: ticket.requestId,
-    attempt: ticket.attempt,
-    replyDigest,
-    readOnly: ticket.readOnly,
-    executionServer: ticket.executionServer,
-    admittedAt: ticket.now,
-    home: ticket.home,
+    readOnly: terms.readOnly,
+    executionServer: terms.executionServer,
+    home: terms.home,
     links,
-    writes,
+    manifest,
+    logged,
   };
 }
 
-const changeBytes = (change: MasterChange): number => {
-  let bytes = 256 + change.links.length * 64;
-  for (const write of change.writes) bytes += 128 + write.object.length * 2;
-  return bytes;
-};
+/** Undefined if a replica's summary is malformed, or is of a read batch, which nobody reports. */
+export function openChange(hasher: Hasher, summary: Uint8Array): MasterChange | undefined {
+  const opened = openSummary(hasher, summary);
+  return opened && !opened.terms.readOnly ? toMasterChange({ digest: opened.digest, summary }) : undefined;
+}
+
+export const changeBytes = (change: LoggedChange): number =>
+  "summary" in change ? 96 + change.summary.length : 256 + 64 * change.links.length + 192 * change.writes.length;
 
 /** Rough encoded size in bytes; only bounds batches. */
 export function commandBytes(command: MasterCommand): number {

@@ -3,7 +3,15 @@
  * lagging follower gets older ones from this master's database. A follower that needs pruned slots receives
  * `prunedThrough` and needs a state transfer.
  */
-import type { Component, Decision, ServerName, Slot, SlotDecisions, StreamMessage } from "@redoubt/shared";
+import {
+  type Component,
+  type Decision,
+  type ServerName,
+  type Slot,
+  type SlotDecisions,
+  type StreamMessage,
+  withoutSummary,
+} from "@redoubt/shared";
 import type { Sender } from "../core.ts";
 import { MASTER_TIMES, type MasterContext } from "./context.ts";
 
@@ -102,7 +110,7 @@ function slotBytes({ decisions }: SlotDecisions): number {
   for (const decision of decisions) {
     switch (decision.kind) {
       case "verified":
-        bytes += 320 + decision.clusters.length * 8 + decision.testers.length * 24;
+        bytes += 320 + (decision.summary?.length ?? 0) + decision.clusters.length * 8 + decision.testers.length * 24;
         break;
       case "settled":
         bytes += 128 + decision.clusters.length * 16 + (decision.survivors.length + decision.voided.length) * 160;
@@ -259,8 +267,18 @@ export class Followers {
   }
 
   #tell(follower: Follower, message: StreamMessage): void {
-    this.#context.send(follower.component, follower.server, message);
+    const isRegulator = follower.component === "traffic-regulator";
+    this.#context.send(follower.component, follower.server, isRegulator ? message : withoutSummaries(message));
     follower.position = message.through;
     follower.sentAt = this.#context.now;
   }
+}
+
+/** Only the regulator needs to know every request of a batch. */
+function withoutSummaries(message: StreamMessage): StreamMessage {
+  if (message.slots.length === 0) return message;
+  return {
+    ...message,
+    slots: message.slots.map(({ slot, at, decisions }) => ({ slot, at, decisions: decisions.map(withoutSummary) })),
+  };
 }

@@ -58,7 +58,7 @@ export class ScriptedMember {
 
   /** False when a fence or a promise forbids it. */
   accept(change: TestChange): boolean {
-    if (this.fenced.has(change.change.requestId)) return false;
+    if (change.change.manifest.some(({ requestId }) => this.fenced.has(requestId))) return false;
     if (change.change.links.some(({ epoch }) => epoch < this.promisedEpoch)) return false;
     this.held.push(change);
     this.#reportAt = 0;
@@ -73,8 +73,8 @@ export class ScriptedMember {
     }
     if (this.held.length === 0 || now < this.#reportAt) return;
     this.#reportAt = now + 200;
-    const verdict = this.tests ? { verdict: { kind: "pass" } as const } : {};
-    const changes = this.held.map(({ summary, digest }) => ({ digest, summary, durable: true, ...verdict }));
+    const notPassed = this.tests ? [] : undefined;
+    const changes = this.held.map(({ summary, digest }) => ({ digest, summary, durable: true, notPassed }));
     this.#tellMasters({ kind: "report", changes });
   }
 
@@ -87,11 +87,11 @@ export class ScriptedMember {
     } else if (message.kind === "promise") {
       this.promisedEpoch = Math.max(this.promisedEpoch, message.epoch);
       const { epoch, clusters } = message;
-      const undecided = this.held.filter(({ summary }) => !summary.ticket.readOnly).map(({ summary }) => summary);
+      const undecided = this.held.map(({ summary }) => summary);
       this.#tell(from, { kind: "promised", epoch, clusters, undecided, appliedThrough: this.appliedThrough });
     } else if (message.kind === "fence") {
       const { requestId, home } = message;
-      const hasRecord = this.held.some(({ change }) => change.requestId === requestId);
+      const hasRecord = this.held.some(({ change }) => change.manifest.some((entry) => entry.requestId === requestId));
       if (!hasRecord) this.fenced.add(requestId);
       this.#tell(from, { kind: "fenced", requestId, home, hasRecord });
     } else if (message.kind === "reported") {
@@ -108,7 +108,7 @@ export class ScriptedMember {
         this.held = this.held.filter(({ digest }) => digest !== decision.change.digest);
       } else if (decision.kind === "settled") {
         const newer = this.held.filter(({ change }) => change.links.every(({ epoch }) => epoch >= decision.epoch));
-        this.held = [...decision.survivors.map(({ digest }) => this.#cluster.change(digest)), ...newer];
+        this.held = [...new Set(decision.survivors.map(({ digest }) => this.#cluster.change(digest))), ...newer];
       }
     }
   }
@@ -367,7 +367,7 @@ export class MasterCluster {
 
   isVerifiedEverywhere(change: TestChange): boolean {
     return [...this.masters.values()].every(({ core }) => {
-      const outcome = core?.outcome(change.change.requestId);
+      const outcome = core?.outcome(change.requestId);
       return core === undefined || (outcome?.kind === "verified" && outcome.change.digest === change.digest);
     });
   }

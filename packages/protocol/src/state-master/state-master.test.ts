@@ -13,7 +13,7 @@ describe("verification", () => {
     const last = chain.at(-1) as TestChange;
     expect(cluster.runUntil(() => cluster.isVerifiedEverywhere(last) && cluster.hasConverged())).toBe(true);
     expect(verifiedOrder(cluster)).toEqual(chain.map(({ digest }) => digest));
-    expect(cluster.primary()?.objectHead("account/1")).toMatchObject({ number: 1, c1: first.change.writes[0]?.c1 });
+    expect(cluster.primary()?.objectHead("account/1")).toMatchObject({ number: 1, c1: write.c1 });
     for (const { applied } of cluster.masters.values()) {
       expect(applied.flatMap(({ rows }) => rows.versions)).toMatchObject([{ object: "account/1", previousSlot: 0 }]);
     }
@@ -55,7 +55,7 @@ describe("verification", () => {
     const [change, other] = [makeChange({ request: "a", epoch }), makeChange({ request: "b", epoch })];
     cluster.give([change], [0]);
     const report = (server: string, digest: TestChange["digest"], { summary }: TestChange) => {
-      const changes = [{ digest, summary, durable: true, verdict: { kind: "pass" } as const }];
+      const changes = [{ digest, summary, durable: true, notPassed: [] }];
       for (const master of MASTERS) {
         cluster.transmit({ component: "state-replica", server }, master, { kind: "report", changes });
       }
@@ -75,7 +75,7 @@ describe("verification", () => {
     cluster.run(300);
     expect(count(cluster, "verified")).toBe(0);
     const { digest, summary } = change;
-    const changes = [{ digest, summary, durable: false, verdict: { kind: "pass" } as const }];
+    const changes = [{ digest, summary, durable: false, notPassed: [] }];
     const tester = { component: "acceptance-test-server", server: "acceptance-test-server-1" } as const;
     for (const master of MASTERS) cluster.transmit(tester, master, { kind: "report", changes });
     expect(cluster.runUntil(() => cluster.isVerifiedEverywhere(change))).toBe(true);
@@ -90,7 +90,7 @@ describe("verification", () => {
     cluster.give([change]);
     cluster.run(300);
     const { digest, summary } = change;
-    const changes = [{ digest, summary, durable: false, verdict: { kind: "pass" } as const }];
+    const changes = [{ digest, summary, durable: false, notPassed: [] }];
     const report = (server: string): void => {
       for (const master of MASTERS)
         cluster.transmit({ component: "acceptance-test-server", server }, master, { kind: "report", changes });
@@ -103,17 +103,18 @@ describe("verification", () => {
     expect(cluster.isVerifiedEverywhere(change)).toBe(true);
   });
 
-  test("of a read-only request that was escalated needs no durability", () => {
+  test("never happens for a read batch", () => {
     const { cluster, epoch } = begin();
     const read = makeChange({ request: "r", epoch, readOnly: true });
     const { digest, summary } = read;
-    const changes = [{ digest, summary, durable: false, verdict: { kind: "pass" } as const }];
+    const changes = [{ digest, summary, durable: true, notPassed: [] }];
     for (const server of MEMBERS.slice(0, 2)) {
       for (const master of MASTERS) {
         cluster.transmit({ component: "state-replica", server }, master, { kind: "report", changes });
       }
     }
-    expect(cluster.runUntil(() => cluster.isVerifiedEverywhere(read))).toBe(true);
+    cluster.run(500);
+    expect(count(cluster, "verified")).toBe(0);
   });
 
   test("of a thousand chained changes takes few slots", () => {
@@ -150,7 +151,7 @@ describe("settlement after the holder crashed", () => {
     const after = makeChange({ request: "after", epoch: next, follows: kept.digest });
     cluster.give([after]);
     expect(cluster.runUntil(() => cluster.isVerifiedEverywhere(after))).toBe(true);
-    expect(cluster.primary()?.outcome(lost.change.requestId)).toEqual({ kind: "unknown" });
+    expect(cluster.primary()?.outcome(lost.requestId)).toEqual({ kind: "unknown" });
   });
 
   test("waits for a third member when two disagree", () => {
@@ -253,7 +254,7 @@ describe("closed against verified", () => {
     for (let seed = 1; seed <= 60; seed++) {
       const { cluster, epoch } = begin(1000 + seed);
       const [change] = makeChain(["contested"], epoch) as [TestChange];
-      const { requestId } = change.change;
+      const { requestId } = change;
       cluster.fromRegulator({ kind: "close", requestId, home: 5 });
       cluster.run(Math.floor(cluster.random() * 12));
       cluster.give([change]);
@@ -271,9 +272,9 @@ describe("closed against verified", () => {
     for (const index of [0, 1, 2]) cluster.member(index).tests = false;
     const [change] = makeChain(["stuck"], epoch) as [TestChange];
     cluster.give([change], [0]);
-    cluster.member(1).fenced.add(change.change.requestId);
+    cluster.member(1).fenced.add(change.requestId);
     cluster.member(2).isSilent = true;
-    const { requestId } = change.change;
+    const { requestId } = change;
     cluster.fromRegulator({ kind: "close", requestId, home: 5 });
     expect(cluster.runUntil(() => count(cluster, "epochOpened") === 2)).toBe(true);
     cluster.member(2).isSilent = false;

@@ -18,18 +18,18 @@ import {
   type Slot,
 } from "@redoubt/shared";
 import { nextBeat } from "../beat.ts";
-import { type Checkpoint, type Instant, type Sender, send } from "../core.ts";
-import { PART_BYTES_MAX, packBlocks, packPlainJson, unpackBlocks, unpackJson } from "./metadata/checkpoint-blocks.ts";
-import { ChecksumAudit } from "./primary/checksum-audit.ts";
+import { type Checkpoint, type Instant, send, type Sender } from "../core.ts";
 import { commandBytes, type MasterCommand } from "./commands.ts";
 import { MASTER_TIMES, MasterContext } from "./context.ts";
 import { DecisionStream, Followers, PACKED_BYTES_MAX, type PackedStream } from "./decision-stream.ts";
-import { EpochRequests } from "./primary/epoch-requests.ts";
-import { MembershipKeeper } from "./primary/membership-keeper.ts";
-import { applyCommand, describePlacement, digestMetadata } from "./metadata/metadata.ts";
+import { packBlocks, packJson, PART_BYTES_MAX, unpackBlocks, unpackJson } from "./metadata/checkpoint-blocks.ts";
 import { packMetadata, unpackMetadata } from "./metadata/metadata-checkpoint.ts";
 import { type Applied, createMetadataState, type PrimaryComponent } from "./metadata/metadata-state.ts";
+import { applyCommand, describePlacement, digestMetadata } from "./metadata/metadata.ts";
 import { createPaxos, type Paxos, type PaxosCheckpoint, type PaxosEffect, type PaxosRecord } from "./paxos/index.ts";
+import { ChecksumAudit } from "./primary/checksum-audit.ts";
+import { EpochRequests } from "./primary/epoch-requests.ts";
+import { MembershipKeeper } from "./primary/membership-keeper.ts";
 import { Primary } from "./primary/primary.ts";
 import { type PackedRows, RowBacklog } from "./row-backlog.ts";
 import type {
@@ -232,7 +232,7 @@ class StateMasterCore implements StateMaster {
       rows,
       ...(paxos ? { paxos } : {}),
     };
-    return packBlocks([packPlainJson(core), ...packMetadata(this.#context.state)]);
+    return packBlocks([packJson(core), ...packMetadata(this.#context.state)]);
   }
 
   #restore(parts: readonly Uint8Array[]): void {

@@ -19,10 +19,10 @@ import type { WaitingFetches } from "./reads/fetches.ts";
 import type { Transfer } from "./recovery/state-transfer.ts";
 import type { DamageReports } from "./scrub/damage-reports.ts";
 import type { Scrub } from "./scrub/scrub.ts";
-import type { ChangeEntry } from "./storage/change-entry.ts";
 import type { ReadConfirmations } from "./storage/confirmations.ts";
 import type { RecordReads } from "./storage/record-reads.ts";
 import type { ReplicaStore } from "./storage/store.ts";
+import type { ChangeEntry } from "./storage/stored-batch.ts";
 import type { AbandonedRecords, StateReplicaConfiguration, StateReplicaDurable, StateReplicaEffect } from "./types.ts";
 
 /** One step of this core. */
@@ -66,8 +66,8 @@ export interface Replica {
   readonly confirmations: ReadConfirmations;
   /** Number of object histories being read. */
   readonly descriptions: { open: number };
-  /** Changes whose acceptance test is running. */
-  readonly testing: Map<Digest, ChangeEntry>;
+  /** Entries whose acceptance test is running, by the name of the test. */
+  readonly testing: Map<string, ChangeEntry>;
   /** Changes refused in sequence. */
   readonly refused: RecentKeys<Digest>;
   readonly keys: TicketKeys;

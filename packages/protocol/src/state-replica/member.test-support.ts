@@ -11,6 +11,8 @@ import {
 import { type Checkpoint, DAMAGED } from "../core.ts";
 import { nodeHasher } from "../testing/hasher.test-support.ts";
 import {
+  type Batched,
+  batchOf,
   EXECUTION_SERVER,
   keyOf,
   MASTERS,
@@ -127,8 +129,8 @@ export class Member {
     return this.step({ kind: "message", from: { component, server: from }, message, now: this.now, wall: this.now });
   }
 
-  change(record: ChangeRecord, from: string = EXECUTION_SERVER): StateReplicaEffect[] {
-    return this.receive(from, { kind: "change", record });
+  change(change: Batched, from: string = EXECUTION_SERVER): StateReplicaEffect[] {
+    return this.receive(from, { kind: "change", batch: batchOf(change) });
   }
 
   /** Ticks in steps of a millisecond. */
@@ -177,11 +179,11 @@ export class Member {
   }
 
   answers() {
-    return this.sent("traffic-regulator", "answer");
+    return this.sent("traffic-regulator", "answer").flatMap(({ answers }) => answers);
   }
 
   accepted(): ChangeRecord[] {
-    return this.journal.flatMap((record) => (record.kind === "accepted" ? [record.record] : []));
+    return this.journal.flatMap((record) => (record.kind === "accepted" ? record.batch : []));
   }
 }
 

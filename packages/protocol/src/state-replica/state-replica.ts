@@ -210,7 +210,7 @@ function compose(dependencies: StateReplicaDependencies, configuration: StateRep
 
 function start(replica: Replica, step: Step): void {
   replica.store.clusters.restarted();
-  for (const entry of replica.store.undecided()) replica.reports.watch(entry, step.now);
+  for (const batch of replica.store.undecided()) replica.reports.watch(batch, step.now);
   replica.stream.restarted = replica.journal.next > 0;
   nameJournal(replica, step);
   replica.scrub.start(replica, step);
@@ -251,7 +251,7 @@ type Handler<Kind extends ToStateReplica["kind"]> = (
 ) => void;
 
 const HANDLERS: { readonly [Kind in ToStateReplica["kind"]]: Handler<Kind> } = {
-  change: (replica, step, from, message) => receiveChange(replica, step, from, message.record),
+  change: (replica, step, from, message) => receiveChange(replica, step, from, message.batch),
   fetch: receiveFetch,
   evidence: (replica, step, from, message) => {
     replica.evidence.keep(from, message);
@@ -269,7 +269,7 @@ const HANDLERS: { readonly [Kind in ToStateReplica["kind"]]: Handler<Kind> } = {
   checksumsDiffer: () => undefined,
   damageNoted: (replica, _step, _from, { through }) => replica.damage.noted(through),
   fetchChanges: sendChanges,
-  changes: (replica, step, from, message) => receiveChanges(replica, step, from, message.records),
+  changes: (replica, step, from, message) => receiveChanges(replica, step, from, message.batches),
   fetchRecord: sendRecord,
   describeObject,
   describeChanges,

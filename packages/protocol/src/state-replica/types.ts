@@ -1,6 +1,6 @@
 /** Inputs, effects and durable records of the state replica. Types only. */
 import type {
-  ChangeRecord,
+  Batch,
   ClusterRange,
   Digest,
   Epoch,
@@ -11,8 +11,8 @@ import type {
   ToStateReplica,
 } from "@redoubt/shared";
 import type {
-  AcceptanceTestEffect,
   AcceptanceTestedInput,
+  AcceptanceTestEffect,
   ApplicationLoadedInput,
   ApplicationPort,
 } from "../application-port.ts";
@@ -69,11 +69,11 @@ export interface ReplicaMemory {
 }
 
 /**
- * A journalled change. `parents` has the request that wrote each write's parent version; null if the write creates the
- * object or the object is not kept here. They link an object's versions into a chain of records.
+ * A journalled batch. `parents` has, for the writes of all entries in order, the request that wrote the parent version;
+ * null if the write creates the object or the object is not kept here. They link an object's versions into a chain of records.
  */
-interface JournalledChange {
-  readonly record: ChangeRecord;
+export interface JournalledBatch {
+  readonly batch: Batch;
   readonly parents: readonly (RequestId | null)[];
 }
 
@@ -89,12 +89,12 @@ export type StateReplicaDurable =
    * The first record, which identifies the journal. Later ones abandon records that cannot be replayed (`replay.ts`).
    */
   | { readonly kind: "identity"; readonly identity: string; readonly abandoned?: AbandonedRecords }
-  /** A change this member accepted (docs/PROTOCOL.md §3). */
-  | ({ readonly kind: "accepted" } & JournalledChange)
+  /** A batch this member accepted (docs/PROTOCOL.md §3). */
+  | ({ readonly kind: "accepted" } & JournalledBatch)
   /** What was fetched under the ticket of the change that comes next (`accesses.ts`). */
   | ({ readonly kind: "accesses"; readonly change: Digest } & AccessLog)
-  /** A change the decision stream named and this member got from another one. Comes before the `applied` that needs it. */
-  | ({ readonly kind: "fetched" } & JournalledChange)
+  /** A batch the decision stream named and this member got from another one. Comes before the `applied` that needs it. */
+  | ({ readonly kind: "fetched" } & JournalledBatch)
   /** Applied decisions, which label the member's changes. `superseded`: survivors named there that it skipped. */
   | { readonly kind: "applied"; readonly slot: SlotDecisions; readonly superseded?: readonly Digest[] }
   | { readonly kind: "promise"; readonly epoch: Epoch; readonly clusters: readonly ClusterRange[] }

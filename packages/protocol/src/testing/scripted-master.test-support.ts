@@ -1,6 +1,14 @@
 /** The scripted master of the test network: its decisions, and its requests to replicas. */
-import type { AnyMessage, ChangeSummary, Decision, Digest, SlotDecisions, ToStateMaster } from "@redoubt/shared";
-import { digestChange } from "../digests.ts";
+import {
+  type AnyMessage,
+  type Decision,
+  type Digest,
+  type ManifestEntry,
+  readSummary,
+  type SlotDecisions,
+  type ToStateMaster,
+} from "@redoubt/shared";
+import { type DigestedSummary, digestSummary } from "../digests.ts";
 import { nodeHasher } from "./hasher.test-support.ts";
 import { MASTERS, MEMBERS, primaryRegulator } from "./toy.test-support.ts";
 
@@ -16,8 +24,13 @@ export interface MasterRoom {
   regulate(): void;
 }
 
+const open = (bytes: Uint8Array): DigestedSummary => ({
+  ...readSummary(bytes),
+  digest: digestSummary(nodeHasher, bytes),
+});
+
 interface Report {
-  readonly summary: ChangeSummary;
+  readonly summary: DigestedSummary;
   readonly durable: Set<string>;
   readonly passes: Set<string>;
 }
@@ -33,7 +46,7 @@ export class ScriptedMaster {
   settledEpoch = 0;
   holder: string = SERVERS[0];
   readonly #reports = new Map<Digest, Report>();
-  #promises = new Map<string, readonly ChangeSummary[]>();
+  #promises = new Map<string, readonly DigestedSummary[]>();
   readonly #room: MasterRoom;
 
   constructor(room: MasterRoom) {
@@ -79,21 +92,25 @@ export class ScriptedMaster {
   receive(from: string, message: ToStateMaster): void {
     if (message.kind === "follow") this.stream(from, message.after);
     else if (message.kind === "report") {
-      for (const { digest, summary, durable, verdict } of message.changes) {
-        const report = this.#reports.get(digest) ?? { summary, durable: new Set(), passes: new Set() };
+      for (const { digest, summary, durable, notPassed } of message.changes) {
+        const report = this.#reports.get(digest) ?? { summary: open(summary), durable: new Set(), passes: new Set() };
         this.#reports.set(digest, report);
         if (durable) report.durable.add(from);
-        if (verdict?.kind === "pass") report.passes.add(from);
+        if (notPassed?.length === 0) report.passes.add(from);
       }
       const digests = message.changes.map(({ digest }) => digest);
       this.#room.transmit(MASTER, from, { kind: "reported", digests });
       this.#verify();
     } else if (message.kind === "promised" && message.epoch === this.epoch && this.settledEpoch !== this.epoch) {
-      this.#promises.set(from, message.undecided);
+      this.#promises.set(from, message.undecided.map(open));
       this.#settle();
     } else if (message.kind === "gap" && this.settledEpoch === this.epoch && message.epoch === this.epoch) {
       this.openEpoch(this.holder);
     }
+  }
+
+  #isDecided({ manifest }: DigestedSummary): boolean {
+    return manifest.some(({ requestId }) => this.outcomes.has(requestId));
   }
 
   #verify(): void {
@@ -102,18 +119,18 @@ export class ScriptedMaster {
     while (progress) {
       progress = false;
       for (const [digest, { summary, durable, passes }] of this.#reports) {
-        const { ticket, links } = summary;
+        const { manifest, links } = summary;
         const isCurrent = links.every((link) => link.epoch === this.settledEpoch) || this.survivors.has(digest);
         const follows = links.every((link) => (this.heads.get(link.cluster) ?? "0".repeat(64)) === link.follows);
-        const isFree = !this.outcomes.has(ticket.requestId);
+        const isFree = !this.#isDecided(summary);
         if (durable.size < 2 || passes.size < 2 || !isCurrent || !follows || !isFree) continue;
         this.#reports.delete(digest);
         for (const link of links) this.heads.set(link.cluster, digest);
         this.verified.add(digest);
-        this.outcomes.add(ticket.requestId);
-        const { requestId, attempt } = ticket;
-        const clusters = ticket.clusters.map((entry) => entry.cluster);
-        const { replyDigest } = summary;
+        for (const { requestId } of manifest) this.outcomes.add(requestId);
+        this.survivors.delete(digest);
+        const { requestId, attempt, replyDigest } = manifest[0] as ManifestEntry;
+        const clusters = links.map((link) => link.cluster);
         decisions.push({
           kind: "verified",
           change: { digest, requestId, attempt },
@@ -130,9 +147,7 @@ export class ScriptedMaster {
 
   /** Classification of docs/PROTOCOL.md §4 with t = 1. */
   #settle(): void {
-    const lists = [...this.#promises.values()].map(
-      (list) => new Map(list.map((summary) => [digestChange(nodeHasher, summary), summary])),
-    );
+    const lists = [...this.#promises.values()].map((list) => new Map(list.map((summary) => [summary.digest, summary])));
     if (lists.length < 2) return;
     const heads = new Map(this.heads);
     const survivors: Decision & { kind: "settled" } = {
@@ -142,13 +157,13 @@ export class ScriptedMaster {
       survivors: [],
       voided: [],
     };
-    const chosen: ChangeSummary[] = [];
+    const chosen: DigestedSummary[] = [];
     const all = new Map(lists.flatMap((list) => [...list]));
     for (let progress = true; progress; ) {
       progress = false;
       for (const [digest, summary] of all) {
         const copies = lists.filter((list) => list.has(digest)).length;
-        const isVoid = lists.length - copies >= 2 || this.outcomes.has(summary.ticket.requestId);
+        const isVoid = lists.length - copies >= 2 || this.#isDecided(summary);
         const follows = summary.links.every((link) => (heads.get(link.cluster) ?? "0".repeat(64)) === link.follows);
         if (isVoid || !follows) continue;
         if (copies < 2) return;
@@ -159,12 +174,10 @@ export class ScriptedMaster {
       }
     }
     this.settledEpoch = this.epoch;
-    this.survivors = new Set(chosen.map((summary) => digestChange(nodeHasher, summary)));
-    const names = chosen.map((summary) => ({
-      digest: digestChange(nodeHasher, summary),
-      requestId: summary.ticket.requestId,
-      attempt: summary.ticket.attempt,
-    }));
+    this.survivors = new Set(chosen.map((summary) => summary.digest));
+    const names = chosen.flatMap(({ digest, manifest }) =>
+      manifest.map(({ requestId, attempt }) => ({ digest, requestId, attempt })),
+    );
     this.decide({ ...survivors, survivors: names });
   }
 }

@@ -3,7 +3,7 @@
  * reorders, loses and duplicates messages, and crashes replicas. The seed determines everything.
  */
 import {
-  type AnswerMessage,
+  type Answer,
   type AnyMessage,
   type Component,
   componentOf,
@@ -85,7 +85,7 @@ export class TestNetwork {
   readonly #cores = new Map<string, RoomCore>();
   readonly #lives = new Map<string, number>();
   readonly #lossRate: number;
-  readonly #candidates = new Map<Digest, { readonly answer: AnswerMessage; readonly passed: Map<string, boolean> }>();
+  readonly #candidates = new Map<string, { readonly answer: Answer; readonly passed: Map<string, boolean> }>();
   readonly #releasedChanges = new Set<Digest>();
 
   constructor(seed: number, lossRate: number) {
@@ -213,10 +213,10 @@ export class TestNetwork {
   /** Dispatches the requests not yet in flight in the current epoch, and resends the others. */
   regulate(): void {
     const { master } = this;
-    if (!master || master.settledEpoch !== master.epoch || master.epoch === 0) return;
+    if (!master || master.settledEpoch !== master.epoch || master.epoch === 0 || master.survivors.size > 0) return;
     for (const request of this.requests) {
       const id = request.ticket?.ticket.body.requestId;
-      if (id && (master.outcomes.has(id) || this.#isSurvivor(id))) continue;
+      if (id && master.outcomes.has(id)) continue;
       if (request.epoch === master.settledEpoch) continue;
       request.attempt++;
       request.epoch = master.settledEpoch;
@@ -225,16 +225,9 @@ export class TestNetwork {
     }
   }
 
-  #isSurvivor(requestId: string): boolean {
-    const last = this.master.slots
-      .flatMap((slot) => slot.decisions)
-      .findLast((decision) => decision.kind === "settled");
-    return last?.kind === "settled" && last.survivors.some((name) => name.requestId === requestId);
-  }
-
   #dispatch({ ticket, input }: Order, holder: string): void {
     if (this.master.outcomes.has(ticket.body.requestId) || ticket.body.clusters[0]?.epoch !== this.master.epoch) return;
-    this.transmit(REGULATOR, holder, { kind: "dispatch", ticket, input, disposable: false });
+    this.transmit(REGULATOR, holder, { kind: "dispatch", orders: [{ ticket, input, disposable: false }] });
     this.later(400, () => this.#dispatch({ ticket, input }, holder));
   }
 
@@ -244,10 +237,14 @@ export class TestNetwork {
         (request) => request.ticket?.ticket.body.requestId === message.requestId && request.attempt === message.attempt,
       );
       if (mine && !this.master.outcomes.has(message.requestId)) this.master.openEpoch(this.master.holder);
-    } else if (message.kind === "answer" && message.durable && !message.known) {
-      const candidate = this.#candidates.get(message.changeDigest) ?? { answer: message, passed: new Map() };
-      this.#candidates.set(message.changeDigest, candidate);
-      candidate.passed.set(from, candidate.passed.get(from) || message.verdict?.kind === "pass");
+    } else if (message.kind === "answer") {
+      for (const answer of message.answers) {
+        if (!answer.durable || answer.known) continue;
+        const key = `${answer.changeDigest} ${answer.index}`;
+        const candidate = this.#candidates.get(key) ?? { answer, passed: new Map() };
+        this.#candidates.set(key, candidate);
+        candidate.passed.set(from, candidate.passed.get(from) || answer.notPassed?.length === 0);
+      }
       this.#release();
     }
   }
@@ -256,15 +253,15 @@ export class TestNetwork {
   #release(): void {
     for (let progress = true; progress; ) {
       progress = false;
-      for (const [digest, { answer, passed }] of this.#candidates) {
+      for (const [key, { answer, passed }] of this.#candidates) {
         const passes = [...passed.values()].filter(Boolean).length;
         const follows = answer.follows.every(
           (parent) => this.master.verified.has(parent) || this.#releasedChanges.has(parent),
         );
         if (passed.size < MEMBERS.length || passes < 2 || !follows) continue;
-        this.#candidates.delete(digest);
-        this.released.set(answer.requestId, digest);
-        this.#releasedChanges.add(digest);
+        this.#candidates.delete(key);
+        this.released.set(answer.requestId, answer.changeDigest);
+        this.#releasedChanges.add(answer.changeDigest);
         progress = true;
       }
     }

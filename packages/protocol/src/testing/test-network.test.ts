@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { genesis, SERVERS, TestNetwork, transfer } from "./test-network.test-support.ts";
-import { FIRST_VALUE, MEMBERS } from "./toy.test-support.ts";
+import { CHAIN, FIRST_VALUE, MEMBERS } from "./toy.test-support.ts";
 
 const ACCOUNTS = 4;
 const TRANSFERS = 40;
@@ -35,7 +35,7 @@ function check(room: TestNetwork): void {
     const chain = chainOf(first, account);
     for (const member of MEMBERS) {
       expect(chainOf(member, account)).toEqual(chain);
-      expect(room.replicas.get(member)?.cluster(account).verifiedHead).toBe(room.master.heads.get(account));
+      expect(room.replicas.get(member)?.cluster(CHAIN).verifiedHead).toBe(room.master.heads.get(CHAIN));
     }
     expect(chain?.every(({ status }) => status === "verified")).toBe(true);
     sum += Number(chain?.at(-1)?.bytes);

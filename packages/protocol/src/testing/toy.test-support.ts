@@ -3,11 +3,16 @@
  * object cluster n, whole numbers as values; tickets as a regulator would issue them.
  */
 import {
+  type Batch,
+  type ChangeName,
   type ChangeRecord,
   type ClusterRange,
   type Decision,
   type Digest,
   fail,
+  isBatch,
+  type ManifestEntry,
+  epochOf,
   ok,
   type Profile,
   type RequestId,
@@ -19,14 +24,23 @@ import {
   ZERO_DIGEST,
 } from "@redoubt/shared";
 import { type ApplicationPort, type DeclaredAccess, GENESIS_OPERATION, genesisInput } from "../application-port.ts";
-import { absent, computeC1, computeRequestId, digestChange, digestInput, issueTicket, summarize } from "../digests.ts";
+import {
+  absent,
+  computeC1,
+  computeRequestId,
+  type DigestedSummary,
+  digestInput,
+  issueTicket,
+  summarize,
+} from "../digests.ts";
 import { nodeHasher } from "./hasher.test-support.ts";
 
 export const MEMBERS = ["state-replica-1", "state-replica-2", "state-replica-3"] as const;
 export const MASTERS = ["state-master-1", "state-master-2", "state-master-3"] as const;
 export const EXECUTION_SERVER = "execution-server-1";
 export const REGULATOR = "traffic-regulator-1";
-export const MASTERS_KEY = "ee".repeat(32);
+/** All object clusters form one domain, whose lowest cluster carries the chain. */
+export const CHAIN = 0;
 export const FIRST_VALUE = 100;
 
 const cluster = (object: string): number | undefined => {
@@ -67,7 +81,8 @@ export interface TicketOptions {
   readonly regulatorEpoch?: number;
   readonly testers?: readonly string[];
   readonly profile?: Profile;
-  readonly mastersKey?: string;
+  /** False puts a read into a write batch. */
+  readonly readOnly?: boolean;
 }
 
 export interface Order {
@@ -75,13 +90,12 @@ export interface Order {
   readonly input: string;
 }
 
-/** A ticket for an operation with this input, for the clusters its access names. */
+/** A ticket for an operation with this input. */
 export function order(input: object, options: TicketOptions = {}): Order {
   const operation = options.operation ?? "transfer";
   const text = JSON.stringify(input);
   const access = toyApplication.evaluateAccess(operation, text);
   if (!access.ok) throw new Error(access.error);
-  const clusters = [...new Set(access.value.map(({ object }) => cluster(object) as number))].sort((a, b) => a - b);
   const inputDigest = digestInput(nodeHasher, text);
   const body: TicketBody = {
     requestId: computeRequestId(nodeHasher, "client", options.key ?? text, operation, inputDigest),
@@ -92,86 +106,90 @@ export function order(input: object, options: TicketOptions = {}): Order {
     principal: "client",
     now: 1_000,
     seed: ZERO_DIGEST,
-    readOnly: toyApplication.isReadOnly(operation),
+    readOnly: options.readOnly ?? toyApplication.isReadOnly(operation),
     executionServer: options.executionServer ?? EXECUTION_SERVER,
     regulatorEpoch: options.regulatorEpoch ?? 1,
-    clusters: clusters.map((number) => ({ cluster: number, epoch: options.epoch ?? 2, members: [...MEMBERS] })),
-    home: clusters[0] as number,
+    clusters: [{ cluster: CHAIN, epoch: options.epoch ?? 2, members: [...MEMBERS] }],
+    home: CHAIN,
     profile: options.profile ?? "optimized",
     testers: options.testers ?? [MEMBERS[0], MEMBERS[1]],
     faultsTolerated: 1,
     expiresAt: 1_000_000,
   };
-  return { ticket: issueTicket(nodeHasher, body, keyOf, options.mastersKey ?? MASTERS_KEY), input: text };
+  return { ticket: issueTicket(nodeHasher, body, keyOf), input: text };
 }
 
 export const genesisOrder = (objects: readonly string[], options: TicketOptions = {}): Order =>
   order(JSON.parse(genesisInput(objects)), { ...options, operation: GENESIS_OPERATION });
 
-/** Plays an honest execution server: keeps versions, tips and serials, makes well-formed changes. */
+/** A request, the values that it writes, and its reply. */
+export type ToyEntry = readonly [order: Order, values: Readonly<Record<string, number>>, reply?: string | undefined];
+
+/** Plays an honest execution server: keeps versions, the tip and the serial, and makes well-formed batches. */
 export class ToyHolder {
-  readonly #versions = new Map<string, VersionReference & { readonly value: number }>();
-  readonly #tips = new Map<number, Digest>();
-  readonly #serials = new Map<number, number>();
+  #versions = new Map<string, VersionReference>();
   #serial = 0;
+  tip: Digest = ZERO_DIGEST;
 
   newEpoch(): void {
     this.#serial = 0;
-    this.#serials.clear();
   }
 
   reference(object: string): VersionReference {
-    const known = this.#versions.get(object);
-    return known ? { object, number: known.number, epoch: known.epoch, c1: known.c1 } : absent(object);
+    return this.#versions.get(object) ?? absent(object);
   }
 
-  tip(number: number): Digest {
-    return this.#tips.get(number) ?? ZERO_DIGEST;
+  /** The next batch, with one entry. `peek`: make it without moving on. */
+  change(request: Order, values: ToyEntry[1], reply?: string, peek = false): ChangeRecord {
+    return this.batch([[request, values, reply]], peek)[0];
   }
 
-  /** The next change for this ticket, writing these values. `peek`: make it without moving on. */
-  change(
-    { ticket, input }: Order,
-    values: Readonly<Record<string, number>>,
-    reply = '{"body":null,"status":200}',
-    peek = false,
-  ): ChangeRecord {
-    const { body } = ticket;
-    const access = toyApplication.evaluateAccess(body.operation, input);
-    const objects = access.ok ? access.value.map((entry) => entry.object) : [];
+  /** The next batch. Each entry sees the writes of those before it. */
+  batch(entries: readonly ToyEntry[], peek = false): Batch {
+    const versions = new Map(this.#versions);
+    const newest = (object: string): VersionReference => versions.get(object) ?? absent(object);
     const serial = this.#serial + 1;
-    const writes = Object.entries(values).map(([object, value]): VersionWrite => {
-      const { number, epoch, c1 } = this.reference(object);
-      const own = body.clusters.find((entry) => entry.cluster === cluster(object))?.epoch ?? 0;
-      return { object, number: number + 1, epoch: own, parent: { number, epoch, c1 }, bytes: String(value) };
-    });
-    const links = body.clusters.map((entry) => ({
-      cluster: entry.cluster,
-      epoch: entry.epoch,
-      predecessorSerial: this.#serials.get(entry.cluster) ?? 0,
-      follows: this.tip(entry.cluster),
-    }));
-    const reads = objects.map((object) => this.reference(object));
-    const record = { ticket, input, reply, reads, writes, serial, links };
-    if (peek) return record;
-    this.#serial = serial;
-    for (const { cluster: number } of body.clusters) {
-      this.#serials.set(number, serial);
-      if (!body.readOnly) this.#tips.set(number, digestOf(record));
-    }
-    for (const write of writes)
-      this.#versions.set(write.object, {
-        object: write.object,
-        number: write.number,
-        epoch: write.epoch,
-        c1: computeC1(nodeHasher, write, body.requestId),
-        value: Number(write.bytes),
+    const batch = entries.map(([{ ticket, input }, values, reply = '{"body":null,"status":200}']): ChangeRecord => {
+      const { body } = ticket;
+      const access = toyApplication.evaluateAccess(body.operation, input);
+      const reads = access.ok ? access.value.map(({ object }) => newest(object)) : [];
+      const writes = Object.entries(values).map(([object, value]): VersionWrite => {
+        const { number, epoch, c1 } = newest(object);
+        return {
+          object,
+          number: number + 1,
+          epoch: epochOf(body),
+          parent: { number, epoch, c1 },
+          bytes: String(value),
+        };
       });
-    return record;
+      for (const write of writes) {
+        const { object, number, epoch } = write;
+        versions.set(object, { object, number, epoch, c1: computeC1(nodeHasher, write, body.requestId) });
+      }
+      const links = [{ cluster: CHAIN, epoch: epochOf(body), predecessorSerial: this.#serial, follows: this.tip }];
+      return { ticket, input, reply, reads, writes, serial, links };
+    });
+    if (!isBatch(batch)) throw new Error("a batch needs an entry");
+    if (peek) return batch;
+    this.#serial = serial;
+    this.#versions = versions;
+    if (!batch[0].ticket.body.readOnly) this.tip = digestOf(batch);
+    return batch;
   }
 }
 
-export const digestOf = (record: ChangeRecord): Digest => digestChange(nodeHasher, summarize(nodeHasher, record));
+/** A batch, or the only entry of one. */
+export type Batched = Batch | ChangeRecord;
+
+export const batchOf = (change: Batched): Batch => ("ticket" in change ? [change] : change);
+
+export const summaryOf = (change: Batched): DigestedSummary => summarize(nodeHasher, batchOf(change));
+
+export const digestOf = (change: Batched): Digest => summaryOf(change).digest;
+
+/** The name of a member's acceptance test of one entry. */
+export const testOf = (change: Batched, index = 0): string => `${digestOf(change)}/${index}`;
 
 const EVERYTHING: readonly ClusterRange[] = [{ from: 0, to: 1023 }];
 
@@ -185,28 +203,32 @@ export const opened = (epoch: number, holder = EXECUTION_SERVER): Decision => ({
   invalid: [],
 });
 
-const nameOf = (record: ChangeRecord) => ({
-  digest: digestOf(record),
-  requestId: record.ticket.body.requestId,
-  attempt: record.ticket.body.attempt,
-});
+export function namesOf(change: Batched): ChangeName[] {
+  const { digest, manifest } = summaryOf(change);
+  return manifest.map(({ requestId, attempt }) => ({ digest, requestId, attempt }));
+}
 
-export const settled = (epoch: number, survivors: readonly ChangeRecord[] = []): Decision => ({
+export const settled = (epoch: number, survivors: readonly Batched[] = []): Decision => ({
   kind: "settled",
   clusters: EVERYTHING,
   epoch,
-  survivors: survivors.map(nameOf),
+  survivors: survivors.flatMap(namesOf),
   voided: [],
 });
 
-export const verified = (record: ChangeRecord): Decision => ({
-  kind: "verified",
-  change: nameOf(record),
-  replyDigest: summarize(nodeHasher, record).replyDigest,
-  readOnly: record.ticket.body.readOnly,
-  clusters: record.ticket.body.clusters.map((entry) => entry.cluster),
-  testers: [MEMBERS[0], MEMBERS[1]],
-});
+/** The decision as replicas receive it. */
+export function verified(change: Batched): Decision {
+  const { digest, manifest, links } = summaryOf(change);
+  const { requestId, attempt, replyDigest } = manifest[0] as ManifestEntry;
+  return {
+    kind: "verified",
+    change: { digest, requestId, attempt },
+    replyDigest,
+    readOnly: false,
+    clusters: links.map((link) => link.cluster),
+    testers: [MEMBERS[0], MEMBERS[1]],
+  };
+}
 
 export const slot = (number: number, ...decisions: Decision[]): SlotDecisions => ({ slot: number, at: 0, decisions });
 

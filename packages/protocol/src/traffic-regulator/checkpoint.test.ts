@@ -58,6 +58,7 @@ const EXAMPLES: {
   attempt: (number) => ({ kind: "attempt", requestId: idOf(number), attempt: 2 + (number % 3) }),
   verified: (number) => ({ kind: "verified", requestId: idOf(number), status: 200, bodyText: `"${number}"`, at: WALL }),
   quarantined,
+  learning: (number) => ({ kind: "learning", change: { kind: "remove", id: `learned-${number}` } }),
   holdEnding: (number) => ({ kind: "holdEnding", requestId: idOf(number) }),
   holdEnded: (number) => ({ kind: "holdEnded", requestId: idOf(number) }),
   withdrawn: (number) => ({ kind: "withdrawn", requestId: idOf(number) }),

@@ -1,4 +1,4 @@
-import type { Digest, RegulatorFact, RequestId } from "@redoubt/shared";
+import { type Digest, LIMITS, type RegulatorFact, type RequestId } from "@redoubt/shared";
 import { describe, expect, test } from "vitest";
 import { isExempt, normaliseAddress } from "./addresses.ts";
 import { InvalidRequestLimiter } from "./admission/invalid-requests.ts";
@@ -86,11 +86,12 @@ test("ancestors wake their waiters, and heads stay known however old", () => {
   ancestors.waitFor(digest("a"), "first");
   ancestors.waitFor(digest("a"), "second");
   ancestors.forget(digest("a"), "second");
-  expect(ancestors.settle(digest("a"), [5])).toEqual(["first"]);
-  expect(ancestors.settle(digest("a"), [5])).toEqual([]);
+  expect(ancestors.settle(digest("a"))).toEqual(["first"]);
+  expect(ancestors.settle(digest("a"))).toEqual([]);
   expect(ancestors.has(digest("a"))).toBe(true);
-  expect(ancestors.isHead(digest("a"), [4, 5])).toBe(true);
-  expect(ancestors.isHead(digest("b"), [5])).toBe(false);
+  ancestors.verified(digest("a"), [5]);
+  for (let count = 0; count < 2 * LIMITS.unlabelledChangesMax; count++) ancestors.settle(`${count}` as Digest);
+  expect([digest("a"), "0" as Digest].map((each) => ancestors.has(each))).toEqual([true, false]);
 });
 
 describe("the link to the masters", () => {
@@ -166,7 +167,15 @@ describe("execution servers", () => {
 });
 
 test("testers: t+1 home members in rotation, everybody in the suspect lane, one server in the basic profile", () => {
-  const domain = { epoch: 1, holder: "", members: ["m1", "m2", "m3"], faultsTolerated: 1, settled: true, since: 0 };
+  const domain = {
+    epoch: 1,
+    holder: "",
+    members: ["m1", "m2", "m3"],
+    faultsTolerated: 1,
+    settled: true,
+    chain: [],
+    since: 0,
+  };
   const basic = { acceptanceFaultsTolerated: 0, distrusted: new Set<string>() };
   const base = { domain, acceptanceTestServers: ["t1", "t2"], attempt: 1, requestId: id(4), ...basic };
   expect(chooseTesters({ ...base, profile: "optimized", everybody: false })).toHaveLength(2);

@@ -98,6 +98,7 @@ export function createTrafficRegulator(
         regulator.learning.wakeAt,
         regulator.attribution.dryRuns.wakeAt,
         regulator.lifecycle.maintenanceAt,
+        regulator.lifecycle.dispatches.wakeAt,
         regulator.lifecycle.deadlines.next ?? Number.POSITIVE_INFINITY,
         facts,
       );
@@ -284,6 +285,7 @@ function judgeAll(regulator: RegulatorState): void {
 
 /** Sends the messages batched during the step. */
 function flush(regulator: RegulatorState): void {
+  regulator.lifecycle.dispatches.flush(regulator);
   sendEpochChanges(regulator, chooseHolder);
   sendOutcomeQuestions(regulator);
   for (const [member, asks] of regulator.leases.asks) {

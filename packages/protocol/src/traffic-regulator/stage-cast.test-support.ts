@@ -3,8 +3,10 @@
  * records.
  */
 import {
+  type Answer,
   type AnyMessage,
-  type ChangeSummary,
+  encodeSummary,
+  type NotPassed,
   type Digest,
   type RegulatorConfigurationMessage,
   type RequestId,
@@ -14,7 +16,7 @@ import {
   type VersionReference,
   ZERO_DIGEST,
 } from "@redoubt/shared";
-import { digestChange, digestText, objectClusterOf } from "../digests.ts";
+import { digestReply, digestSummary, digestText, objectClusterOf } from "../digests.ts";
 import { nodeHasher as hasher } from "../testing/hasher.test-support.ts";
 import type { RegulatedApplication, RegulatorRecord } from "./types.ts";
 
@@ -25,10 +27,14 @@ export interface Dispatched {
   readonly attempt: number;
   readonly disposable: boolean;
   readonly run: string | undefined;
+  /** All entries of its batch, if it is not alone there. */
+  readonly batch?: readonly { readonly ticket: Ticket }[];
 }
 
 export interface AnswerOptions {
   readonly verdict?: Verdict;
+  /** The verdict on the whole batch. By default it follows from `verdict`. */
+  readonly notPassed?: NotPassed;
   readonly change?: string;
   readonly reply?: string;
   readonly follows?: readonly Digest[];
@@ -129,21 +135,53 @@ export const SIGN_OF_LIFE: AnyMessage = {
   detail: "",
 };
 
-/** The change that an attempt makes, by any name. */
-export const summaryOf = ({ ticket }: { readonly ticket: Ticket }, name = "change"): ChangeSummary => ({
-  ticket: ticket.body,
-  mastersEntry: ticket.mastersEntry,
-  replyDigest: digestText(hasher, "summary", name),
-  reads: [],
-  writes: [],
-  serial: 1,
-  links: ticket.body.clusters.map(({ cluster, epoch }) => ({
+export const REPLY = '{"body":{"done":true},"status":200}';
+
+type Batched = Pick<Dispatched, "ticket" | "batch">;
+
+/** The same attempts as entries of one batch. */
+export const inOneBatch = <const Entries extends readonly Dispatched[]>(entries: Entries): Entries =>
+  entries.map((entry) => ({ ...entry, batch: entries })) as unknown as Entries;
+
+/** The summary of the batch that an attempt is in. Another name gives another content. */
+export function summaryOf({ ticket, batch = [{ ticket }] }: Batched, name = "change"): Uint8Array {
+  const terms = ticket.body;
+  const links = terms.clusters.map(({ cluster, epoch }) => ({
     cluster,
     epoch,
     predecessorSerial: 0,
     follows: ZERO_DIGEST,
-  })),
-});
+  }));
+  const replyDigest = digestReply(hasher, REPLY);
+  const manifest = batch.map(({ ticket: { body } }) => ({
+    requestId: body.requestId,
+    attempt: body.attempt,
+    admittedAt: body.now,
+    replyDigest,
+    writes: [],
+  }));
+  return encodeSummary({ terms, serial: 1, links, manifest }, digestText(hasher, "content", name));
+}
 
-export const changeOf = (dispatched: { readonly ticket: Ticket }, name = "change"): Digest =>
-  digestChange(hasher, summaryOf(dispatched, name));
+export const changeOf = (dispatched: Batched, name = "change"): Digest =>
+  digestSummary(hasher, summaryOf(dispatched, name));
+
+/** What a member says about an attempt. */
+export function answerOf(dispatched: Dispatched, options: AnswerOptions = {}): Answer {
+  const { verdict, change = "change", reply = REPLY, follows = [], durable = true, reads } = options;
+  const index = dispatched.batch?.findIndex(({ ticket }) => ticket === dispatched.ticket) ?? 0;
+  return {
+    requestId: dispatched.requestId,
+    attempt: dispatched.attempt,
+    changeDigest: changeOf(dispatched, change),
+    replyDigest: digestReply(hasher, reply),
+    index,
+    notPassed: options.notPassed ?? (verdict && (verdict.kind === "pass" ? [] : [index])),
+    follows,
+    durable,
+    known: false,
+    ...(verdict ? { verdict } : {}),
+    ...(reads ? { reads } : {}),
+    reply,
+  };
+}

@@ -11,6 +11,7 @@ import {
   type RequestId,
   type ServerName,
   type SlotDecisions,
+  type Ticket,
   type Verdict,
 } from "@redoubt/shared";
 import type { Checkpoint } from "../core.ts";
@@ -20,6 +21,7 @@ import { compileExpression } from "./admission/rules/language.test-support.ts";
 import { createTrafficRegulator } from "./regulator.ts";
 import {
   type AnswerOptions,
+  answerOf,
   application,
   changeOf,
   configurationOf,
@@ -27,6 +29,7 @@ import {
   type Dispatched,
   MASTERS,
   MEMBERS,
+  REPLY,
   recordLine,
   SIGN_OF_LIFE,
   summaryOf,
@@ -46,7 +49,8 @@ export * from "./stage-processors.test-support.ts";
 
 const ALL = [{ from: 0, to: 1023 }];
 
-const REPLY = '{"body":{"done":true},"status":200}';
+/** How long a request waits behind the previous dispatch, while replies are prompt. */
+export const PACING_MS = 5;
 export const PASS: Verdict = { kind: "pass" };
 export const fails = (check = "conserves"): Verdict => ({ kind: "fail", check, detail: `${check} does not hold` });
 
@@ -191,26 +195,14 @@ export class Stage {
   ): Dispatched & { exchange: string } {
     const before = this.dispatches.length;
     const exchange = this.admit(client, input, options);
+    for (let round = 0; round < 20 && this.dispatches.length === before; round++) this.pass(PACING_MS);
     const dispatched = this.dispatches[before];
     if (!dispatched) throw new Error(`nothing was dispatched: ${JSON.stringify(this.responses.get(exchange))}`);
     return { ...dispatched, exchange };
   }
 
   answer(member: ServerName, dispatched: Dispatched, options: AnswerOptions = {}): void {
-    const { verdict, change = "change", reply, follows = [], durable = true, reads } = options;
-    this.message(member, {
-      kind: "answer",
-      requestId: dispatched.requestId,
-      attempt: dispatched.attempt,
-      changeDigest: changeOf(dispatched, change),
-      replyDigest: digestReply(hasher, reply ?? REPLY),
-      follows,
-      durable,
-      known: false,
-      ...(verdict ? { verdict } : {}),
-      ...(reads ? { reads } : {}),
-      reply: reply ?? REPLY,
-    });
+    this.message(member, { kind: "answer", answers: [answerOf(dispatched, options)] });
   }
 
   /** All members hold the change and the named testers give this verdict. */
@@ -256,8 +248,6 @@ export class Stage {
     const digests = [changeOf(dispatched, change)];
     this.message(member, {
       kind: "evidenceReport",
-      requestId: dispatched.requestId,
-      attempt: dispatched.attempt,
       changeDigest: changeOf(dispatched, change),
       summary: summaryOf(dispatched, change),
       evidence: { digests, signature: `key of ${dispatched.server} signed ${digestEvidence(hasher, digests)}` },
@@ -270,7 +260,8 @@ export class Stage {
       change: { digest: changeOf(dispatched, change), requestId: dispatched.requestId, attempt: dispatched.attempt },
       replyDigest: digestReply(hasher, REPLY),
       clusters: dispatched.ticket.body.clusters.map(({ cluster }) => cluster),
-      readOnly: dispatched.ticket.body.readOnly,
+      summary: summaryOf(dispatched, change),
+      readOnly: false,
       testers: [],
     };
   }
@@ -327,16 +318,11 @@ export class Stage {
     this.sent.push({ to, message });
     switch (message.kind) {
       case "dispatch":
-      case "shadowRun": {
-        const { body } = message.ticket;
-        const { requestId, attempt } = body;
-        const run = message.kind === "shadowRun" ? message.run : undefined;
-        const disposable = message.kind === "dispatch" && message.disposable;
-        const entry = { ticket: message.ticket, server: to, requestId, attempt, disposable, run };
-        (run === undefined ? this.dispatches : this.shadowRuns).push(entry);
-        this.#note(`${to}: ${message.kind} ${this.name(requestId)}/${attempt}${disposable ? " alone" : ""}`);
+        for (const { ticket, disposable } of message.orders) this.#dispatched(to, ticket, disposable, undefined);
         return;
-      }
+      case "shadowRun":
+        this.#dispatched(to, message.ticket, false, message.run);
+        return;
       case "requestEpoch": {
         const invalid = message.invalid.map((change) => this.name(change.requestId)).join();
         this.#note(`${to}: requestEpoch for ${message.holder}${invalid && ` without ${invalid}`}`);
@@ -362,6 +348,20 @@ export class Stage {
         return;
       default:
     }
+  }
+
+  #dispatched(server: ServerName, ticket: Ticket, disposable: boolean, run: string | undefined): void {
+    const { requestId, attempt } = ticket.body;
+    const kind = run === undefined ? "dispatch" : "shadowRun";
+    (run === undefined ? this.dispatches : this.shadowRuns).push({
+      ticket,
+      server,
+      requestId,
+      attempt,
+      disposable,
+      run,
+    });
+    this.#note(`${server}: ${kind} ${this.name(requestId)}/${attempt}${disposable ? " alone" : ""}`);
   }
 
   /** A new epoch for everything, settled. */

@@ -1,6 +1,6 @@
 import type { Decision } from "@redoubt/shared";
 import { describe, expect, test } from "vitest";
-import { changeOf, fails, MEMBERS, PASS, Stage, TESTERS } from "./stage.test-support.ts";
+import { changeOf, fails, MEMBERS, PASS, PACING_MS, Stage, TESTERS } from "./stage.test-support.ts";
 
 describe("the paper's scenarios, as transcripts", () => {
   test("all members healthy: the reply is logged in L2, then released without a decision of the masters", () => {
@@ -94,7 +94,7 @@ describe("the paper's scenarios, as transcripts", () => {
         address: "127.9.0.7",
         requestId: request.requestId,
         reason: "acceptance-test",
-        until: 1_700_000_001_000 + 7 * 24 * 3_600_000,
+        until: 1_700_000_000_000 + stage.now + 7 * 24 * 3_600_000,
       },
     ]);
     expect(stage.factsOf("quarantined")).toMatchObject([{ check: "conserves", clientId: "alice", host: "127.9.0.7" }]);
@@ -111,6 +111,7 @@ describe("the paper's scenarios, as transcripts", () => {
       else stage.shadowVerdicts(run, PASS);
     }
     stage.decide({ kind: "closed", requestId: poison.requestId, home: poison.ticket.body.home });
+    stage.pass(PACING_MS);
     for (const again of stage.dispatches.slice(3)) stage.answerAll(again);
     expect(stage.transcript).toMatchInlineSnapshot(`
       [
@@ -128,12 +129,12 @@ describe("the paper's scenarios, as transcripts", () => {
         "execution-server-3: shadowRun r3/2",
         "execution-server-2: shadowRun r1/3",
         "execution-server-2: dispatch r2/3",
-        "execution-server-2: dispatch r3/3",
         "state-master-1: close r1",
         "L1 + r1 crash: crash",
         "block alice 127.9.0.1",
         "signature learned",
         "-> x1: 403",
+        "execution-server-2: dispatch r3/3",
         "L3 -> L2 r2 200",
         "-> x2: 200",
         "L3 -> L2 r3 200",
@@ -248,12 +249,13 @@ describe("the paper's scenarios, as transcripts", () => {
       kind: "outcomes",
       outcomes: [{ requestId: dead.requestId, outcome: { kind: "unknown" } }],
     });
+    expect(stage.dispatches).toHaveLength(2);
+    stage.decide(stage.verified(survivor));
+    stage.answer("state-replica-1", survivor);
     const again = stage.dispatches.at(-1);
     if (!again) throw new Error("not dispatched again");
     expect(again).toMatchObject({ requestId: dead.requestId, attempt: 2 });
     stage.answerAll(again);
-    stage.decide(stage.verified(survivor));
-    stage.answer("state-replica-1", survivor);
     expect(stage.transcript).toMatchInlineSnapshot(`
       [
         "L3 + r1 of alice",
@@ -264,8 +266,8 @@ describe("the paper's scenarios, as transcripts", () => {
         "state-master-1: requestEpoch for execution-server-1",
         "== epoch for execution-server-1 settled",
         "execution-server-1: dispatch r2/2",
-        "L3 -> L2 r2 200",
         "L3 -> L2 r1 200",
+        "L3 -> L2 r2 200",
       ]
     `);
     expect(stage.status(stage.admit("alice", { object: "a" }, { key: "k1" }))).toBe(200);

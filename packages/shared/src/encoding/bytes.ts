@@ -275,3 +275,6 @@ export const utf8 = (text: string): Uint8Array => textEncoder.encode(text);
 
 /** Decodes UTF-8. Throws a TypeError on invalid input. */
 export const fromUtf8 = (bytes: Uint8Array): string => textDecoder.decode(bytes);
+
+/** A copy that keeps no frame alive, and that stays valid when the frame's buffer is reused. */
+export const copyOf = (bytes: Uint8Array): Uint8Array => new ByteWriter(bytes.length).raw(bytes).finish();

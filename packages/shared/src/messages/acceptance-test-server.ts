@@ -1,12 +1,12 @@
 /** What an acceptance test server of the basic configuration receives. */
-import type { ChangeRecord, ChangeSummary, LoggedAccess, StoredVersion } from "../change.ts";
+import type { ChangeRecord, LoggedAccess, StoredVersion } from "../change.ts";
 import type { Digest } from "../ids.ts";
 import type { ShadowResultMessage, StreamMessage } from "./state-replica.ts";
 
 /** Member → acceptance test server (basic): the C1 vote. */
 export type MemberAnswerMessage = {
   readonly kind: "memberAnswer";
-  readonly summary: ChangeSummary;
+  readonly summary: Uint8Array;
   readonly changeDigest: Digest;
   /** Objects fetched from this member under the ticket, if any. An access counts once t+1 members report it. */
   readonly accesses?: readonly LoggedAccess[];

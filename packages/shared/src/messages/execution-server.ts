@@ -1,14 +1,19 @@
 /** What an execution server receives. */
 import type { StoredVersion, Ticket, VersionReference } from "../change.ts";
-import type { Digest, Epoch, ObjectClusterNumber, RequestId } from "../ids.ts";
+import type { Digest, Epoch, RequestId } from "../ids.ts";
 
-/** Regulator → execution server. */
-export type DispatchMessage = {
-  readonly kind: "dispatch";
+/** One attempt of one request. */
+export type DispatchOrder = {
   readonly ticket: Ticket;
   readonly input: string;
   /** Run alone in a fresh worker (suspect lane). */
   readonly disposable: boolean;
+};
+
+/** Regulator → execution server: all tickets that were waiting. */
+export type DispatchMessage = {
+  readonly kind: "dispatch";
+  readonly orders: readonly DispatchOrder[];
 };
 
 /**
@@ -33,17 +38,14 @@ export type FetchedMessage = {
     readonly object: string;
     readonly version: StoredVersion | null;
   }[];
-  /** For each cluster of the ticket: the last journalled change and its epoch as this member holds it. */
-  readonly tips: readonly {
-    readonly cluster: ObjectClusterNumber;
-    readonly epoch: Epoch;
-    readonly follows: Digest;
-  }[];
+  /** The last journalled batch of the ticket's chain, as this member holds it. */
+  readonly tip: Digest;
 };
 export type AcknowledgedMessage = {
   readonly kind: "acknowledged";
   readonly digests: readonly Digest[];
 };
+/** Names a fetch's ticket, or the entry for which its whole batch was refused. */
 export type RefusedMessage = {
   readonly kind: "refused";
   readonly requestId: RequestId;

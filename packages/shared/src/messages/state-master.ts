@@ -1,5 +1,5 @@
 /** What a state master receives. */
-import type { ChangeSummary, Verdict } from "../change.ts";
+import type { NotPassed } from "../change.ts";
 import type { ChangeName, ClusterRange } from "../decisions.ts";
 import type { Digest, Epoch, ObjectClusterNumber, RequestId, ServerName, Slot } from "../ids.ts";
 import type { PaxosMessage } from "./paxos.ts";
@@ -9,9 +9,10 @@ export type ReportMessage = {
   readonly kind: "report";
   readonly changes: readonly {
     readonly digest: Digest;
-    readonly summary: ChangeSummary;
+    readonly summary: Uint8Array;
     readonly durable: boolean;
-    readonly verdict?: Verdict;
+    /** Undefined if the sender has not tested the batch. */
+    readonly notPassed: NotPassed | undefined;
   }[];
 };
 export interface PromisedPage {
@@ -25,8 +26,8 @@ export type PromisedMessage = {
   readonly kind: "promised";
   readonly epoch: Epoch;
   readonly clusters: readonly ClusterRange[];
-  /** The pending changes this member holds in those clusters, in the order it accepted them. */
-  readonly undecided: readonly ChangeSummary[];
+  /** The summaries of the pending batches that this member holds in those clusters, in the order it accepted them. */
+  readonly undecided: readonly Uint8Array[];
   /** Set if the list spans several messages. All pages of one listing make up the list. */
   readonly page?: PromisedPage;
   /** The last slot whose decisions it has applied. */
@@ -119,8 +120,6 @@ export type ClaimPrimaryMessage = {
   readonly kind: "claimPrimary";
   readonly component: "traffic-regulator" | "configuration-manager";
   readonly nonce: string;
-  /** Key of the masters' ticket entry in the regulator's new epoch, 64 hexadecimal digits; empty for the manager. */
-  readonly mastersKey: string;
   /** On failover, the epoch of the lease whose logs the claimant has. Only the newest lease can be taken over. */
   readonly replaces?: Epoch;
 };

@@ -1,5 +1,5 @@
 /** What a member of an object cluster (a state replica) receives. */
-import type { ChangeRecord, Ticket, VersionReference } from "../change.ts";
+import type { Batch, ChangeRecord, Ticket, VersionReference } from "../change.ts";
 import type { ClusterRange, SlotDecisions } from "../decisions.ts";
 import type { Digest, Epoch, ObjectClusterNumber, RequestId, ServerName, Slot } from "../ids.ts";
 
@@ -17,7 +17,7 @@ export type FetchMessage = {
 };
 export type ChangeMessage = {
   readonly kind: "change";
-  readonly record: ChangeRecord;
+  readonly batch: Batch;
 };
 /** Ed25519 over SHA-256 of the listed change digests: evidence for disputes (docs/PROTOCOL.md §3). */
 export type EvidenceMessage = {
@@ -47,6 +47,7 @@ export type AnswerAgainMessage = {
     readonly admittedAt?: number;
     readonly test: boolean;
     readonly reply: boolean;
+    /** The reply waits for the masters, so the batch is to be reported at once. */
     readonly escalate: boolean;
     /** The change's origin is not disputed, so the answer needs no signature. */
     readonly undisputed?: true;
@@ -108,12 +109,12 @@ export type DamageNotedMessage = {
 export type FetchChangesMessage = {
   readonly kind: "fetchChanges";
   readonly digests: readonly Digest[];
-  /** Request IDs of the same changes, in the same order. Verified changes are looked up by them. */
+  /** Request IDs from the same batches, in the same order. Verified changes are looked up by them. */
   readonly requestIds: readonly RequestId[];
 };
 export type ChangesMessage = {
   readonly kind: "changes";
-  readonly records: readonly ChangeRecord[];
+  readonly batches: readonly Batch[];
 };
 
 /** Acceptance test server → member (basic): the record and the stored versions it read. */

@@ -1,22 +1,31 @@
 /** What the traffic regulator receives. */
-import type { ChangeSummary, Profile, Verdict, VersionReference } from "../change.ts";
+import type { NotPassed, Profile, Verdict, VersionReference } from "../change.ts";
 import type { RequestOutcome } from "../decisions.ts";
-import type { Digest, Epoch, RequestId, ServerName } from "../ids.ts";
 import type { MisbehaviourAct } from "../events/misbehaviour.ts";
+import type { Digest, Epoch, RequestId, ServerName } from "../ids.ts";
 import type { DryRunResult } from "./dry-run.ts";
 import type { DefenceSwitches, SignatureQuestionMessage } from "./learning.ts";
 import type { ReviewDecision } from "./review.ts";
 import type { ActiveRule } from "./rules.ts";
 import type { StreamMessage } from "./state-replica.ts";
 
-/** Member → regulator: this change is durable here; with the verdict when this member tested it (docs/PROTOCOL.md §3). */
+/** Member → regulator. */
 export type AnswerMessage = {
   readonly kind: "answer";
+  readonly answers: readonly Answer[];
+};
+
+/** The batch with this request is durable here; with the verdict if this member tested it (docs/PROTOCOL.md §3). */
+export type Answer = {
   readonly requestId: RequestId;
   readonly attempt: number;
   readonly changeDigest: Digest;
   readonly replyDigest: Digest;
-  /** `follows` of the change's links, without {@link ZERO_DIGEST}: what release rule (c) asks about (docs/PROTOCOL.md §3). */
+  /** The request's position in its batch. */
+  readonly index: number;
+  /** Undefined if this member has not tested the batch. */
+  readonly notPassed: NotPassed | undefined;
+  /** `follows` of the batch's links, without {@link ZERO_DIGEST}: what release rule (c) asks about (docs/PROTOCOL.md §3). */
   readonly follows: readonly Digest[];
   /** False for read-only requests, which are only confirmed. */
   readonly durable: boolean;
@@ -70,14 +79,12 @@ export type RefusalReportMessage = {
 };
 /**
  * Member → regulator: a change this member holds or has refused, and its sender's signature over it. The summary proves
- * which ticket the digest belongs to; without it a faulty member could accuse a server with what it signed for another.
+ * which tickets the digest belongs to; without it a faulty member could accuse a server with what it signed for another.
  */
 export type EvidenceReportMessage = {
   readonly kind: "evidenceReport";
-  readonly requestId: RequestId;
-  readonly attempt: number;
   readonly changeDigest: Digest;
-  readonly summary: ChangeSummary;
+  readonly summary: Uint8Array;
   readonly evidence: {
     readonly digests: readonly Digest[];
     readonly signature: string;

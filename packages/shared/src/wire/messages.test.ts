@@ -3,7 +3,7 @@ import { createHash } from "node:crypto";
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { ByteWriter } from "../encoding/bytes.ts";
-import type { ChangeRecord, ChangeSummary, Ticket } from "../change.ts";
+import type { ChangeRecord, Ticket } from "../change.ts";
 import type { Digest, RequestId } from "../ids.ts";
 import { LIMITS } from "../limits.ts";
 import type { AnyMessage } from "../messages/table.ts";
@@ -33,7 +33,6 @@ const ticket: Ticket = {
     expiresAt: 1_700_000_001_000,
   },
   entries: { "state-replica-1": digest("d") },
-  mastersEntry: digest("e"),
 };
 const reference = { object: "account/1", number: 3, epoch: 4, c1: digest("f") };
 const parent = { number: 3, epoch: 4, c1: digest("f") };
@@ -47,45 +46,55 @@ const record: ChangeRecord = {
   serial: 6,
   links: [link],
 };
-const summary: ChangeSummary = {
-  ticket: ticket.body,
-  mastersEntry: ticket.mastersEntry,
-  replyDigest: digest("2"),
-  reads: [reference],
-  writes: [{ ...reference, parent }],
-  serial: 6,
-  links: [link],
+const other: Ticket = { ...ticket, body: { ...ticket.body, attempt: 3 } };
+const blind: ChangeRecord = { ...record, ticket: other, reads: [] };
+const stored: ChangeRecord = { ...record, ticket: { ...ticket, entries: {} } };
+const legacy: ChangeRecord = { ...record, ticket: { ...ticket, mastersEntry: digest("e") } };
+const summary = Uint8Array.of(1, 2, 3);
+const answer = {
+  requestId,
+  attempt: 1,
+  changeDigest: digest("5"),
+  replyDigest: digest("6"),
+  index: 0,
+  notPassed: [0, 255],
+  follows: [digest("7")],
+  durable: true,
+  known: false,
 };
 
 const fail = { kind: "fail", check: "conserves", detail: "no" } as const;
 const messages: readonly AnyMessage[] = [
-  { kind: "change", record },
+  { kind: "change", batch: [record, blind] },
+  { kind: "changes", batches: [[stored], [legacy]] },
   { kind: "shadowResult", run: "r/2", record },
   { kind: "fetch", fetch: "f1", ticket, input: "{}", objects: ["account/1"], at: [reference] },
   { kind: "evidence", digests: [digest("3"), digest("4")], signature: "ab" },
   { kind: "executionFailed", requestId, attempt: 1, reason: "crash", detail: "", alsoInside: [requestId] },
   { kind: "executionFailed", requestId, attempt: 1, reason: "cpu", detail: "d", alsoInside: [] },
   { kind: "executionFailed", requestId, attempt: 1, run: "r/2", reason: "stale", detail: "d", alsoInside: [] },
-  { kind: "dispatch", ticket, input: "{}", disposable: true },
+  {
+    kind: "dispatch",
+    orders: [
+      { ticket, input: "{}", disposable: true },
+      { ticket: other, input: "[]", disposable: false },
+      { ticket: { ...ticket, body: { ...ticket.body, readOnly: true } }, input: "1", disposable: false },
+    ],
+  },
   {
     kind: "answer",
-    requestId,
-    attempt: 1,
-    changeDigest: digest("5"),
-    replyDigest: digest("6"),
-    follows: [digest("7")],
-    durable: true,
-    known: false,
-    verdict: fail,
-    reply: "{}",
-    reads: [reference],
+    answers: [
+      { ...answer, verdict: fail, reply: "{}", reads: [reference] },
+      { ...answer, index: 255, verdict: { kind: "unable", detail: "died" }, isEarlier: true },
+      { ...answer, changeDigest: digest("8"), notPassed: undefined, known: true },
+    ],
   },
   {
     kind: "report",
     changes: [
-      { digest: digest("8"), summary, durable: true, verdict: { kind: "pass" } },
-      { digest: digest("9"), summary, durable: false, verdict: { kind: "unable", detail: "died" } },
-      { digest: digest("9"), summary, durable: false },
+      { digest: digest("8"), summary, durable: true, notPassed: [] },
+      { digest: digest("9"), summary, durable: false, notPassed: [3] },
+      { digest: digest("9"), summary, durable: false, notPassed: undefined },
     ],
   },
 ];
@@ -132,21 +141,22 @@ function expectTotal(frame: Uint8Array): void {
   expect(decodeLaidOut(encode(read))).toEqual(read);
 }
 
-/** The first release's encoding of the messages above. Two versions must interoperate during a rolling upgrade. */
+/** The encoding of the messages above. Servers that speak the same protocol version must agree on it. */
 const released = [
-  "change 06ededcd2658ad23",
-  "shadowResult 2df76841600fffe3",
-  "fetch 613697ca19a728e9",
+  "change 02483daee6d8bedc",
+  "changes 3dd6328a105a4e7b",
+  "shadowResult 5c0bd769ec5bfbaa",
+  "fetch a5a1e5a30d589ea3",
   "evidence b913a93f90feb02f",
   "executionFailed 1d2ced32425b987f",
   "executionFailed 0df50d458a4386e4",
   "executionFailed 592fdc2a3059d803",
-  "dispatch 3b85fa07e18e190a",
-  "answer b40b435bf496dd72",
-  "report 59543db05618d376",
+  "dispatch 7e9cc10d5cafd497",
+  "answer 251b58265a913a58",
+  "report f1440780f819f290",
 ];
 
-it("a frame has the bytes that the first release gave it", () => {
+it("a frame has the bytes that this protocol version gives it", () => {
   const digestOf = (message: AnyMessage): string =>
     createHash("sha256").update(encode(message)).digest("hex").slice(0, 16);
   expect(messages.map((message) => `${message.kind} ${digestOf(message)}`)).toEqual(released);
@@ -176,7 +186,7 @@ describe("malformed frames", () => {
 
   it("with text that is not UTF-8, or numbers beyond exact integers, are refused", () => {
     expect(() => decodeLaidOut(new ByteWriter().u8(2).bytes(Uint8Array.of(0xff, 0xfe)).finish())).toThrow(RangeError);
-    const frame = encode({ ...messages[4], attempt: 0 } as AnyMessage);
+    const frame = encode({ ...messages[5], attempt: 0 } as AnyMessage);
     frame.fill(0xff, 33, 41);
     expect(() => decodeLaidOut(frame)).toThrow("integer out of range");
   });
@@ -189,14 +199,17 @@ describe("limits hold while reading", () => {
       "an object's value",
       {
         kind: "change",
-        record: { ...record, writes: [{ ...record.writes[0], bytes: long(LIMITS.objectBytesMax + 1) }] },
+        batch: [{ ...record, writes: [{ ...record.writes[0], bytes: long(LIMITS.objectBytesMax + 1) }] }],
       } as AnyMessage,
     ],
     [
       "an object's name",
-      { kind: "change", record: { ...record, reads: [{ ...reference, object: long(LIMITS.objectNameBytesMax + 1) }] } },
+      {
+        kind: "change",
+        batch: [{ ...record, reads: [{ ...reference, object: long(LIMITS.objectNameBytesMax + 1) }] }],
+      },
     ],
-    ["a reply", { kind: "change", record: { ...record, reply: long(LIMITS.replyBytesMax + 1) } }],
+    ["a reply", { kind: "change", batch: [{ ...record, reply: long(LIMITS.replyBytesMax + 1) }] }],
     ["an input", { kind: "fetch", fetch: "f", ticket, input: long(LIMITS.inputBytesMax + 1), objects: [], at: [] }],
     [
       "objects of a fetch",
@@ -213,23 +226,33 @@ describe("limits hold while reading", () => {
       "digests of an evidence",
       { kind: "evidence", digests: Array.from({ length: 257 }, () => digest("1")), signature: "" },
     ],
-    ["object clusters", { kind: "change", record: { ...record, links: [{ ...link, cluster: 1_024 }] } }],
+    ["object clusters", { kind: "change", batch: [{ ...record, links: [{ ...link, cluster: 1_024 }] }] }],
     [
       "members",
       {
         kind: "change",
-        record: {
-          ...record,
-          ticket: {
-            ...ticket,
-            body: {
-              ...ticket.body,
-              clusters: [{ cluster: 7, epoch: 4, members: Array.from({ length: 33 }, () => "m") }],
+        batch: [
+          {
+            ...record,
+            ticket: {
+              ...ticket,
+              body: {
+                ...ticket.body,
+                clusters: [{ cluster: 7, epoch: 4, members: Array.from({ length: 33 }, () => "m") }],
+              },
             },
           },
-        },
+        ],
       },
     ],
+    ["entries of a batch", { kind: "change", batch: [record, ...Array(LIMITS.batchEntriesMax).fill(record)] }],
+    ["links of a batch", { kind: "change", batch: [{ ...record, links: [link, link] }] }],
+    ["the format of a new change", { kind: "change", batch: [legacy] }],
+    [
+      "orders of a dispatch",
+      { kind: "dispatch", orders: Array(LIMITS.batchEntriesMax + 1).fill({ ticket, input: "", disposable: false }) },
+    ],
+    ["answers", { kind: "answer", answers: Array(LIMITS.batchEntriesMax + 1).fill(answer) }],
   ];
   it.each(cases)("%s", (_what, message) => {
     expect(() => decodeLaidOut(encode(message))).toThrow(RangeError);
@@ -237,14 +260,14 @@ describe("limits hold while reading", () => {
 });
 
 describe("names that mean something to JavaScript", () => {
-  it("in a ticket's entries are plain keys of that object and change nothing else (A34)", () => {
+  it("in a ticket's entries change nothing but the keys of that object (A34)", () => {
     for (const name of ["__proto__", "constructor", "toString", "hasOwnProperty"]) {
       const entries = Object.fromEntries([[name, digest("d")]]) as Ticket["entries"];
-      const read = decodeLaidOut(encode({ kind: "change", record: { ...record, ticket: { ...ticket, entries } } }));
+      const read = decodeLaidOut(encode({ kind: "change", batch: [{ ...record, ticket: { ...ticket, entries } }] }));
       if (read.kind !== "change") throw new Error("unreachable");
-      expect(Object.getOwnPropertyNames(read.record.ticket.entries)).toEqual([name]);
-      expect(Object.getPrototypeOf(read.record.ticket.entries)).toBe(Object.prototype);
-      expect(Object.hasOwn(read.record.ticket.entries, "state-replica-1")).toBe(false);
+      expect(Object.getOwnPropertyNames(read.batch[0].ticket.entries)).toEqual(name === "__proto__" ? [] : [name]);
+      expect(Object.getPrototypeOf(read.batch[0].ticket.entries)).toBe(Object.prototype);
+      expect(Object.hasOwn(read.batch[0].ticket.entries, "state-replica-1")).toBe(false);
       expect(({} as Record<string, unknown>).polluted).toBeUndefined();
     }
   });

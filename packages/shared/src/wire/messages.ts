@@ -1,39 +1,46 @@
 /**
- * Frames on the request path: one tag byte, then the message's fields in the layout of `records.ts`. Every message that
+ * Frames on the request path: one tag byte, then the message's fields in the layouts of this folder. Every message that
  * an execution server may send has a layout here, so its bytes never reach a general-purpose codec. Other messages,
  * from trusted senders, use the driver's general codec (tag 0).
  */
-import { ByteReader, ByteWriter } from "../encoding/bytes.ts";
-import type { Verdict } from "../change.ts";
+import { type Batch, type ChangeRecord, haveSameTerms, type NotPassed, type Terms, type Verdict } from "../change.ts";
+import { ByteReader, ByteWriter, copyOf } from "../encoding/bytes.ts";
+import type { ServerName } from "../ids.ts";
 import { LIMITS } from "../limits.ts";
-import type { DispatchMessage } from "../messages/execution-server.ts";
+import type { DispatchMessage, DispatchOrder } from "../messages/execution-server.ts";
 import type { ReportMessage } from "../messages/state-master.ts";
-import type { ChangeMessage, EvidenceMessage, FetchMessage, ShadowResultMessage } from "../messages/state-replica.ts";
+import type {
+  ChangeMessage,
+  ChangesMessage,
+  EvidenceMessage,
+  FetchMessage,
+  ShadowResultMessage,
+} from "../messages/state-replica.ts";
 import type { AnyMessage } from "../messages/table.ts";
-import type { AnswerMessage, ExecutionFailedMessage } from "../messages/traffic-regulator.ts";
+import type { Answer, AnswerMessage, ExecutionFailedMessage } from "../messages/traffic-regulator.ts";
 import type { Draft } from "../result.ts";
+import { readSentBatch, readStoredBatch, writeSentBatch, writeStoredBatch } from "./batches.ts";
+import { readDigest, readFlag, readReference, readRequestId, readText, writeReference } from "./fields.ts";
 import {
-  readDigest,
-  readRecord,
-  readReference,
-  readRequestId,
-  readSummary,
-  readText,
+  readEntries,
+  readRequest,
+  readTerms,
   readTicket,
-  writeRecord,
-  writeReference,
-  writeSummary,
+  writeEntries,
+  writeRequest,
+  writeTerms,
   writeTicket,
-} from "./records.ts";
+} from "./tickets.ts";
 
 interface Layout<Message extends AnyMessage> {
   readonly tag: number;
-  readonly write: (writer: ByteWriter, message: Message) => void;
+  readonly write: (writer: ByteWriter, message: Message, receiver: ServerName | undefined) => void;
   readonly read: (reader: ByteReader) => Message;
 }
 
 const FAILURES = ["crash", "timeout", "oversize", "thrown", "refused", "stale", "cpu"] as const;
 const DETAIL_MAX = 4096;
+const PASS: Verdict = { kind: "pass" };
 
 function writeOptional<Value>(writer: ByteWriter, value: Value | undefined, write: (value: Value) => void): void {
   writer.u8(value === undefined ? 0 : 1);
@@ -51,7 +58,7 @@ function writeVerdict(writer: ByteWriter, verdict: Verdict): void {
 
 function readVerdict(reader: ByteReader): Verdict {
   const kind = reader.u8();
-  if (kind === 0) return { kind: "pass" };
+  if (kind === 0) return PASS;
   if (kind === 1) return { kind: "fail", check: readText(reader, 256), detail: readText(reader, DETAIL_MAX) };
   if (kind === 2) return { kind: "unable", detail: readText(reader, DETAIL_MAX) };
   throw new RangeError(`verdict kind ${kind}`);
@@ -59,14 +66,28 @@ function readVerdict(reader: ByteReader): Verdict {
 
 const change: Layout<ChangeMessage> = {
   tag: 1,
-  write: (writer, { record }) => writeRecord(writer, record),
-  read: (reader) => ({ kind: "change", record: readRecord(reader) }),
+  write: (writer, { batch }, receiver) => writeSentBatch(writer, batch, receiver),
+  read: (reader) => ({ kind: "change", batch: readSentBatch(reader) }),
 };
 
 const shadowResult: Layout<ShadowResultMessage> = {
   tag: 2,
-  write: (writer, { run, record }) => writeRecord(writer.text(run), record),
-  read: (reader) => ({ kind: "shadowResult", run: readText(reader, 256), record: readRecord(reader) }),
+  write: (writer, { run, record }, receiver) => writeSentBatch(writer.text(run), [record], receiver),
+  read: (reader) => ({ kind: "shadowResult", run: readText(reader, 256), record: onlyEntry(readSentBatch(reader)) }),
+};
+
+function onlyEntry(batch: Batch): ChangeRecord {
+  if (batch.length > 1) throw new RangeError(`a batch of ${batch.length} entries, one expected`);
+  return batch[0];
+}
+
+/** More than a member sends at once. */
+const FETCHED_BATCHES_MAX = 256;
+
+const changes: Layout<ChangesMessage> = {
+  tag: 9,
+  write: (writer, { batches }) => void writer.list(batches, (batch) => writeStoredBatch(writer, batch)),
+  read: (reader) => ({ kind: "changes", batches: reader.list(() => readStoredBatch(reader), FETCHED_BATCHES_MAX) }),
 };
 
 const fetch: Layout<FetchMessage> = {
@@ -126,75 +147,138 @@ const executionFailed: Layout<ExecutionFailedMessage> = {
   },
 };
 
+/** Terms are written only where they differ from those of the ticket before. */
 const dispatch: Layout<DispatchMessage> = {
   tag: 6,
-  write: (writer, message) => {
-    writeTicket(writer, message.ticket);
-    writer.text(message.input).u8(message.disposable ? 1 : 0);
+  write: (writer, { orders }) => {
+    let terms: Terms | undefined;
+    writer.list(orders, ({ ticket, input, disposable }) => {
+      if (terms && haveSameTerms(terms, ticket.body)) writer.u8(0);
+      else writeTerms(writer.u8(1), ticket.body);
+      terms = ticket.body;
+      writeEntries(writeRequest(writer, ticket.body), ticket);
+      writer.text(input).u8(disposable ? 1 : 0);
+    });
   },
-  read: (reader) => ({
-    kind: "dispatch",
-    ticket: readTicket(reader),
-    input: readText(reader, LIMITS.inputBytesMax),
-    disposable: reader.u8() === 1,
-  }),
+  read: (reader) => {
+    let terms: Terms | undefined;
+    const readOrder = (): DispatchOrder => {
+      if (readFlag(reader)) terms = readTerms(reader);
+      if (!terms) throw new RangeError("a ticket without terms");
+      const ticket = { body: readRequest(reader, terms), entries: readEntries(reader) };
+      return { ticket, input: readText(reader, LIMITS.inputBytesMax), disposable: readFlag(reader) };
+    };
+    return { kind: "dispatch", orders: reader.list(readOrder, LIMITS.batchEntriesMax) };
+  },
 };
+
+const writeNotPassed = (writer: ByteWriter, notPassed: NotPassed | undefined): void =>
+  writeOptional(writer, notPassed, (indexes) => writer.list(indexes, (index) => writer.u8(index)));
+
+const readNotPassed = (reader: ByteReader): NotPassed | undefined =>
+  readOptional(reader, () => reader.list(() => reader.u8(), LIMITS.batchEntriesMax));
+
+type AboutBatch = Pick<Answer, "changeDigest" | "follows" | "durable" | "notPassed">;
+
+const isAboutSameBatch = (one: AboutBatch, other: AboutBatch): boolean =>
+  one.changeDigest === other.changeDigest &&
+  one.follows === other.follows &&
+  one.durable === other.durable &&
+  one.notPassed === other.notPassed;
 
 /** Wire value that takes the place of `known` to encode `isEarlier`. */
 const EARLIER = 2;
 
+function writeAnswer(writer: ByteWriter, each: Answer, before: Answer | undefined): void {
+  if (before && isAboutSameBatch(before, each)) writer.u8(0);
+  else {
+    writer
+      .u8(1)
+      .digest(each.changeDigest)
+      .list(each.follows, (digest) => writer.digest(digest));
+    writeNotPassed(writer.u8(each.durable ? 1 : 0), each.notPassed);
+  }
+  writer.digest(each.requestId).integer(each.attempt).digest(each.replyDigest).u8(each.index);
+  writer.u8(each.isEarlier ? EARLIER : each.known ? 1 : 0);
+  writeOptional(writer, each.verdict, (verdict) => writeVerdict(writer, verdict));
+  writeOptional(writer, each.reply, (reply) => writer.text(reply));
+  writeOptional(writer, each.reads, (reads) => writer.list(reads, (read) => writeReference(writer, read)));
+}
+
+const readAboutBatch = (reader: ByteReader): AboutBatch => ({
+  changeDigest: readDigest(reader),
+  follows: reader.list(() => readDigest(reader), LIMITS.objectsPerRequestMax),
+  durable: readFlag(reader),
+  notPassed: readNotPassed(reader),
+});
+
+function readAnswer(reader: ByteReader, before: Answer | undefined): Answer {
+  const batch = readFlag(reader) ? readAboutBatch(reader) : before;
+  if (!batch) throw new RangeError("an answer about no batch");
+  const each: Draft<Answer> = {
+    requestId: readRequestId(reader),
+    attempt: reader.integer(),
+    changeDigest: batch.changeDigest,
+    replyDigest: readDigest(reader),
+    index: reader.u8(),
+    follows: batch.follows,
+    durable: batch.durable,
+    notPassed: batch.notPassed,
+    known: false,
+  };
+  const about = reader.u8();
+  each.known = about === 1;
+  if (about === EARLIER) each.isEarlier = true;
+  if (reader.u8() === 1) each.verdict = readVerdict(reader);
+  if (reader.u8() === 1) each.reply = readText(reader, LIMITS.replyBytesMax);
+  if (reader.u8() === 1) each.reads = reader.list(() => readReference(reader), LIMITS.versionsPerChangeMax);
+  return each;
+}
+
 const answer: Layout<AnswerMessage> = {
   tag: 7,
-  write: (writer, message) => {
-    writer.digest(message.requestId).integer(message.attempt).digest(message.changeDigest).digest(message.replyDigest);
-    writer.list(message.follows, (digest) => writer.digest(digest));
-    writer.u8(message.durable ? 1 : 0).u8(message.isEarlier ? EARLIER : message.known ? 1 : 0);
-    writeOptional(writer, message.verdict, (verdict) => writeVerdict(writer, verdict));
-    writeOptional(writer, message.reply, (reply) => writer.text(reply));
-    writeOptional(writer, message.reads, (reads) => writer.list(reads, (read) => writeReference(writer, read)));
+  write: (writer, { answers }) => {
+    writer.u32(answers.length);
+    for (const [index, each] of answers.entries()) writeAnswer(writer, each, answers[index - 1]);
   },
   read: (reader) => {
-    const message: Draft<AnswerMessage> = {
-      kind: "answer",
-      requestId: readRequestId(reader),
-      attempt: reader.integer(),
-      changeDigest: readDigest(reader),
-      replyDigest: readDigest(reader),
-      follows: reader.list(() => readDigest(reader), LIMITS.objectsPerRequestMax),
-      durable: reader.u8() === 1,
-      known: false,
+    let before: Answer | undefined;
+    const readNext = (): Answer => {
+      before = readAnswer(reader, before);
+      return before;
     };
-    const about = reader.u8();
-    message.known = about === 1;
-    if (about === EARLIER) message.isEarlier = true;
-    if (reader.u8() === 1) message.verdict = readVerdict(reader);
-    if (reader.u8() === 1) message.reply = readText(reader, LIMITS.replyBytesMax);
-    if (reader.u8() === 1) message.reads = reader.list(() => readReference(reader), LIMITS.versionsPerChangeMax);
-    return message;
+    return { kind: "answer", answers: reader.list(readNext, LIMITS.batchEntriesMax) };
   },
 };
 
 const report: Layout<ReportMessage> = {
   tag: 8,
   write: (writer, message) => {
-    writer.list(message.changes, (entry) => {
-      writeSummary(writer.digest(entry.digest).u8(entry.durable ? 1 : 0), entry.summary);
-      writeOptional(writer, entry.verdict, (verdict) => writeVerdict(writer, verdict));
+    writer.list(message.changes, ({ digest, durable, summary, notPassed }) => {
+      writeNotPassed(
+        writer
+          .digest(digest)
+          .u8(durable ? 1 : 0)
+          .bytes(summary),
+        notPassed,
+      );
     });
   },
   read: (reader) => ({
     kind: "report",
-    changes: reader.list(() => {
-      const digest = readDigest(reader);
-      const durable = reader.u8() === 1;
-      const summary = readSummary(reader);
-      const verdict = readOptional(reader, () => readVerdict(reader));
-      return verdict ? { digest, summary, durable, verdict } : { digest, summary, durable };
-    }, LIMITS.unlabelledChangesMax),
+    changes: reader.list(
+      () => ({
+        digest: readDigest(reader),
+        durable: readFlag(reader),
+        summary: copyOf(reader.bytes()),
+        notPassed: readNotPassed(reader),
+      }),
+      LIMITS.unlabelledChangesMax,
+    ),
   }),
 };
 
-const LAYOUTS = { change, shadowResult, fetch, evidence, executionFailed, dispatch, answer, report } as const;
+const LAYOUTS = { change, changes, shadowResult, fetch, evidence, executionFailed, dispatch, answer, report } as const;
 
 /** Tag of frames in the driver's general codec. */
 export const GENERAL_TAG = 0;
@@ -204,11 +288,11 @@ const byTag = new Map<number, Layout<never>>(Object.values(LAYOUTS).map((layout)
 export const hasLayout = (kind: string): kind is keyof typeof LAYOUTS => Object.hasOwn(LAYOUTS, kind);
 
 /** Frame of a message with a layout; undefined for one that needs the general codec. */
-export function encodeLaidOut(message: AnyMessage): Uint8Array | undefined {
+export function encodeLaidOut(message: AnyMessage, receiver?: ServerName): Uint8Array | undefined {
   if (!hasLayout(message.kind)) return undefined;
   const layout = LAYOUTS[message.kind] as Layout<AnyMessage>;
   const writer = new ByteWriter(512).u8(layout.tag);
-  layout.write(writer, message);
+  layout.write(writer, message, receiver);
   return writer.finish();
 }
 

@@ -74,7 +74,7 @@ const ticketBody = {
   expiresAt: finite,
 };
 const entries: Shape = (value) => isObject(value) && Object.values(value).every(digest);
-const ticket = { body: object(ticketBody), entries, mastersEntry: digest };
+const ticket = { body: object(ticketBody), entries, mastersEntry: optional(digest) };
 const references = listOf(object(reference));
 const links = listOf(object(link));
 const changeRecord = object({
@@ -86,15 +86,7 @@ const changeRecord = object({
   serial: integer,
   links,
 });
-const summary = object({
-  ticket: object(ticketBody),
-  mastersEntry: digest,
-  replyDigest: digest,
-  reads: references,
-  writes: listOf(object({ ...reference, parent: object(parent) })),
-  serial: integer,
-  links,
-});
+const summary: Shape = (value) => value instanceof Uint8Array;
 const storedVersion = object({ ...write, requestId: digest, c1: digest });
 const ranges = listOf(object({ from: cluster, to: cluster }));
 const detail = text(DETAIL_MAX);
@@ -149,7 +141,7 @@ const SHAPES: Readonly<Record<string, Shape>> = {
   fetched: object({
     fetch: name,
     objects: listOf(object({ object: objectName, version: orNull(storedVersion) })),
-    tips: listOf(object({ cluster, epoch: integer, follows: digest })),
+    tip: digest,
   }),
   acknowledged: object({ digests }),
   refused: object({ requestId: digest, attempt: integer, reason: name }),
@@ -169,8 +161,6 @@ const SHAPES: Readonly<Record<string, Shape>> = {
     earlier: optional(object({ attempt: integer, changeDigest: digest, replyDigest: digest, admittedAt: integer })),
   }),
   evidenceReport: object({
-    requestId: digest,
-    attempt: integer,
     changeDigest: digest,
     summary,
     evidence: object({ digests, signature: name }),
@@ -222,7 +212,7 @@ const SHAPES: Readonly<Record<string, Shape>> = {
   damage: object({ events: listOf(damage) }),
   // To state replicas.
   fetchChanges: object({ digests, requestIds: digests }),
-  changes: object({ records: listOf(changeRecord) }),
+
   fetchRecord: object({ digest, versions: optional(references) }),
   // To the configuration manager.
   objectDescription: object({ query: name, object: objectName, versions: listOf(description) }),

@@ -24,6 +24,7 @@ export const checkBoard: Checker = (observation) => {
     const { posts, flaw } = apply(states.at(-1) ?? [], operation, record);
     if (flaw)
       violations.push({ invariant: "I2", detail: `${operation.operation} ${requestId} was accepted with ${flaw}` });
+    if (operation.operation === "read") continue;
     states.push(posts);
     writers.push(operation);
   }
@@ -54,8 +55,8 @@ interface Expected {
   /** Of posts and credentials. */
   readonly writes: Readonly<Record<string, unknown>>;
   readonly effects?: readonly unknown[];
-  /** The member that it may read. */
-  readonly member?: string;
+  /** The members that it may read. */
+  readonly members?: readonly string[];
 }
 
 function expectedOf(
@@ -64,6 +65,13 @@ function expectedOf(
   made: Post | undefined,
 ): Expected {
   const { rank, password, code = made?.code } = input as BoardInput;
+  if (operation === "read") {
+    const { author, offset = 0 } = input as BoardInput;
+    const members = sorted(posts, author)
+      .slice(offset, offset + PAGE)
+      .map((post) => `member/${post.author}`);
+    return { status: 200, body: JSON.parse(pageOf(posts, input)), writes: {}, members };
+  }
   if (operation === "password")
     return { status: 200, body: {}, writes: { [`$credential/${client}`]: { verifier: password } } };
   if (operation === "prune") {
@@ -71,7 +79,7 @@ function expectedOf(
     return { status: 200, body: own.length, writes: Object.fromEntries(own.map(({ id }) => [`post/${id}`, null])) };
   }
   const holder = posts.find((post) => post.code === code);
-  if (holder) return { status: 422, writes: {}, member: `member/${holder.author}` };
+  if (holder) return { status: 422, writes: {}, members: [`member/${holder.author}`] };
   const id = made?.id;
   const effects = operation === "post" ? [{ payload: { id } }] : [];
   return { status: 200, body: { id, code }, writes: { [`post/${id}`]: { id, code, rank, author: client } }, effects };
@@ -99,7 +107,7 @@ function apply(
       expected.effects ?? [],
     ),
     "a read outside its scope": record.reads.some(
-      ({ object }) => object.startsWith("member/") && object !== expected.member,
+      ({ object }) => object.startsWith("member/") && !expected.members?.includes(object),
     ),
   };
   return { posts, flaw: Object.entries(flaws).find(([, isFound]) => isFound)?.[0] };

@@ -1,12 +1,13 @@
 /** A valid history from a real fault-free run, and corrupted copies of it. */
 
-import type { Decision, Digest } from "@redoubt/shared";
+import { type Decision, type Digest, verifiedRequests } from "@redoubt/shared";
 import { nodeHasher } from "../hasher.test-support.ts";
 import type { ClientOperation, Observation, StoredChange } from "../observation/observation.ts";
 import { planWorld } from "../scenario.ts";
 import { World } from "../world.ts";
+import { crowd } from "../worlds/batches/crowds.ts";
 
-type Mutable<Value> = Value extends string | number | boolean
+type Mutable<Value> = Value extends string | number | boolean | Uint8Array
   ? Value
   : Value extends ReadonlyMap<infer Key, infer Inner>
     ? Map<Key, Mutable<Inner>>
@@ -38,7 +39,7 @@ function runHealthy(): Observation {
   const world = new World({
     ...plan,
     shape: { ...plan.shape, profile: "optimized", faultsTolerated: 1, replicas: 3, masters: 3, executionServers: 2 },
-    clients: ["honest-1", "honest-2", "honest-3"].map((name) => ({ name, operations: 12, attacks: [] })),
+    clients: crowd(6, 6, 40),
     faults: undefined,
     behavioursOf: () => [],
     faultyReplicas: new Set(),
@@ -66,15 +67,17 @@ export function tampered(tamper: (draft: Draft) => void, faulty: readonly string
   return { ...(draft as unknown as Observation), faultyReplicas: new Set(faulty), digestReply, hasher };
 }
 
-/** Modifies every matching verified decision, except reads, on all masters. */
+/** Modifies every verified decision on all masters. */
 export function eachVerified(draft: Draft, change: (decision: Verified, all: Mutable<Decision>[]) => void): void {
   for (const stream of draft.decisions.values()) {
     for (const slot of stream) {
-      for (const decision of [...slot.decisions])
-        if (decision.kind === "verified" && !decision.readOnly) change(decision, slot.decisions);
+      for (const decision of [...slot.decisions]) if (decision.kind === "verified") change(decision, slot.decisions);
     }
   }
 }
+
+export const verifies = (decision: Verified, requestId: string | undefined): boolean =>
+  verifiedRequests(decision).some(({ change }) => change.requestId === requestId);
 
 /** The answered operation of that kind that came last. */
 export function lastOf(draft: Draft, operation: string): Mutable<ClientOperation> {

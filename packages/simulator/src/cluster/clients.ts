@@ -13,8 +13,14 @@ export interface ClientPlan {
   readonly operations: number;
   /** The maximum delay between a response and the next request. */
   readonly thinkMs?: number;
+  /** It sends new requests only at multiples of this time, together with the other clients that do. */
+  readonly beatMs?: number;
+  /** It sends nothing before this time. */
+  readonly startMs?: number;
   /** Mixed in among the honest operations, by a client whose name does not start with "honest". */
   readonly attacks: readonly BankOperation[];
+  /** Its script contains attacks, so it is no bystander. */
+  readonly hasHostileScript?: boolean;
   /** Its first requests, exactly as given; they count towards `operations`. */
   readonly script?: readonly {
     readonly operation: string;
@@ -38,6 +44,7 @@ export interface ClientSurroundings {
 }
 
 const TIMEOUT_MS = 1_500;
+const START_SPREAD_MS = 50;
 
 export class SimulatedClient {
   readonly name: string;
@@ -68,11 +75,27 @@ export class SimulatedClient {
     return this.#current === undefined && this.#remaining === 0;
   }
 
-  next(): void {
+  get isAttacker(): boolean {
+    return this.#plan.attacks.length > 0 || this.#plan.hasHostileScript === true;
+  }
+
+  start(): void {
+    const { startMs } = this.#plan;
+    this.#nextAfter(startMs ?? this.#random.between(1, START_SPREAD_MS));
+  }
+
+  #nextAfter(delayMs: number): void {
+    const { beatMs } = this.#plan;
+    const now = this.#surroundings.now();
+    const waitMs = beatMs ? Math.ceil((now + delayMs) / beatMs) * beatMs - now : delayMs;
+    this.#surroundings.later(waitMs, () => this.#next());
+  }
+
+  #next(): void {
     if (this.#remaining === 0) return;
     const waitMs = (this.#plan.script?.[this.history.length]?.notBeforeMs ?? 0) - this.#surroundings.now();
     if (waitMs > 0) {
-      this.#surroundings.later(waitMs + 1, () => this.next());
+      this.#surroundings.later(waitMs + 1, () => this.#next());
       return;
     }
     this.#remaining -= 1;
@@ -123,7 +146,7 @@ export class SimulatedClient {
     current.status = response.status;
     current.replyText = response.replyText;
     this.#current = undefined;
-    this.#surroundings.later(this.#random.between(0, this.#plan.thinkMs ?? 8), () => this.next());
+    this.#nextAfter(this.#random.between(0, this.#plan.thinkMs ?? 8));
   }
 
   #send(): void {

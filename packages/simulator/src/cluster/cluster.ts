@@ -10,7 +10,7 @@ import {
   createStateMaster,
   createStateReplica,
   createTrafficRegulator,
-  digestChange,
+  type DigestedSummary,
   digestInput,
   digestReply,
   digestText,
@@ -22,7 +22,7 @@ import {
   summarize,
 } from "@redoubt/protocol";
 import {
-  type ChangeRecord,
+  type Batch,
   type Component,
   type Digest,
   FIRST_IDENTITY,
@@ -215,13 +215,7 @@ export function buildCluster(
       clients: clients.map((name) => ({ id: name, name, keyHash: credentialOf(name), roles: ["client"] })),
     },
     toolsOf: (process) => ({ hasher, sign: (digest) => signatureOf(process, digest) }),
-    changesOn: (disk) =>
-      disk.flatMap((entry) => {
-        const { kind, record } = entry as { kind: string; record: ChangeRecord };
-        if (kind !== "accepted" && kind !== "fetched") return [];
-        const summary = summarize(hasher, record);
-        return [{ how: kind, digest: digestChange(hasher, summary), replyDigest: summary.replyDigest, record }];
-      }),
+    changesOn: changeReader(hasher),
     journalLost,
     requestIdOf: (client, key, operation, inputText) =>
       computeRequestId(hasher, client, key, operation, digestInput(hasher, inputText)),
@@ -232,6 +226,25 @@ export function buildCluster(
       return { kind: "admit", exchange, ...sender, address, operation, key, inputText };
     },
   };
+}
+
+/** Lists the entries of the batches among journal records. A batch on several disks is hashed once. */
+function changeReader(hasher: Hasher): SimulatedCluster["changesOn"] {
+  const summaries = new WeakMap<Batch, DigestedSummary>();
+  return (disk) =>
+    disk.flatMap((durable) => {
+      const { kind, batch } = durable as { kind: string; batch: Batch };
+      if (kind !== "accepted" && kind !== "fetched") return [];
+      const summary = summaries.get(batch) ?? summarize(hasher, batch);
+      summaries.set(batch, summary);
+      const { digest, manifest } = summary;
+      return manifest.map(({ replyDigest }, index) => ({
+        how: kind,
+        digest,
+        replyDigest,
+        record: batch[index] ?? batch[0],
+      }));
+    });
 }
 
 /** `journal` is unique per process, so that no two empty disks get the same name. */

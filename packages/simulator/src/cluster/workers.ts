@@ -62,8 +62,9 @@ function executeBank(effect: ExecuteEffect): ExecutionOutcome {
   };
 }
 
-/** The acceptance worker's verdict. */
-export function runTest(effect: AcceptanceTestEffect): Verdict {
+/** The acceptance worker's verdict. `objects`: this tester alone sees a leak. */
+export function runTest(effect: AcceptanceTestEffect, objects = false): Verdict {
+  if (objects) return { kind: "fail", check: "leak", detail: "the reply contains a confidential text" };
   if (effect.applicationVersion === BOARD_VERSION) return testBoard(effect);
   const denied = effect.accesses.find(({ granted }) => !granted);
   if (denied) return { kind: "fail", check: "access-log", detail: `asked for ${denied.object}` };

@@ -3,7 +3,16 @@
  * the bytes on the replicas' disks. Checkers read this and never the memory of a core.
  */
 import type { Hasher, VersionRow } from "@redoubt/protocol";
-import type { ChangeRecord, Digest, RegulatorFact, RequestId, ServerName, SlotDecisions } from "@redoubt/shared";
+import {
+  type ChangeRecord,
+  type Digest,
+  type Epoch,
+  type RegulatorFact,
+  type RequestId,
+  type ServerName,
+  type SlotDecisions,
+  verifiedRequests,
+} from "@redoubt/shared";
 import type { BankInput } from "../bank.ts";
 import type { LearningRecord } from "./learning-watch.ts";
 
@@ -27,9 +36,11 @@ export interface ClientOperation {
   sent: number;
 }
 
+/** One entry of a batch on a disk. */
 export interface StoredChange {
   /** From the execution server that made it, or from another replica. */
   readonly how: "accepted" | "fetched";
+  /** Of its batch. */
   readonly digest: Digest;
   readonly replyDigest: Digest;
   readonly record: ChangeRecord;
@@ -39,10 +50,15 @@ export interface StoredChange {
 export interface Release {
   readonly requestId: RequestId;
   readonly at: number;
-  /** Changes with this reply that were on some replica's disk. */
+  /** The batches with this reply that were on some replica's disk, or that were sent as read batches. */
   readonly changes: readonly {
     readonly digest: Digest;
+    readonly epoch: Epoch;
+    readonly members: readonly ServerName[];
+    /** The replicas that stored it, or confirmed it if it is a read batch. */
     readonly holders: ReadonlySet<ServerName>;
+    /** No master had verified some survivor of the settlement that began its epoch. */
+    readonly precedesSurvivors: boolean;
     /** Some master had applied the decision. */
     readonly verified: boolean;
     /** Its direct and indirect ancestors that no master had decided, and who held them. */
@@ -74,6 +90,13 @@ export interface Accusation extends Pick<Misbehaviour, "server" | "component" | 
   readonly act: Misbehaviour["act"] | "wrong-result";
 }
 
+/** What the regulator did to a client that never attacked. `blamed`: for a failed test, although an honest server ran the request. */
+export interface Sanction {
+  readonly kind: "blocked" | "quarantined" | "blamed";
+  readonly client: string;
+  readonly cause: string;
+}
+
 /** The synced part of a replica's disk at some moment, as strings. */
 export interface JournalSnapshot {
   readonly server: ServerName;
@@ -91,9 +114,10 @@ export interface Observation {
   readonly closings: readonly Closing[];
   readonly learning?: LearningRecord;
   readonly accusations?: readonly Accusation[];
+  readonly sanctions?: readonly Sanction[];
   /** Earlier states of replicas' disks; the last one of each replica is its disk at the end. */
   readonly snapshots: readonly JournalSnapshot[];
-  /** Per replica, the change records on its disk, in disk order. */
+  /** Per replica, the entries of the batches on its disk, in disk order. */
   readonly stored: ReadonlyMap<ServerName, readonly StoredChange[]>;
   /** Replicas that misbehaved in this run: nothing is expected of them. */
   readonly faultyReplicas: ReadonlySet<ServerName>;
@@ -115,32 +139,36 @@ export interface Violation {
 
 export type Checker = (observation: Observation) => Violation[];
 
-const longestOf = (decisions: Observation["decisions"]): readonly SlotDecisions[] =>
+export const longestOf = (decisions: Observation["decisions"]): readonly SlotDecisions[] =>
   [...decisions.values()].reduce<readonly SlotDecisions[]>(
     (best, stream) => ((stream.at(-1)?.slot ?? 0) > (best.at(-1)?.slot ?? 0) ? stream : best),
     [],
   );
 
-/** The verified changes that wrote or refused, in decision order with their records, from the longest decision stream and any disk that has them. */
-export function verifiedChanges(
-  observation: Observation,
-): { digest: Digest; requestId: RequestId; replyDigest: Digest; record: ChangeRecord | undefined }[] {
-  const records = new Map<Digest, ChangeRecord>();
-  for (const changes of observation.stored.values()) {
-    for (const { digest, record } of changes) if (!records.has(digest)) records.set(digest, record);
+export interface VerifiedChange {
+  /** Of its batch. */
+  readonly digest: Digest;
+  readonly requestId: RequestId;
+  readonly replyDigest: Digest;
+  readonly record: ChangeRecord | undefined;
+}
+
+/** Every entry of every verified batch, in order, from the longest decision stream and any disk that has the batch. */
+export function verifiedChanges({ stored, decisions }: Observation): VerifiedChange[] {
+  const records = new Map<string, ChangeRecord>();
+  for (const changes of stored.values()) {
+    for (const { digest, record } of changes) {
+      const name = digest + record.ticket.body.requestId;
+      if (!records.has(name)) records.set(name, record);
+    }
   }
-  return longestOf(observation.decisions).flatMap(({ decisions }) =>
-    decisions.flatMap((decision) =>
-      decision.kind === "verified" && !decision.readOnly
-        ? [
-            {
-              digest: decision.change.digest,
-              requestId: decision.change.requestId,
-              replyDigest: decision.replyDigest,
-              record: records.get(decision.change.digest),
-            },
-          ]
-        : [],
-    ),
-  );
+  return longestOf(decisions)
+    .flatMap((slot) => slot.decisions)
+    .flatMap((decision) => (decision.kind === "verified" ? verifiedRequests(decision) : []))
+    .map(({ change: { digest, requestId }, replyDigest }) => ({
+      digest,
+      requestId,
+      replyDigest,
+      record: records.get(digest + requestId),
+    }));
 }

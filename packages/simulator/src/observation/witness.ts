@@ -3,8 +3,21 @@
  * disk contents at the moment each reply is sent. It checks nothing; checkers read the resulting {@link Observation}.
  */
 import { type ApplyEffect, composeReply, digestReply, type Hasher, type VersionRow } from "@redoubt/protocol";
-import type { Digest, RegulatorFact, RequestId, ServerName, Slot, SlotDecisions } from "@redoubt/shared";
+import {
+  type ChainLink,
+  type Digest,
+  type Epoch,
+  epochOf,
+  membersOf,
+  type RegulatorFact,
+  type RequestId,
+  type ServerName,
+  type Slot,
+  type SlotDecisions,
+  type Terms,
+} from "@redoubt/shared";
 import type { Accusation, Closing, JournalSnapshot, Rejection, Release, StoredChange } from "./observation.ts";
+import { ReadWatch } from "./read-watch.ts";
 
 /** The parts of a host that a witness may look at. */
 export interface WitnessedDisk {
@@ -18,6 +31,7 @@ export class Witness {
   /** Slot → the first row that any master emitted for it. */
   readonly #rows = new Map<Slot, ApplyEffect>();
   readonly releases: Release[] = [];
+  readonly reads: ReadWatch;
   readonly rejections: Rejection[] = [];
   readonly closings: Closing[] = [];
   /** The regulator's accusations of execution servers that were never compromised. */
@@ -33,6 +47,8 @@ export class Witness {
   readonly #changesOn: (records: readonly unknown[]) => StoredChange[];
   readonly #replicas: () => readonly WitnessedDisk[];
   readonly #verified = new Set<Digest>();
+  /** By the epoch that their settlement began. */
+  readonly #survivors = new Map<Epoch, readonly Digest[]>();
   /** Per replica: how far its disk has been read, and the changes found, by request. */
   readonly #read = new Map<
     ServerName,
@@ -48,6 +64,7 @@ export class Witness {
   ) {
     this.#faultsTolerated = faultsTolerated;
     this.#hasher = hasher;
+    this.reads = new ReadWatch(hasher);
     this.#changesOn = changesOn;
     this.#replicas = replicas;
   }
@@ -75,6 +92,11 @@ export class Witness {
     for (const decision of row.decisions) {
       if (decision.kind === "verified") this.#verified.add(decision.change.digest);
       else if (decision.kind === "closed") this.#noteClosed(decision.requestId);
+      else if (decision.kind === "settled")
+        this.#survivors.set(
+          decision.epoch,
+          decision.survivors.map(({ digest }) => digest),
+        );
     }
   }
 
@@ -134,30 +156,46 @@ export class Witness {
   /** Records the evidence that supports a reply at the moment of its release. */
   released(requestId: RequestId, status: number, bodyText: string, at: number): void {
     const told = digestReply(this.#hasher, composeReply(status, bodyText));
-    const bearers = new Map<Digest, Set<ServerName>>();
-    for (const { server } of this.#readDisks()) {
-      for (const { digest, replyDigest } of this.#changesOf(server, requestId)) {
-        if (replyDigest === told) bearers.set(digest, (bearers.get(digest) ?? new Set()).add(server));
-      }
-    }
-    const changes = [...bearers].map(([digest, holders]) => ({
-      digest,
-      holders,
-      verified: this.#verified.has(digest),
-      undecidedAncestors: this.#undecidedAncestors(digest),
-    }));
+    const bearers = new Map<Digest, StoredChange>();
+    for (const { server } of this.#readDisks())
+      for (const change of this.#changesOf(server, requestId))
+        if (change.replyDigest === told) bearers.set(change.digest, change);
+    const changes = [...bearers].map(([digest, { record }]) =>
+      this.#evidenceOf(digest, record.ticket.body, record.links, this.#holdersOf(digest)),
+    );
+    for (const { summary, replyDigest, confirmedBy } of this.reads.of(requestId))
+      if (replyDigest === told)
+        changes.push(this.#evidenceOf(summary.digest, summary.terms, summary.links, new Set(confirmedBy)));
     this.releases.push({ requestId, at, changes });
   }
 
-  /** This change's pending direct and indirect ancestors, with the replicas that hold them. */
-  #undecidedAncestors(digest: Digest): { digest: Digest; holders: ReadonlySet<ServerName> }[] {
+  #evidenceOf(
+    digest: Digest,
+    terms: Terms,
+    links: readonly ChainLink[],
+    holders: ReadonlySet<ServerName>,
+  ): Release["changes"][number] {
+    const epoch = epochOf(terms);
+    return {
+      digest,
+      epoch,
+      members: membersOf(terms),
+      holders,
+      precedesSurvivors: this.#survivors.get(epoch)?.some((survivor) => !this.#verified.has(survivor)) ?? false,
+      verified: this.#verified.has(digest),
+      undecidedAncestors: this.#undecidedAncestors(links),
+    };
+  }
+
+  /** The pending direct and indirect ancestors of a batch with these links, with the replicas that hold them. */
+  #undecidedAncestors(links: readonly ChainLink[]): { digest: Digest; holders: ReadonlySet<ServerName> }[] {
     const found = new Map<Digest, ReadonlySet<ServerName>>();
-    const work = [digest];
+    const work = [links];
     for (let next = work.pop(); next !== undefined; next = work.pop()) {
-      for (const { follows } of this.#byDigest.get(next)?.record.links ?? []) {
+      for (const { follows } of next) {
         if (this.#verified.has(follows) || found.has(follows) || !this.#byDigest.has(follows)) continue;
         found.set(follows, this.#holdersOf(follows));
-        work.push(follows);
+        work.push(this.#byDigest.get(follows)?.record.links ?? []);
       }
     }
     return [...found].map(([each, holders]) => ({ digest: each, holders }));

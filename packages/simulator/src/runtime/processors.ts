@@ -6,15 +6,18 @@ import type { Host } from "./host.ts";
 
 export type CpuProbeEffect = Extract<TrafficRegulatorEffect, { kind: "lookAt" }>;
 type Looked = Omit<Extract<TrafficRegulatorInput, { kind: "looked" }>, "now" | "wall">;
-type Plan = Pick<WorldPlan, "starvedMs" | "safetyPhaseMs">;
+type Plan = Pick<WorldPlan, "executionMs" | "starvedMs" | "safetyPhaseMs">;
 
 /** The time that a node agent takes to probe a process. */
 export const CPU_PROBE_MS = 1;
 const WAITED_SHARE = 0.9;
+const EXECUTION_MS = [0.1, 4] as const;
 
-/** How long an execution that starts now waits for a CPU. The wait never outlasts the faults. */
-export function waitOfExecution({ starvedMs, safetyPhaseMs }: Plan, now: number, random: SeededRandom): number {
-  return starvedMs && now < safetyPhaseMs ? Math.min(random.between(...starvedMs), safetyPhaseMs - now) : 0;
+/** How long an execution that starts now takes. Its wait for a CPU never outlasts the faults. */
+export function durationOfExecution(plan: Plan, now: number, random: SeededRandom): number {
+  const { executionMs = EXECUTION_MS, starvedMs, safetyPhaseMs } = plan;
+  const waitMs = starvedMs && now < safetyPhaseMs ? Math.min(random.between(...starvedMs), safetyPhaseMs - now) : 0;
+  return waitMs + random.between(executionMs[0], executionMs[1]);
 }
 
 /** The answer of the node agent; undefined when the process is gone. */

@@ -6,6 +6,12 @@ import type { WorldPlan } from "../world-plan.ts";
 import { acquitted } from "./attacks/acquittals.ts";
 import { admissions } from "./membership/admissions.ts";
 import { ambushed } from "./attacks/ambush.ts";
+import { everyTenthBatch, failingEntries } from "./batches/attacked-batches.ts";
+import { differingTesters } from "./batches/differing-testers.ts";
+import { duplicateEntries, refusedTails } from "./batches/flawed-entries.ts";
+import { joinedSurvivors } from "./batches/joined-survivors.ts";
+import { lateBatches } from "./batches/late-batches.ts";
+import { silentMember } from "./batches/silent-member.ts";
 import { BOARD_WORLDS } from "./attacks/board-attacks.ts";
 import { closings } from "./attacks/closings.ts";
 import { collidingKeys } from "./attacks/colliding-keys.ts";
@@ -26,7 +32,7 @@ import { returns } from "./membership/returns.ts";
 import { slowHosts } from "./outages/slow-hosts.ts";
 import { staleReaders } from "./attacks/stale-reads.ts";
 import { starved } from "./outages/starved.ts";
-import { takeovers } from "./outages/takeovers.ts";
+import { slowTakeovers, takeovers } from "./outages/takeovers.ts";
 import { usurped } from "./outages/usurper.ts";
 import { changingVersions } from "./versions.ts";
 import { whispered } from "./attacks/whispers.ts";
@@ -44,20 +50,29 @@ export const WORLDS: Readonly<Record<string, Alter>> = {
   closings,
   "colliding-keys": collidingKeys,
   denials: denied,
+  "differing-testers": differingTesters,
   "double-effects": doubled,
+  "duplicate-entries": duplicateEntries,
   elections,
+  "every-tenth-batch": everyTenthBatch,
+  "failing-entries": failingEntries,
   forgers: forged,
   held,
+  "joined-survivors": joinedSurvivors,
+  "late-batches": lateBatches,
   overtaking: overtaken,
   plot: plotted,
   ...POISONING_WORLDS,
   "power-cuts": powerCuts,
   refusals: refused,
+  "refused-tails": refusedTails,
   regroupings,
   replacements,
   "replica-outages": replicaOutages,
   returns,
+  "silent-member": silentMember,
   "slow-hosts": slowHosts,
+  "slow-takeovers": slowTakeovers,
   "stale-reads": staleReaders,
   starved,
   takeovers,

@@ -3,7 +3,7 @@
  * between the attempts. In half of the worlds, compromised execution servers recreate existing objects: they send a
  * second creation, with no previous version, instead of a refusal.
  */
-import type { SeededAdversaryFactory } from "@redoubt/adversary";
+import { bendingEntries, type SeededAdversaryFactory } from "@redoubt/adversary";
 import { absent } from "@redoubt/protocol";
 import type { ChangeRecord } from "@redoubt/shared";
 import { ACCOUNTS, accountName, type BankInput, OPENABLE } from "../bank.ts";
@@ -46,14 +46,12 @@ const scriptOf = (client: string) =>
     return { operation: "open" as const, input, key: stamp };
   });
 
-const createsAgain: SeededAdversaryFactory = () => ({
+const createsAgain: SeededAdversaryFactory = (tools) => ({
   id: "creates-again",
   title: "a second creation of an object instead of a refusal",
-  bendMessage(_to, message) {
-    if (message.kind !== "change" || message.record.ticket.body.operation !== "open") return [message];
-    const { record } = message;
-    return record.writes.length > 0 ? [message] : [{ ...message, record: createdFromNothing(record) }];
-  },
+  bendMessage: bendingEntries(tools, (record) =>
+    record.ticket.body.operation === "open" && record.writes.length === 0 ? createdFromNothing(record) : record,
+  ),
 });
 
 function createdFromNothing(record: ChangeRecord): ChangeRecord {

@@ -11,7 +11,15 @@ import { createServer, type Server, type TLSSocket } from "node:tls";
 import type { PeerIdentity } from "../certificates/index.ts";
 import { DEFAULT_FRAME_BYTES_MAX, FrameDecoder } from "./frames.ts";
 import { Revocations } from "./revocations.ts";
-import { closeAtExpiry, identifyPeer, type LinkIdentity, secureContextOptions } from "./tls.ts";
+import {
+  closeAtExpiry,
+  identifyPeer,
+  isOfOtherProtocol,
+  LINK_PROTOCOL,
+  type LinkIdentity,
+  type NeedsProtocol,
+  secureContextOptions,
+} from "./tls.ts";
 
 export const DEFAULT_CONNECTIONS_MAX = 512;
 export const CONNECTIONS_PER_PEER_MAX = 4;
@@ -35,6 +43,7 @@ export interface LinkServerOptions {
   readonly onViolation: (peer: PeerIdentity | undefined, reason: string) => void;
   readonly onPeerConnected?: (peer: PeerIdentity) => void;
   readonly onPeerDisconnected?: (peer: PeerIdentity) => void;
+  readonly needsProtocol?: NeedsProtocol;
   readonly revocations?: Revocations;
   /** Default 4 MiB. */
   readonly frameBytesMax?: number;
@@ -59,6 +68,7 @@ interface Connection {
 export async function listenForLinks(options: LinkServerOptions): Promise<LinkServer> {
   const server = createServer({
     ...secureContextOptions(options.identity),
+    ALPNProtocols: [LINK_PROTOCOL],
     requestCert: true,
     rejectUnauthorized: true,
     handshakeTimeout: HANDSHAKE_TIMEOUT_MS,
@@ -152,6 +162,11 @@ export class LinkServer {
     if (!parsed.ok) {
       socket.destroy();
       this.#reportNameless(parsed.reason);
+      return;
+    }
+    // A server of another release is not misbehaving: an upgrade is about to replace one of the two.
+    if (isOfOtherProtocol(socket, parsed.identity.component, this.#options.needsProtocol)) {
+      socket.destroy();
       return;
     }
     const connection: Connection = { socket, peer: parsed.identity };

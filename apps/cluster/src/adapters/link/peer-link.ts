@@ -9,7 +9,7 @@ import { connect, type SecureContext, type TLSSocket } from "node:tls";
 import type { PeerIdentity } from "../certificates/index.ts";
 import type { Revocations } from "./revocations.ts";
 import { type BlockPool, type FrameBlock, SendQueue } from "./send-queue.ts";
-import { closeAtExpiry, identifyPeer } from "./tls.ts";
+import { closeAtExpiry, identifyPeer, isOfOtherProtocol, LINK_PROTOCOL, type NeedsProtocol } from "./tls.ts";
 
 const RETRY_DELAY_FIRST_MS = 20;
 /** A restarting peer is back within a second or two. A longer retry delay could double that downtime. */
@@ -33,6 +33,7 @@ export interface SharedLinkState {
   readonly localAddress: string | undefined;
   readonly queueBytesMax: number;
   readonly pool: BlockPool;
+  readonly needsProtocol: NeedsProtocol | undefined;
   readonly revocations: Revocations;
   /** Replaced when the process gets a new certificate. */
   secureContext: SecureContext;
@@ -137,6 +138,7 @@ export class PeerLink {
       port,
       ...(localAddress === undefined ? {} : { localAddress }),
       secureContext,
+      ALPNProtocols: [LINK_PROTOCOL],
       rejectUnauthorized: true,
       // The certificate names a server, not a host; #verify checks it before anything is written.
       checkServerIdentity: () => undefined,
@@ -177,6 +179,10 @@ export class PeerLink {
     const { server } = this;
     const { component } = this.#address;
     if (parsed.ok && parsed.identity.server === server && parsed.identity.component === component) {
+      if (isOfOtherProtocol(socket, component, this.#shared.needsProtocol)) {
+        socket.destroy();
+        return undefined;
+      }
       this.#peer = parsed.identity;
       onPeerConnected?.(parsed.identity);
       return parsed.expiresAtMs;

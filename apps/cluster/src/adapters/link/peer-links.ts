@@ -10,7 +10,7 @@ import { DEFAULT_FRAME_BYTES_MAX } from "./frames.ts";
 import { type PeerAddress, PeerLink, type SharedLinkState } from "./peer-link.ts";
 import { Revocations } from "./revocations.ts";
 import { BlockPool } from "./send-queue.ts";
-import { type LinkIdentity, secureContextOptions } from "./tls.ts";
+import { type LinkIdentity, type NeedsProtocol, secureContextOptions } from "./tls.ts";
 
 export const DEFAULT_QUEUE_BYTES_MAX = 8 * 1024 * 1024;
 const CLOSE_GRACE_MS = 500;
@@ -20,6 +20,7 @@ export interface PeerLinksOptions {
   readonly identity: LinkIdentity;
   /** The source address of connections: that of this node. */
   readonly localAddress?: string;
+  readonly needsProtocol?: NeedsProtocol;
   readonly revocations?: Revocations;
   /** Bytes that may wait for one peer, default 8 MiB; beyond it the oldest frames are dropped. */
   readonly queueBytesMax?: number;
@@ -65,6 +66,7 @@ export class PeerLinks {
       localAddress: options.localAddress,
       queueBytesMax: options.queueBytesMax ?? DEFAULT_QUEUE_BYTES_MAX,
       pool: new BlockPool(),
+      needsProtocol: options.needsProtocol,
       revocations,
       secureContext: createSecureContext(secureContextOptions(options.identity)),
       counters: { framesOut: 0, bytesOut: 0, writes: 0, dials: 0, lostFrames: 0 },

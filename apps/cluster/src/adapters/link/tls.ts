@@ -49,3 +49,12 @@ export function closeAtExpiry(expiresAtMs: number, close: () => void): () => voi
   timer.unref();
   return () => clearTimeout(timer);
 }
+
+/** Negotiated by ALPN. A release that changes what the servers of the request path send each other has a new one. */
+export const LINK_PROTOCOL = "redoubt/2";
+
+/** Whether a peer of this component must speak {@link LINK_PROTOCOL}. Earlier releases name no protocol. */
+export type NeedsProtocol = (component: string) => boolean;
+
+export const isOfOtherProtocol = (socket: TLSSocket, component: string, needs: NeedsProtocol | undefined): boolean =>
+  socket.alpnProtocol !== LINK_PROTOCOL && needs?.(component) === true;

@@ -17,10 +17,13 @@ import { RowFetcher } from "./row-fetcher.ts";
 
 const SLOTS_PER_BATCH_MAX = 1024;
 /** The most versions and decisions per transaction, unless one slot has more: converting them blocks this process. */
-const BATCH_WEIGHT_MAX = 1_000;
+const BATCH_WEIGHT_MAX = 5_000;
 /** Writes wait briefly to batch this many slots, because a transaction costs the same for one as for many. */
 const GATHER_SLOTS = 64;
 const GATHER_MS = 500;
+/** Under load they wait longer, so that an object which changes often has its head written once for many versions. */
+const BUSY_WEIGHT = 200;
+const BUSY_GATHER_MS = 1_500;
 const RETRY_MS = 500;
 /** The most queued versions and decisions. Beyond it, the oldest are dropped and later fetched from a peer. */
 const QUEUE_WEIGHT_MAX = 50_000;
@@ -170,7 +173,10 @@ export class MasterMetadata {
     const missing = this.#queue[0]?.previous ?? this.#parts.rowsAfter();
     if (applied < missing) return this.#copy(store, applied, missing);
     if (this.#queue.length === 0) return false;
-    if (this.#queue.length < GATHER_SLOTS && this.#weight < BATCH_WEIGHT_MAX) await pause(GATHER_MS);
+    if (this.#queue.length < GATHER_SLOTS && this.#weight < BATCH_WEIGHT_MAX) {
+      await pause(GATHER_MS);
+      if (this.#weight >= BUSY_WEIGHT && this.#weight < BATCH_WEIGHT_MAX / 2) await pause(BUSY_GATHER_MS);
+    }
     await this.#write(store, this.#nextBatch());
     this.#dropThrough(this.appliedSlot);
     return this.#queue.length > 0;

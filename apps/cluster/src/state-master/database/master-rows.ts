@@ -2,18 +2,17 @@
  * Converts the output of a master's core to database rows: a batch of slots per transaction, with heads coalesced. Pure
  * except for the cache of object clusters, which the caller loads from the target database.
  */
-import type { AppliedBatch, ObjectClusterRow, ObjectHeadRow, PrimaryLeaseRow } from "@redoubt/database";
-import { requestPrefix } from "@redoubt/database";
-import { type ApplyEffect, eachCluster, type VersionRow } from "@redoubt/protocol";
-import type { Decision, RequestId } from "@redoubt/shared";
-import { packGeneral } from "../../runtime/record-codec.ts";
+import {
+  type AppliedBatch,
+  type ObjectClusterRow,
+  type ObjectHeadRow,
+  type PrimaryLeaseRow,
+  requestPrefix,
+} from "@redoubt/database";
+import { eachCluster, type VersionRow } from "@redoubt/protocol";
+import { type Decision, type RequestId, verifiedRequests } from "@redoubt/shared";
 import { isReduced, unpackPayload } from "./reduced-slots.ts";
-
-/** A decided slot as Postgres has it, packed. */
-export interface PackedSlot {
-  readonly decisions: readonly Decision[];
-  readonly rows: ApplyEffect["rows"];
-}
+import { type PackedSlot, packSlot } from "./slot-payload.ts";
 
 /** A slot to be written; `payload` is set if it came already packed from a peer's database. */
 export interface SlotRow extends PackedSlot {
@@ -95,7 +94,7 @@ function rowOf({ slot, at, decisions, rows, payload }: SlotRow): AppliedBatch["s
     slot: BigInt(slot),
     at: new Date(at),
     kinds: [...new Set(decisions.map((decision) => decision.kind))].sort(),
-    payload: payload ?? packGeneral({ decisions, rows } satisfies PackedSlot),
+    payload: payload ?? packSlot({ decisions, rows }),
     requestPrefixes: ids.map((requestId) => requestPrefix(bytesOf(requestId))),
     executionServers: [...new Set(rows.versions.map((version) => version.executionServer))],
     objects: [...previous.keys()],
@@ -121,7 +120,7 @@ function headOf(version: VersionRow, slot: number, clusterOf: (object: string) =
 export function requestIdsOf(decisions: readonly Decision[]): Set<RequestId> {
   const ids = new Set<RequestId>();
   for (const decision of decisions) {
-    if (decision.kind === "verified") ids.add(decision.change.requestId);
+    if (decision.kind === "verified") for (const { change } of verifiedRequests(decision)) ids.add(change.requestId);
     else if (decision.kind === "closed") ids.add(decision.requestId);
     else if (decision.kind === "epochOpened") for (const change of decision.invalid) ids.add(change.requestId);
     else if (decision.kind === "settled")

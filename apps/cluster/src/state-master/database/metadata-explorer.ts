@@ -3,11 +3,21 @@
  * as an index; versions are read from the packed slots. Every result is limited and unpacks little more than it
  * returns, because one slot of a busy cluster holds hundreds of versions.
  */
-import { type MasterStore, type RetentionRow, requestPrefix, type StoredSlot } from "@redoubt/database";
+import { type MasterStore, requestPrefix, type RetentionRow, type StoredSlot } from "@redoubt/database";
 import type { VersionRow } from "@redoubt/protocol";
-import type { Decision, Epoch, MetadataQueryMessage, RequestId, VersionCursor, VersionSearch } from "@redoubt/shared";
-import { type PackedSlot, requestIdsOf } from "./master-rows.ts";
+import {
+  type Decision,
+  type Epoch,
+  type MetadataQueryMessage,
+  type RequestId,
+  verifiedRequests,
+  type VersionCursor,
+  type VersionSearch,
+  withoutSummary,
+} from "@redoubt/shared";
+import { requestIdsOf } from "./master-rows.ts";
 import { unpackPayload } from "./reduced-slots.ts";
+import type { PackedSlot } from "./slot-payload.ts";
 
 const HISTORY_MAX = 200;
 const HEADS_MAX = 500;
@@ -84,7 +94,9 @@ export async function requestHistory(
   const slots = await store.requestOutcome(requestPrefix(Buffer.from(requestId, "hex")));
   return slots.flatMap((step) => {
     const { decisions, rows } = unpack(step);
-    const about = decisions.filter((decision) => requestIdsOf([decision]).has(requestId));
+    const about = decisions
+      .filter((decision) => requestIdsOf([decision]).has(requestId))
+      .map((decision) => narrowed(decision, requestId));
     const versions = rows.versions.filter((version) => version.requestId === requestId);
     return about.length > 0 ? [{ slot: Number(step.slot), at: step.at.getTime(), decisions: about, versions }] : [];
   });
@@ -181,4 +193,11 @@ export async function findVersions(
     }
     if (found.length < slots) return { versions, next: null };
   }
+}
+
+/** A decision on a batch, as it concerns one of its requests. */
+function narrowed(decision: Decision, requestId: string): Decision {
+  if (decision.kind !== "verified") return decision;
+  const own = verifiedRequests(decision).find(({ change }) => change.requestId === requestId);
+  return withoutSummary(own ? { ...decision, change: own.change, replyDigest: own.replyDigest } : decision);
 }

@@ -4,9 +4,9 @@
  * requests. A slot with nothing left is deleted.
  */
 import { deflateRawSync, inflateRawSync } from "node:zlib";
-import type { Decision } from "@redoubt/shared";
+import { type Decision, withoutSummary } from "@redoubt/shared";
 import { packGeneral, unpackGeneral } from "../../runtime/record-codec.ts";
-import type { PackedSlot } from "./master-rows.ts";
+import { type PackedSlot, unpackFullSlot } from "./slot-payload.ts";
 
 /** The first byte of a compacted payload. A full payload is a msgpack map, which never starts with it. */
 const REDUCED = 0;
@@ -27,7 +27,7 @@ const isNeeded = (decision: Decision): boolean => decision.kind !== "verified" |
 /** Undefined if nothing in the slot is still needed. */
 export function reducePayload(payload: Uint8Array): Uint8Array | undefined {
   if (isReduced(payload)) return payload;
-  const decisions = (unpackGeneral(payload) as PackedSlot).decisions.filter(isNeeded);
+  const decisions = (unpackGeneral(payload) as PackedSlot).decisions.filter(isNeeded).map(withoutSummary);
   if (decisions.length === 0) return undefined;
   const packed = deflateRawSync(packGeneral(decisions), { dictionary: DICTIONARY });
   const reduced = new Uint8Array(packed.length + 1);
@@ -38,7 +38,7 @@ export function reducePayload(payload: Uint8Array): Uint8Array | undefined {
 
 /** Accepts both full and compacted payloads. */
 export function unpackPayload(payload: Uint8Array): PackedSlot {
-  if (!isReduced(payload)) return unpackGeneral(payload) as PackedSlot;
+  if (!isReduced(payload)) return unpackFullSlot(payload);
   const decisions = unpackGeneral(inflateRawSync(payload.subarray(1), { dictionary: DICTIONARY })) as Decision[];
   return { decisions, rows: { versions: [], dead: [] } };
 }

@@ -2,7 +2,7 @@
  * Serialises plain data, including maps and sets, for checkpoints and snapshots. Blocks of any length are split into
  * parts that fit a message or a record. Integrity is checked by the underlying file or link.
  */
-import { fromUtf8, utf8 } from "@redoubt/shared";
+import { fromBase64, fromUtf8, toBase64, utf8 } from "@redoubt/shared";
 
 export const PART_BYTES_MAX = 256 * 1024;
 const FORMAT = 1;
@@ -33,24 +33,26 @@ export function unpackBlocks(parts: readonly Uint8Array[]): Uint8Array[] {
   });
 }
 
-/** Serialises objects, arrays, strings, numbers, Maps and Sets. */
+/** Serialises objects, arrays, strings, numbers, Maps, Sets and byte arrays. */
 export const packJson = (value: unknown): Uint8Array =>
   utf8(
-    JSON.stringify(value, (_key, item: unknown) => {
+    JSON.stringify(value, function (this: Record<string, unknown>, key, item: unknown) {
+      if (typeof item !== "object") return item;
+      // A Buffer has been through its own `toJSON` by now.
+      const original = this[key];
+      if (original instanceof Uint8Array) return { $bytes: toBase64(original) };
       if (item instanceof Map) return { $map: [...item] };
       return item instanceof Set ? { $set: [...item] } : item;
     }),
   );
 
-/**
- * Like {@link packJson} without Maps and Sets, and several times faster. A master checkpoints in one step, and its
- * newest log entries run to megabytes when requests name hundreds of objects.
- */
+/** Like {@link packJson} for plain JSON, and several times faster. A master checkpoints in one step. */
 export const packPlainJson = (value: unknown): Uint8Array => utf8(JSON.stringify(value));
 
 export const unpackJson = (block: Uint8Array): unknown =>
   JSON.parse(fromUtf8(block), (_key, item: unknown) => {
     if (typeof item !== "object" || item === null) return item;
+    if ("$bytes" in item) return fromBase64(item.$bytes as string);
     if ("$map" in item) return new Map(item.$map as [unknown, unknown][]);
     return "$set" in item ? new Set(item.$set as unknown[]) : item;
   });

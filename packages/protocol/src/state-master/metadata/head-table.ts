@@ -35,6 +35,12 @@ export class HeadTable {
     return this.#rows.get(object);
   }
 
+  /** 0 for an object without a version. */
+  numberOf(object: string): number {
+    const row = this.#rows.get(object);
+    return row === undefined ? 0 : (this.#numbers[row * NUMBERS] as number);
+  }
+
   #read(row: number): ObjectHead {
     const at = row * NUMBERS;
     return {

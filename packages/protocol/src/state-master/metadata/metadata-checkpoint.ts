@@ -46,7 +46,12 @@ export function packMetadata({ hasher: _, heads, outcomes, clusters, ...others }
 export function unpackMetadata(hasher: Hasher, blocks: readonly Uint8Array[]): MetadataState {
   const [small, sizes, objects, numbers, digests, ...rows] = blocks;
   assert(small && sizes && objects && numbers && digests, "a checkpoint holds all blocks of the metadata");
-  const { clusters: packed, ...others } = unpackJson(small) as Small;
+  // Checkpoints from before batches also hold the keys of the masters' HMAC, which nothing uses any more.
+  const {
+    clusters: packed,
+    mastersKeys: _,
+    ...others
+  } = unpackJson(small) as Small & { readonly mastersKeys?: unknown };
   // Checkpoints of earlier versions hold each cluster's terms beside it.
   const clusters = unpackClusters(Array.isArray(packed) ? packClusters(packed) : packed);
   const state: MetadataState = { ...createMetadataState(hasher), ...others, clusters };

@@ -1,12 +1,13 @@
 /** Effect of the commands `openEpoch` and `settle` (docs/PROTOCOL.md §4). */
 import type { ChangeName, Digest, ObjectClusterNumber, RequestId, ServerName, Slot } from "@redoubt/shared";
 import { areValidRanges, eachCluster, inRanges, toRanges } from "../../ranges.ts";
-import { type MasterChange, nameOf, type OpenEpochCommand, type SettleCommand } from "../commands.ts";
+import { type MasterChange, namesOf, type OpenEpochCommand, type SettleCommand, toMasterChange } from "../commands.ts";
 import { forgetUnseated, seatMembers } from "./membership.ts";
 import {
   type Applied,
   clusterRecord,
   type EpochTerms,
+  isDecided,
   isInSettledEpochs,
   type MetadataState,
   type OpenEpoch,
@@ -55,7 +56,11 @@ function isSeparable(state: MetadataState, { clusters, epochMax, holder }: OpenE
     if (record?.opened.epoch !== epochMax || record.settled.epoch !== epochMax) return false;
   }
   if (state.clusters.some(({ opened }) => opened.holder === holder)) return false;
-  for (const { links } of state.survivors.values()) {
+  for (const logged of state.survivors.values()) {
+    const { links } = toMasterChange(logged);
+    // A batch may write anywhere in its domain.
+    if ("summary" in logged && links.some(({ cluster }) => clusterRecord(state, cluster)?.settled.epoch === epochMax))
+      return false;
     const inside = links.filter(({ cluster }) => inRanges(clusters, cluster)).length;
     if (inside > 0 && inside < links.length) return false;
   }
@@ -113,19 +118,20 @@ const isVerified = (state: MetadataState, requestId: RequestId, digest: Digest):
 export function applySettle(state: MetadataState, command: SettleCommand, slot: Slot, applied: Applied): void {
   const open = state.openEpochs.get(command.epoch);
   if (!open || open.verifiedAt > command.asOf || command.asOf >= slot) return;
-  const survivors = keepContinuing(state, open, command.survivors);
-  const voided = new Map<Digest, ChangeName>();
-  for (const change of [...command.voided, ...open.invalid.values()]) voided.set(change.digest, change);
-  for (const [digest, change] of state.survivors) {
+  const survivors = keepContinuing(state, open, command.survivors.map(toMasterChange));
+  const kept = new Set(survivors.map(({ digest }) => digest));
+  const aborted = [...command.voided, ...open.invalid.values()];
+  for (const [digest, logged] of state.survivors) {
+    const change = toMasterChange(logged);
     if (!touches(open, change)) continue;
     state.survivors.delete(digest);
-    voided.set(digest, nameOf(change));
+    aborted.push(...namesOf(change));
   }
-  for (const change of survivors) {
-    state.survivors.set(change.digest, change);
-    voided.delete(change.digest);
-  }
-  for (const [digest, { requestId }] of voided) if (isVerified(state, requestId, digest)) voided.delete(digest);
+  for (const { digest, logged } of survivors) state.survivors.set(digest, logged);
+  const voided = new Map<string, ChangeName>();
+  for (const name of aborted)
+    if (!kept.has(name.digest) && !isVerified(state, name.requestId, name.digest))
+      voided.set(name.digest + name.requestId, name);
   for (const cluster of eachCluster(open.clusters)) {
     const record = clusterRecord(state, cluster);
     if (record) record.settled = open.terms;
@@ -136,11 +142,11 @@ export function applySettle(state: MetadataState, command: SettleCommand, slot: 
     kind: "settled",
     clusters: open.clusters,
     epoch: command.epoch,
-    survivors: survivors.map(nameOf),
+    survivors: survivors.flatMap(namesOf),
     voided: names,
   });
   for (const change of names) {
-    const status = open.invalid.has(change.digest) ? "invalid" : "voided";
+    const status = open.invalid.get(change.digest)?.requestId === change.requestId ? "invalid" : "voided";
     applied.dead.push({ status, change, epoch: command.epoch });
   }
 }
@@ -154,7 +160,12 @@ function keepContinuing(state: MetadataState, open: OpenEpoch, proposed: readonl
   const requestIds = new Set<RequestId>();
   const kept: MasterChange[] = [];
   for (const change of proposed) {
-    if (change.readOnly || state.outcomes.has(change.requestId) || requestIds.has(change.requestId)) continue;
+    if (
+      change.readOnly ||
+      isDecided(state, change) ||
+      change.manifest.some(({ requestId }) => requestIds.has(requestId))
+    )
+      continue;
     if (open.invalid.has(change.digest) || !isInSettledEpochs(state, change)) continue;
     const continues = change.links.every(({ cluster, follows }) => {
       const tip = tips.get(cluster) ?? clusterRecord(state, cluster)?.head;
@@ -162,7 +173,7 @@ function keepContinuing(state: MetadataState, open: OpenEpoch, proposed: readonl
     });
     if (!continues) continue;
     for (const { cluster } of change.links) tips.set(cluster, change.digest);
-    requestIds.add(change.requestId);
+    for (const { requestId } of change.manifest) requestIds.add(requestId);
     kept.push(change);
   }
   return kept;

@@ -45,15 +45,14 @@ describe("part of a domain", () => {
     expect(run.apply(part(run.slot)).decisions).toEqual([]);
   });
 
-  test("is not split while a survivor spans both parts", () => {
+  test("is not split while a survivor is undecided, because a batch may write anywhere in its domain", () => {
     run.begin();
-    const spanning = makeChange({ request: "spanning", epoch: 1, clusters: [4, 5] });
-    const inside = makeChange({ request: "inside", epoch: 1, clusters: [6, 7] });
+    const survivor = makeChange({ request: "survivor", epoch: 1, clusters: [0] });
     run.apply(opening(1));
-    const { epoch } = { epoch: run.slot };
-    run.apply(run.settle(epoch, [spanning, inside]));
+    const epoch = run.slot;
+    run.apply(run.settle(epoch, [survivor]));
     expect(run.apply(part(epoch)).decisions).toEqual([]);
-    run.apply(verify(spanning));
+    run.apply(verify(survivor));
     expect(kinds(run.apply(part(epoch)))).toEqual(["epochOpened"]);
   });
 });

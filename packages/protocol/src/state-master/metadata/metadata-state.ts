@@ -19,11 +19,11 @@ import {
   ZERO_DIGEST,
 } from "@redoubt/shared";
 import type { Hasher } from "../../core.ts";
-import type { MasterChange } from "../commands.ts";
+import type { LoggedChange, MasterChange } from "../commands.ts";
+import type { DeadChangeRow, PrimaryLease, VersionRow } from "../types.ts";
 import { HeadTable } from "./head-table.ts";
 import type { Standing, WantedMembers } from "./membership.ts";
 import { OutcomeTable } from "./outcome-table.ts";
-import type { DeadChangeRow, PrimaryLease, VersionRow } from "../types.ts";
 
 /** Holder and members fixed with one epoch. Epoch 0 is "never opened": no holder, no members. */
 export interface EpochTerms {
@@ -68,7 +68,7 @@ export interface MetadataState {
    * Pending changes listed by the last settlement of their clusters. A change touches only one domain, and a domain is
    * settled atomically, so one settlement decides for all of a change's clusters.
    */
-  readonly survivors: Map<Digest, MasterChange>;
+  readonly survivors: Map<Digest, LoggedChange>;
   readonly heads: HeadTable;
   readonly outcomes: OutcomeTable;
   /** The newest admission time among verified requests. It is the clock by which outcomes expire. */
@@ -78,12 +78,8 @@ export interface MetadataState {
   readonly standings: Map<ServerName, Standing>;
   /** Nonces granted before, the newest {@link NONCES_MAX}: a claim that arrives late must not take the lease back. */
   readonly nonces: Set<string>;
-  /** Key of the masters' ticket entry per regulator epoch, the newest {@link MASTERS_KEYS_MAX}. */
-  readonly mastersKeys: Map<Epoch, string>;
 }
 
-/** Regulator epochs whose tickets can still be checked. */
-export const MASTERS_KEYS_MAX = 64;
 export const NONCES_MAX = 1024;
 
 /** What the commands of one slot decided. */
@@ -109,7 +105,6 @@ export function createMetadataState(hasher: Hasher): MetadataState {
     leases: new Map(),
     standings: new Map(),
     nonces: new Set(),
-    mastersKeys: new Map(),
   };
 }
 
@@ -131,4 +126,17 @@ export function isInSettledEpochs(state: MetadataState, change: MasterChange): b
   return change.links.every(
     ({ cluster, epoch }) => epoch > 0 && clusterRecord(state, cluster)?.settled.epoch === epoch,
   );
+}
+
+/**
+ * True if the batch is verified already, or can never be because one of its requests has another outcome. A read that was
+ * decided before batches left no trace at the members, so they may accept it again; that must not stop the other entries.
+ */
+export function isDecided({ outcomes }: MetadataState, { digest, manifest, logged }: MasterChange): boolean {
+  return manifest.some(({ requestId, writes }) => {
+    if (!outcomes.has(requestId)) return false;
+    if (writes.length > 0 || !("summary" in logged)) return true;
+    const outcome = outcomes.get(requestId);
+    return outcome?.kind !== "verified" || outcome.change.digest === digest;
+  });
 }

@@ -2,7 +2,7 @@
 import type { Slot } from "@redoubt/shared";
 import { nodeHasher } from "../../testing/hasher.test-support.ts";
 import { HOLDER, MEMBERS, type TestChange } from "../changes.test-support.ts";
-import type { MasterCommand, OpenEpochCommand } from "../commands.ts";
+import { type MasterCommand, namesOf, type OpenEpochCommand } from "../commands.ts";
 import { applyCommand } from "./metadata.ts";
 import { type Applied, createMetadataState, type MetadataState } from "./metadata-state.ts";
 
@@ -23,8 +23,8 @@ export class MetadataRun {
       kind: "settle",
       epoch,
       asOf: this.slot,
-      survivors: survivors.map(({ change }) => change),
-      voided: voided.map(({ change: { digest, requestId, attempt } }) => ({ digest, requestId, attempt })),
+      survivors: survivors.map(({ change }) => change.logged),
+      voided: voided.flatMap(({ change }) => namesOf(change)),
     };
   }
 
@@ -48,6 +48,6 @@ export const opening = (epochMax: number, wish: Partial<OpenEpochCommand> = {}):
 });
 export const verify = (...changes: TestChange[]): MasterCommand => ({
   kind: "verify",
-  changes: changes.map(({ change }) => ({ change, testers: MEMBERS.slice(0, 2) })),
+  changes: changes.map(({ change }) => ({ change: change.logged, testers: MEMBERS.slice(0, 2) })),
 });
 export const kinds = ({ decisions }: Applied): string[] => decisions.map(({ kind }) => kind);

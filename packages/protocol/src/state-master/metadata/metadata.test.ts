@@ -3,7 +3,6 @@ import { beforeEach, describe, expect, test } from "vitest";
 import { extendC2, passDigest } from "../../digests.ts";
 import { nodeHasher } from "../../testing/hasher.test-support.ts";
 import {
-  digestOf,
   HOLDER,
   MEMBERS,
   makeChain,
@@ -15,7 +14,7 @@ import {
 import type { MasterCommand, OpenEpochCommand } from "../commands.ts";
 import { kinds, MetadataRun, opening, verify } from "./metadata.test-support.ts";
 import { describePlacement, digestMetadata } from "./metadata.ts";
-import { type Applied, MASTERS_KEYS_MAX } from "./metadata-state.ts";
+import type { Applied } from "./metadata-state.ts";
 
 let run: MetadataRun;
 beforeEach(() => {
@@ -104,7 +103,7 @@ describe("opening an epoch", () => {
   test("supersedes an unsettled epoch and inherits its invalid changes", () => {
     const epoch = run.begin();
     const [wrong] = makeChain(["wrong"], epoch) as [TestChange];
-    const { digest, requestId, attempt } = wrong.change;
+    const { digest, requestId, attempt } = wrong;
     run.apply(opening(1, { invalid: [{ digest, requestId, attempt }] }));
     const second = run.apply(opening(3));
     expect(second.decisions).toMatchObject([{ epoch: 4, invalid: [{ digest }] }]);
@@ -128,8 +127,9 @@ describe("verifying", () => {
     expect(second.decisions).toEqual([
       {
         kind: "verified",
-        change: { digest: two.digest, requestId: two.change.requestId, attempt: 1 },
-        replyDigest: two.change.replyDigest,
+        change: { digest: two.digest, requestId: two.requestId, attempt: 1 },
+        replyDigest: two.replyDigest,
+        summary: two.summary,
         readOnly: false,
         clusters: [5],
         testers: MEMBERS.slice(0, 2),
@@ -145,7 +145,7 @@ describe("verifying", () => {
     expect(verifiedDigests(run.apply(verify(a, c, b)))).toEqual([a.digest, b.digest]);
   });
 
-  test("needs every cluster's head", () => {
+  test("of a change from before batches needs every cluster's head", () => {
     const epoch = run.begin();
     const left = makeChange({ request: "left", epoch, clusters: [5] });
     const both = makeChange({ request: "both", epoch, clusters: [5, 6], follows: { 5: left.digest } });
@@ -157,8 +157,22 @@ describe("verifying", () => {
   test("happens once per request id (I4)", () => {
     const epoch = run.begin();
     const [a] = makeChain(["a"], epoch) as [TestChange];
-    const second = makeChange({ request: "a", attempt: 2, epoch, follows: a.digest });
+    const second = makeChange({
+      request: "a",
+      attempt: 2,
+      epoch,
+      follows: a.digest,
+      writes: [writeOf("account/1", 1, epoch)],
+    });
     expect(verifiedDigests(run.apply(verify(a, a, second)))).toEqual([a.digest]);
+  });
+
+  test("of an entry without writes keeps the request's first outcome, which may be an old read's", () => {
+    const epoch = run.begin();
+    const [a] = makeChain(["a"], epoch) as [TestChange];
+    const again = makeChange({ request: "b", epoch, follows: a.digest, more: [{ request: "a", attempt: 2 }] });
+    expect(verifiedDigests(run.apply(verify(a, again, again)))).toEqual([a.digest, again.digest]);
+    expect(run.state.outcomes.get(a.requestId)).toMatchObject({ change: { digest: a.digest, attempt: 1 } });
   });
 
   test("of a version that does not continue its object has no effect (I5)", () => {
@@ -168,7 +182,7 @@ describe("verifying", () => {
     expect(run.state.heads.size).toBe(0);
   });
 
-  test("of a read-only request records its outcome and leaves the head unchanged", () => {
+  test("of a read that was decided before batches records its outcome and leaves the head unchanged", () => {
     const epoch = run.begin();
     const read = makeChange({ request: "r", epoch, readOnly: true });
     const [a] = makeChain(["a"], epoch) as [TestChange];
@@ -189,7 +203,7 @@ describe("verifying", () => {
   test("of an invalid change has no effect", () => {
     const epoch = run.begin();
     const [a] = makeChain(["a"], epoch) as [TestChange];
-    const { digest, requestId, attempt } = a.change;
+    const { digest, requestId, attempt } = a;
     run.apply(opening(1, { invalid: [{ digest, requestId, attempt }] }));
     expect(kinds(run.apply(verify(a)))).toEqual([]);
   });
@@ -265,7 +279,7 @@ describe("settling", () => {
     const epoch = run.begin();
     const [a, b] = makeChain(["a", "b"], epoch) as [TestChange, TestChange];
     run.apply(opening(1));
-    run.apply({ kind: "close", requestId: a.change.requestId, home: 5 });
+    run.apply({ kind: "close", requestId: a.requestId, home: 5 });
     expect(settledOf(run.apply(run.settle(3, [a, b])))?.survivors).toEqual([]);
   });
 
@@ -290,7 +304,7 @@ describe("closing", () => {
     const other = makeChange({ request: "b", epoch });
     expect(verifiedDigests(run.apply(verify(other)))).toEqual([other.digest]);
     expect(kinds(run.apply(close("b")))).toEqual([]);
-    expect(b.change.requestId).toBe(other.change.requestId);
+    expect(b.requestId).toBe(other.requestId);
   });
 
   test("waits while a change of the request is a pending survivor", () => {
@@ -298,11 +312,11 @@ describe("closing", () => {
     const [a] = makeChain(["a"], epoch) as [TestChange];
     run.apply(opening(1));
     run.apply(run.settle(3, [a]));
-    expect(kinds(run.apply({ kind: "close", requestId: a.change.requestId, home: 5 }))).toEqual([]);
+    expect(kinds(run.apply({ kind: "close", requestId: a.requestId, home: 5 }))).toEqual([]);
     const reopened = run.apply(opening(3));
     expect(kinds(reopened)).toEqual(["epochOpened"]);
     run.apply(run.settle(run.slot));
-    expect(kinds(run.apply({ kind: "close", requestId: a.change.requestId, home: 5 }))).toEqual(["closed"]);
+    expect(kinds(run.apply({ kind: "close", requestId: a.requestId, home: 5 }))).toEqual(["closed"]);
   });
 });
 
@@ -312,17 +326,15 @@ describe("primary leases", () => {
     component: "traffic-regulator",
     server,
     nonce,
-    mastersKey: digestOf(nonce),
     ...(replaces === undefined ? {} : { replaces }),
   });
 
-  test("are granted once per nonce, with the slot as epoch, and remember the masters' key", () => {
+  test("are granted once per nonce, with the slot as epoch", () => {
     expect(run.apply(claim("one")).decisions).toMatchObject([{ kind: "primary", epoch: 1, nonce: "one" }]);
     expect(kinds(run.apply(claim("one")))).toEqual([]);
     expect(run.apply(claim("two", "traffic-regulator-2", 1)).decisions).toMatchObject([{ epoch: 3 }]);
     expect(kinds(run.apply(claim("one")))).toEqual([]);
     expect(run.state.leases.get("traffic-regulator")).toMatchObject({ server: "traffic-regulator-2", epoch: 3 });
-    expect(run.state.mastersKeys.get(1)).toBe(digestOf("one"));
   });
 
   test("pass to another server only from the newest one, and once", () => {
@@ -337,12 +349,6 @@ describe("primary leases", () => {
 
   test("two claims in one slot grant one", () => {
     expect(kinds(run.apply(claim("one"), claim("two")))).toEqual(["primary"]);
-  });
-
-  test("keys of the oldest regulator epochs are dropped", () => {
-    for (let number = 0; number <= MASTERS_KEYS_MAX; number++) run.apply(claim(`nonce ${number}`));
-    expect(run.state.mastersKeys.size).toBe(MASTERS_KEYS_MAX);
-    expect(run.state.mastersKeys.has(1)).toBe(false);
   });
 });
 
@@ -365,7 +371,7 @@ describe("outcomes of request ids", () => {
     const start = 1_700_000_000_000;
     const first = makeChange({ request: "first", epoch, admittedAt: start });
     run.apply(verify(first));
-    expect(run.state.outcomes.get(first.change.requestId)).toMatchObject({ kind: "verified", admittedAt: start });
+    expect(run.state.outcomes.get(first.requestId)).toMatchObject({ kind: "verified", admittedAt: start });
     run.apply({ kind: "close", requestId: requestIdOf("closed"), home: 5 });
     const second = makeChange({ request: "second", epoch, follows: first.digest, admittedAt: start + windowsMs });
     run.apply(verify(second));
@@ -374,7 +380,7 @@ describe("outcomes of request ids", () => {
     const thirdAt = start + windowsMs + LIMITS.idempotencyWindowMs / 2 + 1;
     const third = makeChange({ request: "third", epoch, follows: second.digest, admittedAt: thirdAt });
     run.apply(verify(third));
-    expect([...run.state.outcomes.keys()]).toEqual([second.change.requestId, third.change.requestId]);
+    expect([...run.state.outcomes.keys()]).toEqual([second.requestId, third.requestId]);
   });
 
   test("do not age when a change with an earlier ticket is verified", () => {

@@ -4,12 +4,12 @@
  */
 import { ByteWriter, type Digest, type Slot, unreachable, ZERO_DIGEST } from "@redoubt/shared";
 import { toRanges } from "../../ranges.ts";
-import type { MasterCommand } from "../commands.ts";
+import { type MasterCommand, toMasterChange } from "../commands.ts";
+import type { PlacementEntry } from "../types.ts";
 import { applyAdmit, applyIdentify } from "./membership.ts";
 import { applyOpenEpoch, applySettle } from "./metadata-epochs.ts";
 import { applyClaimPrimary, applyClose, applyVerify } from "./metadata-outcomes.ts";
 import type { Applied, ClusterRecord, EpochTerms, MetadataState } from "./metadata-state.ts";
-import type { PlacementEntry } from "../types.ts";
 
 /** Applies one command of a slot and adds what it decided to `applied`. */
 export function applyCommand(state: MetadataState, command: MasterCommand, slot: Slot, applied: Applied): void {
@@ -21,7 +21,8 @@ export function applyCommand(state: MetadataState, command: MasterCommand, slot:
       applySettle(state, command, slot, applied);
       break;
     case "verify":
-      for (const { change, testers } of command.changes) applyVerify(state, change, testers, slot, applied);
+      for (const { change, testers } of command.changes)
+        applyVerify(state, toMasterChange(change), testers, slot, applied);
       break;
     case "close":
       applyClose(state, command, applied);

@@ -86,7 +86,7 @@ describe("a member whose list is impossible", () => {
 describe("the regulator", () => {
   test("is granted primacy once per nonce", () => {
     const { cluster } = begin();
-    const claim = { kind: "claimPrimary", component: "traffic-regulator", nonce: "second", mastersKey: "" } as const;
+    const claim = { kind: "claimPrimary", component: "traffic-regulator", nonce: "second" } as const;
     cluster.fromRegulator(claim);
     cluster.run(100);
     cluster.fromRegulator(claim);
@@ -116,7 +116,7 @@ describe("the regulator", () => {
     const { cluster, regulatorEpoch } = begin();
     const stranger = { component: "traffic-regulator", server: "traffic-regulator-2" } as const;
     const requestId = requestIdOf("somebody waits for it");
-    const claim = { kind: "claimPrimary", component: "traffic-regulator", nonce: "another", mastersKey: "" } as const;
+    const claim = { kind: "claimPrimary", component: "traffic-regulator", nonce: "another" } as const;
     for (const master of MASTERS) {
       cluster.transmit(stranger, master, { kind: "close", requestId, home: 5 });
       cluster.transmit(stranger, master, claim);
@@ -135,15 +135,12 @@ describe("the regulator", () => {
     const [change] = makeChain(["a"], epoch) as [TestChange];
     cluster.give([change]);
     expect(cluster.runUntil(() => cluster.isVerifiedEverywhere(change))).toBe(true);
-    cluster.fromRegulator({ kind: "outcomeOf", requests: [change.change.requestId, requestIdOf("never")] });
+    cluster.fromRegulator({ kind: "outcomeOf", requests: [change.requestId, requestIdOf("never")] });
     cluster.run(50);
     const answers = cluster.toRegulator.filter(({ kind }) => kind === "outcomes");
     expect(answers).toHaveLength(1);
     expect(answers[0]).toMatchObject({
-      outcomes: [
-        { outcome: { kind: "verified", replyDigest: change.change.replyDigest } },
-        { outcome: { kind: "unknown" } },
-      ],
+      outcomes: [{ outcome: { kind: "verified", replyDigest: change.replyDigest } }, { outcome: { kind: "unknown" } }],
     });
   });
 });

@@ -35,7 +35,6 @@ interface UnconfirmedQuestion {
 }
 
 const NONCE_MAX = 128;
-const KEY_PATTERN = /^([0-9a-f]{64})?$/;
 
 const DAMAGE_EVENTS_MAX = 256;
 
@@ -231,12 +230,12 @@ export class Primary {
     this.#context.send("traffic-regulator", to, { kind: "outcomes", outcomes });
   }
 
-  #claimPrimary(from: Sender, { component, nonce, mastersKey, replaces }: ClaimPrimaryMessage): void {
+  #claimPrimary(from: Sender, { component, nonce, replaces }: ClaimPrimaryMessage): void {
     if (from.component !== component || nonce === "" || nonce.length > NONCE_MAX) return;
-    if (!KEY_PATTERN.test(mastersKey) || this.#context.state.nonces.has(nonce)) return;
+    if (this.#context.state.nonces.has(nonce)) return;
     const claim = { component, server: from.server, ...(replaces === undefined ? {} : { replaces }) };
     if (mayTake(this.#context.state.leases.get(component), claim))
-      this.#context.propose({ kind: "claimPrimary", nonce, mastersKey, ...claim });
+      this.#context.propose({ kind: "claimPrimary", nonce, ...claim });
     else this.#sendPrimary(from);
   }
 

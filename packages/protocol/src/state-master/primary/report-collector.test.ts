@@ -1,4 +1,4 @@
-import { LIMITS } from "@redoubt/shared";
+import { LIMITS, type NotPassed } from "@redoubt/shared";
 import { describe, expect, test } from "vitest";
 import type { Sender } from "../../core.ts";
 import { nodeHasher } from "../../testing/hasher.test-support.ts";
@@ -23,17 +23,17 @@ function create(): { readonly context: MasterContext; readonly collector: Report
   return { context, collector: new ReportCollector(context) };
 }
 
-const report = (changes: readonly TestChange[], verdict?: { readonly kind: "pass" }) =>
+const report = (changes: readonly TestChange[], notPassed?: NotPassed) =>
   ({
     kind: "report",
     changes: changes.map(({ digest, summary }) => ({
       digest,
       summary,
       durable: true,
-      ...(verdict ? { verdict } : {}),
+      notPassed,
     })),
   }) as const;
-const pass = { kind: "pass" } as const;
+const pass: NotPassed = [];
 
 describe("reports", () => {
   test("of one member count once, however often they come", () => {
@@ -74,7 +74,7 @@ describe("reports", () => {
     const { context, collector } = create();
     const early = makeChange({ request: "early", epoch: EPOCH + 8 });
     const broken = makeChange({ request: "broken", epoch: EPOCH });
-    const message = report([early, { ...broken, summary: { ...broken.summary, links: [] } }]);
+    const message = report([early, { ...broken, summary: broken.summary.subarray(1) }]);
     expect(collector.take(ONE, message)).toEqual([]);
     expect(context.takeSends()).toEqual([]);
   });
@@ -82,7 +82,7 @@ describe("reports", () => {
   test("of requests decided already are acknowledged and dropped", () => {
     const { context, collector } = create();
     const change = makeChange({ request: "a", epoch: EPOCH });
-    context.state.outcomes.set(change.change.requestId, { kind: "closed" });
+    context.state.outcomes.set(change.requestId, { kind: "closed" });
     expect(collector.take(ONE, report([change]))).toEqual([]);
     expect(context.takeSends()).toMatchObject([
       { to: MEMBERS[0], message: { kind: "reported", digests: [change.digest] } },

@@ -1,33 +1,41 @@
 /**
- * Collects the replicas' reports until enough of them agree. Votes are counted per change digest. The summary in the
+ * Collects the replicas' reports until enough of them agree. Votes are counted per batch digest. The summary in the
  * first report is checked against the digest, so later reports need no hashing.
  *
  * Memory is bounded per reporter, so a Byzantine replica fills only its own share. `verify-pipeline.ts` acts on the
  * votes.
  */
 import {
-  type ChangeSummary,
   type Digest,
   LIMITS,
+  type NotPassed,
   type Profile,
+  readSummary,
   type ReportMessage,
   type ServerName,
 } from "@redoubt/shared";
+import { isPassedThroughout } from "../../batch-verdicts.ts";
 import type { Sender } from "../../core.ts";
 import { faultsToleratedBy, weakQuorum } from "../../quorum.ts";
-import { type MasterChange, toMasterChange } from "../commands.ts";
+import { type MasterChange, openChange } from "../commands.ts";
 import { MASTER_TIMES, type MasterContext } from "../context.ts";
-import { clusterRecord, type EpochTerms, isInSettledEpochs, type MetadataState } from "../metadata/metadata-state.ts";
-import { digestSummary } from "./summary-shape.ts";
+import {
+  clusterRecord,
+  type EpochTerms,
+  isDecided,
+  isInSettledEpochs,
+  type MetadataState,
+} from "../metadata/metadata-state.ts";
 
 export interface Candidate {
   readonly change: MasterChange;
   readonly profile: Profile;
   /** Basic: passes of acceptance test servers that accept it: a+1 of the 2a+1 that its ticket names. */
   readonly testServersNeeded: number;
-  /** Members that hold it durably (or, read-only, confirmed it). */
+  /** Members that hold it durably. */
   readonly holders: Set<ServerName>;
-  readonly passedMembers: Set<ServerName>;
+  /** The entries that each testing member has never passed. */
+  readonly verdicts: Map<ServerName, NotPassed>;
   readonly passedTestServers: Set<ServerName>;
   /** The reporter whose memory quota it counts against. */
   readonly chargedTo: ServerName;
@@ -38,6 +46,10 @@ export interface Candidate {
 /** Limit on reported pending changes, per reporter. */
 const CANDIDATES_MAX = LIMITS.unlabelledChangesMax;
 const CANDIDATE_BYTES_MAX = 64 * 1024 * 1024;
+
+/** Estimated memory of a candidate, and of its decoded summary in relation to the bytes. */
+const CANDIDATE_BYTES = 1_024;
+const DECODED_FACTOR = 6;
 
 type ReportedChange = ReportMessage["changes"][number];
 
@@ -61,13 +73,9 @@ export class ReportCollector {
     const named: Candidate[] = [];
     const acknowledged: Digest[] = [];
     for (const reported of message.changes) {
-      if (this.#isDecided(reported)) {
-        acknowledged.push(reported.digest);
-        continue;
-      }
       const candidate = this.#candidates.get(reported.digest) ?? this.#admit(from, reported);
-      if (!candidate) continue;
-      acknowledged.push(reported.digest);
+      if (candidate) acknowledged.push(reported.digest);
+      if (!candidate || candidate === "decided") continue;
       vote(candidate, from, reported);
       named.push(candidate);
       candidate.reportedAt = this.#context.now;
@@ -78,25 +86,22 @@ export class ReportCollector {
     return named;
   }
 
-  #isDecided({ summary }: ReportedChange): boolean {
-    return this.#context.state.outcomes.has(summary.ticket.requestId);
-  }
-
-  #admit(from: Sender, reported: ReportedChange): Candidate | undefined {
-    const { hasher } = this.#context.state;
-    const { summary, digest } = reported;
+  #admit(from: Sender, { summary, digest }: ReportedChange): Candidate | "decided" | undefined {
+    const { state } = this.#context;
+    const change = openChange(state.hasher, summary);
+    if (change?.digest !== digest) return undefined;
+    if (isDecided(state, change)) return "decided";
     const share = this.#shares.get(from.server) ?? { count: 0, bytes: 0 };
-    const bytes = summaryBytes(summary);
+    const bytes = CANDIDATE_BYTES + DECODED_FACTOR * summary.length;
     if (share.count >= CANDIDATES_MAX || share.bytes + bytes > CANDIDATE_BYTES_MAX) return undefined;
-    if (digestSummary(hasher, summary) !== digest) return undefined;
-    const change = toMasterChange(digest, summary);
-    if (!isInSettledEpochs(this.#context.state, change)) return undefined;
+    if (!isInSettledEpochs(state, change)) return undefined;
+    const { terms } = readSummary(summary);
     const candidate: Candidate = {
       change,
-      profile: summary.ticket.profile,
-      testServersNeeded: weakQuorum(faultsToleratedBy(summary.ticket.testers.length)),
+      profile: terms.profile,
+      testServersNeeded: weakQuorum(faultsToleratedBy(terms.testers.length)),
       holders: new Set(),
-      passedMembers: new Set(),
+      verdicts: new Map(),
       passedTestServers: new Set(),
       chargedTo: from.server,
       bytes,
@@ -160,21 +165,19 @@ export class ReportCollector {
   dropDead(): void {
     const { state } = this.#context;
     for (const { change } of this.#candidates.values()) {
-      if (state.outcomes.has(change.requestId) || !isInSettledEpochs(state, change)) this.forget(change.digest);
+      if (isDecided(state, change) || !isInSettledEpochs(state, change)) this.forget(change.digest);
     }
   }
 }
 
-function vote(candidate: Candidate, from: Sender, { durable, verdict }: ReportedChange): void {
-  const hasPassed = verdict?.kind === "pass";
-  if (from.component === "state-replica") {
-    if (durable || candidate.change.readOnly) candidate.holders.add(from.server);
-    if (hasPassed) candidate.passedMembers.add(from.server);
-  } else if (hasPassed) candidate.passedTestServers.add(from.server);
-}
-
-function summaryBytes({ ticket, reads, writes, links }: ChangeSummary): number {
-  return 1024 + ticket.clusters.length * 256 + (reads.length + writes.length) * 512 + links.length * 256;
+function vote(candidate: Candidate, from: Sender, { durable, notPassed }: ReportedChange): void {
+  if (from.component !== "state-replica") {
+    if (notPassed?.length === 0) candidate.passedTestServers.add(from.server);
+    return;
+  }
+  if (durable) candidate.holders.add(from.server);
+  const before = candidate.verdicts.get(from.server);
+  if (notPassed) candidate.verdicts.set(from.server, before?.filter((index) => notPassed.includes(index)) ?? notPassed);
 }
 
 /** Counts the votes that come from members of the epoch. */
@@ -194,14 +197,24 @@ function isHeldEverywhere(state: MetadataState, { change, holders }: Candidate):
 }
 
 /**
- * The testers whose passes accept the change: t+1 members of the home cluster, in the basic profile a+1 acceptance test
+ * The testers whose passes accept the batch: t+1 members for every entry, in the basic profile a+1 acceptance test
  * servers. Undefined while there are too few.
  */
 export function acceptedBy(state: MetadataState, candidate: Candidate): ServerName[] | undefined {
   if (!isHeldEverywhere(state, candidate)) return undefined;
   const home = clusterRecord(state, candidate.change.home)?.settled;
-  const passed = home?.members.filter((member) => candidate.passedMembers.has(member)) ?? [];
-  if (home && passed.length >= weakQuorum(home.faultsTolerated)) return passed;
+  const { verdicts } = candidate;
+  const tested = home?.members.filter((member) => verdicts.has(member)) ?? [];
+  const needed = weakQuorum(home?.faultsTolerated ?? 0);
+  const passed = tested.filter((member) => verdicts.get(member)?.length === 0);
+  if (passed.length >= needed) return passed;
+  if (
+    isPassedThroughout(
+      tested.map((member) => verdicts.get(member) ?? []),
+      needed,
+    )
+  )
+    return tested;
   const { profile, passedTestServers, testServersNeeded } = candidate;
   return profile === "basic" && passedTestServers.size >= testServersNeeded ? [...passedTestServers] : undefined;
 }

@@ -1,18 +1,19 @@
 /**
- * Proposes `verify` commands for changes with enough votes, in chain order and without waiting for earlier proposals to
+ * Proposes `verify` commands for batches with enough votes, in chain order and without waiting for earlier proposals to
  * be decided. It tracks where each cluster's verified chain will end once all proposals in flight take effect. If one
  * is lost, for example in a leader change, the tracking is corrected and the replicas' retries restart the pipeline.
  */
 import type { ClusterRange, Digest, ObjectClusterNumber, ServerName } from "@redoubt/shared";
 import { inRanges } from "../../ranges.ts";
-import type { MasterChange, VerifyCommand } from "../commands.ts";
+import { changeBytes, type LoggedChange, type MasterChange, toMasterChange, type VerifyCommand } from "../commands.ts";
 import { MASTER_TIMES, type MasterContext } from "../context.ts";
 import { isVerifiable } from "../metadata/metadata-outcomes.ts";
 import { clusterRecord } from "../metadata/metadata-state.ts";
 import { acceptedBy, type Candidate, type ReportCollector } from "./report-collector.ts";
 
-/** Changes in one command; more are split, so that a slot stays small. */
+/** Batches in one command, and their bytes; more are split, so that a slot stays small. */
 const COMMAND_CHANGES_MAX = 256;
+const COMMAND_BYTES_MAX = 256 * 1024;
 
 export class VerifyPipeline {
   readonly #context: MasterContext;
@@ -21,7 +22,7 @@ export class VerifyPipeline {
   readonly #isHeldBack: (cluster: ObjectClusterNumber) => boolean;
   readonly #tips = new Map<ObjectClusterNumber, Digest>();
   readonly #inFlight = new Map<Digest, MasterChange>();
-  #waiting: { readonly change: MasterChange; readonly testers: readonly ServerName[] }[] = [];
+  #waiting: { readonly change: LoggedChange; readonly testers: readonly ServerName[] }[] = [];
   #waitingSince = 0;
 
   constructor(
@@ -38,7 +39,7 @@ export class VerifyPipeline {
   offer(candidates: Iterable<Candidate>): void {
     const work = [...candidates];
     for (let candidate = work.pop(); candidate; candidate = work.pop()) {
-      if (this.#offerOne(candidate) && !candidate.change.readOnly) {
+      if (this.#offerOne(candidate)) {
         work.push(...this.#collector.successorsOf(candidate.change.digest));
       }
     }
@@ -54,19 +55,26 @@ export class VerifyPipeline {
     if (!isVerifiable(state, change, tipOf)) return false;
     const testers = acceptedBy(state, candidate);
     if (!testers) return false;
-    if (!change.readOnly) for (const { cluster } of change.links) this.#tips.set(cluster, change.digest);
+    for (const { cluster } of change.links) this.#tips.set(cluster, change.digest);
     this.#inFlight.set(change.digest, change);
     if (this.#waiting.length === 0) this.#waitingSince = this.#context.now;
-    this.#waiting.push({ change, testers });
+    this.#waiting.push({ change: change.logged, testers });
     return true;
   }
 
-  /** Proposes the batch once it is full or old enough. */
+  /** Proposes the command once it is full or old enough. */
   flush(): void {
     if (this.#waiting.length === 0) return;
     if (this.#waiting.length < COMMAND_CHANGES_MAX && this.#context.now < this.flushAt) return;
-    for (let at = 0; at < this.#waiting.length; at += COMMAND_CHANGES_MAX) {
-      this.#context.propose({ kind: "verify", changes: this.#waiting.slice(at, at + COMMAND_CHANGES_MAX) });
+    let from = 0;
+    let bytes = 0;
+    for (const [index, { change }] of this.#waiting.entries()) {
+      const next = index + 1;
+      bytes += changeBytes(change);
+      if (next < this.#waiting.length && next - from < COMMAND_CHANGES_MAX && bytes < COMMAND_BYTES_MAX) continue;
+      this.#context.propose({ kind: "verify", changes: this.#waiting.slice(from, next) });
+      from = next;
+      bytes = 0;
     }
     this.#waiting = [];
   }
@@ -79,9 +87,14 @@ export class VerifyPipeline {
   applied(command: VerifyCommand): void {
     const followers: Candidate[] = [];
     for (const { change } of command.changes) {
-      const { digest, requestId, links } = change;
-      const outcome = this.#context.state.outcomes.get(requestId);
-      const hasTakenEffect = outcome?.kind === "verified" && outcome.change.digest === digest;
+      const { digest, links, manifest } = toMasterChange(change);
+      const { state } = this.#context;
+      const hasTakenEffect =
+        links.some(({ cluster }) => clusterRecord(state, cluster)?.head === digest) ||
+        manifest.some(({ requestId }) => {
+          const outcome = state.outcomes.get(requestId);
+          return outcome?.kind === "verified" && outcome.change.digest === digest;
+        });
       this.#inFlight.delete(digest);
       this.#collector.forget(digest);
       for (const { cluster } of links) {

@@ -1,8 +1,8 @@
-import type { ChangeSummary, Digest, PromisedMessage } from "@redoubt/shared";
+import type { Digest, PromisedMessage } from "@redoubt/shared";
 import { describe, expect, it } from "vitest";
 import { PromisedPages } from "./promised-pages.ts";
 
-const summary = (serial: number) => ({ serial }) as ChangeSummary;
+const summary = (serial: number) => Uint8Array.of(serial);
 const listingOf = (name: string) => name.repeat(64) as Digest;
 
 function promised(serials: readonly number[], page?: PromisedMessage["page"]): PromisedMessage {
@@ -20,7 +20,7 @@ describe("pages of a promised list", () => {
     expect(pages.take("a", paged("1", 0, 3, [1, 2]))).toBeUndefined();
     expect(pages.take("a", paged("1", 0, 3, [1, 2]))).toBeUndefined();
     expect(pages.take("b", paged("1", 1, 3, [9]))).toBeUndefined();
-    expect(pages.take("a", paged("1", 1, 3, [3, 4]))?.map(({ serial }) => serial)).toEqual([1, 2, 3, 4, 5]);
+    expect(pages.take("a", paged("1", 1, 3, [3, 4]))?.map(([serial]) => serial)).toEqual([1, 2, 3, 4, 5]);
   });
 
   it("of different listings are never put together", () => {
@@ -28,7 +28,7 @@ describe("pages of a promised list", () => {
     expect(pages.take("a", paged("1", 0, 2, [1]))).toBeUndefined();
     expect(pages.take("a", paged("2", 1, 2, [3]))).toBeUndefined();
     expect(pages.take("a", paged("1", 1, 2, [2]))).toBeUndefined();
-    expect(pages.take("a", paged("1", 0, 2, [1]))?.map(({ serial }) => serial)).toEqual([1, 2]);
+    expect(pages.take("a", paged("1", 0, 2, [1]))?.map(([serial]) => serial)).toEqual([1, 2]);
   });
 
   it("that are invalid are ignored, and a list in one message needs no pages", () => {

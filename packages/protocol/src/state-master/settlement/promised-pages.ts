@@ -2,7 +2,7 @@
  * Reassembles a list of pending changes that spans several messages. All pages must come from the same listing: changes
  * may be decided between two listings, so mixed pages could omit a change that both contained.
  */
-import type { ChangeSummary, Digest, PromisedMessage, ServerName } from "@redoubt/shared";
+import type { Digest, PromisedMessage, ServerName } from "@redoubt/shared";
 
 /** More pages than a correct member ever needs. */
 const PAGES_MAX = 64;
@@ -10,7 +10,7 @@ const PAGES_MAX = 64;
 interface Incomplete {
   readonly listing: Digest;
   readonly count: number;
-  readonly pages: Map<number, readonly ChangeSummary[]>;
+  readonly pages: Map<number, readonly Uint8Array[]>;
 }
 
 export class PromisedPages {
@@ -18,7 +18,7 @@ export class PromisedPages {
   readonly #incomplete = new Map<ServerName, Incomplete>();
 
   /** Returns the whole list once all pages have arrived. */
-  take(from: ServerName, { undecided, page }: PromisedMessage): readonly ChangeSummary[] | undefined {
+  take(from: ServerName, { undecided, page }: PromisedMessage): readonly Uint8Array[] | undefined {
     if (!page) {
       this.#incomplete.delete(from);
       return undecided;
@@ -28,7 +28,7 @@ export class PromisedPages {
     if (!Number.isInteger(index) || index < 0 || index >= count) return undefined;
     const known = this.#incomplete.get(from);
     const isSame = known?.listing === listing && known.count === count;
-    const current = isSame ? known : { listing, count, pages: new Map<number, readonly ChangeSummary[]>() };
+    const current = isSame ? known : { listing, count, pages: new Map<number, readonly Uint8Array[]>() };
     this.#incomplete.set(from, current);
     current.pages.set(index, undecided);
     if (current.pages.size < count) return undefined;

@@ -15,10 +15,16 @@ import { eachCluster } from "../../ranges.ts";
 import type { MasterChange } from "../commands.ts";
 import { MASTER_TIMES, type MasterContext } from "../context.ts";
 import { isEvicted, isOfMember } from "../metadata/membership.ts";
-import { clusterRecord, type EpochTerms, isInSettledEpochs, type OpenEpoch } from "../metadata/metadata-state.ts";
+import {
+  clusterRecord,
+  type EpochTerms,
+  isDecided,
+  isInSettledEpochs,
+  type OpenEpoch,
+} from "../metadata/metadata-state.ts";
 import { PromisedPages } from "./promised-pages.ts";
-import { classify, type SettledCluster, type Settlement, settledCluster } from "./settlement.ts";
 import { checkList } from "./settlement-list.ts";
+import { classify, type SettledCluster, settledCluster, type Settlement } from "./settlement.ts";
 
 interface Round {
   readonly open: OpenEpoch;
@@ -113,10 +119,10 @@ export class SettlementDriver {
     if (!isOfMember(this.#context.state, from, message.identity)) return;
     const undecided = round.pages.take(from, message);
     if (!undecided) return;
-    const { hasher, mastersKeys } = this.#context.state;
+    const { hasher } = this.#context.state;
     const isOwn = (cluster: ObjectClusterNumber) =>
       clusterRecord(this.#context.state, cluster)?.settled.members.includes(from) ?? false;
-    const checked = checkList(hasher, (epoch) => mastersKeys.get(epoch), isOwn, undecided);
+    const checked = checkList(hasher, isOwn, undecided);
     if (checked.kind === "impossible") this.#noteFaulty(round, from, checked.reason);
     else if (!round.faulty.has(from)) round.lists.set(from, checked.changes);
     round.isDirty = true;
@@ -169,7 +175,7 @@ export class SettlementDriver {
       kind: "settle",
       epoch: round.open.terms.epoch,
       asOf: this.#context.applied,
-      survivors: settlement.survivors,
+      survivors: settlement.survivors.map(({ logged }) => logged),
       voided: settlement.voided.slice(0, VOIDED_NAMES_MAX),
     });
   }
@@ -196,7 +202,7 @@ export class SettlementDriver {
       lists,
       faulty,
       isInvalid: (digest) => open.invalid.has(digest),
-      isDecided: (requestId) => state.outcomes.has(requestId),
+      isDecided: (change) => isDecided(state, change),
       isCurrent: (change) => isInSettledEpochs(state, change),
     });
   }

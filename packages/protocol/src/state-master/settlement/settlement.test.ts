@@ -1,7 +1,7 @@
 import { type ClusterRange, type Digest, type RequestId, ZERO_DIGEST } from "@redoubt/shared";
 import { describe, expect, test } from "vitest";
 import { nodeHasher } from "../../testing/hasher.test-support.ts";
-import { digestOf, MASTERS_KEY, MEMBERS, makeChain, makeChange, type TestChange } from "../changes.test-support.ts";
+import { digestOf, MEMBERS, makeChain, makeChange, type TestChange } from "../changes.test-support.ts";
 import { classify, type Settlement, type SettlementQuestion } from "./settlement.ts";
 import { checkList } from "./settlement-list.ts";
 
@@ -33,7 +33,7 @@ function settle(setting: Setting): Settlement {
     lists: new Map(Object.entries(setting.lists).map(([member, list]) => [member, list.map(({ change }) => change)])),
     faulty: new Set(faulty),
     isInvalid: (digest) => invalid.includes(digest),
-    isDecided: (requestId) => decided.includes(requestId),
+    isDecided: ({ manifest }) => manifest.some(({ requestId }) => decided.includes(requestId)),
     isCurrent: ({ digest }) => !stale.includes(digest),
   };
   return classify(question);
@@ -110,7 +110,7 @@ describe("one change", () => {
   });
 
   test("of an already decided request is listed neither as a survivor nor as aborted", () => {
-    const decided = [first.change.requestId];
+    const decided = [first.requestId];
     expect(settle({ lists: { [ONE]: [first], [TWO]: [first] }, decided })).toEqual({
       kind: "settled",
       survivors: [],
@@ -129,7 +129,7 @@ describe("one change", () => {
   });
 });
 
-describe("several clusters", () => {
+describe("a change from before batches, in several clusters", () => {
   const others = [ONE, "state-replica-4", "state-replica-5"];
   const members = (cluster: number) => (cluster === 7 ? others : MEMBERS);
   const both = makeChange({ request: "both", epoch: EPOCH, clusters: [5, 7] });
@@ -176,7 +176,7 @@ describe("chains", () => {
 
   test("a verified predecessor needs no copies: its successor continues the verified head", () => {
     const lists = { [ONE]: [first, second], [TWO]: [second] };
-    const settlement = settle({ lists, head: first.digest, decided: [first.change.requestId] });
+    const settlement = settle({ lists, head: first.digest, decided: [first.requestId] });
     expect(survivorsOf(settlement)).toEqual([second.digest]);
   });
 
@@ -189,10 +189,9 @@ describe("chains", () => {
 });
 
 describe("a member's list", () => {
-  const check = (changes: readonly TestChange[], key = MASTERS_KEY, isOwn = true) =>
+  const check = (changes: readonly TestChange[], isOwn = true) =>
     checkList(
       nodeHasher,
-      (epoch) => (epoch === 1 ? key : undefined),
       () => isOwn,
       changes.map(({ summary }) => summary),
     );
@@ -222,36 +221,18 @@ describe("a member's list", () => {
   test("with two successors of one change is impossible, but only in the sender's own clusters", () => {
     const fork = makeChange({ request: "fork", epoch: EPOCH });
     expect(check([first, fork])).toEqual({ kind: "impossible", reason: "broken chain" });
-    expect(check([first, fork], MASTERS_KEY, false).kind).toBe("list");
+    expect(check([first, fork], false).kind).toBe("list");
   });
 
-  test("with a wrong masters' entry is impossible", () => {
-    const forged = makeChange({ request: "z", epoch: EPOCH, mastersKey: "cd".repeat(32) });
-    expect(check([forged])).toEqual({ kind: "impossible", reason: "masters' entry" });
+  test("with a malformed summary, or with a read batch, which no member stores, is impossible", () => {
+    const malformed = { kind: "impossible", reason: "malformed" };
+    expect(check([{ ...first, summary: first.summary.subarray(0, -1) }])).toEqual(malformed);
+    expect(check([makeChange({ request: "r", epoch: EPOCH, readOnly: true })])).toEqual(malformed);
   });
 
-  test("with a ticket of a regulator epoch whose key is gone is accepted", () => {
-    const old = makeChange({ request: "z", epoch: EPOCH, regulatorEpoch: 2, mastersKey: "cd".repeat(32) });
-    expect(check([old]).kind).toBe("list");
-  });
-
-  test("with a malformed summary is impossible", () => {
-    const summary = { ...first.summary, links: [] };
-    expect(
-      checkList(
-        nodeHasher,
-        () => MASTERS_KEY,
-        () => true,
-        [summary],
-      ),
-    ).toEqual({
-      kind: "impossible",
-      reason: "malformed",
-    });
-  });
-
-  test("of read-only requests is empty: they are not journalled", () => {
-    expect(check([makeChange({ request: "r", epoch: EPOCH, readOnly: true })])).toEqual({ kind: "list", changes: [] });
+  test("with a request in two batches is impossible, at whatever position", () => {
+    const again = makeChange({ request: "x", epoch: EPOCH, follows: first.digest, more: [{ request: "a" }] });
+    expect(check([first, again])).toEqual({ kind: "impossible", reason: "two contents for a request id" });
   });
 });
 

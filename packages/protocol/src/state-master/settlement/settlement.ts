@@ -1,5 +1,5 @@
 /**
- * Decides which pending changes survive the end of their epoch, as a pure function of the replicas' lists
+ * Decides which pending batches survive the end of their epoch, as a pure function of the replicas' lists
  * (docs/PROTOCOL.md §4).
  *
  * A reply can have been released only if its change is durable on *every* replica of every cluster that it touches, or
@@ -12,9 +12,9 @@
  *
  * The result is only a proposal. It takes effect if nothing was verified in the meantime.
  */
-import type { ChangeName, ClusterRange, Digest, ObjectClusterNumber, RequestId, ServerName } from "@redoubt/shared";
+import type { ChangeName, ClusterRange, Digest, ObjectClusterNumber, ServerName } from "@redoubt/shared";
 import { eachCluster, inRanges } from "../../ranges.ts";
-import { type MasterChange, nameOf } from "../commands.ts";
+import { type MasterChange, namesOf } from "../commands.ts";
 
 /** An object cluster as settlement sees it; terms are those of the epoch that is being ended. */
 export interface SettledCluster {
@@ -37,7 +37,7 @@ export interface SettlementQuestion {
   readonly faulty: ReadonlySet<ServerName>;
   readonly isInvalid: (digest: Digest) => boolean;
   /** Verified or closed already. */
-  readonly isDecided: (requestId: RequestId) => boolean;
+  readonly isDecided: (change: MasterChange) => boolean;
   /** Every epoch the change names still counts (not settled past without it). */
   readonly isCurrent: (change: MasterChange) => boolean;
 }
@@ -61,7 +61,7 @@ export function classify(question: SettlementQuestion): Settlement {
   if (undecided.length > 0) return { kind: "wait", undecided };
   const survivors = ordered.filter(({ digest }) => standings.get(digest) === "survives");
   const kept = new Set(survivors.map(({ digest }) => digest));
-  const voided = [...changes.values()].filter(({ digest }) => !kept.has(digest)).map(nameOf);
+  const voided = [...changes.values()].filter(({ digest }) => !kept.has(digest)).flatMap(namesOf);
   return { kind: "settled", survivors, voided };
 }
 
@@ -90,7 +90,7 @@ function hasEnoughPromises(question: SettlementQuestion): boolean {
 function collectUndecided(question: SettlementQuestion): Map<Digest, MasterChange> {
   const changes = new Map<Digest, MasterChange>();
   for (const list of question.lists.values()) {
-    for (const change of list) if (!question.isDecided(change.requestId)) changes.set(change.digest, change);
+    for (const change of list) if (!question.isDecided(change)) changes.set(change.digest, change);
   }
   return changes;
 }

@@ -1,6 +1,7 @@
 import type { ChangeRecord } from "@redoubt/shared";
 import { describe, expect, it } from "vitest";
 import {
+  CHAIN,
   digestOf,
   EXECUTION_SERVER,
   genesisOrder,
@@ -117,7 +118,7 @@ describe("a member holds", () => {
     member.wait(190);
     expect(member.sent("state-master", "gap")).toEqual([]);
     member.wait(70);
-    expect(member.sent("state-master", "gap")[0]).toEqual({ kind: "gap", epoch: 2, cluster: 1, fromSerial: 2 });
+    expect(member.sent("state-master", "gap")[0]).toEqual({ kind: "gap", epoch: 2, cluster: CHAIN, fromSerial: 2 });
   });
 
   it("a change of an epoch that is not installed yet, until it is", () => {
@@ -168,8 +169,8 @@ describe("a member refuses", () => {
   const cases: [string, string, (record: ChangeRecord) => ChangeRecord][] = [
     ["a wrong ticket entry", "ticket", (record) => ({ ...record, ticket: { ...record.ticket, entries: {} } })],
     [
-      "a masters' entry that the regulator did not make",
-      "ticket",
+      "a ticket in the format from before batches",
+      "malformed",
       (record) => ({ ...record, ticket: { ...record.ticket, mastersEntry: record.ticket.body.seed } }),
     ],
     [

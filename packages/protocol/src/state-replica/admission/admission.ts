@@ -1,41 +1,48 @@
 /**
- * The stateful checks of a change (docs/PROTOCOL.md §3): a pure function that accepts, holds or refuses an examined
- * change.
+ * The stateful checks of a batch (docs/PROTOCOL.md §3): a pure function that accepts, holds or refuses all of it.
  *
- * The order of the checks matters. Epochs come first, then the serial: a change is judged only after all earlier
- * changes from its server in these clusters, so that every replica judges the same sequence. A change that is refused
- * in sequence consumes its serial (`inTurn`); one that is refused out of sequence does not.
+ * The order of the checks matters. The epoch comes first, then the serial: a batch is judged only after all earlier
+ * batches of its epoch, so that every replica judges the same sequence. A batch that is refused in sequence consumes its
+ * serial (`inTurn`); one that is refused out of sequence does not.
  */
 import {
+  type Batch,
+  type BatchSummary,
   type ChainLink,
+  type ChangeRecord,
   type Digest,
   type Epoch,
   isDryRunId,
+  isSameVersion,
+  membersOf,
   type MisbehaviourAct,
   type ObjectClusterNumber,
-  type ParentReference,
   type RequestId,
   type ServerName,
+  type TicketBody,
   type VersionReference,
   ZERO_DIGEST,
 } from "@redoubt/shared";
 import type { RecordNumber } from "../../core.ts";
 import { type ClusterState, isOpenForChanges, tipOf } from "../storage/clusters.ts";
-import { type ExaminedChange, type RefusalReason, refuse } from "./examination.ts";
+import type { ChangeEntry } from "../storage/stored-batch.ts";
+import { type ExaminedBatch, type RefusalReason, refuse } from "./examination.ts";
 
 /** The read-only state on which admission is based. */
 export interface AdmissionView {
   readonly self: string;
   /** Epoch of the regulator's lease, as decided last. */
   readonly lease: Epoch;
-  /** Records that must be loaded before the methods below can be called for this change. */
-  missingRecords(change: ExaminedChange): readonly RecordNumber[];
+  /** Records that must be loaded before the methods below can be called for this batch. */
+  missingRecords(batch: Batch): readonly RecordNumber[];
   cluster(cluster: ObjectClusterNumber): ClusterState;
-  /** False for objects of clusters that only other members of the change's clusters keep. */
+  /** False for objects of clusters that only other members keep. */
   keepsObject(object: string): boolean;
   newestReference(object: string): VersionReference;
-  /** The change journalled (or, read-only, confirmed) for a request id. */
-  knownChange(requestId: RequestId, attempt: number): { readonly digest: Digest } | undefined;
+  /** The entry journalled for the request, or confirmed for the same attempt of a read. */
+  knownEntry(ticket: TicketBody): ChangeEntry | undefined;
+  /** True until the survivors of the settlement that began this cluster's epoch are verified. */
+  hasSurvivors(cluster: ObjectClusterNumber): boolean;
   isFenced(requestId: RequestId): boolean;
   /** A change of this digest is in a chain here. */
   isInChain(digest: Digest): boolean;
@@ -55,6 +62,7 @@ export type Admission =
       readonly detail: string;
       readonly inTurn: boolean;
       readonly act?: MisbehaviourAct;
+      readonly index?: number;
     };
 
 export type HoldReason =
@@ -62,7 +70,9 @@ export type HoldReason =
   | { readonly kind: "records"; readonly digest: Digest; readonly numbers: readonly RecordNumber[] }
   /** The settlement of a newer epoch is not installed here. */
   | { readonly kind: "epoch"; readonly epoch: number }
-  /** An earlier change of this server in the cluster is missing. */
+  /** A chain starts from verified state only. */
+  | { readonly kind: "survivors" }
+  /** An earlier batch of the epoch is missing. */
   | { readonly kind: "serial"; readonly cluster: ObjectClusterNumber; readonly serial: number; readonly epoch: number }
   /** It follows a change unknown here: this member is behind in the cluster. */
   | { readonly kind: "chain"; readonly cluster: ObjectClusterNumber; readonly epoch: number };
@@ -76,74 +86,108 @@ const inTurn = (reason: RefusalReason, detail: string, act?: MisbehaviourAct): A
   inTurn: true,
 });
 
-const isSameVersion = (one: ParentReference, other: ParentReference): boolean =>
-  one.number === other.number && one.epoch === other.epoch && one.c1 === other.c1;
+const atEntry = (index: number, refusal: Admission): Admission =>
+  refusal.kind === "refuse" ? { ...refusal, index } : refusal;
 
-export function admit(view: AdmissionView, change: ExaminedChange): Admission {
-  const { record, digest } = change;
-  const { body } = record.ticket;
-  if (isDryRunId(body.requestId)) return outOfTurn("lease", "the ticket is for a dry run", "foreign-lease");
-  const numbers = view.missingRecords(change);
+export function admit(view: AdmissionView, { batch, summary }: ExaminedBatch): Admission {
+  const { digest, terms, serial } = summary;
+  const link = summary.links[0] as ChainLink;
+  const dryRun = batch.findIndex(({ ticket }) => isDryRunId(ticket.body.requestId));
+  if (dryRun >= 0) return atEntry(dryRun, outOfTurn("lease", "the ticket is for a dry run", "foreign-lease"));
+  const numbers = view.missingRecords(batch);
   if (numbers.length > 0) return { kind: "hold", until: { kind: "records", digest, numbers } };
-  const known = view.knownChange(body.requestId, body.attempt);
-  if (known?.digest === digest) return { kind: "repeated" };
-  const mine = record.links.filter((_, index) => body.clusters[index]?.members.includes(view.self));
-  if (mine.length === 0) return outOfTurn("ticket", "this replica is in none of the ticket's object clusters");
-  const order = checkEpochs(view, mine, body.executionServer) ?? checkSerials(view, mine, record.serial);
+  if (view.knownEntry(batch[0].ticket.body)?.batch.digest === digest) return { kind: "repeated" };
+  if (!membersOf(terms).includes(view.self))
+    return outOfTurn("ticket", "this replica is not a member of the ticket's epoch");
+
+  const order = checkEpoch(view, link, terms.executionServer) ?? checkSerial(view, link, serial);
   if (order) return order;
-  if (isOfFormerRegulator(view.lease, record)) return inTurn("stale-epoch", "another regulator has taken over");
-  if (known) return inTurn("obsolete-request", "another change of this request is journalled here");
-  if (view.isFenced(body.requestId)) return inTurn("fenced", "the request is being closed");
-  return checkChain(view, mine) ?? checkVersions(view, change) ?? checkRoom(view, body.readOnly);
+  // A new primary regulator reopens every cluster's epoch. Tickets of an older lease are invalid in those epochs.
+  if (terms.regulatorEpoch < view.lease && link.epoch > view.lease)
+    return inTurn("stale-epoch", "another regulator has taken over");
+  return (
+    checkRequests(view, batch) ??
+    checkChain(view, link) ??
+    checkEntries(view, batch, summary) ??
+    checkRoom(view, terms.readOnly)
+  );
 }
 
-/** A new primary regulator reopens every cluster's epoch. Tickets of an older lease are invalid in those epochs. */
-const isOfFormerRegulator = (lease: Epoch, { ticket: { body }, links }: ExaminedChange["record"]): boolean =>
-  body.regulatorEpoch < lease && links.some(({ epoch }) => epoch > lease);
+function checkEpoch(view: AdmissionView, { cluster, epoch }: ChainLink, server: ServerName): Admission | undefined {
+  const state = view.cluster(cluster);
+  if (epoch < state.installed.epoch || epoch < state.opened.epoch || epoch < state.promised)
+    return outOfTurn("stale-epoch", `cluster ${cluster} has a newer epoch than ${epoch}`);
+  if (epoch > state.installed.epoch) return { kind: "hold", until: { kind: "epoch", epoch } };
+  if (!isOpenForChanges(state)) return outOfTurn("stale-epoch", `cluster ${cluster} is being settled`);
+  if (!state.installed.members.includes(view.self))
+    return outOfTurn("ticket", `this replica does not store cluster ${cluster}`);
+  // Even an authentic ticket may be for another purpose: a shadow run's server holds no lease.
+  if (state.installed.holder !== server)
+    return outOfTurn("lease", `cluster ${cluster} is held by ${state.installed.holder}`, "foreign-lease");
+  return view.hasSurvivors(cluster) ? { kind: "hold", until: { kind: "survivors" } } : undefined;
+}
 
-function checkEpochs(view: AdmissionView, mine: readonly ChainLink[], server: ServerName): Admission | undefined {
-  for (const { cluster, epoch } of mine) {
-    const state = view.cluster(cluster);
-    if (epoch < state.installed.epoch || epoch < state.opened.epoch || epoch < state.promised)
-      return outOfTurn("stale-epoch", `cluster ${cluster} has a newer epoch than ${epoch}`);
-    if (epoch > state.installed.epoch) return { kind: "hold", until: { kind: "epoch", epoch } };
-    if (!isOpenForChanges(state)) return outOfTurn("stale-epoch", `cluster ${cluster} is being settled`);
-    if (!state.installed.members.includes(view.self))
-      return outOfTurn("ticket", `this replica does not store cluster ${cluster}`);
-    // Even an authentic ticket may be for another purpose: a shadow run's server holds no lease.
-    if (state.installed.holder !== server)
-      return outOfTurn("lease", `cluster ${cluster} is held by ${state.installed.holder}`, "foreign-lease");
+function checkSerial(
+  view: AdmissionView,
+  { cluster, epoch, predecessorSerial }: ChainLink,
+  serial: number,
+): Admission | undefined {
+  if (serial <= predecessorSerial)
+    return outOfTurn("malformed", `serial ${serial} follows ${predecessorSerial}`, "malformed");
+  const { lastSerial } = view.cluster(cluster);
+  if (predecessorSerial < lastSerial)
+    return outOfTurn("order", `cluster ${cluster} is at serial ${lastSerial}, not ${predecessorSerial}`);
+  if (predecessorSerial > lastSerial)
+    return { kind: "hold", until: { kind: "serial", cluster, serial: predecessorSerial, epoch } };
+  return undefined;
+}
+
+/** A read batch takes no effect, so fences do not concern it. */
+function checkRequests(view: AdmissionView, batch: Batch): Admission | undefined {
+  const earlier = new Set<RequestId>();
+  for (const [index, { ticket }] of batch.entries()) {
+    const { requestId, readOnly } = ticket.body;
+    if (earlier.has(requestId))
+      return atEntry(index, inTurn("malformed", "a request twice in one batch", "replayed-request"));
+    if (view.knownEntry(ticket.body))
+      return atEntry(index, inTurn("obsolete-request", "another change of this request is journalled here"));
+    if (!readOnly && view.isFenced(requestId)) return atEntry(index, inTurn("fenced", "the request is being closed"));
+    earlier.add(requestId);
   }
   return undefined;
 }
 
-function checkSerials(view: AdmissionView, mine: readonly ChainLink[], serial: number): Admission | undefined {
-  for (const { cluster, epoch, predecessorSerial } of mine) {
-    if (serial <= predecessorSerial)
-      return outOfTurn("malformed", `serial ${serial} follows ${predecessorSerial}`, "malformed");
-    const { lastSerial } = view.cluster(cluster);
-    if (predecessorSerial < lastSerial)
-      return outOfTurn("order", `cluster ${cluster} is at serial ${lastSerial}, not ${predecessorSerial}`);
-    if (predecessorSerial > lastSerial)
-      return { kind: "hold", until: { kind: "serial", cluster, serial: predecessorSerial, epoch } };
+function checkChain(view: AdmissionView, { cluster, epoch, follows }: ChainLink): Admission | undefined {
+  if (follows === tipOf(view.cluster(cluster))) return undefined;
+  const isUnknown = follows !== ZERO_DIGEST && !view.isInChain(follows) && !view.wasRefused(follows);
+  if (isUnknown) return { kind: "hold", until: { kind: "chain", cluster, epoch } };
+  return inTurn("not-newest", `it does not follow the last change of cluster ${cluster}`);
+}
+
+/** Each entry is checked against the stored versions and those of the entries before it. */
+function checkEntries(view: AdmissionView, batch: Batch, { manifest }: BatchSummary): Admission | undefined {
+  const seen = new Map<string, VersionReference>();
+  const newestOf = (object: string): VersionReference => {
+    const newest = seen.get(object) ?? view.newestReference(object);
+    seen.set(object, newest);
+    return newest;
+  };
+  for (const [index, record] of batch.entries()) {
+    const refusal = checkVersions(view, record, newestOf);
+    if (refusal) return atEntry(index, refusal);
+    for (const write of manifest[index]?.writes ?? []) seen.set(write.object, write);
   }
   return undefined;
 }
 
-function checkChain(view: AdmissionView, mine: readonly ChainLink[]): Admission | undefined {
-  for (const { cluster, epoch, follows } of mine) {
-    if (follows === tipOf(view.cluster(cluster))) continue;
-    const isUnknown = follows !== ZERO_DIGEST && !view.isInChain(follows) && !view.wasRefused(follows);
-    if (isUnknown) return { kind: "hold", until: { kind: "chain", cluster, epoch } };
-    return inTurn("not-newest", `it does not follow the last change of cluster ${cluster}`);
-  }
-  return undefined;
-}
-
-function checkVersions(view: AdmissionView, { record, summary }: ExaminedChange): Admission | undefined {
-  for (const read of summary.reads) {
+function checkVersions(
+  view: AdmissionView,
+  record: ChangeRecord,
+  newestOf: (object: string) => VersionReference,
+): Admission | undefined {
+  for (const read of record.reads) {
     if (!view.keepsObject(read.object)) continue;
-    const newest = view.newestReference(read.object);
+    const newest = newestOf(read.object);
     if (isSameVersion(read, newest)) continue;
     const act = read.number <= newest.number ? "rollback" : "version-jump";
     return inTurn("not-newest", `${read.object} is at version ${newest.number}, ${read.number} was read`, act);
@@ -152,7 +196,7 @@ function checkVersions(view: AdmissionView, { record, summary }: ExaminedChange)
     if (number !== parent.number + 1)
       return inTurn("malformed", `version ${number} of ${object} does not follow ${parent.number}`, "version-jump");
     if (!view.keepsObject(object)) continue;
-    const newest = view.newestReference(object);
+    const newest = newestOf(object);
     if (isSameVersion(parent, newest)) continue;
     const act =
       parent.number > newest.number

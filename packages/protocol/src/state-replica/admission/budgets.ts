@@ -1,5 +1,5 @@
 /**
- * Rate limits for execution servers. Each authentic ticket has a budget, and each certificate has a token bucket for
+ * Rate limits for execution servers. Each authentic ticket that begins a batch or fetches has a budget, and each certificate has a token bucket for
  * messages without a known ticket. The two are separate, or a server that had served many requests could send tens of
  * thousands of junk messages.
  *
@@ -22,9 +22,8 @@ import type { Replica, Step } from "../context.ts";
 import { reportRefusal } from "./refusals.ts";
 
 /** Messages per ticket. An honest server fetches at most ten times a second and sends its change five times. */
-const PER_TICKET = { capacity: 64, perSecond: 20 };
-/** Extra capacity per declared object cluster, because large objects are fetched one by one. */
-const PER_TICKET_AND_CLUSTER = 32;
+const PER_TICKET = { capacity: 96, perSecond: 20 };
+
 /** Per certificate, for messages without a known ticket: evidence, each ticket's first message, and forgeries. */
 const PER_SENDER = { capacity: 512, perSecond: 200 };
 /** An authentic ticket refunds its first message and allows one evidence message for its change. */
@@ -74,15 +73,15 @@ export class Budgets {
   }
 
   /** Gives a ticket its own budget once it has proved authentic. */
-  grant(from: ServerName, body: Pick<TicketBody, "requestId" | "attempt" | "clusters">, { now }: Step): void {
+  grant(from: ServerName, body: Pick<TicketBody, "requestId" | "attempt">, { now }: Step): void {
     const { tickets, bucket, underTickets } = this.#senderOf(from, now);
     const name = attemptKey(body);
     if (tickets.has(name)) return;
-    const capacity = PER_TICKET.capacity + PER_TICKET_AND_CLUSTER * body.clusters.length;
-    tickets.set(name, new TokenBucket({ capacity, perSecond: PER_TICKET.perSecond }, now));
+
+    tickets.set(name, new TokenBucket(PER_TICKET, now));
     trimOldest(tickets, TICKETS_MAX);
     bucket.grant(BACK_PER_TICKET, SENDER_LEVEL_MAX);
-    underTickets.grant(capacity, TICKETS_LEVEL_MAX);
+    underTickets.grant(PER_TICKET.capacity, TICKETS_LEVEL_MAX);
   }
 
   /** Refunds a message that could not be judged yet through no fault of its sender, up to a limit. */
@@ -114,6 +113,7 @@ export class Budgets {
 export function isOverBudget(replica: Replica, step: Step, from: ServerName, message: ToStateReplica): boolean {
   switch (message.kind) {
     case "change":
+      return isBeyond(replica, step, from, message.batch[0].ticket.body);
     case "shadowResult":
       return isBeyond(replica, step, from, message.record.ticket.body);
     case "fetch":

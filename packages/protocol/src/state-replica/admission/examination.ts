@@ -1,16 +1,25 @@
 /**
- * The stateless checks of a change, run once per copy received (docs/PROTOCOL.md §3). The ticket must be authentic for
+ * The stateless checks of a batch, run once per copy received (docs/PROTOCOL.md §3). Each ticket must be authentic for
  * this replica, the sender must be the server that it names, the input must match it, and every object must be within
  * the operation's access templates, which the replica evaluates itself. `admission.ts` has the checks that depend on
  * stored state.
  */
-import type { ChangeRecord, ChangeSummary, Digest, Epoch, MisbehaviourAct, ServerName, Ticket } from "@redoubt/shared";
+import {
+  type Batch,
+  type ChangeRecord,
+  type Digest,
+  type Epoch,
+  epochOf,
+  type MisbehaviourAct,
+  type ServerName,
+  type Ticket,
+} from "@redoubt/shared";
 import type { ApplicationPort } from "../../application-port.ts";
 import type { Applications } from "../../applications.ts";
 import type { Hasher } from "../../core.ts";
 import { DeclaredScope } from "../../declared-scope.ts";
-import { digestChange, digestTicket, memberEntry, summarize } from "../../digests.ts";
-import { findRecordFlaw, findTicketFlaw, hasRightInput } from "../../well-formed.ts";
+import { type DigestedSummary, digestTicket, summarize } from "../../digests.ts";
+import { findBatchFlaw, findTicketFlaw, hasRightInput } from "../../well-formed.ts";
 
 /** Stable reasons of `refused` and `refusalReport` (see RefusedMessage). */
 export type RefusalReason =
@@ -32,6 +41,8 @@ export interface Refusal {
   readonly detail: string;
   /** The sender's misbehaviour, if no race explains it. Sent to the regulator as evidence. */
   readonly act?: MisbehaviourAct;
+  /** The entry for which the whole batch is refused; the first if absent. */
+  readonly index?: number;
 }
 
 export const refuse = (reason: RefusalReason, detail: string, act?: MisbehaviourAct): Refusal => ({
@@ -41,14 +52,12 @@ export const refuse = (reason: RefusalReason, detail: string, act?: Misbehaviour
   ...(act ? { act } : {}),
 });
 
-/** A record that passed the examination, with what was computed for it. */
-export interface ExaminedChange {
+/** A batch that passed the examination. */
+export interface ExaminedBatch {
   readonly kind: "examined";
   readonly from: ServerName;
-  readonly record: ChangeRecord;
-  readonly summary: ChangeSummary;
-  readonly digest: Digest;
-  readonly ticketDigest: Digest;
+  readonly batch: Batch;
+  readonly summary: DigestedSummary;
 }
 
 /** The key of that regulator epoch is not known (yet). */
@@ -79,47 +88,60 @@ export function examineTicket(
 ): Refusal | KeyMissing | { readonly kind: "examined"; readonly ticketDigest: Digest } {
   const flaw = findTicketFlaw(ticket);
   if (flaw) return refuse("malformed", flaw, "malformed");
+  return examineEntry(examiner, from, ticket);
+}
+
+function examineEntry(examiner: Examiner, from: ServerName, ticket: Ticket): ReturnType<typeof examineTicket> {
   const { body } = ticket;
+  if (ticket.mastersEntry !== undefined) return refuse("malformed", "a ticket in an old format", "malformed");
   if (body.executionServer !== from)
     return refuse("sender", `the ticket is for ${body.executionServer}`, "foreign-ticket");
   const key = examiner.keyOf(body.regulatorEpoch);
   if (key === undefined) return { kind: "keyMissing", regulatorEpoch: body.regulatorEpoch };
   const entry = Object.hasOwn(ticket.entries, examiner.self) ? ticket.entries[examiner.self] : undefined;
   const ticketDigest = digestTicket(examiner.hasher, body);
-  const expected = memberEntry(examiner.hasher, key, ticketDigest, ticket.mastersEntry);
-  return entry === expected
+  return entry === examiner.hasher.hmac(key, ticketDigest)
     ? { kind: "examined", ticketDigest }
     : refuse("ticket", "the ticket's entry for this replica is invalid", "forged-ticket");
 }
 
-export function examineChange(
+export function examineBatch(
+  examiner: Examiner,
+  from: ServerName,
+  batch: Batch,
+): Refusal | KeyMissing | VersionMissing | ExaminedBatch {
+  const flaw = findBatchFlaw(batch);
+  if (flaw) return { ...refuse("malformed", flaw.detail, "malformed"), index: flaw.index };
+  for (const [index, record] of batch.entries()) {
+    const objection = examineRecord(examiner, from, record);
+    if (objection) return objection.kind === "refuse" ? { ...objection, index } : objection;
+  }
+  return { kind: "examined", from, batch, summary: summarize(examiner.hasher, batch) };
+}
+
+function examineRecord(
   examiner: Examiner,
   from: ServerName,
   record: ChangeRecord,
-): Refusal | KeyMissing | VersionMissing | ExaminedChange {
-  const flaw = findRecordFlaw(record);
-  if (flaw) return refuse("malformed", flaw, "malformed");
-  const ticket = examineTicket(examiner, from, record.ticket);
+): Refusal | KeyMissing | VersionMissing | undefined {
+  const ticket = examineEntry(examiner, from, record.ticket);
   if (ticket.kind !== "examined") return ticket;
   if (!hasRightInput(examiner.hasher, record))
     return refuse("malformed", "the input does not match the ticket", "malformed");
   const version = record.ticket.body.applicationVersion;
   const application = examiner.applications.of(version);
-  if (!application) return { kind: "versionMissing", version };
-  const outside = findOutsideScope(application, examiner.applications, record);
-  if (outside) return outside;
-  const summary = summarize(examiner.hasher, record);
-  return {
-    kind: "examined",
-    from,
-    record,
-    summary,
-    digest: digestChange(examiner.hasher, summary, ticket.ticketDigest),
-    ticketDigest: ticket.ticketDigest,
-  };
+  return application
+    ? findOutsideScope(application, examiner.applications, record)
+    : { kind: "versionMissing", version };
 }
 
-/** What the record touches outside its operation's access templates or its ticket's object clusters, or undefined. */
+const readOutside = (detail: string): Refusal => refuse("scope", detail, "read-outside-scope");
+const writtenOutside = (detail: string): Refusal => refuse("scope", detail, "write-outside-scope");
+
+/**
+ * What the record touches outside its operation's access templates, or undefined. The regulator issues a ticket only if
+ * all objects of those templates are in the domain of its epoch.
+ */
 function findOutsideScope(
   application: ApplicationPort,
   applications: Applications,
@@ -128,25 +150,17 @@ function findOutsideScope(
   const { body } = record.ticket;
   const access = application.evaluateAccess(body.operation, record.input, body);
   if (!access.ok) return refuse("scope", access.error, "malformed");
-  const read = (detail: string) => refuse("scope", detail, "read-outside-scope");
-  const written = (detail: string) => refuse("scope", detail, "write-outside-scope");
   const scope = new DeclaredScope(access.value);
-  const epochs = new Map(body.clusters.map(({ cluster, epoch }) => [cluster, epoch]));
-  const epochOf = (object: string): Epoch | undefined => {
-    const cluster = applications.clusterOf(object);
-    return cluster === undefined ? undefined : epochs.get(cluster);
-  };
   for (const { object } of record.reads) {
-    if (scope.modeOf(object) === undefined) return read(`read of ${object}`);
-    if (epochOf(object) === undefined) return read(`${object} is in no object cluster of the ticket`);
+    if (scope.modeOf(object) === undefined) return readOutside(`read of ${object}`);
+    if (applications.clusterOf(object) === undefined) return readOutside(`${object} is in no object cluster`);
   }
-  for (const write of record.writes) {
-    const mode = scope.modeOf(write.object);
-    if (mode === undefined || mode === "read") return written(`write of ${write.object}`);
-    if (mode === "create" && write.parent.number !== 0) return written(`${write.object} may be created, not replaced`);
-    const epoch = epochOf(write.object);
-    if (epoch === undefined) return written(`${write.object} is in no object cluster of the ticket`);
-    if (write.epoch !== epoch) return written(`${write.object} is written in an epoch other than the ticket's`);
+  for (const { object, epoch, parent } of record.writes) {
+    const mode = scope.modeOf(object);
+    if (mode === undefined || mode === "read") return writtenOutside(`write of ${object}`);
+    if (mode === "create" && parent.number !== 0) return writtenOutside(`${object} may be created, not replaced`);
+    if (applications.clusterOf(object) === undefined) return writtenOutside(`${object} is in no object cluster`);
+    if (epoch !== epochOf(body)) return writtenOutside(`${object} is written in an epoch other than the ticket's`);
   }
   return undefined;
 }

@@ -78,7 +78,7 @@ export class Gaps {
 function reportGap(replica: Replica, step: Step, { from, key, cluster }: Pick<Gap, "from" | "key" | "cluster">): void {
   const waiting = replica.held.first(key);
   if (!waiting) return;
-  const { requestId, attempt } = waiting.record.ticket.body;
+  const { requestId, attempt } = waiting.batch[0].ticket.body;
   const detail = `its predecessor in cluster ${cluster} is missing and was not resent`;
   reportRefusal(replica, step, from, { requestId, attempt, reason: "gap", detail, act: "partial-multicast" });
 }

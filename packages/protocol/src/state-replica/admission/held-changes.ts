@@ -1,12 +1,12 @@
 /**
- * Buffers changes that cannot be judged yet, indexed by what they wait for. The buffer is limited per sender (count,
+ * Buffers batches that cannot be judged yet, indexed by what they wait for. The buffer is limited per sender (count,
  * bytes and age) and per ticket, because a compromised server can create any number of records for one ticket. An
  * honest server resends whatever is evicted.
  */
-import { type ChangeRecord, type Digest, type Epoch, LIMITS, type ServerName } from "@redoubt/shared";
+import { type Batch, type Digest, type Epoch, LIMITS, type ServerName, sizeOfEntry } from "@redoubt/shared";
 import type { RecordNumber } from "../../core.ts";
 import type { HoldReason } from "./admission.ts";
-import type { ExaminedChange } from "./examination.ts";
+import type { ExaminedBatch } from "./examination.ts";
 
 /** Maximum hold time. It is the same for all reasons, so that the oldest always expires first. */
 export const HOLD_MS = 1_000;
@@ -18,9 +18,9 @@ const PER_KEY_MAX = 256;
 
 export interface HeldChange {
   readonly from: ServerName;
-  readonly record: ChangeRecord;
+  readonly batch: Batch;
   /** Absent while the ticket's key or its version of the application is missing. */
-  readonly examined: ExaminedChange | undefined;
+  readonly examined: ExaminedBatch | undefined;
   readonly key: string;
   readonly until: number;
   /** Records needed so far. One that was cached at first may be evicted by the time the others arrive. */
@@ -42,6 +42,8 @@ export const holdKeyOf = (reason: HoldReason | UnexaminedReason): string => {
       return `records:${reason.digest}`;
     case "epoch":
       return `epoch:${reason.epoch}`;
+    case "survivors":
+      return "survivors";
     case "serial":
       return `serial:${reason.cluster}:${reason.serial}`;
     case "chain":
@@ -49,10 +51,9 @@ export const holdKeyOf = (reason: HoldReason | UnexaminedReason): string => {
   }
 };
 
-const bytesOf = (record: ChangeRecord): number =>
-  record.writes.reduce((bytes, write) => bytes + write.bytes.length, 1_024 + record.input.length + record.reply.length);
+const bytesOf = (batch: Batch): number => batch.reduce((bytes, record) => bytes + 1_024 + sizeOfEntry(record), 0);
 
-const ticketOf = ({ from, record }: HeldChange): string =>
+const ticketOf = ({ from, batch: [record] }: HeldChange): string =>
   `${from} ${record.ticket.body.requestId} ${record.ticket.body.attempt}`;
 
 export class HeldChanges {
@@ -66,9 +67,9 @@ export class HeldChanges {
   /** False when a limit is reached or the same change is held already. */
   add(held: HeldChange): boolean {
     const sender = this.#perSender.get(held.from) ?? { count: 0, bytes: 0 };
-    const bytes = bytesOf(held.record);
+    const bytes = bytesOf(held.batch);
     if (sender.count >= LIMITS.heldChangesMax || sender.bytes + bytes > BYTES_PER_SENDER_MAX) return false;
-    if (held.examined && this.#byDigest.has(held.examined.digest)) return false;
+    if (held.examined && this.#byDigest.has(held.examined.summary.digest)) return false;
     const ticket = ticketOf(held);
     const variants = this.#perTicket.get(ticket) ?? 0;
     const waiting = this.#byKey.get(held.key) ?? new Set();
@@ -76,7 +77,7 @@ export class HeldChanges {
     if (variants >= PER_TICKET_MAX || isCrowded) return false;
     this.#all.add(held);
     this.#byKey.set(held.key, waiting.add(held));
-    if (held.examined) this.#byDigest.set(held.examined.digest, held);
+    if (held.examined) this.#byDigest.set(held.examined.summary.digest, held);
     this.#perTicket.set(ticket, variants + 1);
     this.#perSender.set(held.from, { count: sender.count + 1, bytes: sender.bytes + bytes });
     return true;
@@ -87,7 +88,7 @@ export class HeldChanges {
     const waiting = this.#byKey.get(held.key);
     waiting?.delete(held);
     if (waiting?.size === 0) this.#byKey.delete(held.key);
-    if (held.examined) this.#byDigest.delete(held.examined.digest);
+    if (held.examined) this.#byDigest.delete(held.examined.summary.digest);
     const ticket = ticketOf(held);
     const variants = (this.#perTicket.get(ticket) ?? 0) - 1;
     if (variants > 0) this.#perTicket.set(ticket, variants);
@@ -95,7 +96,7 @@ export class HeldChanges {
     const sender = this.#perSender.get(held.from);
     if (!sender) return;
     if (sender.count === 1) this.#perSender.delete(held.from);
-    else this.#perSender.set(held.from, { count: sender.count - 1, bytes: sender.bytes - bytesOf(held.record) });
+    else this.#perSender.set(held.from, { count: sender.count - 1, bytes: sender.bytes - bytesOf(held.batch) });
   }
 
   /** Removes and returns the changes that wait for this key. */
@@ -116,7 +117,7 @@ export class HeldChanges {
   }
 
   /** A record held here that the decision stream names. */
-  findByDigest(digest: Digest): ExaminedChange | undefined {
+  findByDigest(digest: Digest): ExaminedBatch | undefined {
     return this.#byDigest.get(digest)?.examined;
   }
 

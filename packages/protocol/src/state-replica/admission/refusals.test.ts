@@ -1,8 +1,15 @@
 import { type ChangeRecord, FORGED_TICKETS_ALARM, type MisbehaviourAct } from "@redoubt/shared";
 import { describe, expect, it } from "vitest";
-import { digestChange, digestTicket, summarize } from "../../digests.ts";
+import { digestTicket } from "../../digests.ts";
 import { nodeHasher } from "../../testing/hasher.test-support.ts";
-import { digestOf, EXECUTION_SERVER, genesisOrder, order, ToyHolder } from "../../testing/toy.test-support.ts";
+import {
+  digestOf,
+  EXECUTION_SERVER,
+  genesisOrder,
+  order,
+  summaryOf,
+  ToyHolder,
+} from "../../testing/toy.test-support.ts";
 import { type Member, readyMember } from "../member.test-support.ts";
 
 const OTHER = "execution-server-2";
@@ -45,7 +52,7 @@ describe("what no correct execution server sends is refused and reported with it
       expect(member.accepted()).toHaveLength(2);
       const [report] = reports(member);
       const ticketDigest = digestTicket(nodeHasher, record.ticket.body);
-      const changeDigest = digestChange(nodeHasher, summarize(nodeHasher, record));
+      const changeDigest = digestOf(record);
       expect(report).toMatchObject({ act, executionServer: EXECUTION_SERVER, ticketDigest, changeDigest });
     });
   }
@@ -84,7 +91,7 @@ describe("evidence that proves a server faulty", () => {
 describe("messages without a genuine ticket", () => {
   const forged = (record: ChangeRecord): ChangeRecord => ({
     ...record,
-    ticket: { ...record.ticket, mastersEntry: "0".repeat(64) as never },
+    ticket: { ...record.ticket, entries: {} },
   });
 
   it("raise an alarm only when a threshold is reached, and once per threshold", () => {
@@ -151,8 +158,8 @@ describe("two changes for one ticket", () => {
     sign(member, other);
     sign(member, other);
     expect(member.sent("traffic-regulator", "evidenceReport")).toMatchObject([
-      { changeDigest: digestOf(one), summary: summarize(nodeHasher, one) },
-      { changeDigest: digestOf(other), summary: summarize(nodeHasher, other) },
+      { changeDigest: digestOf(one), summary: summaryOf(one).bytes },
+      { changeDigest: digestOf(other), summary: summaryOf(other).bytes },
     ]);
   });
 

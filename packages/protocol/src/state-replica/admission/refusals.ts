@@ -4,6 +4,7 @@
  * Some reports of every kind always get through, so that harmless refusals cannot hide incriminating ones.
  */
 import {
+  type Batch,
   type Digest,
   FORGED_TICKETS_ALARM,
   isRequestId,
@@ -14,8 +15,8 @@ import {
 } from "@redoubt/shared";
 import { put, send } from "../../core.ts";
 import type { Replica, Step } from "../context.ts";
+import type { ChangeEntry } from "../storage/stored-batch.ts";
 import type { Refusal } from "./examination.ts";
-import type { ChangeEntry } from "../storage/change-entry.ts";
 
 const REPORTS_PER_SECOND_MAX = 64;
 /** Reports of each kind that always get through. Kinds are a small fixed set of reasons and acts. */
@@ -92,8 +93,8 @@ export function sendRefusal(
  * If the epoch exists, or existed before this process started, only the key is missing.
  */
 export function countUnknownKeys(replica: Replica, step: Step, expired: readonly Expired[]): void {
-  for (const { from, record, examined } of expired) {
-    const { requestId, attempt, regulatorEpoch } = record.ticket.body;
+  for (const { from, batch, examined } of expired) {
+    const { requestId, attempt, regulatorEpoch } = batch[0].ticket.body;
     // An application version that is not loaded here yet is no evidence against the server that runs it.
     const isUnheardOf = regulatorEpoch > replica.regulator.epoch && !replica.keys.has(regulatorEpoch);
     if (examined !== undefined || !isUnheardOf || !replica.refusals.countForged(from)) continue;
@@ -104,7 +105,7 @@ export function countUnknownKeys(replica: Replica, step: Step, expired: readonly
 
 interface Expired {
   readonly from: ServerName;
-  readonly record: { readonly ticket: { readonly body: TicketBody } };
+  readonly batch: Batch;
   readonly examined: unknown;
 }
 
@@ -136,7 +137,7 @@ export function refuseRepeat(
   step: Step,
   from: ServerName,
   { requestId, attempt }: TicketBody,
-  { record, digest: changeDigest, replyDigest }: ChangeEntry,
+  { record, batch, manifest }: ChangeEntry,
 ): void {
   const reason = "obsolete-request";
   const { attempt: earlierAttempt, now: admittedAt } = record.ticket.body;
@@ -147,7 +148,7 @@ export function refuseRepeat(
     attempt,
     reason,
     detail: "the request was verified before",
-    earlier: { attempt: earlierAttempt, changeDigest, replyDigest, admittedAt },
+    earlier: { attempt: earlierAttempt, changeDigest: batch.digest, replyDigest: manifest.replyDigest, admittedAt },
   } as const;
   put(step, send("traffic-regulator", replica.regulator.server, report));
   put(step, send("execution-server", from, { kind: "refused", requestId, attempt, reason }));

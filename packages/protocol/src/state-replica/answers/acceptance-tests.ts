@@ -2,7 +2,7 @@
  * Runs acceptance tests on changes stored here (optimized profile). The test's input comes from this replica's own
  * store. Only the new values come from the execution server, and C1 covers them.
  */
-import type { ChangeRecord, Digest, Verdict } from "@redoubt/shared";
+import { type ChangeRecord, membersOf, type Verdict } from "@redoubt/shared";
 import {
   type AcceptanceTestEffect,
   GENESIS_OPERATION,
@@ -12,22 +12,19 @@ import {
 } from "../../application-port.ts";
 import { put } from "../../core.ts";
 import type { Replica, Step } from "../context.ts";
-import type { ChangeEntry } from "../storage/change-entry.ts";
 import type { Needs } from "../storage/object-store.ts";
 import { withRecords } from "../storage/record-reads.ts";
+import type { StoredBatch } from "../storage/stored-batch.ts";
 import { bytesOfVersion } from "../storage/versions.ts";
-import { isFirstTester, sendAnswer } from "./answer-messages.ts";
+import { answerBatch } from "./answer-messages.ts";
 
 /**
  * True for a home member at the time of the change or now. If a change outlives its members, their replacements test
  * it, and only their verdicts count.
  */
-export const isHomeMember = (replica: Replica, entry: ChangeEntry): boolean => {
+export const isHomeMember = (replica: Replica, { summary: { terms } }: StoredBatch): boolean => {
   const { self } = replica.configuration;
-  const { body } = entry.record.ticket;
-  const home = body.clusters.find((cluster) => cluster.cluster === body.home);
-  if (home?.members.includes(self)) return true;
-  return replica.store.clusters.get(body.home).installed.members.includes(self);
+  return membersOf(terms).includes(self) || replica.store.clusters.get(terms.home).installed.members.includes(self);
 };
 
 /** Builds the test's input. Undefined if a version that the record names is not stored here or not yet loaded. */
@@ -103,33 +100,37 @@ export function runTest(
 }
 
 /**
- * Tests the change unless that was done or is going on. True when an answer with a verdict has been or will be sent, so
- * that the caller need not answer.
+ * Tests the entries that have no verdict, unless tests of the batch are running. True when an answer with verdicts has
+ * been or will be sent, so that the caller need not answer.
  */
-export function startTest(replica: Replica, step: Step, entry: ChangeEntry): boolean {
-  if (!replica.configuration.hostsAcceptanceTests || entry.verdict) return false;
-  if (entry.testing) return true;
-  entry.testing = true;
-  replica.testing.set(entry.digest, entry);
-  runTest(replica, step, entry.digest, entry.record, (later, verdict) => {
-    if (replica.testing.get(entry.digest) === entry) finishTest(replica, later, entry, verdict);
-  });
-  return true;
+export function startTests(replica: Replica, step: Step, batch: StoredBatch): boolean {
+  if (!replica.configuration.hostsAcceptanceTests) return false;
+  if (batch.testing > 0) return true;
+  const untested = batch.entries.filter(({ verdict }) => !verdict);
+  batch.testing = untested.length;
+  batch.hasSentFailure = false;
+  for (const entry of untested) {
+    const test = `${batch.digest}/${entry.index}`;
+    replica.testing.set(test, entry);
+    runTest(replica, step, test, entry.record, (later, verdict) => changeTested(replica, later, test, verdict));
+  }
+  return untested.length > 0;
 }
 
-function finishTest(replica: Replica, step: Step, entry: ChangeEntry, verdict: Verdict): void {
-  entry.testing = false;
-  replica.testing.delete(entry.digest);
-  if (entry.status === "dropped") return;
-  entry.verdict = verdict;
-  sendAnswer(replica, step, entry, { withReply: isFirstTester(replica, entry), known: false });
-  if (!entry.record.ticket.body.readOnly || entry.escalated) replica.reports.report(entry, step.now);
-  // A crashed test is inconclusive, so it runs again on the next request.
-  if (verdict.kind === "unable") entry.verdict = undefined;
-}
-
-/** Handles the verdict on a change, which may have been dropped meanwhile. */
+/** The answer waits for the last verdict of the batch, except that the first failure is sent immediately. */
 export function changeTested(replica: Replica, step: Step, test: string, verdict: Verdict): void {
-  const entry = replica.testing.get(test as Digest);
-  if (entry) finishTest(replica, step, entry, verdict);
+  const entry = replica.testing.get(test);
+  if (!entry) return;
+  replica.testing.delete(test);
+  const { batch } = entry;
+  batch.testing--;
+  if (batch.status === "dropped") return;
+  entry.verdict = verdict;
+  if (batch.testing > 0 && (verdict.kind === "pass" || batch.hasSentFailure)) return;
+  batch.hasSentFailure = true;
+  answerBatch(replica, step, batch);
+  if (batch.testing > 0) return;
+  if (batch.place) replica.reports.report(batch, step.now);
+  // A crashed test is inconclusive, so it runs again on the next request.
+  for (const each of batch.entries) if (each.verdict?.kind === "unable") each.verdict = undefined;
 }

@@ -11,6 +11,7 @@ import {
   requestIdOf,
   settled,
   slot,
+  testOf,
   ToyHolder,
   verified,
 } from "../../testing/toy.test-support.ts";
@@ -40,18 +41,18 @@ describe("a tester", () => {
     expect(member.answers()).toEqual([]);
     expect(member.tests()).toMatchObject([
       {
-        test: digestOf(record),
+        test: testOf(record),
         operation: "deposit",
         reads: [{ object: "account/1", bytes: "100" }],
         writes: [{ object: "account/1", before: "100", after: "101" }],
         reply: record.reply,
       },
     ]);
-    member.tested(digestOf(record));
-    member.tested(digestOf(record));
+    member.tested(testOf(record));
+    member.tested(testOf(record));
     expect(member.answers()).toMatchObject([{ verdict: { kind: "pass" }, reply: record.reply }]);
     member.wait(81);
-    expect(member.sent("state-master", "report").at(-1)?.changes.at(-1)).toMatchObject({ verdict: { kind: "pass" } });
+    expect(member.sent("state-master", "report").at(-1)?.changes.at(-1)).toMatchObject({ notPassed: [] });
   });
 
   it("sends the versions read with a failing verdict", () => {
@@ -59,7 +60,7 @@ describe("a tester", () => {
     const holder = withAccount(member);
     const record = holder.change(deposit(1, "a"), { "account/1": 9_999 });
     member.change(record);
-    member.tested(digestOf(record), { kind: "fail", check: "sum", detail: "wrong" });
+    member.tested(testOf(record), { kind: "fail", check: "sum", detail: "wrong" });
     expect(member.answers()).toMatchObject([{ verdict: { kind: "fail", check: "sum" }, reads: record.reads }]);
     expect(member.answers()[0]).not.toHaveProperty("reply");
   });
@@ -72,7 +73,7 @@ describe("a tester", () => {
     expect(member.tests()).toEqual([]);
     again(member, requestIdOf(record), { test: true, reply: true });
     expect(member.answers().at(-1)).toMatchObject({ reply: record.reply });
-    member.tested(digestOf(record));
+    member.tested(testOf(record));
     expect(member.answers().at(-1)).toMatchObject({ verdict: { kind: "pass" } });
   });
 
@@ -89,7 +90,7 @@ describe("a tester", () => {
     const holder = withAccount(member);
     const record = holder.change(deposit(1, "a"), { "account/1": 101 });
     member.change(record);
-    member.tested(digestOf(record), { kind: "unable", detail: "time" });
+    member.tested(testOf(record), { kind: "unable", detail: "time" });
     again(member, requestIdOf(record), { test: true });
     expect(member.tests()).toHaveLength(2);
   });
@@ -134,7 +135,7 @@ describe("asked again, a member", () => {
     expect(member.sent("traffic-regulator", "evidenceReport")).toEqual([]);
   });
 
-  it("reports a read-only change to the masters, not as durable", () => {
+  it("never reports a read batch to the masters", () => {
     const member = readyMember();
     const holder = withAccount(member);
     const record = holder.change(order({ of: 1 }, { operation: "balance" }), {});
@@ -142,9 +143,10 @@ describe("asked again, a member", () => {
     member.wait(5);
     member.clear();
     again(member, requestIdOf(record), { escalate: true });
-    expect(member.sent("state-master", "report")[0]?.changes).toMatchObject([
-      { digest: digestOf(record), durable: false },
-    ]);
+    expect(member.answers()).toMatchObject([{ changeDigest: digestOf(record), durable: false }]);
+    member.wait(1_000);
+    const reported = member.sent("state-master", "report").flatMap(({ changes }) => changes);
+    expect(reported.map(({ digest }) => digest)).not.toContain(digestOf(record));
   });
 });
 
@@ -231,13 +233,13 @@ describe("a fetch", () => {
   const fetch = (options = {}) =>
     ({ kind: "fetch", fetch: "f", ...deposit(1, "a", options), objects: ["account/1"], at: [] }) as const;
 
-  it("gives newest versions, pending ones too, and tips, of the ticket's clusters", () => {
+  it("gives newest versions, pending ones too, and the chain's tip", () => {
     const member = readyMember();
     const holder = withAccount(member);
     member.receive(EXECUTION_SERVER, fetch());
     const answer = member.sent("execution-server", "fetched")[0];
     expect(answer?.objects).toMatchObject([{ object: "account/1", version: { number: 1, bytes: "100" } }]);
-    expect(answer?.tips).toEqual([{ cluster: 1, epoch: 2, follows: holder.tip(1) }]);
+    expect(answer?.tip).toBe(holder.tip);
   });
 
   it("waits for the epoch its ticket names", () => {

@@ -2,15 +2,18 @@
  * Decides when this replica answers about a change: after accepting it, and when the regulator retries because an
  * answer was lost (`answerAgain`).
  */
-import type { AnswerAgainMessage, RedesignateMessage, RequestId, TicketBody } from "@redoubt/shared";
+import type { Answer, AnswerAgainMessage, RedesignateMessage, RequestId, TicketBody } from "@redoubt/shared";
 import type { Replica, Step } from "../context.ts";
-import type { ChangeEntry } from "../storage/change-entry.ts";
 import { withRecords } from "../storage/record-reads.ts";
-import { isHomeMember, startTest } from "./acceptance-tests.ts";
+import type { ChangeEntry, StoredBatch } from "../storage/stored-batch.ts";
+import { isHomeMember, startTests } from "./acceptance-tests.ts";
 import {
+  answerBatch,
   type AnswerOptions,
-  isFirstTester,
-  sendAnswer,
+  type BatchAnswer,
+  composeAnswer,
+  describeBatch,
+  sendAnswers,
   sendMemberAnswer,
   sendMemberAnswers,
 } from "./answer-messages.ts";
@@ -19,15 +22,14 @@ import { sendReports } from "./reports.ts";
 
 const REQUESTS_PER_MESSAGE_MAX = 4_096;
 
-/** First answer of a change that was accepted; a tester's waits for its verdict. */
-export function answerAccepted(replica: Replica, step: Step, entry: ChangeEntry): void {
-  const { body } = entry.record.ticket;
-  if (body.profile === "optimized" && body.testers.includes(replica.configuration.self)) {
-    if (startTest(replica, step, entry)) return;
-  }
-  sendAnswer(replica, step, entry, { withReply: isFirstTester(replica, entry), known: false });
-  if (!body.readOnly) replica.reports.report(entry, step.now);
-  sendMemberAnswers(replica, step, entry);
+/** First answer of a batch that was accepted; a tester's waits for its verdicts. */
+export function answerAccepted(replica: Replica, step: Step, batch: StoredBatch): void {
+  const { profile, testers, readOnly } = batch.summary.terms;
+  if (profile === "optimized" && testers.includes(replica.configuration.self) && startTests(replica, step, batch))
+    return;
+  answerBatch(replica, step, batch);
+  if (!readOnly) replica.reports.report(batch, step.now);
+  sendMemberAnswers(replica, step, batch);
 }
 
 /** Calls `use` with the request's journalled change or confirmed read-only change, if there is one. */
@@ -58,32 +60,40 @@ export function relationTo(
   return { known, isEarlier: !known && asked.admittedAt !== undefined && now !== asked.admittedAt };
 }
 
+/** Answers about requests that are in memory share a message, and work on a batch is done once for all its entries. */
 export function answerAgain(replica: Replica, step: Step, message: AnswerAgainMessage): void {
-  const escalated: ChangeEntry[] = [];
+  const answers: Answer[] = [];
+  const described = new Map<StoredBatch, BatchAnswer>();
+  const disputed = new Set<StoredBatch>();
+  const escalated = new Set<StoredBatch>();
   for (const asked of message.requests.slice(0, REQUESTS_PER_MESSAGE_MAX)) {
     withEntry(replica, step, asked.requestId, (later, entry) => {
-      const { body } = entry.record.ticket;
-      // Only pending changes are worth reporting to the masters. They are in memory, so this runs synchronously.
-      if (asked.escalate) {
-        entry.escalated = true;
-        escalated.push(entry);
-      }
-      const relation = relationTo(body, asked);
-      // A test just begun, or running already, brings an answer of its own with the verdict.
-      if (asked.test && !relation.known && isHomeMember(replica, entry)) startTest(replica, later, entry);
-      sendAnswer(replica, later, entry, { withReply: asked.reply, ...relation });
-      if (!asked.undisputed) sendEvidence(replica, later, entry.digest, replica.store.summaryOf(entry));
-      sendMemberAnswers(replica, later, entry);
+      const { batch } = entry;
+      const relation = relationTo(entry.record.ticket.body, asked);
+      // Only pending batches are worth reporting to the masters. They are in memory, so this runs synchronously.
+      if (asked.escalate && batch.place) escalated.add(batch);
+      // Tests that have just begun, or are running already, bring an answer of their own with the verdicts.
+      if (asked.test && !relation.known && isHomeMember(replica, batch)) startTests(replica, later, batch);
+      if (!described.has(batch)) sendMemberAnswers(replica, later, batch);
+      const about = (later === step && described.get(batch)) || describeBatch(batch);
+      described.set(batch, about);
+      const answer = composeAnswer(entry, about, { withReply: asked.reply, ...relation });
+      if (later === step) answers.push(answer);
+      else sendAnswers(replica, later, [answer]);
+      if (asked.undisputed || disputed.has(batch)) return;
+      disputed.add(batch);
+      sendEvidence(replica, later, batch.digest, batch.summary);
     });
   }
-  if (escalated.length === 0) return;
+  sendAnswers(replica, step, answers);
+  if (escalated.size === 0) return;
   replica.reports.expedite(step.now);
-  sendReports(replica, step, escalated, replica.masters);
+  sendReports(step, escalated, replica.masters);
 }
 
 export function redesignate(replica: Replica, step: Step, message: RedesignateMessage): void {
   withEntry(replica, step, message.requestId, (later, entry) => {
     if (entry.record.ticket.body.attempt === message.attempt)
-      sendMemberAnswer(replica, later, entry, message.acceptanceTestServer, message.audit === true);
+      sendMemberAnswer(replica, later, entry.batch, message.acceptanceTestServer, message.audit === true);
   });
 }

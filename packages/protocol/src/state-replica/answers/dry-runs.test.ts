@@ -4,13 +4,13 @@ import { issueTicket } from "../../digests.ts";
 import { dryRunResultOf } from "../../dry-run-result.ts";
 import { shadowRunName } from "../../shadow-run-name.ts";
 import { nodeHasher } from "../../testing/hasher.test-support.ts";
-import { EXECUTION_SERVER, genesisOrder, keyOf, MASTERS_KEY, ToyHolder } from "../../testing/toy.test-support.ts";
+import { EXECUTION_SERVER, genesisOrder, keyOf, ToyHolder } from "../../testing/toy.test-support.ts";
 import { readyMember } from "../member.test-support.ts";
 
 function dryRun(withResult: boolean): ChangeRecord {
   const { ticket, input } = genesisOrder(["account/1"]);
   const body = { ...ticket.body, requestId: dryRunId("a".repeat(32), withResult) };
-  const order = { ticket: issueTicket(nodeHasher, body, keyOf, MASTERS_KEY), input };
+  const order = { ticket: issueTicket(nodeHasher, body, keyOf), input };
   return new ToyHolder().change(order, { "account/1": 100 });
 }
 

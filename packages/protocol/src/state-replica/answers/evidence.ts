@@ -1,22 +1,22 @@
 /**
- * Keeps the execution servers' signatures over batches of change digests for a while, in case answers diverge, along
- * with changes refused because their ticket already has one. The replica does not verify signatures. The regulator
+ * Keeps the execution servers' signatures over batch digests for a while, in case answers diverge, along
+ * with batches refused because their ticket already has one. The replica does not verify signatures. The regulator
  * does, and receives with each digest the summary that ties it to a ticket.
  */
-import { type ChangeSummary, type Digest, type EvidenceMessage, type ServerName, trimOldest } from "@redoubt/shared";
+import { type BatchSummary, type Digest, type EvidenceMessage, type ServerName, trimOldest } from "@redoubt/shared";
 import { put, send } from "../../core.ts";
-import type { ExaminedChange } from "../admission/examination.ts";
+import type { DigestedSummary } from "../../digests.ts";
 import type { Replica, Step } from "../context.ts";
-import type { ChangeEntry } from "../storage/change-entry.ts";
+import type { StoredBatch } from "../storage/stored-batch.ts";
 
 const BATCHES_PER_SENDER_MAX = 64;
 const DIGESTS_PER_BATCH_MAX = 256;
 const SIGNATURE_LENGTH_MAX = 256;
 
-type Batch = Pick<EvidenceMessage, "digests" | "signature">;
+type Signed = Pick<EvidenceMessage, "digests" | "signature">;
 
 interface Kept {
-  readonly batch: Batch;
+  readonly batch: Signed;
   /** Built on demand, which happens only in a dispute. */
   digests: ReadonlySet<Digest> | undefined;
 }
@@ -34,7 +34,7 @@ export class Evidence {
   }
 
   /** What this server signed about that change. */
-  find(from: ServerName, digest: Digest): Batch | undefined {
+  find(from: ServerName, digest: Digest): Signed | undefined {
     return this.#bySender.get(from)?.findLast((kept) => {
       kept.digests ??= new Set(kept.batch.digests);
       return kept.digests.has(digest);
@@ -43,18 +43,18 @@ export class Evidence {
 }
 
 /** Sends the regulator the sender's signature over this change. Returns false if there is none yet. */
-export function sendEvidence(replica: Replica, step: Step, changeDigest: Digest, summary: ChangeSummary): boolean {
-  const { requestId, attempt, executionServer } = summary.ticket;
+export function sendEvidence(replica: Replica, step: Step, changeDigest: Digest, summary: BatchSummary): boolean {
+  const { executionServer } = summary.terms;
   const evidence = replica.evidence.find(executionServer, changeDigest);
   if (!evidence) return false;
-  const report = { kind: "evidenceReport", requestId, attempt, changeDigest, summary, evidence } as const;
+  const report = { kind: "evidenceReport", changeDigest, summary: summary.bytes, evidence } as const;
   put(step, send("traffic-regulator", replica.regulator.server, report));
   return true;
 }
 
 interface Rivals {
   readonly from: ServerName;
-  readonly changes: readonly (readonly [Digest, ChangeSummary])[];
+  readonly changes: readonly (readonly [Digest, BatchSummary])[];
 }
 
 const RIVALS_MAX = 256;
@@ -64,13 +64,13 @@ export class RivalChanges {
   readonly #byDigest = new Map<Digest, Rivals>();
 
   /** Records that `refused` and `held` are different changes for one ticket. */
-  note(replica: Replica, step: Step, held: ChangeEntry, refused: ExaminedChange): void {
+  note(replica: Replica, step: Step, held: StoredBatch, refused: DigestedSummary): void {
     if (this.#byDigest.has(refused.digest)) return;
     const changes = [
-      [held.digest, replica.store.summaryOf(held)],
-      [refused.digest, refused.summary],
+      [held.digest, held.summary],
+      [refused.digest, refused],
     ] as const;
-    const rivals = { from: refused.from, changes };
+    const rivals = { from: refused.terms.executionServer, changes };
     this.#byDigest.set(refused.digest, rivals);
     trimOldest(this.#byDigest, RIVALS_MAX);
     this.#prove(replica, step, refused.digest, rivals);

@@ -8,6 +8,7 @@ import {
   MEMBERS,
   order,
   slot,
+  testOf,
   ToyHolder,
   verified,
 } from "../../testing/toy.test-support.ts";
@@ -74,10 +75,15 @@ it("reports are resent with back-off to a primary that has them, and every 500 m
 it("a large backlog is resent in parts, each after the masters have answered the previous one", () => {
   const member = readyMember();
   const holder = new ToyHolder();
-  const records = Array.from({ length: 3 }, (_, part) => {
-    const accounts = Array.from({ length: 300 }, (_, index) => `account/${part * 300 + index}`);
-    return holder.change(genesisOrder(accounts), Object.fromEntries(accounts.map((name) => [name, 1])));
-  });
+  // Each summary takes about 40 kB, and a part ends after 64 kB.
+  const records = Array.from({ length: 3 }, (_, part) =>
+    holder.batch(
+      Array.from({ length: 256 }, (_, index) => {
+        const account = `account/${part * 256 + index}`;
+        return [genesisOrder([account]), { [account]: 1 }];
+      }),
+    ),
+  );
   for (const record of records) member.change(record, EXECUTION_SERVER);
   member.wait(81);
   const repeated = (): (string | undefined)[] => [
@@ -107,10 +113,10 @@ it("a verdict lost with a tester's process is replaced by a retest, by other hom
     for (const change of record) member.change(change);
     member.restart();
     member.wait(milliseconds);
-    expect(member.tests()).toMatchObject([{ test: digestOf(record[1]) }]);
-    member.tested(digestOf(record[1]));
+    expect(member.tests()).toMatchObject([{ test: testOf(record[1]) }]);
+    member.tested(testOf(record[1]));
     member.wait(81);
     const reports = member.sent("state-master", "report").flatMap((message) => message.changes);
-    expect(reports.at(-1)).toMatchObject({ digest: digestOf(record[1]), verdict: { kind: "pass" } });
+    expect(reports.at(-1)).toMatchObject({ digest: digestOf(record[1]), notPassed: [] });
   }
 });

@@ -1,9 +1,9 @@
 /**
- * Batches reports to the masters and acknowledgements to execution servers. A batch is sent at most 80 ms after its
- * first item, or 2 ms while clients are waiting for the masters. A journalled change is acknowledged once the masters
- * have answered its report, a read-only one immediately. While all replicas are up, no client reply waits for either.
+ * Sends reports to the masters and acknowledgements to execution servers in rounds. A round is sent at most 80 ms after its
+ * first item (160 ms under load), or 2 ms while clients are waiting for the masters. A journalled batch is acknowledged once the masters have
+ * answered its report, a read batch immediately. While all replicas are up, no client reply waits for either.
  *
- * An undecided change is reported again every 500 ms to all masters, since the primary may have changed, and less often
+ * An undecided batch is reported again every 500 ms to all masters, since the primary may have changed, and less often
  * once the primary has confirmed the report. Large backlogs are sent in parts, each after the previous one is answered
  * or times out; otherwise the retries alone could overload the masters.
  */
@@ -11,34 +11,34 @@ import { type Digest, LIMITS, type ReportMessage, type ServerName, trimOldest } 
 import { put, send } from "../../core.ts";
 import { Queue } from "../../queue.ts";
 import type { Replica, Step } from "../context.ts";
-import type { ChangeEntry } from "../storage/change-entry.ts";
-import { isHomeMember, startTest } from "./acceptance-tests.ts";
-import { sendMemberAnswers } from "./answer-messages.ts";
+import type { StoredBatch } from "../storage/stored-batch.ts";
+import { isHomeMember, startTests } from "./acceptance-tests.ts";
+import { notPassedIn, sendMemberAnswers } from "./answer-messages.ts";
 
 /**
- * Every batch wakes all masters and members, which at low load costs more than the requests. Batches end when the wall
- * clock is a multiple of this, so that all members' reports share one slot. An acknowledgement takes two batches and
+ * Every round wakes all masters and members, which at low load costs more than the requests. Rounds end when the wall
+ * clock is a multiple of this, so that all members' reports share one slot. An acknowledgement takes two rounds and
  * must arrive before the execution server resends the change.
  */
-const BATCH_MS = 80;
-const EXPEDITED_BATCH_MS = 2;
-/** How long batches stay expedited after the regulator's last request, or after a settlement with survivors. */
+const ROUND_MS = 80;
+/** After a round with this many requests the next is longer. Execution servers then wait longer too (`adaptive-timeout.ts`). */
+const BUSY_ENTRIES = 16;
+const BUSY_ROUND_MS = 2 * ROUND_MS;
+const EXPEDITED_ROUND_MS = 2;
+/** How long rounds stay expedited after the regulator's last request, or after a settlement with survivors. */
 const EXPEDITE_MS = 1_000;
 const CHANGES_PER_REPORT_MAX = 256;
-const ITEMS_PER_REPORT_MAX = 4_096;
+const REPORT_BYTES_MAX = 512 * 1024;
 /**
  * A primary that has the report but is late is busy, and immediate repeats would not help. The report is resent the
  * first two times, then every fourth.
  */
 const isWorthRepeating = (times: number): boolean => times < 2 || (times + 1) % 4 === 0;
-/** Reads and writes resent at a time. The next part follows when the masters answer or time out. */
-const REPEATED_ITEMS_MAX = 1_024;
+/** Bytes of summaries resent at a time. The next part follows when the masters answer or time out. */
+const REPEATED_BYTES_MAX = 64 * 1024;
 const OWED_MAX = 2 * LIMITS.unlabelledChangesMax;
 
 type Item = ReportMessage["changes"][number];
-
-const weightOf = (summary: { readonly reads: readonly unknown[]; readonly writes: readonly unknown[] }): number =>
-  4 + summary.reads.length + summary.writes.length;
 
 /** Splits so that each message stays well within a frame. */
 function inMessages(items: readonly Item[]): Item[][] {
@@ -46,19 +46,19 @@ function inMessages(items: readonly Item[]): Item[][] {
   let weight = Number.POSITIVE_INFINITY;
   for (const item of items) {
     const current = messages.at(-1);
-    if (current && current.length < CHANGES_PER_REPORT_MAX && weight + weightOf(item.summary) <= ITEMS_PER_REPORT_MAX) {
+    if (current && current.length < CHANGES_PER_REPORT_MAX && weight + item.summary.length <= REPORT_BYTES_MAX) {
       current.push(item);
-      weight += weightOf(item.summary);
+      weight += item.summary.length;
     } else {
       messages.push([item]);
-      weight = weightOf(item.summary);
+      weight = item.summary.length;
     }
   }
   return messages;
 }
 
 export class Reports {
-  #fresh = new Set<ChangeEntry>();
+  #fresh = new Set<StoredBatch>();
   #acknowledged = new Map<ServerName, Digest[]>();
   /** Changes whose senders wait for an acknowledgement until the masters have answered the report. */
   readonly #owed = new Map<Digest, ServerName>();
@@ -67,6 +67,7 @@ export class Reports {
   #flushAt: number | undefined;
   /** Wall-clock time minus monotonic time, as of the last step. */
   #wallAhead = 0;
+  #roundMs = ROUND_MS;
   #expeditedUntil = Number.NEGATIVE_INFINITY;
   /** Pending changes, ordered by the time of their next check. */
   readonly #again = new Queue<{ readonly digest: Digest; readonly at: number; readonly times: number }>();
@@ -74,20 +75,20 @@ export class Reports {
   readonly #repeated = new Set<Digest>();
   #repeatedAt = Number.NEGATIVE_INFINITY;
 
-  report(entry: ChangeEntry, now: number): void {
-    this.#fresh.add(entry);
+  report(batch: StoredBatch, now: number): void {
+    this.#fresh.add(batch);
     this.#flushWithin(now);
   }
 
-  /** Shortens the batches, because a client is waiting for the masters' decision. */
+  /** Shortens the rounds, because a client is waiting for the masters' decision. */
   expedite(now: number): void {
     this.#expeditedUntil = now + EXPEDITE_MS;
-    if (this.#flushAt !== undefined) this.#flushAt = Math.min(this.#flushAt, now + EXPEDITED_BATCH_MS);
+    if (this.#flushAt !== undefined) this.#flushAt = Math.min(this.#flushAt, now + EXPEDITED_ROUND_MS);
   }
 
   #flushWithin(now: number): void {
-    if (now < this.#expeditedUntil) this.#flushAt ??= now + EXPEDITED_BATCH_MS;
-    else this.#flushAt ??= now + BATCH_MS - (Math.abs(now + this.#wallAhead) % BATCH_MS);
+    if (now < this.#expeditedUntil) this.#flushAt ??= now + EXPEDITED_ROUND_MS;
+    else this.#flushAt ??= now + this.#roundMs - (Math.abs(now + this.#wallAhead) % this.#roundMs);
   }
 
   /** Acknowledges the change to the execution server as soon as the masters know of it. */
@@ -120,7 +121,7 @@ export class Reports {
   /** A decision implies that the masters know the change. The acknowledgement is sent by the end of this step. */
   decided(digest: Digest): void {
     this.#known.delete(digest);
-    this.#answered(digest, -BATCH_MS);
+    this.#answered(digest, -ROUND_MS);
   }
 
   acknowledge(server: ServerName, digest: Digest, now: number): void {
@@ -131,8 +132,8 @@ export class Reports {
   }
 
   /** Reports the change until the masters decide it or it is dropped. */
-  watch(entry: ChangeEntry, now: number, times = 0): void {
-    this.#again.push({ digest: entry.digest, at: now + LIMITS.unlabelledMs, times });
+  watch(batch: StoredBatch, now: number, times = 0): void {
+    this.#again.push({ digest: batch.digest, at: now + LIMITS.unlabelledMs, times });
   }
 
   flush(replica: Replica, step: Step): void {
@@ -141,7 +142,9 @@ export class Reports {
       this.#flushAt = undefined;
       const { masters } = replica;
       const { primary } = replica.stream;
-      sendReports(replica, step, this.#fresh, masters.includes(primary) ? [primary] : masters);
+      sendReports(step, this.#fresh, masters.includes(primary) ? [primary] : masters);
+      const entries = [...this.#fresh].reduce((sum, batch) => sum + batch.entries.length, 0);
+      this.#roundMs = entries >= BUSY_ENTRIES ? BUSY_ROUND_MS : ROUND_MS;
       this.#fresh = new Set();
       for (const [server, digests] of this.#acknowledged)
         put(step, send("execution-server", server, { kind: "acknowledged", digests }));
@@ -155,23 +158,23 @@ export class Reports {
     for (let next = this.#again.peek(); next && !replica.store.undecidedOf(next.digest); next = this.#again.peek())
       this.#again.shift();
     if (step.now < this.#nextRoundAt) return;
-    const due: ChangeEntry[] = [];
+    const due: StoredBatch[] = [];
     let weight = 0;
-    for (let next = this.#again.peek(); next && weight < REPEATED_ITEMS_MAX; next = this.#again.peek()) {
+    for (let next = this.#again.peek(); next && weight < REPEATED_BYTES_MAX; next = this.#again.peek()) {
       if (step.now < next.at) break;
       this.#again.shift();
-      const entry = replica.store.undecidedOf(next.digest);
-      if (!entry) continue;
-      this.watch(entry, step.now, next.times + 1);
+      const batch = replica.store.undecidedOf(next.digest);
+      if (!batch) continue;
+      this.watch(batch, step.now, next.times + 1);
       const isInHand = this.#known.get(next.digest) === replica.stream.primary;
       if (isInHand && !isWorthRepeating(next.times)) continue;
-      due.push(entry);
-      weight += weightOf(entry.record);
-      sendMemberAnswers(replica, step, entry);
-      testAgain(replica, step, entry, next.times);
+      due.push(batch);
+      weight += batch.summary.bytes.length;
+      sendMemberAnswers(replica, step, batch);
+      testAgain(replica, step, batch, next.times);
     }
     if (due.length === 0) return;
-    sendReports(replica, step, due, replica.masters);
+    sendReports(step, due, replica.masters);
     this.#repeatedAt = step.now;
     this.#repeated.clear();
     for (const { digest } of due) this.#repeated.add(digest);
@@ -194,31 +197,21 @@ export class Reports {
  * supply one. The testers retest at once, and the other home members if that does not help. In the basic profile the
  * regulator then designates another acceptance test server.
  */
-function testAgain(replica: Replica, step: Step, entry: ChangeEntry, times: number): void {
-  const { body } = entry.record.ticket;
-  if (body.profile === "basic" && times > 0) {
-    const { requestId, attempt } = body;
+function testAgain(replica: Replica, step: Step, batch: StoredBatch, times: number): void {
+  const { profile, testers, requestId, attempt } = batch.records[0].ticket.body;
+  if (profile === "basic" && times > 0)
     put(step, send("traffic-regulator", replica.regulator.server, { kind: "askTester", requestId, attempt }));
-  }
-  const isTester = body.testers.includes(replica.configuration.self);
-  if (body.profile === "optimized" && (isTester || (times > 0 && isHomeMember(replica, entry))))
-    startTest(replica, step, entry);
+  const isTester = testers.includes(replica.configuration.self);
+  if (profile === "optimized" && (isTester || (times > 0 && isHomeMember(replica, batch))))
+    startTests(replica, step, batch);
 }
 
-export function sendReports(
-  replica: Replica,
-  step: Step,
-  entries: Iterable<ChangeEntry>,
-  masters: readonly ServerName[],
-): void {
+export function sendReports(step: Step, batches: Iterable<StoredBatch>, masters: readonly ServerName[]): void {
   const items: Item[] = [];
-  for (const entry of entries) {
+  for (const batch of batches) {
     // Dropped in the meantime: it must not be reported as held.
-    if (entry.status !== "undecided") continue;
-    const { digest, verdict } = entry;
-    const durable = !entry.record.ticket.body.readOnly;
-    const summary = replica.store.summaryOf(entry);
-    items.push(verdict ? { digest, summary, durable, verdict } : { digest, summary, durable });
+    if (batch.status !== "undecided") continue;
+    items.push({ digest: batch.digest, summary: batch.summary.bytes, durable: true, notPassed: notPassedIn(batch) });
   }
   for (const changes of inMessages(items)) {
     for (const master of masters) put(step, send("state-master", master, { kind: "report", changes }));

@@ -15,7 +15,7 @@ import {
 import { put, send } from "../../core.ts";
 import { dryRunResultOf } from "../../dry-run-result.ts";
 import { shadowRunName } from "../../shadow-run-name.ts";
-import { examineChange, examineTicket, refuse } from "../admission/examination.ts";
+import { examineBatch, examineTicket, refuse } from "../admission/examination.ts";
 import { sendRefusal } from "../admission/refusals.ts";
 import type { Replica, Step } from "../context.ts";
 import { withRecords } from "../storage/record-reads.ts";
@@ -53,7 +53,7 @@ export class ShadowTests {
       sendRefusal(replica, step, from, body, refusal, () => ({ ticketDigest }));
       return;
     }
-    const examined = examineChange(replica.examiner, from, record);
+    const examined = examineBatch(replica.examiner, from, [record]);
     // The regulator resends the run, and a missing key or application version will have arrived by then.
     if (examined.kind === "keyMissing" || examined.kind === "versionMissing") return;
     if (examined.kind === "refuse") {
@@ -61,7 +61,7 @@ export class ShadowTests {
       sendVerdict(replica, step, { run, from, ticketDigest, resultDigest: ZERO_DIGEST }, verdict);
       return;
     }
-    const test = `${PREFIX}${run}:${examined.digest}`;
+    const test = `${PREFIX}${run}:${examined.summary.digest}`;
     const known = this.#tests.get(test);
     if (known) {
       if (known.verdict) sendVerdict(replica, step, known, known.verdict);
@@ -69,7 +69,7 @@ export class ShadowTests {
     }
     const running = [...this.#tests.values()].filter((other) => other.from === from && !other.verdict).length;
     if (running >= RUNNING_PER_SENDER_MAX) return;
-    const shadow: ShadowTest = { run, from, ticketDigest, resultDigest: examined.digest, verdict: undefined };
+    const shadow: ShadowTest = { run, from, ticketDigest, resultDigest: examined.summary.digest, verdict: undefined };
     this.#tests.set(test, shadow);
     trimOldest(this.#tests, RUNS_MAX);
     if (wantsDryRunResult(body.requestId))

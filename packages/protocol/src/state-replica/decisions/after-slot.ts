@@ -5,15 +5,15 @@
 
 import { holdKeyOf } from "../admission/held-changes.ts";
 import { keysOfCluster, wake } from "../admission/intake.ts";
-import { isHomeMember, startTest } from "../answers/acceptance-tests.ts";
+import { isHomeMember, startTests } from "../answers/acceptance-tests.ts";
 import { sendMemberAnswers } from "../answers/answer-messages.ts";
 import type { Replica, Step } from "../context.ts";
 import { retryFetches } from "../reads/fetches.ts";
-import type { ChangeEntry } from "../storage/change-entry.ts";
+import type { StoredBatch } from "../storage/stored-batch.ts";
 import type { SlotConsequences } from "./apply-slot.ts";
 
 export function afterSlot(replica: Replica, step: Step, consequences: SlotConsequences): void {
-  for (const entry of consequences.survivors) takeUpSurvivor(replica, step, entry);
+  for (const batch of consequences.survivors) takeUpSurvivor(replica, step, batch);
   if (replica.held.size > 0) wake(replica, step, keysOf(replica, consequences));
   if (consequences.installedEpochs.size === 0) return;
   replica.transfer.installed(replica.store.clusters, step.now);
@@ -22,16 +22,17 @@ export function afterSlot(replica: Replica, step: Step, consequences: SlotConseq
 }
 
 const keysOf = (replica: Replica, { installedEpochs, clusters }: SlotConsequences): string[] => [
+  holdKeyOf({ kind: "survivors" }),
   ...[...installedEpochs].map((epoch) => holdKeyOf({ kind: "epoch", epoch })),
   ...[...clusters].flatMap((cluster) => keysOfCluster(replica, cluster)),
 ];
 
 /** The old epoch's testers may be gone, so every home member tests a survivor (docs/PROTOCOL.md §4). */
-function takeUpSurvivor(replica: Replica, step: Step, entry: ChangeEntry): void {
+function takeUpSurvivor(replica: Replica, step: Step, batch: StoredBatch): void {
   // Its client may be waiting for the masters' decision.
   replica.reports.expedite(step.now);
-  replica.reports.watch(entry, step.now);
-  if (isHomeMember(replica, entry) && startTest(replica, step, entry)) return;
-  replica.reports.report(entry, step.now);
-  sendMemberAnswers(replica, step, entry);
+  replica.reports.watch(batch, step.now);
+  if (isHomeMember(replica, batch) && startTests(replica, step, batch)) return;
+  replica.reports.report(batch, step.now);
+  sendMemberAnswers(replica, step, batch);
 }

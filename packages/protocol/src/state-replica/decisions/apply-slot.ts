@@ -5,8 +5,8 @@
  */
 import {
   assert,
+  type BatchSummary,
   type ChangeName,
-  type ChangeRecord,
   type Decision,
   type Digest,
   type Epoch,
@@ -15,22 +15,22 @@ import {
   type SlotDecisions,
 } from "@redoubt/shared";
 import { eachCluster, inRanges } from "../../ranges.ts";
-import type { ChangeEntry } from "../storage/change-entry.ts";
 import type { Replica } from "../context.ts";
-import type { FetchedChange } from "./fetched-changes.ts";
+import type { StoredBatch } from "../storage/stored-batch.ts";
+import type { FetchedBatch } from "./fetched-changes.ts";
 
 /** What a slot changed that something else may wait for. */
 export interface SlotConsequences {
   readonly installedEpochs: Set<Epoch>;
   /** Clusters whose chain or serial moved. */
   readonly clusters: Set<ObjectClusterNumber>;
-  readonly survivors: ChangeEntry[];
+  readonly survivors: StoredBatch[];
   /** Requests closed: fenced by the record of this slot. */
   readonly closed: RequestId[];
 }
 
 /** Journals a change fetched from another member, just before it is inserted. */
-export type PlaceFetched = (digest: Digest, fetched: FetchedChange) => ChangeEntry;
+export type PlaceFetched = (fetched: FetchedBatch) => StoredBatch;
 
 /** True if this member must hold the change before it can apply the decision. */
 export function needsRecord(replica: Replica, slot: SlotDecisions, clusters: readonly ObjectClusterNumber[]): boolean {
@@ -121,16 +121,16 @@ function settle(
   const { store } = replica;
   const survivors = new Set(decision.survivors.map((change) => change.digest));
   const isSettled = (cluster: ObjectClusterNumber) => inRanges(decision.clusters, cluster);
-  const dead = store.undecidedTouching(isSettled).filter((entry) => !survivors.has(entry.digest));
-  const dropped = store.drop(dead.map((entry) => entry.digest));
+  const dead = store.undecidedTouching(isSettled).filter((batch) => !survivors.has(batch.digest));
+  const dropped = store.drop(dead.map((batch) => batch.digest));
   for (const { digest } of dropped) assert(!survivors.has(digest), "a survivor follows no dead change (I7)");
   store.ended.add(dropped, "unsettled", slot);
   for (const digest of survivors) {
-    let entry = store.undecidedOf(digest);
+    let batch = store.undecidedOf(digest);
     const fetched = takeFetched(replica, digest);
     if (superseded.includes(digest)) continue;
-    if (!entry && fetched) entry = store.insert(place(digest, fetched));
-    if (entry) consequences.survivors.push(entry);
+    if (!batch && fetched) batch = store.insert(place(fetched));
+    if (batch) consequences.survivors.push(batch);
   }
   // A member that skipped a survivor cannot work in this epoch. It installs the one that aborts the survivor.
   if (decision.survivors.some(({ digest }) => superseded.includes(digest))) return;
@@ -151,41 +151,43 @@ function verify(
   if (decision.readOnly) return;
   const { store } = replica;
   const { digest } = decision.change;
-  let entry = store.undecidedOf(digest);
-  if (!entry) {
+  let batch = store.undecidedOf(digest);
+  if (!batch) {
     const fetched = takeFetched(replica, digest);
     if (!fetched) return;
-    store.ended.add(store.drop(conflictsWith(replica, fetched.record)), "overtaken", slot);
-    entry = store.insert(place(digest, fetched));
-    passByFetched(replica, fetched.record);
+    store.ended.add(store.drop(conflictsWith(replica, fetched.summary)), "overtaken", slot);
+    batch = store.insert(place(fetched));
+    passByFetched(replica, fetched.summary);
   }
   replica.stream.fetched.delete(digest);
-  store.verify(entry);
+  store.verify(batch);
   replica.reports.decided(digest);
-  for (const { cluster } of entry.record.links) consequences.clusters.add(cluster);
+  for (const { cluster } of batch.summary.links) consequences.clusters.add(cluster);
 }
 
-/** Pending changes that conflict with this verified one: all in its clusters, and any with its request ID. */
-function conflictsWith(replica: Replica, record: ChangeRecord): Digest[] {
+/** Pending batches that conflict with this verified one: all in its chain, and any with one of its request IDs. */
+function conflictsWith(replica: Replica, { links, manifest }: BatchSummary): Digest[] {
   const conflicts: Digest[] = [];
-  for (const { cluster } of record.links) {
+  for (const { cluster } of links) {
     const first = replica.store.clusters.get(cluster).undecided[0];
     if (first) conflicts.push(first);
   }
-  const rival = replica.store.undecidedOfRequest(record.ticket.body.requestId);
-  if (rival) conflicts.push(rival.digest);
+  for (const { requestId } of manifest) {
+    const rival = replica.store.undecidedOfRequest(requestId);
+    if (rival) conflicts.push(rival.batch.digest);
+  }
   return conflicts;
 }
 
 /** Advances the serials past a change taken from the stream, so that its successors are in sequence. */
-function passByFetched(replica: Replica, record: ChangeRecord): void {
-  for (const { cluster, epoch } of record.links) {
+function passByFetched(replica: Replica, { links, serial }: BatchSummary): void {
+  for (const { cluster, epoch } of links) {
     const state = replica.store.clusters.get(cluster);
-    if (state.installed.epoch === epoch) state.lastSerial = Math.max(state.lastSerial, record.serial);
+    if (state.installed.epoch === epoch) state.lastSerial = Math.max(state.lastSerial, serial);
   }
 }
 
-function takeFetched(replica: Replica, digest: Digest): FetchedChange | undefined {
+function takeFetched(replica: Replica, digest: Digest): FetchedBatch | undefined {
   const fetched = replica.stream.fetched.get(digest);
   replica.stream.fetched.delete(digest);
   return fetched;

@@ -1,27 +1,27 @@
 /**
- * Fetches changes that the decision stream names but this replica never received. It asks the other replicas one at a
- * time, checks each change against its digest, and journals it when its slot is applied. It also serves such requests
+ * Fetches batches that the decision stream names but this replica never received. It asks the other replicas one at a
+ * time, checks each batch against its digest, and journals it when its slot is applied. It also serves such requests
  * from others, by request ID and from disk if necessary.
  */
 import {
   assert,
+  type Batch,
   type ChangeName,
-  type ChangeRecord,
-  type ChangeSummary,
   type Digest,
   type FetchChangesMessage,
   LIMITS,
   type RequestId,
   type ServerName,
+  sizeOfEntry,
   type SlotDecisions,
 } from "@redoubt/shared";
 import { put, send } from "../../core.ts";
-import { digestChange, summarize } from "../../digests.ts";
-import { findRecordFlaw, hasRightInput } from "../../well-formed.ts";
+import { type DigestedSummary, summarize } from "../../digests.ts";
+import { isIntactBatch } from "../../well-formed.ts";
 import { journal, type Replica, type Step } from "../context.ts";
-import { type ChangeEntry, type ChangePlace, newEntry } from "../storage/change-entry.ts";
 import type { Needs } from "../storage/object-store.ts";
 import { withRecords } from "../storage/record-reads.ts";
+import { type BatchPlace, type StoredBatch, storedBatch } from "../storage/stored-batch.ts";
 import { namedChanges } from "./apply-slot.ts";
 import { deadSurvivors } from "./superseded.ts";
 
@@ -36,10 +36,10 @@ const COLD_PER_ANSWER_MAX = 32;
 const RECORD_CHARACTERS_MAX = LIMITS.changeBytesMax / 3;
 
 /** `place` is set if the change was journalled before a crash and its slot was not. */
-export interface FetchedChange {
-  readonly record: ChangeRecord;
-  readonly summary: ChangeSummary;
-  readonly place: ChangePlace | undefined;
+export interface FetchedBatch {
+  readonly batch: Batch;
+  readonly summary: DigestedSummary;
+  readonly place: BatchPlace | undefined;
 }
 
 /** The slot's changes that still have to be fetched. Held changes are adopted along the way. */
@@ -51,7 +51,7 @@ export function collectMissing(replica: Replica, slot: SlotDecisions): ChangeNam
     if (store.undecidedOf(digest) || stream.fetched.has(digest)) continue;
     const examined = held.findByDigest(digest);
     if (!examined) missing.push(change);
-    else stream.fetched.set(digest, { record: examined.record, summary: examined.summary, place: undefined });
+    else stream.fetched.set(digest, { batch: examined.batch, summary: examined.summary, place: undefined });
   }
   if (missing.length === 0) return missing;
   const dead = deadSurvivors(slot, stream.slots.items());
@@ -59,18 +59,18 @@ export function collectMissing(replica: Replica, slot: SlotDecisions): ChangeNam
 }
 
 /** Journals the change, unless that was done with the same parents before a crash. */
-export function placeFetched(replica: Replica, step: Step, digest: Digest, fetched: FetchedChange): ChangeEntry {
-  const { record, summary, place } = fetched;
-  const parents = replica.store.parentsOf(record);
-  if (place && isSame(place.parents, parents)) return newEntry(digest, record, summary, place);
-  const number = journal(replica, step, { kind: "fetched", record, parents }, "synced");
-  return newEntry(digest, record, summary, { number, parents });
+export function placeFetched(replica: Replica, step: Step, fetched: FetchedBatch): StoredBatch {
+  const { batch, summary, place } = fetched;
+  const parents = replica.store.parentsOf(batch);
+  if (place && isSame(place.parents, parents)) return storedBatch(batch, summary, place);
+  const number = journal(replica, step, { kind: "fetched", batch, parents }, "synced");
+  return storedBatch(batch, summary, { number, parents });
 }
 
 /** Like {@link placeFetched}, during replay. */
-export function placeReplayed(digest: Digest, { record, summary, place }: FetchedChange): ChangeEntry {
+export function placeReplayed({ batch, summary, place }: FetchedBatch): StoredBatch {
   assert(place, "a fetched change is journalled before the slot that needs it");
-  return newEntry(digest, record, summary, place);
+  return storedBatch(batch, summary, place);
 }
 
 const isSame = (one: readonly unknown[], other: readonly unknown[]): boolean =>
@@ -99,26 +99,24 @@ export function askForMissing(replica: Replica, step: Step): void {
 }
 
 /** Keeps the changes from another member whose digests were requested. Returns true if there were any. */
-export function keepWanted(replica: Replica, step: Step, records: readonly ChangeRecord[]): boolean {
+export function keepWanted(replica: Replica, step: Step, batches: readonly Batch[]): boolean {
   const { stream, hasher } = replica;
   let changes = 0;
   let characters = 0;
-  for (const record of records.slice(0, FETCH_DIGESTS_MAX)) {
-    if (stream.wanted.size === 0 || findRecordFlaw(record) || !hasRightInput(hasher, record)) continue;
-    const summary = summarize(hasher, record);
-    const digest = digestChange(hasher, summary);
-    if (!stream.wanted.delete(digest)) continue;
-    stream.fetched.set(digest, { record, summary, place: undefined });
-    changes += 1;
-    characters += charactersOf(record);
+  for (const batch of batches.slice(0, FETCH_DIGESTS_MAX)) {
+    if (stream.wanted.size === 0 || !isIntactBatch(hasher, batch)) continue;
+    const summary = summarize(hasher, batch);
+    if (!stream.wanted.delete(summary.digest)) continue;
+    stream.fetched.set(summary.digest, { batch, summary, place: undefined });
+    changes += batch.length;
+    characters += charactersOf(batch);
   }
   if (changes > 0) replica.transfer.received(characters, changes, step.now);
   return changes > 0;
 }
 
-/** Rough size of a record in a message. */
-const charactersOf = ({ writes, input, reply }: ChangeRecord): number =>
-  writes.reduce((sum, write) => sum + write.bytes.length + 256, 2_048) + input.length + reply.length;
+/** Rough size of a batch in a message. */
+const charactersOf = (batch: Batch): number => batch.reduce((sum, record) => sum + sizeOfEntry(record), 1_024);
 
 /** Answers another member's `fetchChanges` with as much as fits into a message. */
 export function sendChanges(replica: Replica, step: Step, to: ServerName, message: FetchChangesMessage): void {
@@ -127,30 +125,30 @@ export function sendChanges(replica: Replica, step: Step, to: ServerName, messag
     replica,
     step,
     (later, needs) => {
-      const records: ChangeRecord[] = [];
+      const batches: Batch[] = [];
       let characters = 0;
       for (const [index, digest] of digests.slice(0, FETCH_DIGESTS_MAX).entries()) {
         if (needs.size >= COLD_PER_ANSWER_MAX) break;
-        const record = findRecord(replica, digest, requestIds?.[index], needs);
-        if (!record) continue;
-        characters += charactersOf(record);
-        if (records.length > 0 && characters > RECORD_CHARACTERS_MAX) break;
-        records.push(record);
+        const batch = findBatch(replica, digest, requestIds?.[index], needs);
+        if (!batch) continue;
+        characters += charactersOf(batch);
+        if (batches.length > 0 && characters > RECORD_CHARACTERS_MAX) break;
+        batches.push(batch);
       }
-      if (needs.size === 0 && records.length > 0) put(later, send("state-replica", to, { kind: "changes", records }));
+      if (needs.size === 0 && batches.length > 0) put(later, send("state-replica", to, { kind: "changes", batches }));
     },
     { sender: to },
   );
 }
 
-function findRecord(
+function findBatch(
   { store, stream }: Replica,
   digest: Digest,
   requestId: RequestId | undefined,
   needs: Needs,
-): ChangeRecord | undefined {
-  const known = store.get(digest)?.record ?? stream.fetched.get(digest)?.record;
+): Batch | undefined {
+  const known = store.get(digest)?.records ?? stream.fetched.get(digest)?.batch;
   if (known || requestId === undefined) return known;
   const entry = store.byRequest(requestId, needs);
-  return entry?.digest === digest ? entry.record : undefined;
+  return entry?.batch.digest === digest ? entry.batch.records : undefined;
 }

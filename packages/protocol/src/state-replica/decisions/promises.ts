@@ -15,8 +15,7 @@ import { put, send } from "../../core.ts";
 import { areValidRanges, eachCluster, inRanges } from "../../ranges.ts";
 import { journal, type Replica, type Step } from "../context.ts";
 import { reportsIdentity } from "../recovery/state-transfer.ts";
-import type { ChangeEntry } from "../storage/change-entry.ts";
-import { estimateSummaryBytes } from "../storage/store.ts";
+import type { StoredBatch } from "../storage/stored-batch.ts";
 
 const WAITING_MAX = 8;
 const PROMISED_BYTES_MAX = 1_000_000;
@@ -59,32 +58,32 @@ function answerPromise(replica: Replica, step: Step, from: ServerName, message: 
   const pages = inPages(undecided, replica.configuration.promisedBytesMax ?? PROMISED_BYTES_MAX);
   const listing = pages.length > 1 ? digestListing(replica, epoch, undecided) : ZERO_DIGEST;
   for (const [index, page] of pages.entries()) {
-    const summaries = page.map((entry) => replica.store.summaryOf(entry));
+    const summaries = page.map((batch) => batch.summary.bytes);
     const place = pages.length > 1 ? { page: { listing, index, count: pages.length } } : {};
     put(step, send("state-master", from, { ...content, undecided: summaries, ...place }));
   }
 }
 
 /** At least one page. */
-function inPages(entries: readonly ChangeEntry[], bytesMax: number): ChangeEntry[][] {
-  const pages: ChangeEntry[][] = [[]];
+function inPages(batches: readonly StoredBatch[], bytesMax: number): StoredBatch[][] {
+  const pages: StoredBatch[][] = [[]];
   let bytes = 0;
-  for (const entry of entries) {
-    const weight = estimateSummaryBytes(entry.record);
+  for (const batch of batches) {
+    const weight = batch.summary.bytes.length;
     if (bytes > 0 && bytes + weight > bytesMax) {
       pages.push([]);
       bytes = 0;
     }
     bytes += weight;
-    pages.at(-1)?.push(entry);
+    pages.at(-1)?.push(batch);
   }
   return pages;
 }
 
 /** Identifies a listing, so that pages of different listings are never combined. */
-function digestListing({ hasher, stream }: Replica, epoch: Epoch, entries: readonly ChangeEntry[]): Digest {
-  const writer = new ByteWriter(64 + entries.length * 32).text("listing").integer(epoch);
-  writer.integer(stream.appliedThrough).list(entries, ({ digest }) => writer.digest(digest));
+function digestListing({ hasher, stream }: Replica, epoch: Epoch, batches: readonly StoredBatch[]): Digest {
+  const writer = new ByteWriter(64 + batches.length * 32).text("listing").integer(epoch);
+  writer.integer(stream.appliedThrough).list(batches, ({ digest }) => writer.digest(digest));
   return hasher.sha256(writer.finish());
 }
 

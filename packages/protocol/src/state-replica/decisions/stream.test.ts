@@ -1,6 +1,7 @@
-import type { ChangeRecord } from "@redoubt/shared";
+import { type ChangeRecord, type Decision, readSummary } from "@redoubt/shared";
 import { describe, expect, it } from "vitest";
 import {
+  CHAIN,
   digestOf,
   genesisOrder,
   MASTERS,
@@ -10,6 +11,7 @@ import {
   requestIdOf,
   settled,
   slot,
+  summaryOf,
   ToyHolder,
   verified,
 } from "../../testing/toy.test-support.ts";
@@ -65,7 +67,7 @@ describe("following the stream", () => {
     } as const;
     member.receive(MASTERS[0], message);
     member.receive(MASTERS[1], message);
-    expect(member.core.cluster(1).verifiedHead).toBe(digestOf(record));
+    expect(member.core.cluster(CHAIN).verifiedHead).toBe(digestOf(record));
     expect(statuses(member, "account/1")).toEqual(["1:verified"]);
   });
 
@@ -81,9 +83,9 @@ describe("following the stream", () => {
     expect(asked).toEqual([{ kind: "fetchChanges", digests: [digestOf(first), digestOf(second)], requestIds }]);
     member.wait(101);
     expect(member.sent("state-replica", "fetchChanges")).toHaveLength(2);
-    member.receive(MEMBERS[1], { kind: "changes", records: [second, { ...first, reply: "forged" }] });
+    member.receive(MEMBERS[1], { kind: "changes", batches: [[second], [{ ...first, reply: "forged" }]] });
     expect(member.core.appliedThrough).toBe(3);
-    member.receive(MEMBERS[0], { kind: "changes", records: [first] });
+    member.receive(MEMBERS[0], { kind: "changes", batches: [[first]] });
     expect(member.core.appliedThrough).toBe(5);
     expect(statuses(member, "account/1")).toEqual(["1:verified", "2:verified"]);
   });
@@ -91,10 +93,10 @@ describe("following the stream", () => {
   it("rejects a change from another member that was not requested or has another input", () => {
     const member = readyMember();
     const record = genesis(new ToyHolder(), 1);
-    member.receive(MEMBERS[0], { kind: "changes", records: [record] });
+    member.receive(MEMBERS[0], { kind: "changes", batches: [[record]] });
     expect(member.journal.filter((entry) => entry.kind === "fetched")).toEqual([]);
     member.decide(slot(4, verified(record)));
-    member.receive(MEMBERS[0], { kind: "changes", records: [{ ...record, input: '{"objects":["account/2"]}' }] });
+    member.receive(MEMBERS[0], { kind: "changes", batches: [[{ ...record, input: '{"objects":["account/2"]}' }]] });
     expect(member.core.appliedThrough).toBe(3);
   });
 
@@ -109,15 +111,16 @@ describe("following the stream", () => {
     expect(member.core.heldCount).toBe(2);
     member.decide(slot(4, verified(first)), slot(5, verified(second)));
     expect(member.sent("state-replica", "fetchChanges")[0]?.digests).toEqual([digestOf(first)]);
-    member.receive(MEMBERS[0], { kind: "changes", records: [first] });
+    member.receive(MEMBERS[0], { kind: "changes", batches: [[first]] });
     expect(member.accepted()).toEqual([second, third]);
     expect(statuses(member, "account/1")).toEqual(["1:verified", "2:verified", "3:pending"]);
   });
 
-  it("does not wait for read-only changes that were verified", () => {
+  it("does not wait for reads that were verified before batches", () => {
     const member = readyMember();
     const holder = new ToyHolder();
-    member.decide(slot(4, verified(holder.change(order({ of: 1 }, { operation: "balance" }), {}))));
+    const decision = verified(holder.change(order({ of: 1 }, { operation: "balance" }), {}));
+    member.decide(slot(4, { ...decision, readOnly: true } as Decision));
     expect(member.core.appliedThrough).toBe(4);
   });
 
@@ -131,7 +134,7 @@ describe("following the stream", () => {
       [requestId, requestId],
     ];
     member.receive(MEMBERS[0], { kind: "fetchChanges", digests, requestIds });
-    expect(member.sent("state-replica", "changes")).toEqual([{ kind: "changes", records: [record] }]);
+    expect(member.sent("state-replica", "changes")).toEqual([{ kind: "changes", batches: [[record]] }]);
   });
 });
 
@@ -147,11 +150,10 @@ describe("a verified change that conflicts with held ones", () => {
     member.change(lost);
     member.change(follower);
     member.decide(slot(4, verified(base), verified(rival)));
-    member.receive(MEMBERS[0], { kind: "changes", records: [rival] });
+    member.receive(MEMBERS[0], { kind: "changes", batches: [[rival]] });
     expect(statuses(member, "account/1")).toEqual(["1:verified", "2:verified", "3:invalid", "2:invalid"]);
     expect(statuses(member, "account/2")).toEqual(["1:verified", "2:invalid"]);
-    expect(member.core.cluster(1).tip).toBe(digestOf(rival));
-    expect(member.core.cluster(2).tip).toBe(digestOf(base));
+    expect(member.core.cluster(CHAIN).tip).toBe(digestOf(rival));
     expect(member.core.undecidedCount).toBe(0);
   });
 });
@@ -167,7 +169,7 @@ describe("promises", () => {
     expect(effects.map((effect) => effect.kind)).toEqual(["append", "send"]);
     const promised = member.sent("state-master", "promised")[0];
     expect(promised).toMatchObject({ epoch: 4, appliedThrough: 4 });
-    expect(promised?.undecided.map((summary) => summary.ticket.requestId)).toEqual(records.map(requestIdOf));
+    expect(promised?.undecided).toEqual(records.map((record) => summaryOf(record).bytes));
     member.restart();
     member.key();
     member.change(holder.change(deposit(1, "b"), { "account/1": 102 }));
@@ -209,11 +211,11 @@ describe("settlement", () => {
     member.change(lost);
     member.decide(slot(4, opened(4, "execution-server-2")), slot(5, settled(4, [survivor])));
     expect(statuses(member, "account/1")).toEqual(["1:pending", "2:invalid"]);
-    expect(member.core.cluster(1)).toMatchObject({ installedEpoch: 4, lastSerial: 0, tip: digestOf(survivor) });
+    expect(member.core.cluster(CHAIN)).toMatchObject({ installedEpoch: 4, lastSerial: 0, tip: digestOf(survivor) });
     member.clear();
     member.wait(20);
     const report = member.sent("state-master", "report")[0]?.changes[0];
-    expect(report).toMatchObject({ digest: digestOf(survivor), verdict: { kind: "pass" } });
+    expect(report).toMatchObject({ digest: digestOf(survivor), notPassed: [] });
   });
 
   it("fetches survivors it lacks before the epoch is installed", () => {
@@ -221,9 +223,9 @@ describe("settlement", () => {
     const holder = new ToyHolder();
     const survivor = genesis(holder, 1);
     member.decide(slot(4, opened(4)), slot(5, settled(4, [survivor])));
-    expect(member.core.cluster(1).installedEpoch).toBe(2);
-    member.receive(MEMBERS[0], { kind: "changes", records: [survivor] });
-    expect(member.core.cluster(1)).toMatchObject({ installedEpoch: 4, tip: digestOf(survivor) });
+    expect(member.core.cluster(CHAIN).installedEpoch).toBe(2);
+    member.receive(MEMBERS[0], { kind: "changes", batches: [[survivor]] });
+    expect(member.core.cluster(CHAIN)).toMatchObject({ installedEpoch: 4, tip: digestOf(survivor) });
   });
 
   it("replaces a change with a survivor in the same position", () => {
@@ -233,15 +235,15 @@ describe("settlement", () => {
     const mine = holder.change(genesisOrder(["account/1"], { key: "two" }), { "account/1": 100 });
     member.change(mine);
     member.decide(slot(4, opened(4)), slot(5, settled(4, [survivor])));
-    member.receive(MEMBERS[0], { kind: "changes", records: [survivor] });
-    expect(member.core.cluster(1).tip).toBe(digestOf(survivor));
+    member.receive(MEMBERS[0], { kind: "changes", batches: [[survivor]] });
+    expect(member.core.cluster(CHAIN).tip).toBe(digestOf(survivor));
     expect(statuses(member, "account/1")).toEqual(["1:pending", "1:invalid"]);
   });
 });
 
 describe("a list that fills several messages", () => {
   it("comes in pages of one listing, and again the same ones while nothing changes", () => {
-    const member = readyMember(MEMBERS[2], true, { promisedBytesMax: 4_000 });
+    const member = readyMember(MEMBERS[2], true, { promisedBytesMax: 1_000 });
     const holder = new ToyHolder();
     const records = [genesis(holder, 1)];
     for (const key of ["a", "b", "c", "d"])
@@ -254,7 +256,7 @@ describe("a list that fills several messages", () => {
     const pages = member.sent("state-master", "promised");
     const [listing] = pages.map(({ page }) => page?.listing);
     expect(pages.slice(0, 3).map(({ page }) => page)).toEqual([0, 1, 2].map((index) => ({ listing, index, count: 3 })));
-    expect(pages.slice(0, 3).flatMap(({ undecided }) => undecided.map(({ serial }) => serial))).toEqual([
+    expect(pages.slice(0, 3).flatMap(({ undecided }) => undecided.map((bytes) => readSummary(bytes).serial))).toEqual([
       1, 2, 3, 4, 5,
     ]);
     expect(pages.slice(3)).toEqual(pages.slice(0, 3));
@@ -265,18 +267,17 @@ describe("after a restart from the journal", () => {
   it("everything is as it was: chains, labels, known requests, survivors, fetched changes", () => {
     const member = readyMember();
     const holder = new ToyHolder();
-    const first = genesis(holder, 1);
+    const fetched = genesis(holder, 1, 5);
     const second = holder.change(deposit(1, "a"), { "account/1": 101 });
-    const fetched = genesis(new ToyHolder(), 5);
     const third = holder.change(deposit(1, "b"), { "account/1": 102 });
-    for (const record of [first, second, third]) member.change(record);
-    member.decide(slot(4, verified(first), verified(fetched)));
-    member.receive(MEMBERS[0], { kind: "changes", records: [fetched] });
+    member.decide(slot(4, verified(fetched)));
+    member.receive(MEMBERS[0], { kind: "changes", batches: [[fetched]] });
+    for (const record of [second, third]) member.change(record);
     member.decide(slot(5, opened(5)), slot(6, settled(5, [second])));
-    const before = [1, 5].map((cluster) => ({ ...member.core.cluster(cluster), lastSerial: 0 }));
+    const before = { ...member.core.cluster(CHAIN), lastSerial: 0 };
     const versions = statuses(member, "account/1");
     member.restart();
-    expect([1, 5].map((cluster) => member.core.cluster(cluster))).toEqual(before);
+    expect(member.core.cluster(CHAIN)).toEqual(before);
     expect(statuses(member, "account/1")).toEqual(versions);
     expect(member.sent("state-master", "follow")[0]).toEqual({ kind: "follow", after: 6, restarted: true });
     member.receive("traffic-regulator-1", {

@@ -5,7 +5,7 @@
  */
 import {
   assert,
-  type ChangeRecord,
+  type Batch,
   type Digest,
   type RequestId,
   type ServerName,
@@ -15,7 +15,7 @@ import {
 } from "@redoubt/shared";
 import { put, type RecordNumber, send } from "../../core.ts";
 import { Queue } from "../../queue.ts";
-import { STREAM_SILENCE_MS, silenceAfter } from "../../stream-silence.ts";
+import { silenceAfter, STREAM_SILENCE_MS } from "../../stream-silence.ts";
 import { journal, type Replica, type Step } from "../context.ts";
 import { reportsIdentity } from "../recovery/state-transfer.ts";
 import { afterSlot } from "./after-slot.ts";
@@ -23,7 +23,7 @@ import { applySlot, namedChanges, type PlaceFetched } from "./apply-slot.ts";
 import {
   askForMissing,
   collectMissing,
-  type FetchedChange,
+  type FetchedBatch,
   keepWanted,
   placeFetched,
   placeReplayed,
@@ -48,7 +48,7 @@ export class StreamState {
   primary: ServerName = "";
   readonly peers = new Set<ServerName>();
   /** Changes from other members that no slot has needed yet. */
-  readonly fetched = new Map<Digest, FetchedChange>();
+  readonly fetched = new Map<Digest, FetchedBatch>();
   wanted = new Map<Digest, RequestId>();
   /** Sets `restarted` in the next `follow`. */
   restarted = false;
@@ -128,7 +128,7 @@ function takeIn(replica: Replica, step: Step, slot: SlotDecisions): void {
   // An installed epoch must be durable before any read is confirmed in it (read barrier).
   const durability = slot.decisions.some((decision) => decision.kind === "settled") ? "synced" : "written";
   const dead = findSuperseded(replica, slot);
-  const place: PlaceFetched = (digest, fetched) => placeFetched(replica, step, digest, fetched);
+  const place: PlaceFetched = (fetched) => placeFetched(replica, step, fetched);
   const consequences = applySlot(replica, slot, dead, place);
   const record = { kind: "applied", slot, ...(dead.length > 0 ? { superseded: dead } : {}) } as const;
   const number = journal(replica, step, record, durability);
@@ -170,10 +170,10 @@ export function retryFetch(replica: Replica, step: Step): void {
 }
 
 /** Another member's answer to `fetchChanges`. */
-export function receiveChanges(replica: Replica, step: Step, from: ServerName, records: readonly ChangeRecord[]): void {
+export function receiveChanges(replica: Replica, step: Step, from: ServerName, batches: readonly Batch[]): void {
   const { stream } = replica;
-  replica.scrub.offer(replica, step, records);
-  if (!keepWanted(replica, step, records)) return;
+  replica.scrub.offer(replica, step, batches);
+  if (!keepWanted(replica, step, batches)) return;
   // This member has the changes, so continue with it immediately.
   stream.fetchAt = undefined;
   stream.peerTurn = Math.max(0, [...stream.peers].indexOf(from));

@@ -36,7 +36,7 @@ describe("survivors that a later settlement dropped", () => {
     member.decide(slot(6, opened(6)));
     expect(member.core.appliedThrough).toBe(4);
     // Only one of the two is still available. It follows the other in the chain, so it is skipped too.
-    member.receive(MEMBERS[0], { kind: "changes", records: [second] });
+    member.receive(MEMBERS[0], { kind: "changes", batches: [[second]] });
     member.decide(slot(7, settled(6)));
     expect(member.core.appliedThrough).toBe(7);
     expect(member.core.cluster(1).installedEpoch).toBe(6);

@@ -12,9 +12,9 @@ import type {
 } from "@redoubt/shared";
 import { put, send } from "../../core.ts";
 import type { Replica, Step } from "../context.ts";
-import { type AbortedChange, writesOf } from "../storage/aborted-changes.ts";
-import { type ChangeEntry, requestIdOf } from "../storage/change-entry.ts";
+import type { AbortedChange } from "../storage/aborted-changes.ts";
 import { withRecords } from "../storage/record-reads.ts";
+import { type ChangeEntry, requestIdOf, type StoredBatch } from "../storage/stored-batch.ts";
 
 /** Maximum changes of each kind per response. */
 const CHANGES_MAX = 512;
@@ -26,14 +26,14 @@ const REFERENCES_MAX = 4_096;
 const ofEntry = (entry: ChangeEntry, status: ChangeDescription["status"]): ChangeDescription => {
   const { attempt, operation, executionServer, now } = entry.record.ticket.body;
   return {
-    digest: entry.digest,
+    digest: entry.batch.digest,
     requestId: requestIdOf(entry),
     attempt,
     operation,
     executionServer,
     status,
     admittedAt: now,
-    writes: writesOf(entry.record, entry.c1s),
+    writes: entry.manifest.writes,
     reads: entry.record.reads,
   };
 };
@@ -53,7 +53,7 @@ export function describeChanges(replica: Replica, step: Step, to: ServerName, me
       const verified = message.verified
         .slice(0, VERIFIED_MAX)
         .flatMap((requestId: RequestId) => replica.store.byRequest(requestId, needs) ?? [])
-        .filter(({ status }) => status === "verified")
+        .filter(({ batch }) => batch.status === "verified")
         .map((entry) => ofEntry(entry, "verified"));
       if (needs.size > 0) return;
       const changes = withinFrame([...known, ...verified], reads);
@@ -78,8 +78,9 @@ function select({ store, confirmations }: Replica, message: DescribeChangesMessa
     (requestId === undefined || change.requestId === requestId) &&
     at >= from &&
     at <= to;
-  const newest = (entries: Iterable<ChangeEntry>, status: "pending" | "read"): ChangeDescription[] =>
-    [...entries]
+  const newest = (batches: Iterable<StoredBatch>, status: "pending" | "read"): ChangeDescription[] =>
+    [...batches]
+      .flatMap(({ entries }) => entries)
       .filter(({ record: { ticket } }) => isWanted(ticket.body, ticket.body.now))
       .reverse()
       .slice(0, limit)

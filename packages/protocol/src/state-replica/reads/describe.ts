@@ -8,7 +8,9 @@ import {
   type RequestId,
   type ServerName,
   type StoredVersion,
+  type TicketBody,
   type ToConfigurationManager,
+  type VersionWrite,
   ZERO_DIGEST,
 } from "@redoubt/shared";
 import { type Hasher, put, type RecordNumber, send } from "../../core.ts";
@@ -18,6 +20,7 @@ import type { AbortedChange } from "../storage/aborted-changes.ts";
 import type { ObjectVersion } from "../storage/object-store.ts";
 import { withRecords } from "../storage/record-reads.ts";
 import { findVersion } from "../storage/versions.ts";
+import type { JournalledBatch } from "../types.ts";
 
 const VERSIONS_MAX = 1_000;
 /** Records read for one description; what lies further back is not described. */
@@ -95,7 +98,8 @@ function readEnded(
     return;
   }
   replica.reads.readFresh(step, change.record, (later, durable) => {
-    const record = durable && "parents" in durable ? durable.record : undefined;
+    const batch = durable && "parents" in durable ? durable.batch : undefined;
+    const record = batch?.find(({ ticket }) => ticket.body.requestId === change.requestId);
     const written = record?.writes.find((write) => write.object === wanted.object);
     const { requestId, executionServer, end } = change;
     const version = written && {
@@ -132,18 +136,19 @@ function walkChain(replica: Replica, step: Step, { object, bytesOf }: Wanted, { 
       return;
     }
     replica.reads.readFresh(now, number, (later, durable) => {
-      const change = durable && "parents" in durable ? durable : undefined;
-      const body = change?.record.ticket.body;
-      const index = change?.record.writes.findIndex((write) => write.object === object) ?? -1;
-      const write = change?.record.writes[index];
-      if (!body || !write || (sought !== undefined && body.requestId !== sought)) {
+      const found = durable && "parents" in durable ? findWrite(durable, object, sought) : undefined;
+      if (!found) {
         readNext(later, others, sought);
         return;
       }
-      const { requestId, executionServer } = body;
-      const stored = { ...write, requestId, c1: ZERO_DIGEST };
-      const version: ObjectVersion = { stored, change: ZERO_DIGEST, executionServer, status: "verified" };
-      const parent = change?.parents[index];
+      const { write, ticket, parent } = found;
+      const stored = { ...write, requestId: ticket.requestId, c1: ZERO_DIGEST };
+      const version: ObjectVersion = {
+        stored,
+        change: ZERO_DIGEST,
+        executionServer: ticket.executionServer,
+        status: "verified",
+      };
       if (visit({ ...describe(replica.hasher, version, bytesOf), record: number }) && parent)
         readNext(later, replica.store.recordsOf(parent), parent);
       else ended(later);
@@ -153,12 +158,31 @@ function walkChain(replica: Replica, step: Step, { object, bytesOf }: Wanted, { 
   readNext(step, newest ? [newest.record] : [], undefined);
 }
 
+interface FoundWrite {
+  readonly write: VersionWrite;
+  readonly ticket: TicketBody;
+  /** The request that wrote the version before. */
+  readonly parent: RequestId | null | undefined;
+}
+
+/** The version that this request wrote in the batch, or else the batch's last version of the object. */
+function findWrite(
+  { batch, parents }: JournalledBatch,
+  object: string,
+  requestId: RequestId | undefined,
+): FoundWrite | undefined {
+  return batch
+    .flatMap(({ ticket, writes }) => writes.map((write) => ({ write, ticket: ticket.body })))
+    .map(({ write, ticket }, index) => ({ write, ticket, parent: parents[index] }))
+    .findLast(({ write, ticket }) => write.object === object && (requestId ?? ticket.requestId) === ticket.requestId);
+}
+
 /** Basic profile: the record of a change and the versions it starts from. */
 export function sendRecord(replica: Replica, step: Step, to: ServerName, message: FetchRecordMessage): void {
   const { digest, versions } = message;
   const { store, confirmations } = replica;
   withRecords(replica, step, (later, needs) => {
-    const record = (store.get(digest) ?? confirmations.get(digest))?.record ?? null;
+    const record = (store.get(digest) ?? confirmations.get(digest))?.records[0] ?? null;
     const wanted = record
       ? [...record.reads, ...record.writes.map(({ object, parent }) => ({ object, ...parent }))]
       : (versions ?? []).slice(0, LIMITS.versionsPerChangeMax);

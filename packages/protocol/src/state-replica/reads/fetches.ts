@@ -1,6 +1,6 @@
 /**
- * Serves objects and chain tips to an execution server with a valid ticket. A fetch waits until the ticket's epochs are
- * installed, so it sees the same state against which changes of those epochs are judged.
+ * Serves objects and the chain tip to an execution server with a valid ticket. A fetch waits until the ticket's epoch is
+ * installed, so it sees the same state against which batches of that epoch are judged.
  */
 import { type Digest, type FetchedMessage, type FetchMessage, LIMITS, type ServerName } from "@redoubt/shared";
 import { put, send } from "../../core.ts";
@@ -183,10 +183,10 @@ function composeFetched(
   needs: Needs,
 ): FetchedMessage {
   const { store, applications } = replica;
-  const inTicket = new Set(ticket.body.clusters.map((entry) => entry.cluster));
+
   const isServed = (object: string): boolean => {
     const cluster = applications.clusterOf(object);
-    return cluster !== undefined && inTicket.has(cluster) && store.clusters.isMine(cluster) && isInScope(object);
+    return cluster !== undefined && store.clusters.isMine(cluster) && isInScope(object);
   };
   const answer: FetchedMessage["objects"][number][] = [];
   let characters = 0;
@@ -198,8 +198,5 @@ function composeFetched(
   for (const reference of at) {
     if (isServed(reference.object)) add(reference.object, findVersion(store, reference, needs)?.version ?? null);
   }
-  const tips = ticket.body.clusters
-    .filter(({ cluster }) => store.clusters.isMine(cluster))
-    .map(({ cluster, epoch }) => ({ cluster, epoch, follows: tipOf(store.clusters.get(cluster)) }));
-  return { kind: "fetched", fetch, objects: answer, tips };
+  return { kind: "fetched", fetch, objects: answer, tip: tipOf(store.clusters.get(ticket.body.home)) };
 }

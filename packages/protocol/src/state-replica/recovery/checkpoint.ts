@@ -6,24 +6,29 @@
  */
 import {
   assert,
+  type Batch,
   ByteReader,
   ByteWriter,
   type Digest,
+  readLegacyRecord,
+  readStoredBatch,
   type RequestId,
-  readRecord,
-  writeRecord,
+  writeStoredBatch,
   ZERO_DIGEST,
 } from "@redoubt/shared";
 import type { Checkpoint, RecordNumber } from "../../core.ts";
-import { type ChangeEntry, type ChangePlace, entryOf } from "../storage/change-entry.ts";
-import type { ClusterState, ClusterTable, EpochDescription } from "../storage/clusters.ts";
+import { summarize } from "../../digests.ts";
 import type { Replica } from "../context.ts";
+import type { FetchedBatch } from "../decisions/fetched-changes.ts";
+import type { ClusterState, ClusterTable, EpochDescription } from "../storage/clusters.ts";
 import { FingerprintTable } from "../storage/fingerprint-table.ts";
 import { ObjectTable } from "../storage/object-table.ts";
+import { type BatchPlace, storedBatch } from "../storage/stored-batch.ts";
 
-const FORMAT = "redoubt state replica checkpoint 5";
-/** The previous format, which lacks the list of aborted changes. */
-const FORMAT_BEFORE = "redoubt state replica checkpoint 4";
+const FORMAT = "redoubt state replica checkpoint 6";
+/** Earlier formats hold single changes instead of batches. Format 4 also lacks the list of aborted changes. */
+const FORMAT_5 = "redoubt state replica checkpoint 5";
+const FORMAT_4 = "redoubt state replica checkpoint 4";
 /** No checkpoint is taken while pending changes exceed this size. */
 const UNDECIDED_BYTES_MAX = 32 * 1024 * 1024;
 const LIST_MAX = 1_000_000;
@@ -47,24 +52,22 @@ export function restoreCheckpoint(replica: Replica, parts: readonly Uint8Array[]
   const { store, journal } = replica;
   const reader = new ByteReader(parts[0] ?? new Uint8Array());
   const format = reader.text();
-  assert(format === FORMAT || format === FORMAT_BEFORE, "a checkpoint of this version");
+  assert([FORMAT, FORMAT_5, FORMAT_4].includes(format), "a checkpoint of this version");
   assert(reader.integer() === through, "a checkpoint says itself which records it stands for");
   readClusters(reader, replica);
-  const undecided = reader.list(() => readChange(reader, replica), LIST_MAX);
-  const fetched = reader.list(() => readChange(reader, replica), LIST_MAX);
+  const readBatch = format === FORMAT ? readStoredBatch : (from: ByteReader): Batch => [readLegacyRecord(from)];
+  const undecided = reader.list(() => readChange(reader, replica, readBatch), LIST_MAX);
+  const fetched = reader.list(() => readChange(reader, replica, readBatch), LIST_MAX);
   readStream(reader, replica);
   for (const digest of reader.list(() => reader.digest() as Digest, LIST_MAX)) store.verifiedDigests.add(digest);
-  if (format === FORMAT) store.ended.restore(reader);
+  if (format !== FORMAT_4) store.ended.restore(reader);
   const objects = reader.integer();
   reader.end();
   const tables = 1 + FingerprintTable.partCount;
   store.restoreRequests(new FingerprintTable(parts.slice(1, tables)));
   store.objects.restore(new ObjectTable(objects, parts.slice(tables)));
-  for (const entry of undecided) store.insert(entry);
-  for (const { digest, record, summary, place } of fetched) {
-    assert(summary, "the summary was just computed");
-    replica.stream.fetched.set(digest, { record, summary, place });
-  }
+  for (const { batch, summary, place } of undecided) store.insert(storedBatch(batch, summary, place));
+  for (const each of fetched) replica.stream.fetched.set(each.summary.digest, each);
   journal.next = through;
 }
 
@@ -133,26 +136,26 @@ function readClusters(reader: ByteReader, { store }: Replica): void {
 
 /** Undecided changes in the order of acceptance, which is a possible order of insertion; then fetched ones. */
 function writeChanges(writer: ByteWriter, { store, stream }: Replica): void {
-  writer.list([...store.undecided()], ({ record, place }) => writeChange(writer, record, place));
+  writer.list([...store.undecided()], ({ records, place }) => writeChange(writer, records, place));
   const placed = [...stream.fetched.values()].filter(({ place }) => place !== undefined);
   placed.sort((one, other) => (one.place?.number ?? 0) - (other.place?.number ?? 0));
-  writer.list(placed, ({ record, place }) => writeChange(writer, record, place));
+  writer.list(placed, ({ batch, place }) => writeChange(writer, batch, place));
 }
 
-function writeChange(writer: ByteWriter, record: ChangeEntry["record"], place: ChangePlace | undefined): void {
+function writeChange(writer: ByteWriter, batch: Batch, place: BatchPlace | undefined): void {
   assert(place, "a journalled change has a place");
-  writeRecord(writer.integer(place.number), record);
+  writeStoredBatch(writer.integer(place.number), batch);
   writer.list(place.parents, (parent) => writer.digest(parent ?? ZERO_DIGEST));
 }
 
-function readChange(reader: ByteReader, { hasher }: Replica): ChangeEntry {
+function readChange(reader: ByteReader, { hasher }: Replica, readBatch: (reader: ByteReader) => Batch): FetchedBatch {
   const number = reader.integer();
-  const record = readRecord(reader);
+  const batch = readBatch(reader);
   const parents = reader.list(() => {
     const parent = reader.digest();
     return parent === ZERO_DIGEST ? null : (parent as string as RequestId);
   }, LIST_MAX);
-  return entryOf(hasher, record, { number, parents });
+  return { batch, summary: summarize(hasher, batch), place: { number, parents } };
 }
 
 function writeStream(writer: ByteWriter, { stream, regulator, journal }: Replica): void {

@@ -9,10 +9,11 @@
  */
 import { assert, unreachable } from "@redoubt/shared";
 import type { DamagedRecord, RecordNumber } from "../../core.ts";
+import { summarize } from "../../digests.ts";
 import { journal, type Replica, type Step } from "../context.ts";
 import { applyPromise } from "../decisions/promises.ts";
 import { replaySlot } from "../decisions/stream.ts";
-import { entryOf } from "../storage/change-entry.ts";
+import { storedBatch } from "../storage/stored-batch.ts";
 import type { StateReplicaDurable } from "../types.ts";
 
 export class Replaying {
@@ -54,12 +55,12 @@ function replay(replica: Replica, durable: StateReplicaDurable | DamagedRecord, 
   const { store, hasher, stream } = replica;
   switch (durable.kind) {
     case "accepted":
-      store.insert(entryOf(hasher, durable.record, { number, parents: durable.parents }));
+      store.insert(storedBatch(durable.batch, summarize(hasher, durable.batch), { number, parents: durable.parents }));
       return;
     case "fetched": {
-      const { digest, record, summary, place } = entryOf(hasher, durable.record, { number, parents: durable.parents });
-      assert(summary, "the summary was just computed");
-      stream.fetched.set(digest, { record, summary, place });
+      const { batch, parents } = durable;
+      const summary = summarize(hasher, batch);
+      stream.fetched.set(summary.digest, { batch, summary, place: { number, parents } });
       return;
     }
     case "applied":

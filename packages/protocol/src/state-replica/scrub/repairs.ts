@@ -7,7 +7,7 @@
  * `sweep-reader.ts` does the reading. A record that no decision names and that is not in memory stays corrupt and is
  * reported; the replica should then be restarted without its journal.
  */
-import type { ChangeName, ChangeRecord, Digest, RequestId } from "@redoubt/shared";
+import type { Batch, ChangeName, Digest, RequestId } from "@redoubt/shared";
 import { put, type RecordNumber, send } from "../../core.ts";
 import type { Replica, Step } from "../context.ts";
 import type { StateReplicaDurable } from "../types.ts";
@@ -86,7 +86,7 @@ export class Repairs {
   note(replica: Replica, step: Step, number: RecordNumber): void {
     if (this.#damaged.has(number) || this.#damaged.size >= DAMAGED_MAX) return;
     this.#damaged.add(number);
-    report(replica, step, "found", number, knownChange(replica, number)?.record);
+    report(replica, step, "found", number, knownChange(replica, number)?.records);
   }
 
   /** Stops tracking records that were read intact. */
@@ -101,7 +101,7 @@ export class Repairs {
     this.#supplied = undefined;
     const known = knownChange(replica, number);
     const other = replica.store.known(number);
-    if (known) this.#trials = trialsOf(number, known.record, known.place?.parents ?? []);
+    if (known) this.#trials = trialsOf(number, known.records, known.place?.parents ?? []);
     else if (other && "kind" in other) this.#trials = [{ number, record: other }];
     else if (number === 0)
       this.#trials = [{ number, record: { kind: "identity", identity: replica.journal.identity } }];
@@ -136,12 +136,12 @@ export class Repairs {
   }
 
   /** Tries the supplied change, with `parents` as journalled here, at every corrupt position. */
-  supplied(replica: Replica, step: Step, record: ChangeRecord, parents: readonly (RequestId | null)[]): void {
+  supplied(replica: Replica, step: Step, batch: Batch, parents: readonly (RequestId | null)[]): void {
     if (this.#supplied) this.#missing.add(this.#supplied);
-    this.#trials = [...this.#damaged].flatMap((number) => trialsOf(number, record, parents));
+    this.#trials = [...this.#damaged].flatMap((number) => trialsOf(number, batch, parents));
     this.#tryNext(step);
     // No record is corrupt, yet the change is missing: other bytes with a valid checksum are in its place.
-    if (!this.#isTrying) report(replica, step, "found", -1, record);
+    if (!this.#isTrying) report(replica, step, "found", -1, batch);
   }
 
   #tryNext(step: Step): void {
@@ -159,16 +159,16 @@ export class Repairs {
       this.#trials = [];
       this.#damaged.delete(number);
       if (this.#supplied) this.#missing.delete(this.#supplied);
-      report(replica, step, "repaired", number, "record" in trial.record ? trial.record.record : undefined);
+      report(replica, step, "repaired", number, "batch" in trial.record ? trial.record.batch : undefined);
     }
     this.#tryNext(step);
     return true;
   }
 }
 
-const trialsOf = (number: RecordNumber, record: ChangeRecord, parents: readonly (RequestId | null)[]): Trial[] => [
-  { number, record: { kind: "accepted", record, parents } },
-  { number, record: { kind: "fetched", record, parents } },
+const trialsOf = (number: RecordNumber, batch: Batch, parents: readonly (RequestId | null)[]): Trial[] => [
+  { number, record: { kind: "accepted", batch, parents } },
+  { number, record: { kind: "fetched", batch, parents } },
 ];
 
 /** The change journalled under this number, if it is in memory. */
@@ -180,14 +180,8 @@ function knownChange({ store }: Replica, number: RecordNumber) {
 }
 
 /** The event names the first version of the change, where it is known. */
-function report(
-  replica: Replica,
-  step: Step,
-  state: "found" | "repaired",
-  number: RecordNumber,
-  change?: ChangeRecord,
-): void {
-  const write = change?.writes[0];
+function report(replica: Replica, step: Step, state: "found" | "repaired", number: RecordNumber, batch?: Batch): void {
+  const write = batch?.find(({ writes }) => writes.length > 0)?.writes[0];
   const { identity } = replica.journal;
   const event = { state, identity, record: number, object: write?.object ?? "", version: write?.number ?? 0 };
   replica.damage.add(event, step.now, step.wall);

@@ -1,6 +1,13 @@
-import { type ChangeRecord, type ChecksumsMessage, type DamageEvent, type Digest, ZERO_DIGEST } from "@redoubt/shared";
+import {
+  type Batch,
+  type ChangeRecord,
+  type ChecksumsMessage,
+  type DamageEvent,
+  type Digest,
+  ZERO_DIGEST,
+} from "@redoubt/shared";
 import { beforeEach, describe, expect, test } from "vitest";
-import { extendC2, passDigest, summarize } from "../../digests.ts";
+import { extendC2, passDigest } from "../../digests.ts";
 import { nodeHasher } from "../../testing/hasher.test-support.ts";
 import {
   digestOf,
@@ -12,6 +19,8 @@ import {
   primaryRegulator,
   settled,
   slot,
+  summaryOf,
+  type ToyEntry,
   ToyHolder,
   verified,
 } from "../../testing/toy.test-support.ts";
@@ -108,6 +117,7 @@ class ScrubbedMember extends Member {
 }
 
 let member: ScrubbedMember;
+let holder: ToyHolder;
 let changes: ChangeRecord[];
 
 /** Genesis of two accounts and two deposits to one of them, all verified but the last `undecided`. */
@@ -115,7 +125,7 @@ function fill(settings: Partial<StateReplicaConfiguration> = {}, undecided = 0):
   member = new ScrubbedMember(settings);
   member.key();
   member.decide(slot(1, primaryRegulator), slot(2, opened(2)), slot(3, settled(2)));
-  const holder = new ToyHolder();
+  holder = new ToyHolder();
   const deposit = (key: string, to: number, value: number) =>
     holder.change(order({ to, amount: 1 }, { operation: "deposit", key }), { [`account/${to}`]: value });
   const genesis = holder.change(genesisOrder(["account/1", "account/2"]), { "account/1": 100, "account/2": 100 });
@@ -129,12 +139,11 @@ function fill(settings: Partial<StateReplicaConfiguration> = {}, undecided = 0):
 }
 
 /** C2 as the masters compute it. */
-function c2Of(object: string): Digest {
+function c2Of(object: string, ...batches: Batch[]): Digest {
   let c2: Digest = ZERO_DIGEST;
-  for (const record of changes) {
-    const write = summarize(nodeHasher, record).writes.find((it) => it.object === object);
-    if (write) c2 = extendC2(nodeHasher, c2, write.c1, passDigest(nodeHasher, digestOf(record)));
-  }
+  for (const { digest, manifest } of [...changes, ...batches].map(summaryOf))
+    for (const write of manifest.flatMap(({ writes }) => writes))
+      if (write.object === object) c2 = extendC2(nodeHasher, c2, write.c1, passDigest(nodeHasher, digest));
   return c2;
 }
 
@@ -207,7 +216,7 @@ describe("a damaged record", () => {
   beforeEach(() => fill({ memory: { headBytesMax: 1, recordBytesMax: 1 } }));
 
   const supply = (record: ChangeRecord | undefined, from: string = MEMBERS[0]) => {
-    if (record) member.receive(from, { kind: "changes", records: [record] });
+    if (record) member.receive(from, { kind: "changes", batches: [[record]] });
     member.serveDisk();
   };
 
@@ -225,6 +234,26 @@ describe("a damaged record", () => {
     expect(member.repaired).toEqual([number]);
     expect(member.events()).toEqual([`found ${number} #0`, `repaired ${number} account/1#2`]);
     expect(member.core.scrub).toMatchObject({ found: 1, repaired: 1 });
+  });
+
+  test("of a batch of many entries is repaired with their parents, and the pass reaches the same C2", () => {
+    const deposit = (to: number, value: number): ToyEntry => [
+      order({ to, amount: value }, { operation: "deposit" }),
+      { [`account/${to}`]: value },
+    ];
+    const batch = holder.batch([deposit(1, 103), deposit(2, 101), deposit(1, 104), deposit(1, 105)]);
+    member.change(batch);
+    member.decide(slot(7, verified(batch)));
+    const number = member.numberOf("accepted", 3);
+    member.damaged.add(number);
+    member.scrub();
+    member.receive(MEMBERS[0], { kind: "changes", batches: [batch] });
+    member.pass(1_000);
+    expect(member.repaired).toEqual([number]);
+    expect(member.checksums()[0]?.entries).toEqual([
+      { object: "account/1", number: 6, c2: c2Of("account/1", batch) },
+      { object: "account/2", number: 2, c2: c2Of("account/2", batch) },
+    ]);
   });
 
   test("keeps the pass from completing until it is repaired", () => {

@@ -7,10 +7,10 @@
  * `sweep-reader.ts` does the reading, thousands of records at a time; this file issues its commands and handles the
  * results. With many objects, a pass consists of several sweeps, each over a share of them.
  */
-import type { ChangeRecord } from "@redoubt/shared";
+import type { Batch } from "@redoubt/shared";
 import { put, type RecordNumber, send } from "../../core.ts";
-import { digestChange, summarize } from "../../digests.ts";
-import { findRecordFlaw, hasRightInput } from "../../well-formed.ts";
+import { summarize } from "../../digests.ts";
+import { isIntactBatch } from "../../well-formed.ts";
 import type { Replica, Step } from "../context.ts";
 import type { StateReplicaConfiguration } from "../types.ts";
 import { Repairs } from "./repairs.ts";
@@ -74,7 +74,7 @@ export class Scrub {
   #lastPassMs = 0;
   #lastPassBytes = 0;
   #shares = 1;
-  #found: ChangeRecord | undefined;
+  #found: Batch | undefined;
 
   start(replica: Replica, { now, wall }: Step): void {
     const { scrubPeriodMs } = replica.configuration;
@@ -258,15 +258,15 @@ export class Scrub {
   }
 
   /** Accepts the wanted change from another member if it matches its digest. */
-  offer(replica: Replica, step: Step, records: readonly ChangeRecord[]): void {
+  offer(replica: Replica, step: Step, batches: readonly Batch[]): void {
     const { wanted } = this.repairs;
     if (!this.#pass || !wanted) return;
-    const found = records.find(({ ticket, links }) => ticket.body.requestId === wanted.requestId && links.length > 0);
-    if (!found || findRecordFlaw(found) || !hasRightInput(replica.hasher, found)) return;
-    if (digestChange(replica.hasher, summarize(replica.hasher, found)) !== wanted.digest) return;
+    const found = batches.find((batch) => batch.some(({ ticket }) => ticket.body.requestId === wanted.requestId));
+    if (!found || !isIntactBatch(replica.hasher, found) || summarize(replica.hasher, found).digest !== wanted.digest)
+      return;
     this.#found = found;
     this.repairs.found();
-    this.#order(step, this.#pass, { kind: "supply", record: found });
+    this.#order(step, this.#pass, { kind: "supply", batch: found });
   }
 
   #reached(replica: Replica, step: Step, pass: Pass, next: RecordNumber): void {

@@ -6,10 +6,10 @@
  * Commands and results alternate: after each result the reader waits for the next command. It does no I/O and repairs
  * nothing.
  */
-import type { ChangeName, ChangeRecord, Digest, ObjectClusterNumber, RequestId } from "@redoubt/shared";
+import type { Batch, ChangeName, Digest, ObjectClusterNumber, RequestId } from "@redoubt/shared";
 import type { Hasher, RecordNumber } from "../../core.ts";
-import { type ObjectChain, Sweep } from "./sweep.ts";
 import type { AbandonedRecords, StateReplicaDurable } from "../types.ts";
+import { type ObjectChain, Sweep } from "./sweep.ts";
 
 const OBJECTS_PER_SWEEP = 250_000;
 const OBJECTS_PER_REPORT = 256;
@@ -35,7 +35,7 @@ export type SweepOrder =
   /** Process the range's records. `again`: some were rewritten since they were read. */
   | { readonly kind: "take"; readonly again: boolean }
   /** The missing change, from another member. */
-  | { readonly kind: "supply"; readonly record: ChangeRecord }
+  | { readonly kind: "supply"; readonly batch: Batch }
   /** The journal has grown. */
   | { readonly kind: "read"; readonly through: RecordNumber }
   /** Return the C2 of the next objects. */
@@ -101,7 +101,7 @@ export class SweepReader {
   #next: RecordNumber = 0;
   #stretch: Stretch | undefined;
   #objects: Iterator<[string, ObjectChain]> | undefined;
-  #supplied: ChangeRecord | undefined;
+  #supplied: Batch | undefined;
 
   constructor(hasher: Hasher, plan: SweepPlan) {
     const { share, shares, keeps } = plan;
@@ -126,8 +126,8 @@ export class SweepReader {
         if (order.again) return this.#want(this.#stretch?.first ?? this.#next);
         return this.#take();
       case "supply": {
-        const parents = this.#sweep.parentsOf(order.record);
-        this.#supplied = order.record;
+        const parents = this.#sweep.parentsOf(order.batch);
+        this.#supplied = order.batch;
         return told({ kind: "supplied", parents });
       }
       case "report":

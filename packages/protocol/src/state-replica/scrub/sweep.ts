@@ -1,21 +1,22 @@
 /**
  * One pass over the whole journal, as a state machine without effects (docs/PROTOCOL.md §10). From the records on disk
- * alone, it recomputes every change digest, and thus every version's C1, and every object's C2 along the verified
+ * alone, it recomputes every batch digest, and thus every version's C1, and every object's C2 along the verified
  * chain.
  *
  * Records must be supplied in order. The sweep stops at a decision that names a change it has not read, which means
  * that the change's record is corrupt or missing.
  */
 import {
+  type Batch,
   type ChangeName,
-  type ChangeRecord,
   type Digest,
+  type ManifestEntry,
   type RequestId,
-  trimOldest,
   ZERO_DIGEST,
 } from "@redoubt/shared";
 import type { Hasher } from "../../core.ts";
-import { digestChange, extendC2, passDigest, summarize } from "../../digests.ts";
+import { extendC2, passDigest, summarize } from "../../digests.ts";
+import { parentsOf } from "../storage/stored-batch.ts";
 import type { StateReplicaDurable } from "../types.ts";
 
 /** The current end of an object's chain of verified versions. */
@@ -24,11 +25,6 @@ export interface ObjectChain {
   readonly c2: Digest;
   /** Request that wrote it. */
   readonly writer: RequestId;
-}
-
-interface PendingChange {
-  readonly requestId: RequestId;
-  readonly writes: readonly { readonly object: string; readonly number: number; readonly c1: Digest }[];
 }
 
 /** Limit on pending changes: twice what a member keeps, so that only aborted ones are evicted. */
@@ -54,14 +50,16 @@ export class Sweep {
   /** A version number is out of sequence, so the decisions on this disk differ from those that were made. */
   isBroken = false;
   readonly #rules: SweepRules;
-  readonly #pending = new Map<Digest, PendingChange>();
+  readonly #pending = new Map<Digest, readonly ManifestEntry[]>();
+
+  #pendingEntries = 0;
 
   constructor(rules: SweepRules) {
     this.#rules = rules;
   }
 
   take(record: StateReplicaDurable): SweepStep {
-    if (record.kind === "accepted" || record.kind === "fetched") this.#hold(record.record);
+    if (record.kind === "accepted" || record.kind === "fetched") this.#hold(record.batch);
     if (record.kind !== "applied") return TAKEN;
     for (const decision of record.slot.decisions) {
       if (decision.kind !== "verified" || decision.readOnly || this.#pending.has(decision.change.digest)) continue;
@@ -73,38 +71,42 @@ export class Sweep {
   }
 
   /** A change that could not be read from the disk, as another member holds it. */
-  supply(record: ChangeRecord): void {
-    this.#hold(record);
+  supply(batch: Batch): void {
+    this.#hold(batch);
   }
 
   /** The requests that wrote the change's parent versions, as journalled with it, as far as this sweep knows. */
-  parentsOf(record: ChangeRecord): (RequestId | null)[] {
-    return record.writes.map(({ object, parent }) =>
-      parent.number === 0 ? null : (this.chains.get(object)?.writer ?? null),
-    );
+  parentsOf(batch: Batch): (RequestId | null)[] {
+    return parentsOf(batch, (object) => this.chains.get(object)?.writer);
   }
 
-  #hold(record: ChangeRecord): void {
-    const { hasher, isInShare } = this.#rules;
-    const summary = summarize(hasher, record);
-    const writes = summary.writes.flatMap(({ object, number, c1 }) =>
-      isInShare(object) ? [{ object, number, c1 }] : [],
-    );
-    this.#pending.set(digestChange(hasher, summary), { requestId: record.ticket.body.requestId, writes });
-    trimOldest(this.#pending, PENDING_MAX);
+  #hold(batch: Batch): void {
+    const { digest, manifest } = summarize(this.#rules.hasher, batch);
+    this.#forget(digest);
+    this.#pending.set(digest, manifest);
+    this.#pendingEntries += manifest.length;
+    for (const oldest of this.#pending.keys()) {
+      if (this.#pendingEntries <= PENDING_MAX) return;
+      this.#forget(oldest);
+    }
+  }
+
+  #forget(digest: Digest): void {
+    this.#pendingEntries -= this.#pending.get(digest)?.length ?? 0;
+    this.#pending.delete(digest);
   }
 
   #verify(digest: Digest): void {
-    const { hasher } = this.#rules;
+    const { hasher, isInShare } = this.#rules;
     const verdictDigest = passDigest(hasher, digest);
-    const pending = this.#pending.get(digest);
-    this.#pending.delete(digest);
-    if (!pending) return;
-    for (const { object, number, c1 } of pending.writes) {
-      const chain = this.chains.get(object) ?? { number: 0, c2: ZERO_DIGEST };
-      this.isBroken ||= number !== chain.number + 1;
-      const c2 = extendC2(hasher, chain.c2, c1, verdictDigest);
-      this.chains.set(object, { number, c2, writer: pending.requestId });
+    for (const { requestId, writes } of this.#pending.get(digest) ?? []) {
+      for (const { object, number, c1 } of writes) {
+        if (!isInShare(object)) continue;
+        const chain = this.chains.get(object) ?? { number: 0, c2: ZERO_DIGEST };
+        this.isBroken ||= number !== chain.number + 1;
+        this.chains.set(object, { number, c2: extendC2(hasher, chain.c2, c1, verdictDigest), writer: requestId });
+      }
     }
+    this.#forget(digest);
   }
 }

@@ -10,11 +10,13 @@ import {
   requestIdOf,
   settled,
   slot,
+  summaryOf,
   ToyHolder,
   verified,
 } from "../../testing/toy.test-support.ts";
 import { type Member, readyMember } from "../member.test-support.ts";
 import { AbortedChanges } from "./aborted-changes.ts";
+import { storedBatch } from "./stored-batch.ts";
 
 const deposit = (to: number, key: string) => order({ to, amount: 1 }, { operation: "deposit", key });
 const condemned = (epoch: number, record: ChangeRecord) => ({
@@ -129,9 +131,9 @@ it("a checkpoint that predates the list of aborted changes can be restored", () 
   member.decide(slot(4, verified(base)));
   const { through, parts } = member.checkpoint();
   const [head = new Uint8Array(), ...tables] = parts;
-  // Remove three empty lists before the last number, and set the previous format number.
+  // Remove three empty lists before the last number, and set that format's number.
   const older = new Uint8Array([...head.slice(0, -20), ...head.slice(-8)]);
-  const digit = Buffer.from(older).indexOf("checkpoint 5") + "checkpoint ".length;
+  const digit = Buffer.from(older).indexOf("checkpoint 6") + "checkpoint ".length;
   older[digit] = "4".charCodeAt(0);
   member.restartFrom({ through, parts: [older, ...tables] });
   expect(member.core.appliedThrough).toBe(4);
@@ -143,12 +145,11 @@ it("a poisoned change stays on record however many are aborted with it, and the 
   const [, failed] = member.core.endedChanges;
   const ended = new AbortedChanges();
   ended.condemn([{ digest: digestOf(poison), requestId: requestIdOf(poison), attempt: 1 }]);
-  const entry = (digest: string, follows: string) => ({
-    digest,
-    c1s: [],
-    place: { number: 1, parents: [] },
-    record: { ...poison, reads: [], writes: [], links: [{ ...poison.links[0], follows }] },
-  });
+  const stored = storedBatch([poison], summaryOf(poison), { number: 1, parents: [] });
+  const entry = (digest: string, follows: string) => {
+    const batch = { ...stored, digest, summary: { links: [{ follows }] } };
+    return { ...batch, entries: stored.entries.map((each) => ({ ...each, batch })) };
+  };
   const followers = Array.from({ length: 3_000 }, (_, index) => entry(`f${index}`, digestOf(poison)));
   const dropped = [entry(digestOf(poison), "verified"), ...followers].reverse();
   ended.add(dropped as never, "unsettled", { slot: 9, at: 9, decisions: [] });

@@ -9,8 +9,8 @@ import {
   type ByteWriter,
   type ChangeEnd,
   type ChangeEndCause,
-  type ChangeName,
   changeEndCauses,
+  type ChangeName,
   type Digest,
   type RequestId,
   type ServerName,
@@ -19,7 +19,7 @@ import {
 } from "@redoubt/shared";
 import type { RecordNumber } from "../../core.ts";
 import { RecentKeys } from "../../recent.ts";
-import { type ChangeEntry, requestIdOf } from "./change-entry.ts";
+import { type ChangeEntry, requestIdOf, type StoredBatch } from "./stored-batch.ts";
 
 export interface AbortedChange {
   readonly digest: Digest;
@@ -65,21 +65,30 @@ class BoundedList {
 export class AbortedChanges {
   readonly #failed = new BoundedList();
   readonly #others = new BoundedList();
-  /** Changes that failed acceptance tests, and for whose abort an epoch was opened. */
+  /** Batches for whose abort an epoch was opened, and the requests in them that failed their acceptance tests. */
   readonly #condemned = new RecentKeys<Digest>(FAILED_MAX);
 
   condemn(changes: readonly ChangeName[]): void {
-    for (const { digest } of changes) this.#condemned.add(digest);
+    for (const { digest, requestId } of changes) {
+      this.#condemned.add(digest);
+      this.#condemned.add(requestId as string as Digest);
+    }
   }
 
-  /** `dropped`: the changes that one decision aborted, newest first. `cause` applies to those that follow no other. */
-  add(dropped: readonly ChangeEntry[], cause: "unsettled" | "overtaken", { slot, at }: SlotDecisions): void {
+  /** `dropped`: the batches that one decision aborted, newest first. `cause` applies to those that follow no other. */
+  add(dropped: readonly StoredBatch[], cause: "unsettled" | "overtaken", { slot, at }: SlotDecisions): void {
     const gone = new Set<Digest>();
-    for (const entry of [...dropped].reverse()) {
-      const isFollower = entry.record.links.some(({ follows }) => gone.has(follows));
-      gone.add(entry.digest);
-      const why = this.#condemned.has(entry.digest) ? "failed" : isFollower ? "follows" : cause;
-      this.#keep(describe(entry, { cause: why, slot, at }));
+    for (const { digest, summary, entries } of dropped.toReversed()) {
+      const isFollower = summary.links.some(({ follows }) => gone.has(follows));
+      const isCondemned = this.#condemned.has(digest);
+      gone.add(digest);
+      for (const entry of entries) {
+        // The other entries of a failed batch are bystanders.
+        const hasFailed =
+          isCondemned && (entries.length === 1 || this.#condemned.has(requestIdOf(entry) as string as Digest));
+        const why = hasFailed ? "failed" : isFollower || isCondemned ? "follows" : cause;
+        this.#keep(describe(entry, { cause: why, slot, at }));
+      }
     }
   }
 
@@ -113,24 +122,21 @@ export class AbortedChanges {
 }
 
 function describe(entry: ChangeEntry, end: ChangeEnd): AbortedChange {
-  const { record, c1s, place } = entry;
+  const { record, manifest, batch } = entry;
   const { attempt, operation, executionServer, now } = record.ticket.body;
   return {
-    digest: entry.digest,
+    digest: batch.digest,
     requestId: requestIdOf(entry),
     attempt,
     operation,
     executionServer,
     admittedAt: now,
-    record: place?.number ?? 0,
+    record: batch.place?.number ?? 0,
     end,
-    writes: writesOf(record, c1s),
+    writes: manifest.writes,
     reads: record.reads,
   };
 }
-
-export const writesOf = ({ writes }: ChangeEntry["record"], c1s: readonly Digest[]): VersionReference[] =>
-  writes.map(({ object, number, epoch }, index) => ({ object, number, epoch, c1: c1s[index] as Digest }));
 
 function write(writer: ByteWriter, change: AbortedChange): void {
   const { end, writes, reads } = change;

@@ -1,7 +1,8 @@
 /**
- * The state of each object cluster: its decided epochs, this replica's promise, and its chain of journalled changes.
- * The chain is the verified head followed by the pending changes in order of acceptance. Its last digest is the *tip*,
- * which the next change must name. The changes themselves are in `store.ts`.
+ * The state of each object cluster: its decided epochs, this replica's promise, and its chain of journalled batches. An
+ * epoch's batches form the chain of its domain's lowest cluster. The chain is the verified head followed by the pending
+ * batches in order of acceptance. Its last digest is the *tip*, which the next batch must name. The batches themselves are
+ * in `store.ts`.
  */
 import { type Digest, type Epoch, type ObjectClusterNumber, type ServerName, ZERO_DIGEST } from "@redoubt/shared";
 
@@ -27,6 +28,8 @@ export interface ClusterState {
   promised: Epoch;
   /** Read-only requests of this epoch or an older one are not confirmed (the process restarted within it). */
   readBarrier: Epoch;
+  /** The newest epoch whose survivors are known to be verified. */
+  clearOfSurvivors: Epoch;
   verifiedHead: Digest;
   undecided: Digest[];
   /** Serial of the last change accepted or skipped in the installed epoch. */
@@ -42,12 +45,12 @@ export const isOpenForChanges = (state: ClusterState): boolean =>
 export class ClusterTable {
   readonly #states = new Map<ObjectClusterNumber, ClusterState>();
   readonly #self: ServerName;
-  readonly #keepsEverything: boolean;
+  readonly keepsEverything: boolean;
 
   /** `keepsEverything`: this replica keeps the state of all clusters, member or not, so that it can become one. */
   constructor(self: ServerName, keepsEverything = false) {
     this.#self = self;
-    this.#keepsEverything = keepsEverything;
+    this.keepsEverything = keepsEverything;
   }
 
   get(cluster: ObjectClusterNumber): ClusterState {
@@ -59,6 +62,7 @@ export class ClusterTable {
         installed: NEVER_OPENED,
         promised: 0,
         readBarrier: 0,
+        clearOfSurvivors: 0,
         verifiedHead: ZERO_DIGEST,
         undecided: [],
         lastSerial: 0,
@@ -95,7 +99,7 @@ export class ClusterTable {
 
   /** True if this replica keeps the cluster: it is a member of the newest or installed epoch, or keeps everything. */
   isMine(cluster: ObjectClusterNumber): boolean {
-    if (this.#keepsEverything) return true;
+    if (this.keepsEverything) return true;
     const state = this.#states.get(cluster);
     return (
       state !== undefined && (state.opened.members.includes(this.#self) || state.installed.members.includes(this.#self))
@@ -104,7 +108,7 @@ export class ClusterTable {
 
   /** The clusters that it keeps; undefined means all. */
   kept(): ObjectClusterNumber[] | undefined {
-    return this.#keepsEverything ? undefined : [...this.#states.keys()].filter((cluster) => this.isMine(cluster));
+    return this.keepsEverything ? undefined : [...this.#states.keys()].filter((cluster) => this.isMine(cluster));
   }
 
   /**

@@ -11,6 +11,7 @@ import {
   requestIdOf,
   settled,
   slot,
+  testOf,
   ToyHolder,
   verified,
 } from "../../testing/toy.test-support.ts";
@@ -58,8 +59,8 @@ describe("what is not in memory is read before it is judged or served", () => {
     member.change(fourth);
     expect(member.reads()).toEqual([]);
     expect(member.journal.filter(({ kind }) => kind === "accepted").slice(2)).toMatchObject([
-      { record: third, parents: [requestIdOf(second)] },
-      { record: fourth, parents: [requestIdOf(third)] },
+      { batch: [third], parents: [requestIdOf(second)] },
+      { batch: [fourth], parents: [requestIdOf(third)] },
     ]);
   });
 
@@ -133,7 +134,7 @@ describe("what is not in memory is read before it is judged or served", () => {
     expect(member.tests()).toEqual([]);
     readAll(member);
     expect(member.tests()).toMatchObject([{ writes: [{ object: "account/1", before: "101", after: "102" }] }]);
-    member.tested(digestOf(third));
+    member.tested(testOf(third));
     expect(member.answers()).toMatchObject([{ verdict: { kind: "pass" } }]);
   });
 
@@ -153,7 +154,7 @@ describe("what is not in memory is read before it is judged or served", () => {
     member.receive(MEMBERS[0], { kind: "fetchChanges", digests, requestIds });
     expect(member.sent("state-replica", "changes")).toEqual([]);
     readAll(member);
-    expect(member.sent("state-replica", "changes")).toEqual([{ kind: "changes", records: [first, second] }]);
+    expect(member.sent("state-replica", "changes")).toEqual([{ kind: "changes", batches: [[first], [second]] }]);
     const [digest, another] = [digestOf(first), requestIdOf(second)];
     member.receive(MEMBERS[0], { kind: "fetchChanges", digests: [digest], requestIds: [another] });
     readAll(member);
@@ -200,7 +201,7 @@ describe("what is not in memory is read before it is judged or served", () => {
 describe("a record that cannot be read", () => {
   it("is not served until it is repaired", () => {
     const { member, second } = coldMember();
-    const damaged = member.journal.findIndex((entry) => entry.kind === "accepted" && entry.record === second);
+    const damaged = member.journal.findIndex((entry) => entry.kind === "accepted" && entry.batch[0] === second);
     member.damaged.add(damaged);
     const { ticket, input } = deposit(1, "fetch");
     const fetch = { kind: "fetch", fetch: "f", ticket, input, objects: ["account/1"], at: [] } as const;
@@ -218,27 +219,27 @@ describe("a record that cannot be read", () => {
 
   it("does not delay changes on top of its versions, which are judged from metadata", () => {
     const { member, holder, second } = coldMember();
-    const damaged = member.journal.findIndex((entry) => entry.kind === "accepted" && entry.record === second);
+    const damaged = member.journal.findIndex((entry) => entry.kind === "accepted" && entry.batch[0] === second);
     member.damaged.add(damaged);
     const third = holder.change(deposit(1, "b"), { "account/1": 102 });
     member.change(third);
     expect(member.reads()).toEqual([]);
     expect(member.journal.filter((entry) => entry.kind === "accepted").at(-1)).toMatchObject({
-      record: third,
+      batch: [third],
       parents: [requestIdOf(second)],
     });
   });
 
   it("does not stop the stream: a decided version on top of it is applied at once", () => {
     const { member, holder, second } = coldMember();
-    const damaged = member.journal.findIndex((entry) => entry.kind === "accepted" && entry.record === second);
+    const damaged = member.journal.findIndex((entry) => entry.kind === "accepted" && entry.batch[0] === second);
     member.damaged.add(damaged);
     const third = holder.change(deposit(1, "b"), { "account/1": 102 });
     member.decide(slot(6, verified(third)));
-    member.receive(MEMBERS[0], { kind: "changes", records: [third] });
+    member.receive(MEMBERS[0], { kind: "changes", batches: [[third]] });
     expect(member.core.appliedThrough).toBe(6);
     expect(member.journal.filter((entry) => entry.kind === "fetched")).toMatchObject([
-      { record: third, parents: [requestIdOf(second)] },
+      { batch: [third], parents: [requestIdOf(second)] },
     ]);
     const fetch = { kind: "fetch", fetch: "f", ...deposit(1, "fetch"), objects: ["account/1"], at: [] } as const;
     member.receive(EXECUTION_SERVER, fetch);
@@ -255,9 +256,9 @@ describe("a record that cannot be read", () => {
     const [read] = member.reads();
     member.read([read as never]);
     member.clear();
-    const damaged = member.journal.findIndex((entry) => entry.kind === "accepted" && entry.record === second);
+    const damaged = member.journal.findIndex((entry) => entry.kind === "accepted" && entry.batch[0] === second);
     expect(read?.number).toBe(damaged);
-    member.tested(digestOf(third), { kind: "unable", detail: "died" });
+    member.tested(testOf(third), { kind: "unable", detail: "died" });
     expect(member.answers()).toMatchObject([{ verdict: { kind: "unable" } }]);
     member.damaged.add(damaged);
     const asked = { requestId: requestIdOf(third), attempt: 1, test: true, reply: false, escalate: false };

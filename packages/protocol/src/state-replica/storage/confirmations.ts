@@ -1,33 +1,34 @@
 /**
- * Recently confirmed read-only changes. They are not journalled, so a restarted replica confirms no reads in the epochs
- * that it had before (see `ClusterState.readBarrier`).
+ * Recently confirmed read batches. They are not journalled, so a restarted replica confirms no reads in the epochs that it
+ * had before (see `ClusterState.readBarrier`).
  */
 import type { Digest, RequestId } from "@redoubt/shared";
-import { type ChangeEntry, requestIdOf } from "./change-entry.ts";
+import { type ChangeEntry, requestIdOf, type StoredBatch } from "./stored-batch.ts";
 
-const CONFIRMATIONS_MAX = 8_192;
+/** They are kept only to answer the regulator's retries, so a read that is forgotten is merely executed again. */
+const BYTES_MAX = 16 * 1024 * 1024;
 
 export class ReadConfirmations {
   /** In the order of confirmation. */
+  readonly #byDigest = new Map<Digest, StoredBatch>();
   readonly #byRequest = new Map<RequestId, ChangeEntry>();
-  readonly #byDigest = new Map<Digest, ChangeEntry>();
+  #bytes = 0;
 
-  add(entry: ChangeEntry): void {
-    this.forget(requestIdOf(entry));
-    this.#byRequest.set(requestIdOf(entry), entry);
-    this.#byDigest.set(entry.digest, entry);
-    if (this.#byRequest.size <= CONFIRMATIONS_MAX) return;
-    for (const oldest of this.#byRequest.keys()) {
-      this.forget(oldest);
-      return;
+  add(batch: StoredBatch): void {
+    this.#byDigest.set(batch.digest, batch);
+    this.#bytes += batch.bytes;
+    for (const entry of batch.entries) this.#byRequest.set(requestIdOf(entry), entry);
+    for (const oldest of this.#byDigest.values()) {
+      if (this.#bytes <= BYTES_MAX || oldest === batch) return;
+      this.#byDigest.delete(oldest.digest);
+      this.#bytes -= oldest.bytes;
+      for (const entry of oldest.entries)
+        if (this.byRequest(requestIdOf(entry)) === entry) this.forget(requestIdOf(entry));
     }
   }
 
   forget(requestId: RequestId): void {
-    const entry = this.#byRequest.get(requestId);
-    if (!entry) return;
     this.#byRequest.delete(requestId);
-    this.#byDigest.delete(entry.digest);
   }
 
   byRequest(requestId: RequestId): ChangeEntry | undefined {
@@ -35,11 +36,11 @@ export class ReadConfirmations {
   }
 
   /** Oldest first. */
-  all(): IterableIterator<ChangeEntry> {
-    return this.#byRequest.values();
+  all(): IterableIterator<StoredBatch> {
+    return this.#byDigest.values();
   }
 
-  get(digest: Digest): ChangeEntry | undefined {
+  get(digest: Digest): StoredBatch | undefined {
     return this.#byDigest.get(digest);
   }
 }

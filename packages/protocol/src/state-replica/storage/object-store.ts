@@ -15,9 +15,9 @@ import {
 } from "@redoubt/shared";
 import type { Hasher, RecordNumber } from "../../core.ts";
 import { absent, digestText, extendC2 } from "../../digests.ts";
-import { type ChangeEntry, versionAt } from "./change-entry.ts";
-import { ObjectTable } from "./object-table.ts";
+import { ObjectTable, type Row } from "./object-table.ts";
 import { RecentlyUsed } from "./recently-used.ts";
+import { type ChangeEntry, requestIdOf, type StoredBatch, versionAt, versionOf } from "./stored-batch.ts";
 
 export type VersionStatus = "pending" | "verified" | "invalid";
 
@@ -34,9 +34,16 @@ export type Needs = Set<RecordNumber>;
 /** Undefined: needed records are missing. */
 export type Newest = { readonly version: StoredVersion | undefined } | undefined;
 
-interface Pending {
+export interface PendingVersion {
   readonly entry: ChangeEntry;
   readonly stored: StoredVersion;
+}
+
+/** A cached newest verified version, with what its successor needs from the table. */
+interface Head {
+  readonly stored: StoredVersion;
+  readonly row: Row;
+  readonly c2: Digest;
 }
 
 /** Estimated memory overhead of a version, without its value. */
@@ -53,15 +60,15 @@ const weightOf = (stored: StoredVersion): number => VERSION_BYTES + stored.bytes
 
 export class ObjectStore {
   readonly #hasher: Hasher;
-  readonly #known: (number: RecordNumber) => ChangeEntry | undefined;
+  readonly #known: (number: RecordNumber) => StoredBatch | undefined;
   #table = new ObjectTable();
   /** Newest verified versions of hot objects. */
-  readonly #heads: RecentlyUsed<string, StoredVersion>;
+  readonly #heads: RecentlyUsed<string, Head>;
   /** Versions of undecided changes, oldest first. */
-  readonly #pending = new Map<string, Pending[]>();
+  readonly #pending = new Map<string, PendingVersion[]>();
 
-  /** `known` gives the change of a record, if it is in memory. */
-  constructor(hasher: Hasher, headBytesMax: number, known: (number: RecordNumber) => ChangeEntry | undefined) {
+  /** `known` gives the batch of a record, if it is in memory. */
+  constructor(hasher: Hasher, headBytesMax: number, known: (number: RecordNumber) => StoredBatch | undefined) {
     this.#hasher = hasher;
     this.#known = known;
     this.#heads = new RecentlyUsed(headBytesMax);
@@ -88,26 +95,27 @@ export class ObjectStore {
   /** Newest verified version. */
   verifiedHead(object: string, needs: Needs): Newest {
     const cached = this.#heads.get(object);
-    if (cached) return { version: cached };
+    if (cached) return { version: cached.stored };
     const row = this.#table.find(this.idOf(object));
     if (row === undefined) return { version: undefined };
     const record = this.#table.recordOf(row);
-    const entry = this.#known(record);
-    if (!entry) {
+    const batch = this.#known(record);
+    if (!batch) {
       needs.add(record);
       return undefined;
     }
-    const index = entry.record.writes.findIndex((write) => write.object === object);
-    const stored = versionAt(entry, index);
+    const writer = this.#table.writerOf(row);
+    const entry = batch.entries.find((each) => requestIdOf(each) === writer);
+    const stored = entry && versionOf(entry, object);
     const isNewest = stored?.number === this.#table.versionOf(row) && stored.c1 === this.#table.c1Of(row);
     assert(isNewest, `record ${record} is not the newest version of ${object}`);
-    this.#heads.set(object, stored, weightOf(stored));
+    this.#heads.set(object, { stored, row, c2: this.#table.c2Of(row) }, weightOf(stored));
     return { version: stored };
   }
 
   /** The parent that a change written now must name. Needs no disk read. */
   newestReference(object: string): VersionReference {
-    const version = this.#pending.get(object)?.at(-1)?.stored ?? this.#heads.get(object);
+    const version = this.#pending.get(object)?.at(-1)?.stored ?? this.#heads.get(object)?.stored;
     if (version) return referenceTo(version);
     const table = this.#table;
     const row = table.find(this.idOf(object));
@@ -117,7 +125,7 @@ export class ObjectStore {
 
   /** The request that wrote the newest version; undefined where there is none. */
   newestWriter(object: string): RequestId | undefined {
-    const version = this.#pending.get(object)?.at(-1)?.stored ?? this.#heads.get(object);
+    const version = this.#pending.get(object)?.at(-1)?.stored ?? this.#heads.get(object)?.stored;
     if (version) return version.requestId;
     const row = this.#table.find(this.idOf(object));
     return row === undefined ? undefined : this.#table.writerOf(row);
@@ -134,42 +142,44 @@ export class ObjectStore {
   }
 
   /** Appends the change's version as the newest. Admission has already checked its parent. */
-  append(entry: ChangeEntry, index: number): void {
+  append(entry: ChangeEntry, index: number): PendingVersion {
     const stored = versionAt(entry, index);
     assert(stored, "a change has this write");
     const pending = this.#pending.get(stored.object);
     const { object, number, parent } = stored;
     const last = this.newestReference(object);
     assert(number === last.number + 1 && parent.c1 === last.c1, `version ${number} of ${object} is out of turn (I5)`);
-    if (pending) pending.push({ entry, stored });
-    else this.#pending.set(stored.object, [{ entry, stored }]);
+    const version = { entry, stored };
+    if (pending) pending.push(version);
+    else this.#pending.set(object, [version]);
+    return version;
   }
 
-  /** Marks the change's version, the oldest pending one, as verified. `verdict`: the change's {@link passDigest}. */
-  verify(entry: ChangeEntry, index: number, verdict: Digest): void {
-    const { object } = entry.record.writes[index] ?? {};
-    assert(object !== undefined && entry.place, "a journalled change has this write");
+  /** Marks the object's oldest pending version as verified. `verdict`: its batch's {@link passDigest}. */
+  verify(oldest: PendingVersion, record: RecordNumber, verdict: Digest): void {
+    const { stored } = oldest;
+    const { object } = stored;
     const pending = this.#pending.get(object);
-    const first = pending?.shift();
-    assert(pending && first?.entry === entry, `version of ${object} is verified out of turn (I5)`);
+    assert(pending && pending.shift() === oldest, `version of ${object} is verified out of turn (I5)`);
     if (pending.length === 0) this.#pending.delete(object);
-    const { stored } = first;
-    const id = this.idOf(object);
-    const row = this.#table.find(id);
+    const head = this.#heads.get(object);
+    const row = head?.row ?? this.#table.find(this.idOf(object));
     const verified = row === undefined ? 0 : this.#table.versionOf(row);
     assert(stored.number === verified + 1, `version ${stored.number} of ${object} follows version ${verified} (I5)`);
-    const previous = row === undefined ? ZERO_DIGEST : this.#table.c2Of(row);
+    const previous = head?.c2 ?? (row === undefined ? ZERO_DIGEST : this.#table.c2Of(row));
     const c2 = extendC2(this.#hasher, previous, stored.c1, verdict);
     const { number: version, epoch, c1, requestId: writer } = stored;
-    this.#table.set(id, { record: entry.place.number, version, epoch, c1, c2, writer }, row);
-    this.#heads.set(object, stored, weightOf(stored));
+    const ownRow = row ?? this.#table.add(this.idOf(object));
+    this.#table.update(ownRow, { record, version, epoch, c1, c2, writer });
+    this.#heads.set(object, { stored, row: ownRow, c2 }, weightOf(stored));
   }
 
-  /** Takes the newest version away; it must be this change's. */
-  drop(object: string, entry: ChangeEntry): void {
+  /** Takes the newest version away; it must be this one. */
+  drop(newest: PendingVersion): void {
+    const { object } = newest.stored;
     const pending = this.#pending.get(object);
     const last = pending?.pop();
-    assert(pending && last?.entry === entry, `only the newest version of ${object} can be dropped (I3)`);
+    assert(pending && last === newest, `only the newest version of ${object} can be dropped (I3)`);
     if (pending.length === 0) this.#pending.delete(object);
   }
 
@@ -178,7 +188,7 @@ export class ObjectStore {
     return (this.#pending.get(object) ?? []).map(({ entry, stored }) => ({
       stored,
       status: "pending",
-      change: entry.digest,
+      change: entry.batch.digest,
       executionServer: entry.record.ticket.body.executionServer,
     }));
   }

@@ -130,7 +130,8 @@ export class ObjectTable {
     return copy;
   }
 
-  #add(id: Digest): Row {
+  /** Makes a row for an object that has none. */
+  add(id: Digest): Row {
     const row = this.#size++;
     if (row % ROWS_PER_PAGE === 0) this.#pages.push(new Page(new Uint8Array(BYTES_PER_PAGE)));
     const { ids } = this.#writable(row);
@@ -140,9 +141,12 @@ export class ObjectTable {
     return row;
   }
 
-  /** Sets the object's newest verified version. `known`: its row, if the caller has already found it. */
-  set(id: Digest, { record, version, epoch, c1, c2, writer }: NewestVersion, known = this.find(id)): void {
-    const row = known ?? this.#add(id);
+  /** Sets the object's newest verified version. */
+  set(id: Digest, newest: NewestVersion): void {
+    this.update(this.find(id) ?? this.add(id), newest);
+  }
+
+  update(row: Row, { record, version, epoch, c1, c2, writer }: NewestVersion): void {
     const page = this.#writable(row);
     const at = row % ROWS_PER_PAGE;
     page.lows[at] = record % WORD;

@@ -1,16 +1,16 @@
 /**
- * A replica's changes, chains and versions, and the only operations on them: insert a change at the tips of its
- * clusters, mark it verified, or abort it with all its descendants. `admission.ts` and the masters decide what may be
- * inserted; here a change that does not fit is a bug and crashes the process.
+ * A replica's batches, chains and versions, and the only operations on them: insert a batch at the tip of its chain, mark
+ * it verified, or abort it with all its descendants. `admission.ts` and the masters decide what may be inserted; here a
+ * batch that does not fit is a bug and crashes the process.
  *
- * Pending changes are held in memory. For verified ones, only the record number by request ID and the recently used
+ * Pending batches are held in memory. For verified ones, only the record number by request ID and the recently used
  * records are. A lookup that misses reports which records to read ({@link Needs}), and the caller retries when they are
  * loaded (`record-reads.ts`).
  */
 import {
   assert,
-  type ChangeRecord,
-  type ChangeSummary,
+  type Batch,
+  type ChainLink,
   type Digest,
   type ObjectClusterNumber,
   type RequestId,
@@ -21,11 +21,11 @@ import { passDigest, summarize } from "../../digests.ts";
 import { RecentKeys } from "../../recent.ts";
 import type { ReplicaMemory, StateReplicaDurable } from "../types.ts";
 import { AbortedChanges } from "./aborted-changes.ts";
-import { type ChangeEntry, requestIdOf, verifiedEntry } from "./change-entry.ts";
 import { type ClusterTable, tipOf } from "./clusters.ts";
 import { FingerprintTable, hashOfDigest } from "./fingerprint-table.ts";
-import { type Needs, ObjectStore } from "./object-store.ts";
+import { type Needs, ObjectStore, type PendingVersion } from "./object-store.ts";
 import { RecentlyUsed } from "./recently-used.ts";
+import { type ChangeEntry, parentsOf, requestIdOf, type StoredBatch, storedBatch } from "./stored-batch.ts";
 
 /** A settlement's command, which lists the pending changes, must fit in one message between masters. */
 const UNDECIDED_SETTLED_BYTES_MAX = 3_600_000;
@@ -37,31 +37,22 @@ const FENCES_MAX = 16_384;
 
 export const DEFAULT_MEMORY: ReplicaMemory = {
   headBytesMax: 48 * 1024 * 1024,
-  recordBytesMax: 8 * 1024 * 1024,
+  recordBytesMax: 2 * 1024 * 1024,
 };
 
-/** Size of what the masters keep of a change, in the general codec, bytes. */
-function estimateSettledBytes({ links, writes }: ChangeRecord): number {
-  return writes.reduce((bytes, { object }) => bytes + 210 + object.length, 350 + links.length * 125);
-}
+/** What a settlement of the batch takes: its summary in the command, and a name for each request in the decision. */
+const settledBytesOf = ({ summary, entries }: StoredBatch): number => 128 + summary.bytes.length + 192 * entries.length;
 
-/** Rough size of a summary in the general codec, bytes. */
-export function estimateSummaryBytes(record: ChangeRecord): number {
-  let bytes = 1_000 + record.ticket.body.clusters.length * 120 + record.links.length * 200;
-  for (const read of record.reads) bytes += 160 + read.object.length;
-  for (const write of record.writes) bytes += 300 + write.object.length;
-  return bytes;
-}
+/** A journal record in memory: a batch, or one of the others as it was written. */
+export type KnownRecord = StoredBatch | Exclude<StateReplicaDurable, { readonly kind: "accepted" | "fetched" }>;
 
-/** A journal record in memory: a change, or one of the others as it was written. */
-export type KnownRecord = ChangeEntry | Exclude<StateReplicaDurable, { readonly kind: "accepted" | "fetched" }>;
+const isStoredBatch = (record: KnownRecord | undefined): record is StoredBatch =>
+  record !== undefined && "digest" in record;
 
-const isChange = (record: KnownRecord | undefined): record is ChangeEntry => record !== undefined && "digest" in record;
-
-/** Where a change was inserted, so that it is removed from the same places even if the membership changes. */
+/** Where a batch was inserted, so that it is removed from the same places even if the membership changes. */
 interface Insertion {
   readonly clusters: readonly ObjectClusterNumber[];
-  readonly writes: readonly number[];
+  readonly versions: readonly PendingVersion[];
 }
 
 export class ReplicaStore {
@@ -75,12 +66,12 @@ export class ReplicaStore {
   /** Request IDs of verified changes and fences → their journal records. */
   #requests = new FingerprintTable();
   /** In the order of acceptance. */
-  readonly #undecided = new Map<Digest, ChangeEntry>();
+  readonly #undecided = new Map<Digest, StoredBatch>();
   readonly #undecidedByRequest = new Map<RequestId, ChangeEntry>();
-  readonly #insertions = new Map<ChangeEntry, Insertion>();
-  readonly #recent: RecentlyUsed<RecordNumber, ChangeEntry>;
-  readonly #recentByDigest = new Map<Digest, ChangeEntry>();
-  readonly #recentByRequest = new Map<RequestId, ChangeEntry>();
+  readonly #insertions = new Map<StoredBatch, Insertion>();
+  readonly #recent: RecentlyUsed<RecordNumber, StoredBatch>;
+  readonly #recentByDigest = new Map<Digest, StoredBatch>();
+
   readonly #recentFences = new RecentKeys<RequestId>(FENCES_MAX);
   verifiedDigests = new RecentKeys<Digest>(VERIFIED_DIGESTS_MAX);
   #undecidedSettledBytes = 0;
@@ -97,12 +88,9 @@ export class ReplicaStore {
     this.clusters = clusters;
     this.objects = new ObjectStore(hasher, memory.headBytesMax, (number) => {
       const record = this.known(number);
-      return isChange(record) ? record : undefined;
+      return isStoredBatch(record) ? record : undefined;
     });
-    this.#recent = new RecentlyUsed(memory.recordBytesMax, (entry) => {
-      this.#recentByDigest.delete(entry.digest);
-      this.#recentByRequest.delete(requestIdOf(entry));
-    });
+    this.#recent = new RecentlyUsed(memory.recordBytesMax, ({ digest }) => this.#recentByDigest.delete(digest));
   }
 
   get requests(): FingerprintTable {
@@ -123,10 +111,14 @@ export class ReplicaStore {
   adopt(number: RecordNumber, durable: StateReplicaDurable): KnownRecord {
     if (durable.kind !== "accepted" && durable.kind !== "fetched") return durable;
     const known = this.known(number);
-    if (isChange(known)) return known;
-    const entry = verifiedEntry(this.#hasher, durable.record, { number, parents: durable.parents });
-    this.#keep(number, entry);
-    return entry;
+    if (isStoredBatch(known)) return known;
+    const batch = storedBatch(durable.batch, summarize(this.#hasher, durable.batch), {
+      number,
+      parents: durable.parents,
+    });
+    batch.status = "verified";
+    this.#keep(number, batch);
+    return batch;
   }
 
   /** Evicts beyond the cache budgets at the end of a step. Until then, whatever the step found stays in memory. */
@@ -135,18 +127,17 @@ export class ReplicaStore {
     this.objects.trim();
   }
 
-  #keep(number: RecordNumber, entry: ChangeEntry): void {
-    this.#recentByDigest.set(entry.digest, entry);
-    this.#recentByRequest.set(requestIdOf(entry), entry);
-    this.#recent.set(number, entry, entry.bytes);
+  #keep(number: RecordNumber, batch: StoredBatch): void {
+    this.#recent.set(number, batch, batch.bytes);
+    this.#recentByDigest.set(batch.digest, batch);
   }
 
-  /** An undecided change, or a verified one that is in memory. */
-  get(digest: Digest): ChangeEntry | undefined {
+  /** An undecided batch, or a verified one that is in memory. */
+  get(digest: Digest): StoredBatch | undefined {
     return this.#undecided.get(digest) ?? this.#recentByDigest.get(digest);
   }
 
-  undecidedOf(digest: Digest): ChangeEntry | undefined {
+  undecidedOf(digest: Digest): StoredBatch | undefined {
     return this.#undecided.get(digest);
   }
 
@@ -161,13 +152,16 @@ export class ReplicaStore {
 
   /** The change journalled for a request id and not dropped. */
   byRequest(requestId: RequestId, needs: Needs): ChangeEntry | undefined {
-    const entry = this.#undecidedByRequest.get(requestId) ?? this.#recentByRequest.get(requestId);
+    const entry = this.#undecidedByRequest.get(requestId);
     if (entry) return entry;
     const unknown: RecordNumber[] = [];
     for (const number of this.#requests.candidates(hashOfDigest(requestId))) {
       const record = this.known(number);
       if (!record) unknown.push(number);
-      else if (isChange(record) && requestIdOf(record) === requestId) return record;
+      else if (isStoredBatch(record)) {
+        const found = record.entries.find((each) => requestIdOf(each) === requestId);
+        if (found) return found;
+      }
     }
     for (const number of unknown) needs.add(number);
     return undefined;
@@ -184,7 +178,7 @@ export class ReplicaStore {
     for (const number of this.#requests.candidates(hashOfDigest(requestId))) {
       const record = this.known(number);
       if (!record) needs.add(number);
-      else if (!isChange(record) && isFenceOf(record, requestId)) return true;
+      else if (!isStoredBatch(record) && isFenceOf(record, requestId)) return true;
     }
     return false;
   }
@@ -195,12 +189,13 @@ export class ReplicaStore {
     this.#requests.add(hashOfDigest(requestId), number);
   }
 
-  undecided(): IterableIterator<ChangeEntry> {
+  undecided(): IterableIterator<StoredBatch> {
     return this.#undecided.values();
   }
 
+  /** Counts requests, not batches. */
   get undecidedCount(): number {
-    return this.#undecided.size;
+    return this.#undecidedByRequest.size;
   }
 
   get undecidedBytes(): number {
@@ -209,119 +204,127 @@ export class ReplicaStore {
 
   hasRoom(countMax: number): boolean {
     return (
-      this.#undecided.size < countMax &&
+      this.undecidedCount < countMax &&
       this.#undecidedSettledBytes < UNDECIDED_SETTLED_BYTES_MAX &&
       this.#undecidedBytes < UNDECIDED_BYTES_MAX
     );
   }
 
-  summaryOf(entry: ChangeEntry): ChangeSummary {
-    return entry.summary ?? summarize(this.#hasher, entry.record);
+  /** False proves that no change or fence of this request is here, without a look at any record. */
+  mayKnow(requestId: RequestId): boolean {
+    return this.#undecidedByRequest.has(requestId) || this.recordsOf(requestId).length > 0;
   }
 
   keepsObject(object: string): boolean {
+    if (this.clusters.keepsEverything) return true;
     const cluster = this.#application.clusterOf(object);
     return cluster === undefined || this.clusters.isMine(cluster);
   }
 
-  /** Request ids that wrote the versions which a change continues (see {@link ChangeEntry.place}). */
-  parentsOf(record: ChangeRecord): (RequestId | null)[] {
-    return record.writes.map(({ object, parent }) => {
-      if (parent.number === 0 || !this.keepsObject(object)) return null;
-      return this.objects.newestWriter(object) ?? null;
-    });
+  /** Request ids that wrote the versions which a batch continues (see {@link BatchPlace}). */
+  parentsOf(batch: Batch): (RequestId | null)[] {
+    return parentsOf(batch, (object) => (this.keepsObject(object) ? this.objects.newestWriter(object) : undefined));
   }
 
-  /** Appends the change to the chains of its clusters here, as undecided. */
-  insert(entry: ChangeEntry): ChangeEntry {
-    const { digest, record } = entry;
-    assert(!this.#undecided.has(digest), "a change is inserted once");
-    assert(!this.#undecidedByRequest.has(requestIdOf(entry)), "a request id has one record (I4)");
-    const clusters = record.links.filter(({ cluster }) => this.clusters.isMine(cluster));
-    for (const link of clusters) {
+  /** Appends the batch to its chain here, as undecided. */
+  insert(batch: StoredBatch): StoredBatch {
+    const { digest } = batch;
+    assert(!this.#undecided.has(digest), "a batch is inserted once");
+    const links = batch.summary.links.filter(({ cluster }) => this.clusters.isMine(cluster));
+    for (const link of links) {
       const state = this.clusters.get(link.cluster);
-      assert(link.follows === tipOf(state), `a change follows the tip of cluster ${link.cluster}`);
+      assert(link.follows === tipOf(state), `a batch follows the tip of cluster ${link.cluster}`);
       state.undecided.push(digest);
     }
-    const writes = [...record.writes.keys()].filter((index) => this.keepsObject(record.writes[index]?.object ?? ""));
-    for (const index of writes) this.objects.append(entry, index);
-    this.#insertions.set(entry, { clusters: clusters.map(({ cluster }) => cluster), writes });
-    this.#undecided.set(digest, entry);
-    this.#undecidedByRequest.set(requestIdOf(entry), entry);
-    this.#undecidedSettledBytes += estimateSettledBytes(record);
-    this.#undecidedBytes += entry.bytes;
-    return entry;
+    const versions: PendingVersion[] = [];
+    for (const entry of batch.entries) {
+      assert(!this.#undecidedByRequest.has(requestIdOf(entry)), "a request id has one record (I4)");
+      this.#undecidedByRequest.set(requestIdOf(entry), entry);
+      for (const [index, { object }] of entry.record.writes.entries())
+        if (this.keepsObject(object)) versions.push(this.objects.append(entry, index));
+    }
+    this.#insertions.set(batch, { clusters: links.map(({ cluster }) => cluster), versions });
+    this.#undecided.set(digest, batch);
+    this.#undecidedSettledBytes += settledBytesOf(batch);
+    this.#undecidedBytes += batch.bytes;
+    return batch;
   }
 
-  /** The masters decided `verified`: the change must be the first undecided one in each of its clusters. */
-  verify(entry: ChangeEntry): void {
-    assert(entry.status === "undecided" && entry.place, "a change is verified once");
-    const { clusters, writes } = this.#forgetUndecided(entry);
+  /** The masters decided `verified`: the batch must be the first undecided one in its chain. */
+  verify(batch: StoredBatch): void {
+    const { digest, place } = batch;
+    assert(batch.status === "undecided" && place, "a batch is verified once");
+    const { clusters, versions } = this.#forgetUndecided(batch);
     for (const cluster of clusters) {
       const state = this.clusters.get(cluster);
-      assert(state.undecided[0] === entry.digest, `verified out of turn in cluster ${cluster} (I5)`);
+      assert(state.undecided[0] === digest, `verified out of turn in cluster ${cluster} (I5)`);
       state.undecided.shift();
-      state.verifiedHead = entry.digest;
+      state.verifiedHead = digest;
     }
-    const verdict = passDigest(this.#hasher, entry.digest);
-    for (const index of writes) this.objects.verify(entry, index, verdict);
-    entry.status = "verified";
-    entry.summary = undefined;
-    this.#requests.add(hashOfDigest(requestIdOf(entry)), entry.place.number);
-    this.verifiedDigests.add(entry.digest);
-    this.#keep(entry.place.number, entry);
+    const verdict = passDigest(this.#hasher, digest);
+    for (const version of versions) this.objects.verify(version, place.number, verdict);
+    batch.status = "verified";
+    for (const entry of batch.entries) this.#requests.add(hashOfDigest(requestIdOf(entry)), place.number);
+    this.verifiedDigests.add(digest);
+    this.#keep(place.number, batch);
   }
 
-  /** Aborts these changes and their successors in any cluster. Returns all of them, newest first. */
-  drop(digests: Iterable<Digest>): ChangeEntry[] {
+  /** Aborts these batches and their successors. Returns all of them, newest first. */
+  drop(digests: Iterable<Digest>): StoredBatch[] {
     const doomed = this.#withFollowers(digests);
     if (doomed.size === 0) return [];
-    const dropped = [...this.#undecided.values()].filter((entry) => doomed.has(entry.digest)).reverse();
-    for (const entry of dropped) {
-      const { clusters, writes } = this.#forgetUndecided(entry);
+    const dropped = [...this.#undecided.values()].filter(({ digest }) => doomed.has(digest)).reverse();
+    for (const batch of dropped) {
+      const { clusters, versions } = this.#forgetUndecided(batch);
       for (const cluster of clusters) {
         const last = this.clusters.get(cluster).undecided.pop();
-        assert(last === entry.digest, "changes are dropped from the tip");
+        assert(last === batch.digest, "batches are dropped from the tip");
       }
-      for (const index of [...writes].reverse()) this.objects.drop(entry.record.writes[index]?.object ?? "", entry);
-      entry.status = "dropped";
+      for (const version of versions.toReversed()) this.objects.drop(version);
+      batch.status = "dropped";
     }
     return dropped;
   }
 
   #withFollowers(digests: Iterable<Digest>): Set<Digest> {
-    const doomed = new Set<Digest>();
-    const work = [...digests];
-    for (let digest = work.pop(); digest !== undefined; digest = work.pop()) {
-      const entry = this.#undecided.get(digest);
-      if (!entry || doomed.has(digest)) continue;
-      doomed.add(digest);
-      for (const cluster of this.#insertions.get(entry)?.clusters ?? []) {
-        const chain = this.clusters.get(cluster).undecided;
-        for (const follower of chain.slice(chain.indexOf(digest) + 1)) work.push(follower);
-      }
-    }
+    const doomed = new Set([...digests].filter((digest) => this.#undecided.has(digest)));
+    if (doomed.size === 0) return doomed;
+    // The order of acceptance puts every batch after its predecessors.
+    for (const { digest, summary } of this.#undecided.values())
+      if (summary.links.some(({ follows }) => doomed.has(follows))) doomed.add(digest);
     return doomed;
   }
 
-  #forgetUndecided(entry: ChangeEntry): Insertion {
-    const insertion = this.#insertions.get(entry);
-    assert(insertion, "an undecided change was inserted");
-    this.#insertions.delete(entry);
-    this.#undecided.delete(entry.digest);
-    this.#undecidedByRequest.delete(requestIdOf(entry));
-    this.#undecidedSettledBytes -= estimateSettledBytes(entry.record);
-    this.#undecidedBytes -= entry.bytes;
+  #forgetUndecided(batch: StoredBatch): Insertion {
+    const insertion = this.#insertions.get(batch);
+    assert(insertion, "an undecided batch was inserted");
+    this.#insertions.delete(batch);
+    this.#undecided.delete(batch.digest);
+    for (const entry of batch.entries) this.#undecidedByRequest.delete(requestIdOf(entry));
+    this.#undecidedSettledBytes -= settledBytesOf(batch);
+    this.#undecidedBytes -= batch.bytes;
     return insertion;
   }
 
-  /** Undecided changes that touch one of these clusters, in the order of acceptance. */
-  undecidedTouching(touches: (cluster: ObjectClusterNumber) => boolean): ChangeEntry[] {
-    return [...this.#undecided.values()].filter((entry) => entry.record.links.some((link) => touches(link.cluster)));
+  /** Undecided batches in the chains of these clusters, in the order of acceptance. */
+  undecidedTouching(touches: (cluster: ObjectClusterNumber) => boolean): StoredBatch[] {
+    return [...this.#undecided.values()].filter(({ summary }) => summary.links.some((link) => touches(link.cluster)));
+  }
+
+  /** True while a survivor of the epoch's settlement is undecided. `cluster` carries the epoch's chain. */
+  hasSurvivors(cluster: ObjectClusterNumber): boolean {
+    const state = this.clusters.get(cluster);
+    const { epoch } = state.installed;
+    if (state.clearOfSurvivors === epoch) return false;
+    const isSurvivor = (link: ChainLink): boolean =>
+      link.epoch < epoch && this.clusters.get(link.cluster).installed.epoch === epoch;
+    for (const { summary } of this.#undecided.values()) if (summary.links.some(isSurvivor)) return true;
+    state.clearOfSurvivors = epoch;
+    return false;
   }
 }
 
-function isFenceOf(record: Exclude<KnownRecord, ChangeEntry>, requestId: RequestId): boolean {
+function isFenceOf(record: Exclude<KnownRecord, StoredBatch>, requestId: RequestId): boolean {
   if (record.kind === "fence") return record.requestId === requestId;
   if (record.kind !== "applied") return false;
   return record.slot.decisions.some((decision) => decision.kind === "closed" && decision.requestId === requestId);

@@ -1,11 +1,11 @@
 /**
  * Finds older versions of an object by walking back from its newest one, following the request IDs in
- * `ChangePlace.parents`.
+ * `BatchPlace.parents`.
  */
 import { type StoredVersion, type VersionReference, ZERO_DIGEST } from "@redoubt/shared";
-import { type ChangeEntry, versionAt } from "./change-entry.ts";
 import type { Needs, Newest, ObjectVersion } from "./object-store.ts";
 import type { ReplicaStore } from "./store.ts";
+import { type ChangeEntry, versionOf } from "./stored-batch.ts";
 
 /** Maximum versions to walk back. No honest server asks for older ones. */
 const WALK_MAX = 64;
@@ -40,16 +40,11 @@ export function findVersion(store: ReplicaStore, reference: VersionReference, ne
 /** The version of this object that the change continues. */
 export function versionBefore(store: ReplicaStore, entry: ChangeEntry, object: string, needs: Needs): Newest {
   const index = entry.record.writes.findIndex((write) => write.object === object);
-  const parent = entry.place?.parents[index];
+  const parent = index < 0 ? undefined : entry.batch.place?.parents[entry.firstWrite + index];
   if (!parent) return { version: undefined };
   const writer = store.byRequest(parent, needs);
   if (!writer) return undefined;
-  return {
-    version: versionAt(
-      writer,
-      writer.record.writes.findIndex((write) => write.object === object),
-    ),
-  };
+  return { version: versionOf(writer, object) };
 }
 
 /** Bytes of a version named by a change; null: it names "absent". `bytes: undefined`: not stored here. */
@@ -72,7 +67,7 @@ export function versionsInMemory(store: ReplicaStore, object: string): ObjectVer
     const entry = store.byRequest(version.requestId, needs);
     if (!entry) break;
     const { executionServer } = entry.record.ticket.body;
-    chain.push({ stored: version, change: entry.digest, executionServer, status: "verified" });
+    chain.push({ stored: version, change: entry.batch.digest, executionServer, status: "verified" });
     version = versionBefore(store, entry, object, needs)?.version;
   }
   return [...chain.reverse(), ...store.objects.undecidedOf(object)];

@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import { fails, MEMBERS, PASS, Stage } from "../stage.test-support.ts";
+import { fails, MEMBERS, PASS, PACING_MS, Stage } from "../stage.test-support.ts";
 
 const typeOf = (stage: Stage, exchange: string): string =>
   (JSON.parse(stage.responses.get(exchange)?.bodyText ?? "{}") as { type?: string }).type?.split("/").at(-1) ?? "";
@@ -340,8 +340,10 @@ test("a new server gets a few requests at once, and one more for each that succe
   const stage = new Stage();
   const before = stage.dispatches.length;
   for (let number = 0; number < 100; number++) stage.admit("alice", { object: `object-${number}` });
+  stage.pass(PACING_MS);
   const atOnce = stage.dispatches.length - before;
   expect(atOnce).toBe(16);
   for (const dispatched of stage.dispatches.slice(before)) stage.answerAll(dispatched);
+  stage.pass(PACING_MS);
   expect(stage.dispatches.length - before).toBe(3 * atOnce);
 });

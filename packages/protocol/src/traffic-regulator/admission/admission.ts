@@ -11,7 +11,8 @@ import { findAccess } from "../leases/index.ts";
 import { heldResponse, isPastWindow, refuseBelowQuorum, replyResponse } from "../lifecycle/index.ts";
 import { note, noteById, type PendingRequest } from "../logs/index.ts";
 import { problemResponse, type Refusal } from "../problems.ts";
-import type { AdmitRequest, AdmittedRecord, Hold, QuarantinedRecord } from "../types.ts";
+import type { AdmitRequest } from "../request-types.ts";
+import type { AdmittedRecord, Hold, QuarantinedRecord } from "../types.ts";
 import { screenEndUserLoad } from "./end-users.ts";
 import { refuseLearned } from "./learned.ts";
 import { screenRules } from "./rules/screen-rules.ts";
@@ -119,10 +120,13 @@ function admitScreened(regulator: AdmissionContext, request: AdmitRequest, clien
 }
 
 function screenCapacity(
-  { logs, settings, attribution }: AdmissionContext,
+  { logs, settings, attribution, admission, traffic, step }: AdmissionContext,
   principal: string,
   address: string,
 ): Refusal | undefined {
+  const ownPending = isEndUser(principal) ? undefined : logs.pendingOf(principal);
+  if (admission.shedding.isExcess(step.now, traffic.total("released"), logs.counts.L3, ownPending))
+    return { problem: "overloaded", counted: "overload", retryAfterSeconds: 1 };
   const pendingMax = Math.min(settings.pendingRequestsMax, attribution.lateness.admissionControl.capacity);
   const ofEndUser = isEndUser(principal) ? screenEndUserLoad(logs, principal, address, pendingMax) : undefined;
   return (

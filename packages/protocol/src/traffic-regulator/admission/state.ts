@@ -6,6 +6,7 @@ import type { LifecycleEntry, LifecycleState } from "../lifecycle/index.ts";
 import type { RequestLogs } from "../logs/index.ts";
 import type { CompileExpression } from "../rule-language.ts";
 import { InvalidRequestLimiter } from "./invalid-requests.ts";
+import { LoadShedding } from "./load-shedding.ts";
 import { RuleLane } from "./rules/rule-lane.ts";
 import { RuleSet } from "./rules/rule-set.ts";
 import { ClientDirectory } from "./screening.ts";
@@ -14,6 +15,7 @@ export interface AdmissionState {
   readonly entry: LifecycleEntry;
   readonly clients: ClientDirectory;
   readonly unqualified: InvalidRequestLimiter;
+  readonly shedding: LoadShedding;
   readonly rules: RuleSet;
   readonly ruleLane: RuleLane;
 }
@@ -34,6 +36,7 @@ export const createAdmissionState = (
   entry,
   clients: new ClientDirectory(),
   unqualified: new InvalidRequestLimiter(),
+  shedding: new LoadShedding(),
   rules: new RuleSet(compile),
   ruleLane: new RuleLane(),
 });

@@ -57,6 +57,8 @@ describe("a shadow run", () => {
 const vote = (letter: string): Vote => ({
   changeDigest: digest(letter),
   replyDigest: digest("r"),
+  index: 0,
+  notPassed: undefined,
   follows: [],
   durable: true,
 });

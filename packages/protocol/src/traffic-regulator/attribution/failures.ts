@@ -125,8 +125,12 @@ function abortAttempt(
   request.abortedAfter = request.state === "surviving" ? domain.epoch : attempt.epoch;
   regulator.attribution.callbacks.advance(request, "failed");
   if (domain.epoch > request.abortedAfter) return;
-  request.invalidated = change ?? request.invalidated;
-  const invalid = change && { digest: change, requestId: request.requestId, attempt: attempt.number };
+  const invalid = change &&
+    regulator.attribution.fates.invalidate(change) && {
+      digest: change,
+      requestId: request.requestId,
+      attempt: attempt.number,
+    };
   requestEpochChange(regulator, domain, reason, invalid ? { invalid } : {});
 }
 
@@ -136,9 +140,9 @@ function abortAttempt(
  * member that lost its access log detects less). Returns false if this does not apply.
  */
 export function abortAgain(regulator: AttributionContext, request: PendingRequest): boolean {
-  const { survivor, current, invalidated } = request;
-  if (!current || invalidated === undefined || survivor?.digest !== invalidated) return false;
-  abortAttempt(regulator, request, current, invalidated, "a failed change survived a settlement");
+  const { survivor, current } = request;
+  if (!current || !survivor || !regulator.attribution.fates.isInvalidated(survivor.digest)) return false;
+  abortAttempt(regulator, request, current, survivor.digest, "a failed change survived a settlement");
   return true;
 }
 
@@ -207,15 +211,14 @@ function onRaceLost(
   reason: string,
   detail: string,
 ): void {
-  if (!attempt.sawOutage && ++request.softFailures > SOFT_FAILURES_MAX) {
-    request.softFailures = 0;
-    if (!request.isFenced) {
-      failAttempt(regulator, request, { detector: "refusal", check: reason, detail, reads: [] });
-      return;
-    }
+  if (request.isFenced) {
     // The request was closed earlier, and the masters have forgotten that.
     request.disposition = "condemn";
     request.blamed = false;
+  } else if (!attempt.sawOutage && ++request.softFailures > SOFT_FAILURES_MAX) {
+    request.softFailures = 0;
+    failAttempt(regulator, request, { detector: "refusal", check: reason, detail, reads: [] });
+    return;
   }
   loseAttempt(regulator, request);
   const domain = regulator.leases.placement.domainOf(request.home);

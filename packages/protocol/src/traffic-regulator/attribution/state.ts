@@ -3,6 +3,7 @@ import type { RequestId } from "@redoubt/shared";
 import type { BaseContext } from "../context.ts";
 import type { LeasesState } from "../leases/index.ts";
 import type { PendingRequest, RequestEvent, RequestLogs } from "../logs/index.ts";
+import { BatchFates } from "./batch-fates.ts";
 import { Breaker } from "./circuit-breaker/breaker.ts";
 import { RecentFailures } from "./circuit-breaker/handler-failures.ts";
 import { VersionProgress } from "./circuit-breaker/versions.ts";
@@ -39,6 +40,7 @@ export interface AttributionState {
   readonly accusations: Accusations;
   readonly inquiries: Inquiries;
   readonly audits: Audits;
+  readonly fates: BatchFates;
   readonly equivocations: Equivocations;
   readonly suspects: Suspects;
   readonly shadows: ShadowRuns;
@@ -69,6 +71,7 @@ export const createAttributionState = (callbacks: LifecycleCallbacks): Attributi
   accusations: new Accusations(),
   inquiries: new Inquiries(),
   audits: new Audits(),
+  fates: new BatchFates(),
   equivocations: new Equivocations(),
   suspects: new Suspects(),
   shadows: new ShadowRuns(),

@@ -1,6 +1,6 @@
 import type { Verdict } from "@redoubt/shared";
 import { describe, expect, test } from "vitest";
-import { type Dispatched, PASS, Stage } from "../stage.test-support.ts";
+import { type Dispatched, PASS, PACING_MS, Stage } from "../stage.test-support.ts";
 
 const DIED: Verdict = { kind: "unable", detail: "the acceptance test did not end within 500 ms" };
 
@@ -70,6 +70,7 @@ describe("a request that crashes the acceptance test (A36)", () => {
     const request = stage.dispatch("alice", { object: "a" });
     stage.answerAll(request, { verdict: DIED });
     const own = Array.from({ length: 4 }, (_, index) => stage.admit("alice", { object: `a${index}` }));
+    stage.pass(PACING_MS);
     expect(stage.dispatches.slice(1).map(({ disposable }) => disposable)).toEqual([true, true]);
     const other = stage.dispatch("bob", { object: "b" });
     expect(other.disposable).toBe(false);

@@ -29,14 +29,17 @@ class Scene {
     for (let left = ms; left > 0; left -= 10) {
       for (const { to, message } of stage.sent.splice(0)) {
         if (message.kind === "close") stage.decide({ kind: "closed", requestId: message.requestId } as never);
-        if ((message.kind !== "dispatch" && message.kind !== "shadowRun") || this.#seen.has(message)) continue;
-        this.#seen.add(message);
-        const { requestId, attempt, principal, applicationVersion } = message.ticket.body;
-        const isFailing = applicationVersion !== "corrected" && this.fails(JSON.parse(message.input).amount, principal);
-        const verdict = isFailing ? fails() : PASS;
-        const sent = { ticket: message.ticket, server: to, requestId, attempt, disposable: false, run: undefined };
-        if (message.kind === "shadowRun") stage.shadowVerdicts({ ...sent, run: message.run }, verdict);
-        else stage.answerAll(sent, { verdict });
+        const orders = message.kind === "dispatch" ? message.orders : message.kind === "shadowRun" ? [message] : [];
+        for (const order of orders) {
+          if (this.#seen.has(order)) continue;
+          this.#seen.add(order);
+          const { requestId, attempt, principal, applicationVersion } = order.ticket.body;
+          const isFailing = applicationVersion !== "corrected" && this.fails(JSON.parse(order.input).amount, principal);
+          const verdict = isFailing ? fails() : PASS;
+          const sent = { ticket: order.ticket, server: to, requestId, attempt, disposable: false, run: undefined };
+          if (message.kind === "shadowRun") stage.shadowVerdicts({ ...sent, run: message.run }, verdict);
+          else stage.answerAll(sent, { verdict });
+        }
       }
       const incarnation = String(1 + stage.factsOf("discardServer").length);
       if (this.#configuration.executionServers[0]?.incarnation !== incarnation)

@@ -22,7 +22,11 @@ const STEADY_MS = 500;
 /** On a machine too busy for steady answers, any recent answer is accepted after this long. */
 const STEADY_WAIT_MAX_MS = 10_000;
 
-export function noteHeard({ leases: { heard, steadySince }, step: { now } }: LeasesContext, member: ServerName): void {
+export function noteHeard(
+  { leases: { heard, silent, steadySince }, step: { now } }: LeasesContext,
+  member: ServerName,
+): void {
+  silent.delete(member);
   if (now - (heard.get(member) ?? Number.NEGATIVE_INFINITY) > GAP_MS) steadySince.set(member, now);
   heard.set(member, now);
 }

@@ -21,10 +21,18 @@ export {
   ping,
   probe,
 } from "./health.ts";
-export { moveLeases } from "./lease-moves.ts";
+export { moveLeases, repeatSplit } from "./lease-moves.ts";
 export { askMember, sendToMasters } from "./messages.ts";
-export type { Domain } from "./placement.ts";
+export { chainClusterOf, type Domain } from "./placement.ts";
 export { CAPACITY_MAX, type ExecutionServer, growCapacity } from "./servers.ts";
-export { type Ask, createLeasesState, type LeasesState } from "./state.ts";
+export { type Ask, createLeasesState, type LeasesContext, type LeasesState } from "./state.ts";
 export { onKeyAsked, sendTicketKey, sendTicketKeys } from "./ticket-keys.ts";
-export { chooseTesters, makeTicket, nextAttempt, rotationOf, type TesterQuestion, verdictsNeeded } from "./tickets.ts";
+export {
+  chooseTesters,
+  makeTicket,
+  nextAttempt,
+  rotationOf,
+  sharedTesters,
+  type TesterQuestion,
+  verdictsNeeded,
+} from "./tickets.ts";

@@ -87,6 +87,14 @@ export function moveLeases(regulator: LeasesContext): boolean {
   return moves.current === undefined;
 }
 
+/** The masters refuse to split a domain that has undecided survivors, so the request is repeated once those are verified. */
+export function repeatSplit(regulator: LeasesContext): void {
+  const move = regulator.leases.moves.current;
+  if (move?.phase !== "splitting") return;
+  move.sentAt = Number.NEGATIVE_INFINITY;
+  moveLeases(regulator);
+}
+
 function considerMove(regulator: LeasesContext): void {
   const { moves, placement } = regulator.leases;
   const { now } = regulator.step;

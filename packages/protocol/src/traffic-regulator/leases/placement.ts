@@ -9,6 +9,7 @@ import {
   OBJECT_CLUSTERS,
   type ObjectClusterNumber,
   type ServerName,
+  type TicketCluster,
 } from "@redoubt/shared";
 import { ALL_CLUSTERS, eachCluster, toRanges } from "../../ranges.ts";
 import type { DomainRecord } from "../types.ts";
@@ -21,12 +22,14 @@ export interface Domain {
   /** The members wanted for this epoch. Some may not have joined yet, and some current members may be leaving. */
   readonly wanted?: readonly ServerName[];
   settled: boolean;
+  /** The chain of its epoch is that of its lowest cluster. Tickets share this list, which has that one element. */
+  chain: readonly TicketCluster[];
   /** Monotonic time at which this regulator learned of it. */
   readonly since: number;
 }
 
 /** Before the first epoch everything belongs to nobody. */
-const NOWHERE: Domain = { epoch: 0, holder: "", members: [], faultsTolerated: 0, settled: true, since: 0 };
+const NOWHERE: Domain = { epoch: 0, holder: "", members: [], faultsTolerated: 0, settled: true, chain: [], since: 0 };
 
 export class PlacementTable {
   readonly #domainOf: Domain[] = Array.from({ length: OBJECT_CLUSTERS }, () => NOWHERE);
@@ -46,7 +49,7 @@ export class PlacementTable {
     now: number,
   ): Domain[] {
     const { epoch, holder, members, faultsTolerated, clusters, wanted = members } = decision;
-    const domain: Domain = { epoch, holder, members, faultsTolerated, wanted, settled: false, since: now };
+    const domain: Domain = { epoch, holder, members, faultsTolerated, wanted, settled: false, chain: [], since: now };
     const replaced = new Set<Domain>();
     for (const cluster of eachCluster(clusters)) {
       const before = this.domainOf(cluster);
@@ -55,6 +58,9 @@ export class PlacementTable {
       this.#domainOf[cluster] = domain;
     }
     this.#domains = [...new Set(this.#domainOf)];
+    for (const each of this.#domains)
+      if (each !== NOWHERE)
+        each.chain = [{ cluster: this.#domainOf.indexOf(each), epoch: each.epoch, members: each.members }];
     return [...replaced];
   }
 
@@ -86,3 +92,5 @@ export class PlacementTable {
     }
   }
 }
+
+export const chainClusterOf = ({ chain }: Domain): ObjectClusterNumber => chain[0]?.cluster ?? 0;

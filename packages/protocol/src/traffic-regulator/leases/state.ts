@@ -22,6 +22,8 @@ export interface LeasesState {
   readonly moves: LeaseMoves;
   /** When each member was heard from last. */
   readonly heard: Map<ServerName, number>;
+  /** Members that kept a reply waiting and have not been heard from since. */
+  readonly silent: Set<ServerName>;
   /** Since when each member has answered without a gap. */
   readonly steadySince: Map<ServerName, number>;
   readonly probedAt: Map<ServerName, number>;
@@ -54,6 +56,7 @@ export const createLeasesState = (
   epochChanges: new EpochChanges(),
   moves: new LeaseMoves(overload),
   heard: new Map(),
+  silent: new Set(),
   steadySince: new Map(),
   probedAt: new Map(),
   keySentAt: new Map(),

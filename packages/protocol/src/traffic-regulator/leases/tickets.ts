@@ -1,25 +1,23 @@
 /**
- * Issues dispatch tickets (docs/PROTOCOL.md §3.1). They are authenticated with one key per replica and one for the
- * masters. The regulator generates new keys in every regulator epoch and does not store them.
+ * Issues dispatch tickets (docs/PROTOCOL.md §3.1). They are authenticated with one key per replica.
+ * The regulator generates new keys in every regulator epoch and does not store them.
  */
-import type { Epoch, ObjectClusterNumber, Profile, ServerName, Ticket } from "@redoubt/shared";
+import type { Epoch, Profile, ServerName, Ticket } from "@redoubt/shared";
 import type { Hasher } from "../../core.ts";
 import { issueTicket } from "../../digests.ts";
 import { faultsToleratedBy, replicationDegree, weakQuorum } from "../../quorum.ts";
 import { append } from "../context.ts";
 import type { PendingRequest } from "../logs/index.ts";
 import type { AdmittedRecord } from "../types.ts";
-import type { Domain } from "./placement.ts";
+import { chainClusterOf, type Domain } from "./placement.ts";
 import type { LeasesContext } from "./state.ts";
 
 export class TicketKeys {
   readonly #makeKey: () => string;
   readonly #members = new Map<ServerName, string>();
-  readonly mastersKey: string;
 
   constructor(makeKey: () => string) {
     this.#makeKey = makeKey;
-    this.mastersKey = makeKey();
   }
 
   of(member: ServerName): string {
@@ -37,9 +35,7 @@ export interface TicketOrder {
   readonly attempt: number;
   readonly applicationVersion: string;
   readonly readOnly: boolean;
-  /** Ascending. */
-  readonly clusters: readonly ObjectClusterNumber[];
-  readonly home: ObjectClusterNumber;
+
   readonly domain: Domain;
   readonly executionServer: ServerName;
   readonly regulatorEpoch: Epoch;
@@ -49,7 +45,7 @@ export interface TicketOrder {
 }
 
 export function makeTicket(hasher: Hasher, keys: TicketKeys, order: TicketOrder): Ticket {
-  const { record, domain, clusters } = order;
+  const { record, domain } = order;
   const body = {
     requestId: record.requestId,
     attempt: order.attempt,
@@ -62,14 +58,14 @@ export function makeTicket(hasher: Hasher, keys: TicketKeys, order: TicketOrder)
     readOnly: order.readOnly,
     executionServer: order.executionServer,
     regulatorEpoch: order.regulatorEpoch,
-    clusters: clusters.map((cluster) => ({ cluster, epoch: domain.epoch, members: domain.members })),
-    home: order.home,
+    clusters: domain.chain,
+    home: chainClusterOf(domain),
     profile: order.profile,
     testers: order.testers,
     faultsTolerated: domain.faultsTolerated,
     expiresAt: order.expiresAt,
   };
-  return issueTicket(hasher, body, (member) => keys.of(member), keys.mastersKey);
+  return issueTicket(hasher, body, (member) => keys.of(member));
 }
 
 /**
@@ -134,4 +130,16 @@ export function nextAttempt(regulator: LeasesContext, request: PendingRequest): 
   if (request.attempt > 1)
     append(regulator, { kind: "attempt", requestId: request.requestId, attempt: request.attempt });
   return request.attempt;
+}
+
+/** The testers of ordinary batches change this often, which spreads the load. */
+const TESTERS_TURN_MS = 100;
+
+/** Optimized profile: the t+1 testers that all tickets of this moment share. Silent members test only if too few others are left. */
+export function sharedTesters(domain: Domain, silent: ReadonlySet<ServerName>, now: number): ServerName[] {
+  const count = weakQuorum(domain.faultsTolerated);
+  const heard = silent.size === 0 ? domain.members : domain.members.filter((member) => !silent.has(member));
+  const candidates = heard.length >= count ? heard : domain.members;
+  const start = Math.floor(Math.abs(now) / TESTERS_TURN_MS) % candidates.length;
+  return [...candidates.slice(start), ...candidates.slice(0, start)].slice(0, count);
 }

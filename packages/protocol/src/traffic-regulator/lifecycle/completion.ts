@@ -3,13 +3,7 @@
  * at fault, that also creates blocks, a signature and events for the manager. The record is journalled before the
  * response is sent.
  */
-import {
-  type Digest,
-  isEndUser,
-  isSystemPrincipal,
-  type ObjectClusterNumber,
-  type RequestTraceSeen,
-} from "@redoubt/shared";
+import { type Digest, isEndUser, isSystemPrincipal, type RequestTraceSeen } from "@redoubt/shared";
 import {
   block,
   blockFor,
@@ -91,9 +85,10 @@ function endVerified(
     changeDigest: ending.changeDigest,
     by: ending.by,
   });
-  if (!request.readOnly) {
+  if (isJournalled(request)) {
     regulator.leases.lastReleased = { requestId, attempt: request.current?.number ?? request.attempt };
-    settleChange(regulator, request, ending.changeDigest, request.clusters);
+    regulator.attribution.fates.released(ending.changeDigest);
+    settleChange(regulator, request, ending.changeDigest);
   }
   noteAnswered(regulator, request, replyResponse({ requestId, status, bodyText }, false).status, ending.by);
   for (const { exchange, repeated } of request.exchanges)
@@ -103,6 +98,9 @@ function endVerified(
       replyResponse({ requestId, status, bodyText }, repeated || request.firstAdmittedAt !== undefined),
     );
 }
+
+const isJournalled = ({ isForReadBatch, survivor }: PendingRequest): boolean =>
+  !isForReadBatch || survivor !== undefined;
 
 function noteAnswered(
   regulator: LifecycleContext,
@@ -270,18 +268,13 @@ function learnExactSignature(regulator: LifecycleContext, entry: QuarantinedReco
 export const isAdmitting = (regulator: LifecycleContext): boolean =>
   isPrimary(regulator) && regulator.lifecycle.genesis.done;
 
-/** Marks the change and its predecessors as final: nothing is released or verified before its ancestors. */
-export function settleChange(
-  regulator: LifecycleContext,
-  request: PendingRequest | undefined,
-  digest: Digest,
-  clusters: readonly ObjectClusterNumber[],
-): void {
+/** Marks the batch and its predecessors as final: nothing is released or verified before its ancestors. */
+export function settleChange(regulator: LifecycleContext, request: PendingRequest | undefined, digest: Digest): void {
   const { ancestors, toJudge } = regulator.lifecycle;
-  for (const waiter of ancestors.settle(digest, clusters)) toJudge.add(waiter);
+  for (const waiter of ancestors.settle(digest)) toJudge.add(waiter);
   const attempt = request?.current;
   if (!attempt) return;
   const faultsTolerated = Math.floor((attempt.homeMembers.length - 1) / 2);
   for (const follows of vouchedFollows(attempt.votes, digest, faultsTolerated))
-    for (const waiter of ancestors.settle(follows, [])) toJudge.add(waiter);
+    for (const waiter of ancestors.settle(follows)) toJudge.add(waiter);
 }

@@ -8,12 +8,14 @@ import {
   type RequestId,
   type StreamMessage,
   unreachable,
+  type VerifiedDecision,
+  verifiedRequests,
 } from "@redoubt/shared";
 import { put } from "../../core.ts";
 import { inRanges } from "../../ranges.ts";
 import { judgeDivergenceNow, loseAttempt, startRuns } from "../attribution/index.ts";
 import { append, isPrimary, sendTo } from "../context.ts";
-import { domainOf, moveLeases, reviewPlacement, sendTicketKey, sendTicketKeys } from "../leases/index.ts";
+import { domainOf, moveLeases, repeatSplit, reviewPlacement, sendTicketKey, sendTicketKeys } from "../leases/index.ts";
 import { noteById, type PendingRequest, reportEvent } from "../logs/index.ts";
 import { advance } from "./advance.ts";
 import { settleChange } from "./completion.ts";
@@ -23,6 +25,7 @@ import { readmit } from "./intake.ts";
 import { askOutcome } from "./master-queries.ts";
 import { closedByMasters, resolveAborted } from "./outcomes.ts";
 import { applyVerified } from "./release/answers.ts";
+import { noteSurvivors } from "./release/survivors.ts";
 import type { LifecycleContext } from "./state.ts";
 
 /** The position in the stream is journalled at least this often. */
@@ -146,6 +149,7 @@ function onEpochOpened(regulator: LifecycleContext, decision: Extract<Decision, 
 function onSettled(regulator: LifecycleContext, decision: Extract<Decision, { kind: "settled" }>): void {
   const { clusters, epoch, survivors } = decision;
   regulator.leases.placement.settle(epoch, clusters);
+  noteSurvivors(regulator, decision);
   const kept = new Map(survivors.map((change) => [change.requestId, change]));
   for (const request of [...regulator.logs.allPending()])
     if (inRanges(clusters, request.home)) settleRequest(regulator, request, epoch, kept);
@@ -189,12 +193,25 @@ function checkAgain(regulator: LifecycleContext, clusters: readonly ClusterRange
       askOutcome(regulator, request);
 }
 
-function onVerified(regulator: LifecycleContext, decision: Extract<Decision, { kind: "verified" }>): void {
-  const { change, replyDigest, clusters } = decision;
-  const held = regulator.logs.held.get(change.requestId);
-  const request = held ? readmit(regulator, held) : regulator.logs.pending(change.requestId);
-  noteById(regulator, change.requestId, { kind: "decided", decision: "verified", attempt: change.attempt });
-  if (!decision.readOnly) settleChange(regulator, request, change.digest, clusters);
-  if (request) applyVerified(regulator, request, { kind: "verified", change, replyDigest });
-  else if (regulator.logs.which(change.requestId) === undefined) regulator.logs.seen.add(change.requestId);
+function onVerified(regulator: LifecycleContext, decision: VerifiedDecision): void {
+  const { logs, lifecycle } = regulator;
+  const { digest } = decision.change;
+  if (!decision.readOnly) {
+    settleChange(regulator, logs.pending(decision.change.requestId), digest);
+    lifecycle.ancestors.verified(digest, decision.clusters);
+  }
+  for (const { change, replyDigest } of verifiedRequests(decision)) {
+    const held = logs.held.get(change.requestId);
+    const request = held ? readmit(regulator, held) : logs.pending(change.requestId);
+    noteById(regulator, change.requestId, { kind: "decided", decision: "verified", attempt: change.attempt });
+    if (request) applyVerified(regulator, request, { kind: "verified", change, replyDigest });
+    else if (logs.which(change.requestId) === undefined) logs.seen.add(change.requestId);
+  }
+  const { byDigest } = lifecycle.survivors;
+  const survivor = byDigest.get(digest);
+  if (!survivor) return;
+  byDigest.delete(digest);
+  if (lifecycle.survivors.holdsUp(survivor)) return;
+  repeatSplit(regulator);
+  dispatchWaiting(regulator);
 }

@@ -1,12 +1,12 @@
 /**
  * Sends requests to execution servers (docs/PROTOCOL.md §3.1). A request is dispatched when all its object clusters are
- * in one settled domain whose lease holder is live and has capacity. Code that changes one of these conditions calls
+ * in one settled domain without undecided survivors, whose lease holder is live and has capacity. Code that changes one of these conditions calls
  * {@link dispatchWaiting}.
  */
 
-import type { DispatchMessage, ServerName } from "@redoubt/shared";
+import type { DispatchOrder, ServerName } from "@redoubt/shared";
 import { applicationOf, BATCHED_MAX, enterShadowing, needsShadowRunFirst, testersOf } from "../attribution/index.ts";
-import { publish, sendTo } from "../context.ts";
+import { publish } from "../context.ts";
 import { routeOf } from "../learning/index.ts";
 import {
   type Domain,
@@ -16,6 +16,7 @@ import {
   makeTicket,
   nextAttempt,
   requestEpochChange,
+  sharedTesters,
   verdictsNeeded,
 } from "../leases/index.ts";
 import { type Attempt, note, type PendingRequest } from "../logs/index.ts";
@@ -59,7 +60,7 @@ export function tryDispatch(regulator: LifecycleContext, request: PendingRequest
     return true;
   }
   const server = regulator.leases.servers.get(domain.holder);
-  if (!server || server.running.size >= server.capacity) return false;
+  if (!server || server.running.size >= server.capacity || regulator.lifecycle.survivors.holdsUp(domain)) return false;
   const disposable = route === "alone" || isForItsOwnWorker(regulator, request);
   if (disposable && server.alone.size >= ALONE_MAX) return false;
   if (request.isBatched && server.batched.size >= BATCHED_MAX) return false;
@@ -107,7 +108,13 @@ function dispatch(
   if (!wanted) return;
   const number = nextAttempt(regulator, request);
   const { profile } = wanted;
-  const testers = testersOf(regulator, wanted, { domain, requestId, attempt: number, everybody: disposable });
+  const { dispatches } = regulator.lifecycle;
+  const { silent } = regulator.leases;
+  const testers =
+    disposable || profile === "basic"
+      ? testersOf(regulator, wanted, { domain, requestId, attempt: number, everybody: disposable })
+      : dispatches.testers(server.server, domain.epoch, () => sharedTesters(domain, silent, now));
+  if (silent.size > 0 && domain.members.some((member) => silent.has(member))) request.isForReadBatch = false;
   const graceMs = DEADLINE_GRACE_MS + (disposable ? ALONE_START_MS : 0);
   const { applicationVersion, operation } = record;
   const limitMs = regulator.attribution.lateness.attemptTimeouts.limitMs(
@@ -120,9 +127,7 @@ function dispatch(
     record,
     attempt: number,
     applicationVersion: applicationOf(regulator, record).version,
-    readOnly: request.readOnly,
-    clusters: request.clusters,
-    home: request.home,
+    readOnly: request.isForReadBatch,
     domain,
     executionServer: server.server,
     regulatorEpoch: regulator.epoch,
@@ -130,14 +135,14 @@ function dispatch(
     testers,
     expiresAt: Math.trunc(regulator.step.wall) + timeoutMs,
   });
-  const message = { kind: "dispatch", ticket, input: record.inputText, disposable } as const;
+  const order = { ticket, input: record.inputText, disposable };
   request.current = makeAttempt({
     number,
     domain,
     testers,
     server,
     disposable,
-    dispatch: message,
+    dispatch: order,
     startedAt: now,
     limitMs,
     overtakenAt: server.served + server.running.size + OVERTAKEN_BY,
@@ -164,16 +169,16 @@ function dispatch(
   if (transition(regulator, request, "dispatched")) enterRunning(regulator, request);
   regulator.traffic.count("dispatched");
   publish(regulator, { kind: "dispatched", requestId, attempt: number, server: server.server, disposable });
-  sendTo(regulator, "execution-server", server.server, message);
+  dispatches.add(regulator, server.server, order);
 }
 
 /** Resends the dispatch if no member has seen the attempt, in case it was lost. Servers ignore duplicates. */
 export function dispatchAgain(
   regulator: LifecycleContext,
-  { server, incarnation, dispatch: message, votes }: Attempt,
+  { server, incarnation, dispatch: order, votes }: Attempt,
 ): void {
-  if (message && votes.size === 0 && regulator.leases.servers.isLive(server, incarnation))
-    sendTo(regulator, "execution-server", server, message);
+  if (order && votes.size === 0 && regulator.leases.servers.isLive(server, incarnation))
+    regulator.lifecycle.dispatches.add(regulator, server, order);
 }
 
 export function enterRunning(regulator: LifecycleContext, request: PendingRequest): void {
@@ -187,13 +192,13 @@ export function makeAttempt(options: {
   readonly testers: readonly ServerName[];
   readonly server: Pick<ExecutionServer, "server" | "incarnation" | "publicKey">;
   readonly disposable: boolean;
-  readonly dispatch?: DispatchMessage;
+  readonly dispatch?: DispatchOrder;
   readonly startedAt: number;
   readonly limitMs: number;
   readonly overtakenAt: number;
   readonly deadlineAt: number;
 }): Attempt {
-  const { number, domain, testers, server, disposable, dispatch: message } = options;
+  const { number, domain, testers, server, disposable, dispatch: order } = options;
   const { startedAt, limitMs, overtakenAt, deadlineAt } = options;
   return {
     number,
@@ -205,10 +210,10 @@ export function makeAttempt(options: {
     members: domain.members,
     homeMembers: domain.members,
     disposable,
-    dispatch: message,
+    dispatch: order,
     votes: new Map(),
     acceptance: undefined,
-    designated: message?.ticket.body.profile === "basic" ? testers.slice(0, verdictsNeeded(testers)) : [...testers],
+    designated: order?.ticket.body.profile === "basic" ? testers.slice(0, verdictsNeeded(testers)) : [...testers],
     startedAt,
     limitMs,
     overtakenAt,

@@ -22,12 +22,12 @@ export function onForgottenRequest(
   if (!request || !wanted?.members.includes(member) || (!earlier && reason !== "fenced")) return;
   const about = earlier ? [earlier.attempt, earlier.changeDigest, earlier.replyDigest, earlier.admittedAt] : [reason];
   if (tally.add(`forgotten ${requestId} ${about.join()}`, member) < weakQuorum(wanted.faultsTolerated)) return;
+  // The rest of its batch and the batches after it are refused too, which must not count against their server either.
+  for (const other of logs.allPending()) other.softFailures = 0;
   if (!earlier) {
     request.isFenced = true;
     return;
   }
-  // The changes that followed the refused one are refused too, which must not count against their server either.
-  for (const other of logs.allPending()) other.softFailures = 0;
   const { attempt, changeDigest: digest, replyDigest, admittedAt } = earlier;
   if (request.internal === undefined && isPastWindow(regulator, admittedAt)) {
     request.ending = { kind: "expired" };

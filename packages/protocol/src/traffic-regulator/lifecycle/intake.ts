@@ -41,11 +41,13 @@ export function makePending(
   onTrial = false,
 ): PendingRequest {
   const application = applicationOf(regulator, record);
+  const readOnly = application.isReadOnly(record.operation);
   return {
     record,
     requestId: record.requestId,
     internal,
-    readOnly: application.isReadOnly(record.operation),
+    readOnly,
+    isForReadBatch: readOnly,
     clusters: access.clusters,
     home: access.home,
     deadlineMs: application.deadlineMsOf(record.operation),
@@ -71,7 +73,7 @@ export function makePending(
     isFenced: false,
     firstAdmittedAt: undefined,
     untestable: 0,
-    invalidated: undefined,
+
     onTrial,
     cameSuspect: false,
     hasPassedShadowRun: false,

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { application, MEMBERS, Stage } from "../stage.test-support.ts";
+import { application, MEMBERS, PACING_MS, Stage } from "../stage.test-support.ts";
 
 const FAILING = "execution-server-1";
 const RUNS = 60;
@@ -45,6 +45,7 @@ function load(stage: Stage, part: number, { served, share }: Load): void {
   const capacity = CAPACITY_FIRST + served;
   for (let count = 0; count < Math.round(capacity * share); count++)
     stage.admit(["carol", "dave"][count % 2] as string, { object: objectIn(part, number + count) });
+  stage.pass(PACING_MS);
   const here = stage.dispatches.filter(({ server }) => server === `execution-server-${part + 1}`);
   expect(here).toHaveLength(served + Math.min(capacity, Math.round(capacity * share)));
 }

@@ -7,10 +7,12 @@ import type { BaseContext } from "../context.ts";
 import type { LearningState } from "../learning/index.ts";
 import type { LeasesState } from "../leases/index.ts";
 import type { PendingRequest, RequestLogs } from "../logs/index.ts";
+import { DispatchQueues } from "./dispatch-queues.ts";
 import { GenesisProgress } from "./genesis.ts";
 import type { KeyQuota } from "./key-quota.ts";
 import { Ancestors } from "./release/ancestors.ts";
 import { Retests } from "./release/designations.ts";
+import { Survivors } from "./release/survivors.ts";
 import { Deadlines } from "./timeouts/deadlines.ts";
 import { QuorumWatch } from "./timeouts/quorum.ts";
 import { FIRST_RETRY_MS } from "./timeouts/timers.ts";
@@ -21,6 +23,8 @@ export interface LifecycleState {
   readonly quorum: QuorumWatch;
   readonly retests: Retests;
   readonly ancestors: Ancestors<PendingRequest>;
+  readonly survivors: Survivors;
+  readonly dispatches: DispatchQueues;
   readonly deadlines: Deadlines<PendingRequest>;
   /** Recent time from a dispatch to its reply. */
   readonly adaptiveTimeout: AdaptiveTimeout;
@@ -52,6 +56,8 @@ export const createLifecycleState = (quota: KeyQuota): LifecycleState => ({
   quorum: new QuorumWatch(),
   retests: new Retests(),
   ancestors: new Ancestors(),
+  survivors: new Survivors(),
+  dispatches: new DispatchQueues(),
   deadlines: new Deadlines(),
   adaptiveTimeout: new AdaptiveTimeout(FIRST_RETRY_MS),
   waiting: new Set(),

@@ -214,6 +214,7 @@ export function transition(regulator: LifecycleContext, request: PendingRequest,
   if (from === "running" && request.current) {
     const { server, incarnation } = request.current;
     const process = regulator.leases.servers.get(server);
+    regulator.lifecycle.dispatches.ended(request.current, regulator.step.now);
     if (process?.incarnation === incarnation) {
       process.running.delete(request.requestId);
       process.alone.delete(request.requestId);

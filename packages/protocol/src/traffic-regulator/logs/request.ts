@@ -6,8 +6,9 @@ import type {
   AttributionRun,
   ChangeName,
   Digest,
-  DispatchMessage,
+  DispatchOrder,
   Epoch,
+  NotPassed,
   ObjectClusterNumber,
   RequestId,
   ServerName,
@@ -69,6 +70,9 @@ export type RequestEvent = (typeof REQUEST_EVENTS)[number];
 export interface Vote {
   readonly changeDigest: Digest;
   readonly replyDigest: Digest;
+  /** The request's position in its batch, and the member's verdict on the whole batch. */
+  readonly index: number;
+  readonly notPassed: NotPassed | undefined;
   readonly follows: readonly Digest[];
   readonly durable: boolean;
   readonly verdict?: Verdict;
@@ -126,8 +130,8 @@ export interface Attempt {
   readonly members: readonly ServerName[];
   readonly homeMembers: readonly ServerName[];
   readonly disposable: boolean;
-  /** The message as sent, for retransmission; undefined for an attempt that survived a settlement. */
-  readonly dispatch: DispatchMessage | undefined;
+  /** The order as sent, for retransmission; undefined for an attempt that survived a settlement. */
+  readonly dispatch: DispatchOrder | undefined;
   readonly votes: Map<ServerName, Vote>;
   /** Created when the first verdict arrives (basic profile). */
   acceptance: Map<ServerName, AcceptanceVote> | undefined;
@@ -186,6 +190,8 @@ export interface PendingRequest {
   /** Set for the regulator's own requests: genesis, or a rerun requested by an administrator. */
   readonly internal: "genesis" | "rerun" | undefined;
   readonly readOnly: boolean;
+  /** A read that all members are to confirm. If one does not, the read goes on as an entry of a write batch. */
+  isForReadBatch: boolean;
   /** Ascending. */
   readonly clusters: readonly ObjectClusterNumber[];
   readonly home: ObjectClusterNumber;
@@ -211,8 +217,6 @@ export interface PendingRequest {
   blame: Blame | undefined;
   /** False if it is rejected without blame (crashing acceptance test, circuit breaker, budget). */
   blamed: boolean;
-  /** The change that this regulator asked the masters to abort. From then on only they can release it. */
-  invalidated: Digest | undefined;
   /** The settlement of any epoch after this one decides the attempt's outcome. */
   abortedAfter: number;
   /** In the suspect lane because of its own failures. */

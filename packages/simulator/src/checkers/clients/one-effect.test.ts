@@ -7,6 +7,7 @@ import {
   otherDigest,
   recordsOf,
   tampered,
+  verifies,
 } from "../history.test-support.ts";
 import { checkOneEffect } from "./one-effect.ts";
 
@@ -50,7 +51,7 @@ test("two masters that verified two changes of one request are found (I4)", () =
     const { requestId } = lastOf(draft, "deposit");
     let times = 0;
     eachVerified(draft, (decision) => {
-      if (decision.change.requestId === requestId && times++ === 1) decision.change.digest = otherDigest("d");
+      if (verifies(decision, requestId) && times++ === 1) decision.change.digest = otherDigest("d");
     });
   });
   expect(invariantsOf(checkOneEffect(history))).toContain("I4");

@@ -3,6 +3,7 @@
  * one verified version of each account it wrote, however often the request was sent. A rejected request leaves no
  * stamp.
  */
+import { verifiedRequests } from "@redoubt/shared";
 import type { Account } from "../../bank.ts";
 import { type Checker, type Observation, type Violation, verifiedChanges } from "../../observation/observation.ts";
 import { footprintOf } from "./serializability.ts";
@@ -40,9 +41,11 @@ function checkEveryMaster({ decisions }: Observation): Violation[] {
   const violations: Violation[] = [];
   const chosen = new Map<string, string>();
   for (const [master, stream] of decisions) {
-    for (const decision of stream.flatMap((slot) => slot.decisions)) {
-      if (decision.kind !== "verified" || decision.readOnly) continue;
-      const { requestId, digest } = decision.change;
+    const verified = stream
+      .flatMap((slot) => slot.decisions)
+      .flatMap((decision) => (decision.kind === "verified" ? verifiedRequests(decision) : []));
+    for (const { change } of verified) {
+      const { requestId, digest } = change;
       const other = chosen.get(requestId);
       if (other !== undefined && other !== digest)
         violations.push({ invariant: "I4", detail: `${master}: ${requestId} has another verified change elsewhere` });

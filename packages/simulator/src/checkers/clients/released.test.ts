@@ -1,5 +1,13 @@
 import { expect, test } from "vitest";
-import { type Draft, eachVerified, healthyHistory, invariantsOf, lastOf, tampered } from "../history.test-support.ts";
+import {
+  type Draft,
+  eachVerified,
+  healthyHistory,
+  invariantsOf,
+  lastOf,
+  tampered,
+  verifies,
+} from "../history.test-support.ts";
 import { checkReleased } from "./released.ts";
 
 /** The last transfer's release, with one thing in it changed. */
@@ -29,6 +37,15 @@ test("a reply released while a correct member lacked its pending change is found
   expect(checkReleased(lacking(true))).toEqual([]);
 });
 
+test("a read released before every correct member confirmed it is found", () => {
+  const history = tampered((draft) => {
+    const { requestId } = lastOf(draft, "read");
+    for (const release of draft.releases)
+      if (release.requestId === requestId) for (const { holders } of release.changes) holders.delete("state-replica-3");
+  });
+  expect(invariantsOf(checkReleased(history))).toEqual(["I3"]);
+});
+
 test("a reply released before every correct member held its ancestors is found (I3)", () => {
   const history = withRelease(({ changes }) => {
     for (const change of changes) {
@@ -52,7 +69,7 @@ test("a released change that is aborted or invalidated, before or after release,
     const history = tampered((draft) => {
       const { requestId } = lastOf(draft, "transfer");
       eachVerified(draft, (decision, all) => {
-        if (decision.change.requestId !== requestId) return;
+        if (!verifies(decision, requestId)) return;
         const common = { clusters: [], epoch: 1 };
         const dead = [decision.change];
         if (kind === "settled") all.push({ kind, ...common, survivors: [], voided: dead });
@@ -67,8 +84,7 @@ test("an answered request that is closed is found (I4)", () => {
   const history = tampered((draft) => {
     const { requestId } = lastOf(draft, "deposit");
     eachVerified(draft, (decision, all) => {
-      if (decision.change.requestId === requestId)
-        all.push({ kind: "closed", requestId: decision.change.requestId, home: 1 });
+      if (verifies(decision, requestId)) all.push({ kind: "closed", requestId: decision.change.requestId, home: 1 });
     });
   });
   expect(invariantsOf(checkReleased(history))).toEqual(["I4"]);

@@ -1,7 +1,8 @@
 /**
  * Checks that a released change is never aborted (I3). When a reply is sent, its change and all its ancestors must be
  * decided, or on the disk of every correct replica of the epochs they name. Afterwards, no settlement on any master may
- * abort the change, mark it invalid or close its request.
+ * abort the change, mark it invalid or close its request. A read batch is never stored, so every correct member must
+ * have confirmed it instead (I6).
  */
 import type { ServerName } from "@redoubt/shared";
 import {
@@ -14,15 +15,20 @@ import {
 
 export const checkReleased: Checker = (observation) => [...checkBearers(observation), ...checkFate(observation)];
 
-function checkBearers({ releases, stored, faultyReplicas, operations, lostDisks }: Observation): Violation[] {
+function checkBearers({ releases, stored, faultyReplicas, lostDisks }: Observation): Violation[] {
   const violations: Violation[] = [];
-  const reads = new Set(operations.filter(({ operation }) => operation === "read").map(({ requestId }) => requestId));
   const members = new Map<string, readonly ServerName[]>();
   const epochs = new Map<string, number>();
   for (const changes of stored.values()) {
     for (const { digest, record } of changes) {
       epochs.set(digest, Math.max(...record.links.map(({ epoch }) => epoch)));
       members.set(digest, [...new Set(record.ticket.body.clusters.flatMap((cluster) => cluster.members))]);
+    }
+  }
+  for (const { changes } of releases) {
+    for (const change of changes) {
+      epochs.set(change.digest, change.epoch);
+      members.set(change.digest, change.members);
     }
   }
   const isFaulty = (member: ServerName, digest: string): boolean =>
@@ -32,7 +38,7 @@ function checkBearers({ releases, stored, faultyReplicas, operations, lostDisks 
   const flawOf = (change: Release["changes"][number]): string | undefined => {
     if (change.verified) return undefined;
     const [missing] = lacking(change.digest, change.holders);
-    if (missing !== undefined) return `${change.digest} was pending and not stored on ${missing}`;
+    if (missing !== undefined) return `${change.digest} was pending, and neither stored nor confirmed by ${missing}`;
     for (const { digest, holders } of change.undecidedAncestors) {
       const [without] = lacking(digest, holders);
       if (without !== undefined) return `${digest}, which it follows, was pending and not stored on ${without}`;
@@ -40,7 +46,6 @@ function checkBearers({ releases, stored, faultyReplicas, operations, lostDisks 
     return undefined;
   };
   for (const { requestId, at, changes } of releases) {
-    if (reads.has(requestId)) continue;
     const flaws = changes.map(flawOf);
     if (flaws.includes(undefined)) continue;
     const why = flaws[0] ?? "no replica had a change with that reply";

@@ -1,5 +1,13 @@
 import { expect, test } from "vitest";
-import { eachVerified, healthyHistory, invariantsOf, lastOf, otherDigest, tampered } from "../history.test-support.ts";
+import {
+  eachVerified,
+  healthyHistory,
+  invariantsOf,
+  lastOf,
+  otherDigest,
+  tampered,
+  verifies,
+} from "../history.test-support.ts";
 import { checkRequests } from "./requests.ts";
 
 test("a healthy history passes", () => {
@@ -11,7 +19,7 @@ test("a released reply whose change was later aborted is found (I3)", () => {
   const history = tampered((draft) => {
     const { requestId } = lastOf(draft, "transfer");
     eachVerified(draft, (decision, all) => {
-      if (decision.change.requestId === requestId) all.splice(all.indexOf(decision), 1);
+      if (verifies(decision, requestId)) all.splice(all.indexOf(decision), 1);
     });
   });
   expect(invariantsOf(checkRequests(history))).toEqual(["I3"]);
@@ -21,7 +29,7 @@ test("two verified changes of one request are found (I4): a double effect", () =
   const history = tampered((draft) => {
     const { requestId } = lastOf(draft, "deposit");
     eachVerified(draft, (decision, all) => {
-      if (decision.change.requestId !== requestId) return;
+      if (!verifies(decision, requestId)) return;
       all.push({ ...decision, change: { ...decision.change, attempt: 2, digest: otherDigest("a") } });
     });
   });

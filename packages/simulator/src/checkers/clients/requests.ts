@@ -31,7 +31,7 @@ export const checkRequests: Checker = (observation) => {
   for (const operation of observation.operations) {
     const { requestId, status, replyText } = operation;
     if (requestId === undefined || status === undefined || replyText === undefined) continue;
-    // A read may be re-executed if the members lost its decided reply from memory; I6 still applies to it.
+    // A read has no outcome at the masters unless it was in a write batch, and may run again. I6 still applies to it.
     if (operation.operation === "read") continue;
     const told = observation.digestReply(status, replyText);
     violations.push(...checkAnswer(operation, requestId, told, verified, answers));

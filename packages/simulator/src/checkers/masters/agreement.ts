@@ -1,5 +1,10 @@
 /** I8: all masters decide the same commands for the same slot. Seen from outside: their decision streams agree. */
+import { type Decision, toBase64, withoutSummary } from "@redoubt/shared";
 import type { Checker, Violation } from "../../observation/observation.ts";
+
+/** JSON would write the summary as an object with a key for each byte. */
+const compact = (decision: Decision): unknown =>
+  decision.kind === "verified" && decision.summary ? [withoutSummary(decision), toBase64(decision.summary)] : decision;
 
 export const checkAgreement: Checker = ({ decisions }) => {
   const violations: Violation[] = [];
@@ -10,7 +15,7 @@ export const checkAgreement: Checker = ({ decisions }) => {
       if (slot.slot <= previous)
         violations.push({ invariant: "I8", detail: `${master} applied slot ${slot.slot} after ${previous}` });
       previous = slot.slot;
-      const text = JSON.stringify(slot.decisions);
+      const text = JSON.stringify(slot.decisions.map(compact));
       const other = bySlot.get(slot.slot);
       if (!other) bySlot.set(slot.slot, { text, master });
       else if (other.text !== text) {

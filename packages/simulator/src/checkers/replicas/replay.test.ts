@@ -11,7 +11,7 @@ test("a verified change with a wrong value is found (I2)", () => {
     for (const { record } of recordsOf(draft, lastOf(draft, "transfer").requestId)) {
       const [write] = record.writes;
       if (!write) throw new Error("a transfer writes");
-      write.bytes = write.bytes.replace(/"balance":\d/, '"balance":7');
+      write.bytes = write.bytes.replace(/"balance":/, '"balance":7');
     }
   });
   expect(invariantsOf(checkReplay(history))).toEqual(["I2"]);
@@ -24,7 +24,7 @@ test("a verified change that leaves a write out, or whose reply is wrong, is fou
   expect(invariantsOf(checkReplay(omitted))).toContain("I2");
   const told = tampered((draft) => {
     for (const { record } of recordsOf(draft, lastOf(draft, "deposit").requestId))
-      record.reply = record.reply.replace(/"balance":\d/, '"balance":7');
+      record.reply = record.reply.replace(/"balance":/, '"balance":7');
   });
   expect(invariantsOf(checkReplay(told))).toEqual(["I2"]);
 });

@@ -1,6 +1,14 @@
 import { expect, test } from "vitest";
 import { verifiedChanges } from "../../observation/observation.ts";
-import { eachVerified, healthyHistory, invariantsOf, lastOf, recordsOf, tampered } from "../history.test-support.ts";
+import {
+  eachVerified,
+  healthyHistory,
+  invariantsOf,
+  lastOf,
+  recordsOf,
+  tampered,
+  verifies,
+} from "../history.test-support.ts";
 import { checkConvergence, checkVersions } from "./versions.ts";
 
 test("a healthy history passes", () => {
@@ -46,7 +54,7 @@ test("a change verified after a settlement omitted it is found (I7), a listed su
     tampered((draft) => {
       const { requestId } = lastOf(draft, "transfer");
       eachVerified(draft, (decision, all) => {
-        if (decision.change.requestId !== requestId) return;
+        if (!verifies(decision, requestId)) return;
         const clusters = decision.clusters.map((cluster) => ({ from: cluster, to: cluster }));
         const survivors = isSurvivor ? [decision.change] : [];
         all.splice(all.indexOf(decision), 0, { kind: "settled", clusters, epoch: 9_999, survivors, voided: [] });
@@ -64,7 +72,7 @@ test("a change that is aborted and then verified is found (I9), and the reverse 
     tampered((draft) => {
       const { requestId } = lastOf(draft, "transfer");
       eachVerified(draft, (decision, all) => {
-        if (decision.change.requestId !== requestId) return;
+        if (!verifies(decision, requestId)) return;
         const settled = { kind: "settled" as const, clusters: [], epoch: 1, survivors: [], voided: [decision.change] };
         all.splice(all.indexOf(decision) + (where === "after" ? 1 : 0), 0, settled);
       });

@@ -109,11 +109,11 @@ function checkDead({ decisions }: Observation): Violation[] {
 /** After healing: every correct replica has every verified change on its disk (I3, I5). */
 export const checkConvergence: Checker = (observation) => {
   const violations: Violation[] = [];
-  const verified = verifiedChanges(observation).map((change) => change.digest);
+  const verified = verifiedChanges(observation).map(({ digest, requestId }) => `${requestId} in ${digest}`);
   for (const [replica, changes] of observation.stored) {
     if (observation.faultyReplicas.has(replica)) continue;
-    const held = new Set<string>(changes.map((change) => change.digest));
-    const missing = verified.filter((digest) => !held.has(digest));
+    const held = new Set(changes.map(({ digest, record }) => `${record.ticket.body.requestId} in ${digest}`));
+    const missing = verified.filter((name) => !held.has(name));
     if (missing.length > 0) {
       violations.push({
         invariant: "liveness",

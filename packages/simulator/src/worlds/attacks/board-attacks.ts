@@ -28,10 +28,11 @@ const probing: SeededAdversaryFactory = ({ send }) => ({
   id: "S-probe",
   title: "fetches of an object that no reference leads to",
   bendArrival(_from, message) {
-    if (message.kind !== "dispatch" || message.ticket.body.operation !== "read") return [message];
-    const { ticket, input } = message;
-    const fetch = { kind: "fetch", fetch: "probe", ticket, input, objects: [HIDDEN_MEMBER], at: [] } as const;
-    for (const replica of ticket.body.clusters[0]?.members ?? []) send(replica, "state-replica", fetch);
+    for (const { ticket, input } of message.kind === "dispatch" ? message.orders : []) {
+      if (ticket.body.operation !== "read") continue;
+      const fetch = { kind: "fetch", fetch: "probe", ticket, input, objects: [HIDDEN_MEMBER], at: [] } as const;
+      for (const replica of ticket.body.clusters[0]?.members ?? []) send(replica, "state-replica", fetch);
+    }
     return [message];
   },
 });

@@ -1,8 +1,8 @@
 /**
  * Measures how long a compromised execution server survives after its first lie about a reply. It repeats one kind of
- * lie with every change. The change itself is sent unaltered, unless the lie concerns the change.
+ * lie about the first entry of every batch. The batch itself is sent unaltered, unless the lie concerns it.
  */
-import type { SeededAdversaryFactory, SeededAdversaryTools } from "@redoubt/adversary";
+import { isApplicationChange, type SeededAdversaryFactory, type SeededAdversaryTools } from "@redoubt/adversary";
 import { digestText } from "@redoubt/protocol";
 import type { AnyMessage, ChangeRecord, RequestId, ServerName } from "@redoubt/shared";
 import { CALM } from "../../runtime/network.ts";
@@ -44,8 +44,8 @@ const lying =
       id: lie,
       title: lie,
       bendMessage(to, message) {
-        if (message.kind !== "change" || message.record.ticket.body.operation === "genesis") return [message];
-        const { record } = message;
+        if (!isApplicationChange(message)) return [message];
+        const [record, ...others] = message.batch;
         const { requestId, attempt, clusters } = record.ticket.body;
         const change = `${requestId}/${attempt}`;
         const isFirst = !seen.has(change);
@@ -57,10 +57,10 @@ const lying =
         const story = seen.get(change);
         if (isFirst && (lie === "invented failure" || lie === "invented result"))
           sendBesides(lie, tools, record, story);
-        if (lie === "invented changes" && story) return [message, { ...message, record: story }];
+        if (lie === "invented changes" && story) return [message, { ...message, batch: [story] }];
         const [first] = clusters.flatMap(({ members }) => members);
         if (lie === "illegal reply" || (lie === "second reply" && to === first))
-          return [{ ...message, record: withAnotherReply(record) }];
+          return [{ ...message, batch: [withAnotherReply(record), ...others] }];
         return [message];
       },
     };

@@ -20,6 +20,7 @@ const paying = (name: string, payments: readonly Payment[]): ClientPlan => ({
   name,
   operations: payments.length,
   attacks: [],
+  hasHostileScript: !name.startsWith("honest"),
   script: payments.map(([notBeforeMs, account, amount, prefix = ""], index) => {
     const stamp = `${prefix}${name}-${index}`;
     return { operation: "pay", input: { account, amount, stamp }, key: stamp, notBeforeMs };

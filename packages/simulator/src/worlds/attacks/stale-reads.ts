@@ -2,7 +2,7 @@
  * Every execution server serves stale reads: versions that were really written, even by itself, but are no longer the
  * newest. The acceptance test passes them; only the replicas' check against their newest versions catches them.
  */
-import type { SeededAdversaryFactory } from "@redoubt/adversary";
+import { bendingEntries, type SeededAdversaryFactory } from "@redoubt/adversary";
 import { computeC1 } from "@redoubt/protocol";
 import type { ChangeRecord, VersionReference } from "@redoubt/shared";
 import { type Account, type BankInput, canonical } from "../../bank.ts";
@@ -11,9 +11,9 @@ import type { WorldPlan } from "../../world-plan.ts";
 
 const CHANCE = 0.2;
 
-const staleReads: SeededAdversaryFactory = ({ hasher, random }) => {
+const staleReads: SeededAdversaryFactory = (tools) => {
+  const { hasher, random } = tools;
   const past = new Map<string, { readonly reference: VersionReference; readonly account: Account }>();
-  const decided = new Map<string, ChangeRecord>();
   /** Remembers the version before the one it writes now. */
   const learn = ({ writes, ticket }: ChangeRecord): void => {
     for (const write of writes) {
@@ -33,19 +33,10 @@ const staleReads: SeededAdversaryFactory = ({ hasher, random }) => {
   return {
     id: "S-stale",
     title: "reads answered from the past",
-    bendMessage(_to, message) {
-      if (message.kind !== "change") return [message];
-      const { record } = message;
-      const { requestId, attempt, operation } = record.ticket.body;
-      if (operation !== "read") {
-        if (operation !== "genesis") learn(record);
-        return [message];
-      }
-      const name = `${requestId}/${attempt}`;
-      const told = decided.get(name) ?? rewritten(record);
-      decided.set(name, told);
-      return told === record ? [message] : [{ ...message, record: told }];
-    },
+    bendMessage: bendingEntries(tools, (record) => {
+      learn(record);
+      return record.ticket.body.operation === "read" ? rewritten(record) : record;
+    }),
   };
 };
 

@@ -7,7 +7,9 @@ import type { SendEffect } from "@redoubt/protocol";
 import type { ServerName } from "@redoubt/shared";
 import type { Stage } from "../../faults/faults.ts";
 import { seededRandom } from "../../random.ts";
+import { CALM } from "../../runtime/network.ts";
 import type { WorldPlan } from "../../world-plan.ts";
+import { calm, crowd } from "../batches/crowds.ts";
 
 const TAKEOVERS = 6;
 const APART_MS = 480;
@@ -17,7 +19,7 @@ const claimTo = (master: ServerName): SendEffect => ({
   kind: "send",
   component: "state-master",
   to: master,
-  message: { kind: "claimPrimary", component: "traffic-regulator", nonce: "on its way for long", mastersKey: "" },
+  message: { kind: "claimPrimary", component: "traffic-regulator", nonce: "on its way for long" },
 });
 
 function overtakeClaim({ hosts, takeOver, arrive }: Stage): void {
@@ -60,4 +62,16 @@ export function takeovers(plan: WorldPlan): WorldPlan {
     faultyReplicas: new Set(),
     accomplices: new Set(),
   };
+}
+
+/** The masters do not hear a new regulator's requests for epochs at first, so the former one's epochs stay open a while. */
+export function slowTakeovers(plan: WorldPlan): WorldPlan {
+  const events = Array.from({ length: 4 }, (_, index) => ({
+    kind: "script" as const,
+    atMs: 450 + index * 2 * APART_MS,
+    lastsMs: 0,
+    run: ({ takeOver, later, lose }: Stage) => takeOver("killed", () => later(150, lose("requestEpoch"))),
+  }));
+  const usual = calm(plan, crowd(6, 20, 50));
+  return { ...usual, shape: { ...usual.shape, regulators: 2 }, faults: { network: CALM, events } };
 }

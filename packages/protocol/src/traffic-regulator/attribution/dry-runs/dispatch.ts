@@ -3,7 +3,7 @@ import { digestInput, digestTicket, issueTicket } from "../../../digests.ts";
 import { weakQuorum } from "../../../quorum.ts";
 import { shadowRunName } from "../../../shadow-run-name.ts";
 import { sendTo } from "../../context.ts";
-import { type ExecutionServer, isUsable, sendTicketKey, verdictsNeeded } from "../../leases/index.ts";
+import { chainClusterOf, type ExecutionServer, isUsable, sendTicketKey, verdictsNeeded } from "../../leases/index.ts";
 import { testersOf } from "../misbehaviour/audits.ts";
 import type { AttributionContext } from "../state.ts";
 import type { DryRun, DryRunAttempt } from "./registry.ts";
@@ -36,18 +36,15 @@ export function dispatchDryRun(regulator: AttributionContext, run: DryRun): bool
     readOnly: application.isReadOnly(order.operation),
     executionServer: process.server,
     regulatorEpoch: regulator.epoch,
-    // Nothing is committed, so the object clusters may be in different domains.
-    clusters: access.clusters.map((cluster) => {
-      const { epoch, members } = placement.domainOf(cluster);
-      return { cluster, epoch, members };
-    }),
-    home: access.home,
+    // Nothing is committed, so the objects may be in other domains too.
+    clusters: domain.chain,
+    home: chainClusterOf(domain),
     profile: wanted.profile,
     testers,
     faultsTolerated: domain.faultsTolerated,
     expiresAt: Math.trunc(step.wall + run.deadlineAt - step.now),
   };
-  const ticket = issueTicket(hasher, body, (member) => keys.of(member), keys.mastersKey);
+  const ticket = issueTicket(hasher, body, (member) => keys.of(member));
   const reads = attempt === 1 ? (order.reads ?? []) : [];
   run.attempt = {
     message: { kind: "shadowRun", run: shadowRunName(body), ticket, input: order.inputText, reads },

@@ -1,15 +1,16 @@
 /**
  * Resolves different changes for one ticket by their signatures (docs/PROTOCOL.md §6). Replicas submit signatures when
  * their answers diverge, and unprompted when they refuse a second change for a ticket. Two signed changes for one
- * ticket digest prove the execution server faulty; a replica's unsigned claim does not.
+ * ticket prove the execution server faulty; a replica's unsigned claim does not.
  *
  * Signatures are sent in batches, so they usually come after the answers. While the dissenters could all be faulty replicas,
  * the judgement waits for them. Otherwise one replica could get every lease holder discarded.
  */
 import { type Digest, type EvidenceReportMessage, type ServerName, type TicketBody, trimOldest } from "@redoubt/shared";
+import { attemptKey } from "../../../attempt-key.ts";
 import type { Sender } from "../../../core.ts";
-import { digestChange, digestEvidence, digestTicket } from "../../../digests.ts";
-import { findSummaryFlaw } from "../../../well-formed.ts";
+import { digestEvidence, digestTerms } from "../../../digests.ts";
+import { openSummary } from "../../../well-formed.ts";
 import { sendTo } from "../../context.ts";
 import { type Attempt, type PendingRequest, reportEvent, type Vote } from "../../logs/index.ts";
 import { judgeDivergence } from "../attribution.ts";
@@ -20,7 +21,9 @@ import { evidenceOf, NO_EVIDENCE, noteAttempt } from "../trail.ts";
 import { noteMisbehaviour } from "./misbehaviour.ts";
 
 const EVIDENCE_DIGESTS_MAX = 256;
-const TICKETS_MAX = 1_024;
+const TICKETS_MAX = 4_096;
+/** A summary counts as one more check for so many bytes, because its entries are examined too. */
+const BYTES_PER_CHECK = 4_096;
 /** Rate limit on signature checks per member, so that a faulty one cannot keep the regulator busy. */
 const CHECKS_PER_SECOND_MAX = 256;
 const SIGNATURE_WAIT_MS = 1_000;
@@ -39,22 +42,19 @@ export class Equivocations {
   readonly #signed = new Map<string, Set<Digest>>();
   readonly #checks = new Map<ServerName, { since: number; count: number }>();
 
-  mayCheck(member: ServerName, now: number): boolean {
+  mayCheck(member: ServerName, now: number, checks = 1): boolean {
     const window = this.#checks.get(member);
     if (!window || now - window.since >= 1_000) {
-      this.#checks.set(member, { since: now, count: 1 });
+      this.#checks.set(member, { since: now, count: checks });
       return true;
     }
-    return ++window.count <= CHECKS_PER_SECOND_MAX;
-  }
-
-  has(publicKey: string, ticketDigest: Digest, changeDigest: Digest): boolean {
-    return this.#signed.get(`${ticketDigest} ${publicKey}`)?.has(changeDigest) === true;
+    window.count += checks;
+    return window.count <= CHECKS_PER_SECOND_MAX;
   }
 
   /** Adds a change and returns all changes signed with this key under this ticket. */
-  add(publicKey: string, ticketDigest: Digest, changeDigest: Digest): ReadonlySet<Digest> {
-    const key = `${ticketDigest} ${publicKey}`;
+  add(publicKey: string, ticket: string, changeDigest: Digest): ReadonlySet<Digest> {
+    const key = `${ticket} ${publicKey}`;
     const signed = this.#signed.get(key) ?? new Set();
     this.#signed.set(key, signed.add(changeDigest));
     trimOldest(this.#signed, TICKETS_MAX);
@@ -64,32 +64,46 @@ export class Equivocations {
 
 /** Handles a member's evidence of what an execution server signed. */
 export function onEvidence(regulator: AttributionContext, from: Sender, message: EvidenceReportMessage): void {
-  const { dependencies } = regulator;
+  const { hasher, verifySignature } = regulator.dependencies;
   const { equivocations } = regulator.attribution;
-  const { changeDigest, summary, evidence } = message;
-  if (!regulator.wanted?.members.includes(from.server) || !equivocations.mayCheck(from.server, regulator.step.now))
+  const { changeDigest, evidence } = message;
+  const checks = 1 + Math.floor(message.summary.length / BYTES_PER_CHECK);
+  if (
+    !regulator.wanted?.members.includes(from.server) ||
+    !equivocations.mayCheck(from.server, regulator.step.now, checks)
+  )
     return;
   if (evidence.digests.length > EVIDENCE_DIGESTS_MAX || !evidence.digests.includes(changeDigest)) return;
-  if (findSummaryFlaw(summary)) return;
-  const { ticket } = summary;
-  const ticketDigest = digestTicket(dependencies.hasher, ticket);
-  if (digestChange(dependencies.hasher, summary, ticketDigest) !== changeDigest) return;
-  const request = regulator.logs.pending(ticket.requestId);
-  const disputed = regulator.attribution.inquiries.disputes.get(ticket.requestId)?.attempt;
-  const current = disputed?.number === ticket.attempt ? disputed : request?.current;
-  const attempt = current?.number === ticket.attempt && current.server === ticket.executionServer ? current : undefined;
-  const publicKey = attempt?.publicKey ?? regulator.leases.servers.get(ticket.executionServer)?.publicKey;
-  if (publicKey === undefined) return;
-  if (!equivocations.has(publicKey, ticketDigest, changeDigest)) {
-    const digest = digestEvidence(dependencies.hasher, evidence.digests);
-    if (!dependencies.verifySignature(publicKey, digest, evidence.signature)) return;
+  const summary = openSummary(hasher, message.summary);
+  if (summary?.digest !== changeDigest) return;
+  const server = summary.terms.executionServer;
+  const termsDigest = digestTerms(hasher, summary.terms);
+  const isSignedBy = new Map<string, boolean>();
+  for (const entry of summary.manifest) {
+    const request = regulator.logs.pending(entry.requestId);
+    const disputed = regulator.attribution.inquiries.disputes.get(entry.requestId)?.attempt;
+    const current = disputed?.number === entry.attempt ? disputed : request?.current;
+    const attempt = current?.number === entry.attempt && current.server === server ? current : undefined;
+    const publicKey = attempt?.publicKey ?? regulator.leases.servers.get(server)?.publicKey;
+    if (publicKey === undefined) continue;
+    if (!isSignedBy.has(publicKey))
+      isSignedBy.set(
+        publicKey,
+        verifySignature(publicKey, digestEvidence(hasher, evidence.digests), evidence.signature),
+      );
+    if (!isSignedBy.get(publicKey)) continue;
+    const signed = equivocations.add(
+      publicKey,
+      `${termsDigest} ${attemptKey(entry)} ${entry.admittedAt}`,
+      changeDigest,
+    );
+    if (attempt?.divergence) {
+      attempt.divergence.signed.add(changeDigest);
+      noteClaim(regulator, attempt, from.server, changeDigest);
+    }
+    if (signed.size >= 2)
+      convict(regulator, from.server, request, attempt, { ...entry, executionServer: server }, [...signed]);
   }
-  const signed = equivocations.add(publicKey, ticketDigest, changeDigest);
-  if (attempt?.divergence) {
-    attempt.divergence.signed.add(changeDigest);
-    noteClaim(regulator, attempt, from.server, changeDigest);
-  }
-  if (signed.size >= 2) convict(regulator, from.server, request, attempt, ticket, ticketDigest, [...signed]);
 }
 
 function convict(
@@ -97,8 +111,11 @@ function convict(
   reporter: ServerName,
   request: PendingRequest | undefined,
   attempt: Attempt | undefined,
-  { requestId, attempt: number, executionServer: server }: TicketBody,
-  ticketDigest: Digest,
+  {
+    requestId,
+    attempt: number,
+    executionServer: server,
+  }: Pick<TicketBody, "requestId" | "attempt" | "executionServer">,
   changeDigests: readonly Digest[],
 ): void {
   const process = regulator.leases.servers.get(server);
@@ -113,7 +130,7 @@ function convict(
     requestId,
     attempt: number,
   } as const;
-  noteMisbehaviour(regulator, { ...seen, ticketDigest, changeDigests, detail: evidence, proven: true });
+  noteMisbehaviour(regulator, { ...seen, changeDigests, detail: evidence, proven: true });
   reportEvent(regulator, { kind: "serverConvicted", server, incarnation, requestId, evidence });
   const finding = { detector: "checksum-vote", check: "equal-changes", detail: evidence } as const;
   if (attempt?.divergence) attempt.divergence.judged = true;

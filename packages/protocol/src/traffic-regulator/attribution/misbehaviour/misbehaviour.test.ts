@@ -118,8 +118,6 @@ describe("signatures over changes", () => {
     const digests = [changeOf(about, name)];
     stage.message(member, {
       kind: "evidenceReport",
-      requestId: about.requestId,
-      attempt: about.attempt,
       changeDigest: digests[0] as Digest,
       summary: summaryOf(about, name),
       evidence: { digests, signature: `key of ${about.server} signed ${digestEvidence(hasher, digests)}` },
@@ -140,7 +138,8 @@ describe("signatures over changes", () => {
       {
         act: "equivocation",
         confirmed: true,
-        ticketDigest: digestTicket(hasher, request.ticket.body),
+        requestId: request.requestId,
+        attempt: 1,
         changeDigests: [changeOf(request, "change"), changeOf(request, "rival")],
       },
     ]);

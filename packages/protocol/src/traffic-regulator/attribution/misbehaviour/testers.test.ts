@@ -1,8 +1,6 @@
 import { type ShadowVerdictMessage, ZERO_DIGEST } from "@redoubt/shared";
 import { describe, expect, it } from "vitest";
-import { digestReply } from "../../../digests.ts";
-import { nodeHasher as hasher } from "../../../testing/hasher.test-support.ts";
-import { changeOf, fails, PASS, Stage } from "../../stage.test-support.ts";
+import { answerOf, fails, PASS, Stage } from "../../stage.test-support.ts";
 
 const misbehaviours = (stage: Stage) => stage.factsOf("misbehaviour");
 
@@ -58,10 +56,12 @@ it("as an omitted log, unconfirmed, when it passes what t+1 others fail for a lo
 });
 
 describe("a missing verdict", () => {
-  const ASKED = 15;
+  const ASKED = 9;
 
   it("is reported for a tester that holds the change and repeatedly gives none", () => {
     const stage = new Stage();
+    // Until it is the first member's turn to test.
+    stage.pass(200);
     const requests = Array.from({ length: ASKED }, (_, index) => stage.dispatch("alice", { object: `a${index}` }));
     for (const request of requests)
       for (const tester of request.ticket.body.testers)
@@ -73,6 +73,8 @@ describe("a missing verdict", () => {
 
   it("is not reported when all testers are late", () => {
     const stage = new Stage();
+    // Until it is the first member's turn to test.
+    stage.pass(200);
     const requests = Array.from({ length: ASKED }, (_, index) => stage.dispatch("alice", { object: `a${index}` }));
     for (const request of requests) for (const tester of request.ticket.body.testers) stage.answer(tester, request, {});
     stage.pass(900);
@@ -84,19 +86,8 @@ describe("a reply's text", () => {
   it("that does not match its digest proves its sender faulty, and is not released", () => {
     const stage = new Stage();
     const request = stage.dispatch("alice", { object: "a" });
-    const { requestId, attempt } = request;
-    stage.message("state-replica-1", {
-      kind: "answer",
-      requestId,
-      attempt,
-      changeDigest: changeOf(request, "change"),
-      replyDigest: digestReply(hasher, '{"body":{"done":true},"status":200}'),
-      follows: [],
-      durable: true,
-      known: false,
-      verdict: PASS,
-      reply: '{"body":{"done":false},"status":200}',
-    });
+    const forged = { ...answerOf(request, { verdict: PASS }), reply: '{"body":{"done":false},"status":200}' };
+    stage.message("state-replica-1", { kind: "answer", answers: [forged] });
     expect(misbehaviours(stage)).toMatchObject([{ server: "state-replica-1", act: "forged-reply", confirmed: true }]);
     stage.answer("state-replica-2", request, { verdict: PASS });
     stage.answer("state-replica-3", request, { verdict: PASS });

@@ -4,7 +4,7 @@
  * except for local checks and silence: a compromised execution server can show replicas different accesses, or keep one
  * tester busy.
  */
-import type { AnswerMessage, Digest, MisbehaviourAct, RequestId, ServerName } from "@redoubt/shared";
+import type { Answer, Digest, MisbehaviourAct, RequestId, ServerName } from "@redoubt/shared";
 import { digestReply } from "../../../digests.ts";
 import { weakQuorum } from "../../../quorum.ts";
 import type { Attempt, PendingRequest, Vote } from "../../logs/index.ts";
@@ -102,7 +102,7 @@ export function checkReplyText(
   regulator: AttributionContext,
   request: PendingRequest,
   from: ServerName,
-  { reply, replyDigest, changeDigest }: Pick<AnswerMessage, "reply" | "replyDigest" | "changeDigest">,
+  { reply, replyDigest, changeDigest }: Pick<Answer, "reply" | "replyDigest" | "changeDigest">,
 ): boolean {
   if (reply === undefined) return false;
   if (digestReply(regulator.dependencies.hasher, reply) === replyDigest) return true;

@@ -53,8 +53,7 @@ export function startRun(
     attempt,
     applicationVersion: applicationOf(regulator, record).version,
     readOnly: request.readOnly,
-    clusters: request.clusters,
-    home: request.home,
+
     domain,
     executionServer: server.server,
     regulatorEpoch: regulator.epoch,

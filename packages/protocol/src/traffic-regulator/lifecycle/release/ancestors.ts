@@ -1,7 +1,7 @@
 /**
- * Tracks which changes are final, for condition (c) of the release rule: a reply may be sent only when all ancestors of
- * its change have been released or verified (docs/PROTOCOL.md §3.4). Forgetting an ancestor only delays the reply,
- * because the masters' decision on a change also covers its ancestors.
+ * Tracks which batches are final, for condition (c) of the release rule: a reply may be sent only when all ancestors of
+ * its batch have been released or verified (docs/PROTOCOL.md §3.4). Forgetting an ancestor only delays the reply,
+ * because the masters' decision on a batch also covers its ancestors.
  */
 import { type Digest, LIMITS, type ObjectClusterNumber } from "@redoubt/shared";
 
@@ -12,27 +12,32 @@ export class Ancestors<Waiter> {
   /** Two generations: when the newer is full the older is forgotten. */
   #recent = new Set<Digest>();
   #older = new Set<Digest>();
-  /** The last final change of each object cluster. The next change there follows it, however old it is. */
+  /** The last verified batch of each chain. The next batch there follows it, however old it is. */
   readonly #heads = new Map<ObjectClusterNumber, Digest>();
+  /** Built on demand. Heads that are newer than it are among the recent batches. */
+  #headDigests: Set<Digest> | undefined;
   readonly #waiting = new Map<Digest, Set<Waiter>>();
 
   has(digest: Digest): boolean {
-    return this.#recent.has(digest) || this.#older.has(digest);
+    if (this.#recent.has(digest) || this.#older.has(digest)) return true;
+    this.#headDigests ??= new Set(this.#heads.values());
+    return this.#headDigests.has(digest);
   }
 
-  isHead(digest: Digest, clusters: readonly ObjectClusterNumber[]): boolean {
-    return clusters.some((cluster) => this.#heads.get(cluster) === digest);
+  /** Records the masters' newest verified batch in these clusters' chains. Call after {@link settle}. */
+  verified(digest: Digest, clusters: readonly ObjectClusterNumber[]): void {
+    for (const cluster of clusters) this.#heads.set(cluster, digest);
   }
 
-  /** Marks a change as released or verified, and returns its waiters. Nothing follows a read-only change. */
-  settle(digest: Digest, clusters: readonly ObjectClusterNumber[]): readonly Waiter[] {
-    if (this.has(digest)) return [];
+  /** Marks a batch as released or verified, and returns its waiters. Nothing follows a read batch. */
+  settle(digest: Digest): readonly Waiter[] {
+    if (this.#recent.has(digest) || this.#older.has(digest)) return [];
     this.#recent.add(digest);
     if (this.#recent.size >= RECENT_MAX) {
       this.#older = this.#recent;
       this.#recent = new Set();
+      this.#headDigests = undefined;
     }
-    for (const cluster of clusters) this.#heads.set(cluster, digest);
     const waiters = this.#waiting.get(digest);
     this.#waiting.delete(digest);
     return waiters ? [...waiters] : [];
@@ -45,6 +50,7 @@ export class Ancestors<Waiter> {
 
   restore(heads: readonly (readonly [ObjectClusterNumber, Digest])[]): void {
     for (const [cluster, digest] of heads) this.#heads.set(cluster, digest);
+    this.#headDigests = undefined;
   }
 
   waitFor(digest: Digest, waiter: Waiter): void {

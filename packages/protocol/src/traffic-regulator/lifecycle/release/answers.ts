@@ -4,6 +4,7 @@
  */
 import type {
   AcceptanceMessage,
+  Answer,
   AnswerMessage,
   Digest,
   Draft,
@@ -31,6 +32,7 @@ import { retryAfter } from "../timeouts/timers.ts";
 import { designate } from "./designations.ts";
 import { isDiverged, judgeRelease, type ReleaseJudgement } from "./release.ts";
 import { askForReply, findReply, keepReply } from "./reply-texts.ts";
+import { onSurvivorVerdict } from "./survivors.ts";
 
 /** How long answers may diverge before the server is judged. Evidence arrives within 20 ms of a change. */
 export const DIVERGENCE_MS = 150;
@@ -38,7 +40,7 @@ export const DIVERGENCE_MS = 150;
 const HINT_REPEAT_MS = 300;
 const READS_MAX = 2_048;
 /** A member counts as silent after this long without a message while others respond. */
-const SILENT_MS = 200;
+export const SILENT_MS = 200;
 /** After one request to expedite, members report every change immediately for a second. */
 const EXPEDITE_REPEAT_MS = 500;
 
@@ -50,7 +52,12 @@ const NO_ACCEPTANCE: ReadonlyMap<ServerName, AcceptanceVote> = new Map();
 const isVotedOn = (request: PendingRequest): boolean =>
   request.state === "running" || request.state === "doomed" || request.state === "surviving";
 
-export function onAnswer(regulator: LifecycleContext, from: Sender, message: AnswerMessage): void {
+export function onAnswer(regulator: LifecycleContext, from: Sender, { answers }: AnswerMessage): void {
+  for (const answer of answers) takeAnswer(regulator, from, answer);
+}
+
+function takeAnswer(regulator: LifecycleContext, from: Sender, message: Answer): void {
+  if (regulator.lifecycle.survivors.byDigest.size > 0) onSurvivorVerdict(regulator, from.server, message);
   if (message.verdict) noteVerdict(regulator, from.server, message.requestId);
   const request = regulator.logs.pending(message.requestId);
   if (!request) {
@@ -80,10 +87,12 @@ export function onAnswer(regulator: LifecycleContext, from: Sender, message: Ans
   regulator.lifecycle.toJudge.add(request);
 }
 
-function voteOf(message: AnswerMessage, before: Vote | undefined): Vote {
-  const { changeDigest, replyDigest, follows, durable, reads } = message;
-  const verdict = message.verdict ?? (before?.changeDigest === changeDigest ? before.verdict : undefined);
-  const vote: Draft<Vote> = { changeDigest, replyDigest, follows, durable };
+function voteOf(message: Answer, before: Vote | undefined): Vote {
+  const { changeDigest, replyDigest, index, follows, durable, reads } = message;
+  const earlier = before?.changeDigest === changeDigest ? before : undefined;
+  const verdict = message.verdict ?? earlier?.verdict;
+  const notPassed = message.notPassed ?? earlier?.notPassed;
+  const vote: Draft<Vote> = { changeDigest, replyDigest, index, notPassed, follows, durable };
   if (message.isEarlier) vote.isEarlier = true;
   if (verdict) vote.verdict = verdict;
   const kept = reads && reads.length <= READS_MAX ? reads : before?.reads;
@@ -108,7 +117,7 @@ function noteVote(
 function acknowledged(
   server: ServerName,
   attempt: number,
-  { changeDigest, durable, verdict }: Pick<AnswerMessage, "changeDigest" | "durable" | "verdict">,
+  { changeDigest, durable, verdict }: Pick<Answer, "changeDigest" | "durable" | "verdict">,
 ): Extract<RequestEventSeen, { kind: "acknowledged" }> {
   const change = changeDigest.slice(0, CHANGE_DIGITS);
   return verdict
@@ -124,6 +133,7 @@ function hintOfOutcome(regulator: LifecycleContext, request: PendingRequest): vo
 }
 
 export function onAcceptance(regulator: LifecycleContext, from: Sender, message: AcceptanceMessage): void {
+  onSurvivorVerdict(regulator, from.server, message);
   const request = regulator.logs.pending(message.requestId);
   const attempt = request?.current;
   if (!request && onAuditVerdict(regulator, from.server, message)) return;
@@ -187,7 +197,7 @@ export function judge(regulator: LifecycleContext, request: PendingRequest): Rel
   const judgement = judgeRelease({
     profile: regulator.wanted?.profile ?? "optimized",
     faultsTolerated: Math.floor((attempt.homeMembers.length - 1) / 2),
-    readOnly: request.readOnly,
+    readOnly: request.isForReadBatch && request.survivor === undefined,
     homeMembers: attempt.homeMembers,
     members: attempt.members,
     votes: attempt.votes,
@@ -197,12 +207,16 @@ export function judge(regulator: LifecycleContext, request: PendingRequest): Rel
         ? verdictsNeeded(attempt.testers)
         : weakQuorum(regulator.wanted?.acceptanceFaultsTolerated ?? 0),
     verified: verified && { digest: verified.change.digest, replyDigest: verified.replyDigest },
-    isSettled: (digest) =>
-      regulator.lifecycle.ancestors.has(digest) || regulator.lifecycle.ancestors.isHead(digest, request.clusters),
+    isSettled: (digest) => regulator.lifecycle.ancestors.has(digest),
   });
-  // A change whose abort was requested may already be aborted, so only the masters' decision can release it.
-  const isHeldBack = judgement.kind === "release" && judgement.by === "all-members";
-  return isHeldBack && judgement.changeDigest === request.invalidated ? { kind: "needVerdicts" } : judgement;
+  return isHeldBack(regulator, judgement) ? { kind: "needVerdicts" } : judgement;
+}
+
+/** A batch whose abort was requested may already be aborted, and one with a released reply must never be. */
+function isHeldBack({ attribution: { fates } }: LifecycleContext, judgement: ReleaseJudgement): boolean {
+  if (judgement.kind === "release")
+    return judgement.by === "all-members" && fates.isInvalidated(judgement.changeDigest);
+  return (judgement.kind === "fail" || judgement.kind === "untestable") && fates.isReleased(judgement.changeDigest);
 }
 
 /** Acts on the judgement. */
@@ -230,7 +244,7 @@ export function judgeAndAct(regulator: LifecycleContext, request: PendingRequest
       awaitAncestors(regulator, request, judgement.ancestors);
       return;
     case "needMembers":
-      if (request.readOnly || regulator.step.now >= regulator.lifecycle.expeditedAt + EXPEDITE_REPEAT_MS)
+      if (!request.isForReadBatch && regulator.step.now >= regulator.lifecycle.expeditedAt + EXPEDITE_REPEAT_MS)
         escalateIfSilent(regulator, request, judgement.missing);
       return;
     default:
@@ -255,11 +269,7 @@ function release(
   advance(regulator, request, "released");
 }
 
-/**
- * When a silent member makes a reply wait for the masters, asks the other members to report the change immediately.
- * Every read-only request needs this, because it can be decided only while nothing newer is verified (docs/PROTOCOL.md
- * §3.4). Writes are in the next report anyway, and one escalation expedites all that follow.
- */
+/** When a silent member makes a reply wait for the masters, asks the others to report this batch and the next ones at once. */
 function escalateIfSilent(regulator: LifecycleContext, request: PendingRequest, missing: readonly ServerName[]): void {
   const { current, requestId } = request;
   if (!current || current.escalated || missing.some((member) => isHeardWithin(regulator, member, SILENT_MS))) return;

@@ -17,6 +17,8 @@ const UNABLE: Verdict = { kind: "unable", detail: "died" };
 const vote = (verdict?: Verdict, changes: Partial<Vote> = {}): Vote => ({
   changeDigest: X,
   replyDigest: REPLY,
+  index: 0,
+  notPassed: verdict && (verdict.kind === "pass" ? [] : [0]),
   follows: [],
   durable: true,
   ...(verdict ? { verdict } : {}),
@@ -164,6 +166,8 @@ test("whatever members say, nothing is released without t+1 equal passes, every 
   const anyVote = fc.record({
     changeDigest: anyDigest,
     replyDigest: anyDigest,
+    index: fc.constantFrom(0, 0, 1),
+    notPassed: fc.option(fc.subarray([0, 1]), { nil: undefined }),
     follows: fc.subarray([ANCESTOR, digest("e")]),
     durable: fc.boolean(),
     verdict: fc.constantFrom(PASS, FAIL, UNABLE),
@@ -191,6 +195,10 @@ test("whatever members say, nothing is released without t+1 equal passes, every 
         );
         const passing = equal.filter((each) => each.verdict?.kind === "pass" && each.follows.every(isSettled));
         expect(passing.length).toBeGreaterThan(faultsTolerated);
+        for (const index of [0, 1])
+          expect(equal.filter((each) => each.notPassed?.includes(index) === false).length).toBeGreaterThan(
+            faultsTolerated,
+          );
         for (const member of members) {
           expect(votes.get(member)?.changeDigest).toBe(judgement.changeDigest);
           expect(readOnly || votes.get(member)?.durable).toBe(true);

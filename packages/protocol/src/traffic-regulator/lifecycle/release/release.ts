@@ -4,15 +4,17 @@
  *
  * Up to t replicas may lie, so an answer counts only when t+1 replicas of the home cluster give it. The change must
  * also be stored on every replica, not just a quorum: only then does each later settlement find a correct replica that
- * has it (I3).
+ * has it (I3). A batch is verified or aborted as a whole, so no reply leaves before every entry has passed.
  */
-import type { Digest, Profile, ServerName, VersionReference } from "@redoubt/shared";
+import type { Digest, NotPassed, Profile, ServerName, VersionReference } from "@redoubt/shared";
+import { isPassedBefore, isPassedThroughout } from "../../../batch-verdicts.ts";
 import { weakQuorum } from "../../../quorum.ts";
 import type { AcceptanceVote, Vote } from "../../logs/index.ts";
 
 export interface ReleaseQuestion {
   readonly profile: Profile;
   readonly faultsTolerated: number;
+  /** The attempt is in a read batch, which members confirm without storing it. */
   readonly readOnly: boolean;
   /** Members of the home object cluster in the ticket's epoch. */
   readonly homeMembers: readonly ServerName[];
@@ -51,6 +53,8 @@ export type ReleaseJudgement =
   /** (a) and (b) hold, (c) does not. */
   | { readonly kind: "needAncestors"; readonly changeDigest: Digest; readonly ancestors: readonly Digest[] };
 
+type Failure = Extract<ReleaseJudgement, { kind: "fail" | "untestable" }>;
+
 const MASTERS_SUFFICE = "masters";
 
 export function judgeRelease(question: ReleaseQuestion): ReleaseJudgement {
@@ -61,7 +65,7 @@ export function judgeRelease(question: ReleaseQuestion): ReleaseJudgement {
   const needed = weakQuorum(faultsTolerated);
   const groups = groupVotes(question);
   const failed = findFailure(question, groups, needed);
-  if (failed) return failed;
+  if (failed) return whenFirstInChain(question, groups, failed, needed);
   const accepted = groups.find((group) => isAccepted(question, group, needed));
   if (!accepted) return { kind: "needVerdicts" };
   const { changeDigest, replyDigest, follows } = accepted;
@@ -72,10 +76,32 @@ export function judgeRelease(question: ReleaseQuestion): ReleaseJudgement {
   return { kind: "release", changeDigest, replyDigest, by: "all-members" };
 }
 
-/** Equal answers of home members: same change, same reply, same predecessors. */
+/**
+ * Only the chain's earliest failed entry is blamed, because later ones may have read its output (I9). They are aborted with
+ * it and dispatched again.
+ */
+function whenFirstInChain(
+  question: ReleaseQuestion,
+  groups: readonly VoteGroup[],
+  failed: Failure,
+  needed: number,
+): ReleaseJudgement {
+  const { changeDigest } = failed;
+  const group = groups.find((each) => each.changeDigest === changeDigest && each.votes.length >= needed);
+  if (!group) return failed;
+  if (!question.readOnly && !isPassedBefore(verdictsOf(group), group.index, needed)) return { kind: "needVerdicts" };
+  const ancestors = group.follows.filter((digest) => !question.isSettled(digest));
+  return ancestors.length > 0 ? { kind: "needAncestors", changeDigest, ancestors } : failed;
+}
+
+const verdictsOf = ({ votes }: VoteGroup): NotPassed[] =>
+  votes.map(({ notPassed }) => notPassed).filter((each) => each !== undefined);
+
+/** Equal answers of home members: same batch, same position, same reply, same predecessors. */
 interface VoteGroup {
   readonly changeDigest: Digest;
   readonly replyDigest: Digest;
+  readonly index: number;
   readonly follows: readonly Digest[];
   readonly votes: Vote[];
 }
@@ -88,8 +114,8 @@ function groupVotes({ homeMembers, votes }: ReleaseQuestion): VoteGroup[] {
     const group = groups.find((candidate) => sameAnswer(candidate, vote));
     if (group) group.votes.push(vote);
     else {
-      const { changeDigest, replyDigest, follows } = vote;
-      groups.push({ changeDigest, replyDigest, follows, votes: [vote] });
+      const { changeDigest, replyDigest, index, follows } = vote;
+      groups.push({ changeDigest, replyDigest, index, follows, votes: [vote] });
     }
   }
   return groups;
@@ -99,6 +125,7 @@ function sameAnswer(group: VoteGroup, vote: Vote): boolean {
   return (
     group.changeDigest === vote.changeDigest &&
     group.replyDigest === vote.replyDigest &&
+    group.index === vote.index &&
     areSame(group.follows, vote.follows)
   );
 }
@@ -117,7 +144,8 @@ function isAccepted(question: ReleaseQuestion, group: VoteGroup, needed: number)
     );
     return passes.length >= (question.verdictsNeeded ?? 1);
   }
-  return group.votes.filter((vote) => vote.verdict?.kind === "pass").length >= needed;
+  const passes = group.votes.filter((vote) => vote.verdict?.kind === "pass").length;
+  return passes >= needed && isPassedThroughout(verdictsOf(group), needed);
 }
 
 function holds({ votes, readOnly }: ReleaseQuestion, member: ServerName, changeDigest: Digest): boolean {
@@ -125,11 +153,7 @@ function holds({ votes, readOnly }: ReleaseQuestion, member: ServerName, changeD
   return vote !== undefined && vote.changeDigest === changeDigest && (vote.durable || readOnly);
 }
 
-function findFailure(
-  question: ReleaseQuestion,
-  groups: readonly VoteGroup[],
-  needed: number,
-): ReleaseJudgement | undefined {
+function findFailure(question: ReleaseQuestion, groups: readonly VoteGroup[], needed: number): Failure | undefined {
   if (question.profile === "basic") return findBasicFailure(question, needed);
   for (const { changeDigest, votes } of groups) {
     const fails = votes.filter((vote) => vote.verdict?.kind === "fail");
@@ -149,10 +173,7 @@ function findFailure(
  * A failure needs a+1 acceptance test servers (with a = 0 they only crash, so one is enough), but a test must crash on
  * two of them. At most a are compromised, whatever t is.
  */
-function findBasicFailure(
-  { acceptance, verdictsNeeded = 1 }: ReleaseQuestion,
-  needed: number,
-): ReleaseJudgement | undefined {
+function findBasicFailure({ acceptance, verdictsNeeded = 1 }: ReleaseQuestion, needed: number): Failure | undefined {
   let unable = 0;
   const fails = new Map<Digest, AcceptanceVote[]>();
   for (const vote of acceptance.values()) {

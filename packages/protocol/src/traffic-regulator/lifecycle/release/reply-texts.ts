@@ -2,7 +2,7 @@
  * Collects the text of a reply. Votes carry only its digest, so the text is fetched from one replica and checked
  * against it.
  */
-import type { AnswerMessage, Digest, ServerName } from "@redoubt/shared";
+import type { Answer, Digest, ServerName } from "@redoubt/shared";
 import { checkReplyText } from "../../attribution/index.ts";
 import { askMember } from "../../leases/index.ts";
 import type { PendingRequest } from "../../logs/index.ts";
@@ -13,7 +13,7 @@ export function keepReply(
   regulator: LifecycleContext,
   request: PendingRequest,
   from: ServerName,
-  message: Pick<AnswerMessage, "reply" | "replyDigest" | "changeDigest">,
+  message: Pick<Answer, "reply" | "replyDigest" | "changeDigest">,
 ): void {
   const { reply, replyDigest } = message;
   if (reply === undefined || request.replies.get(from)?.digest === replyDigest) return;

@@ -11,7 +11,6 @@ import {
   noteMisbehaviour,
   noteStarved,
 } from "../../attribution/index.ts";
-import { sendTo } from "../../context.ts";
 import {
   HEARD_WITHIN_MS,
   isHeard,
@@ -131,7 +130,7 @@ function awaitWitnesses(regulator: LifecycleContext, attempt: Attempt, isReachab
   attempt.sawOutage ||= !isReachable && now - startedAt > HEARD_WITHIN_MS;
   attempt.deadlineAt = now + (attempt.sawOutage ? DEADLINE_EXTENSION_MS : PROBE_AGAIN_MS);
   if (dispatch && !attempt.sawOutage && regulator.leases.servers.isLive(server, incarnation))
-    sendTo(regulator, "execution-server", server, dispatch);
+    regulator.lifecycle.dispatches.add(regulator, server, dispatch);
 }
 
 /** The server may have given up on its change during the outage, so the request runs again in a new epoch. Nobody is blamed. */

@@ -20,6 +20,7 @@ import { isPrimary, respond } from "../../context.ts";
 import {
   type Ask,
   askMember,
+  isHeardWithin,
   moveLeases,
   ping,
   reviewPlacement,
@@ -34,20 +35,21 @@ import { dispatchAgain, dispatchWaiting } from "../dispatch.ts";
 import { startGenesis } from "../genesis.ts";
 import { maintainHeld } from "../holding.ts";
 import { askOutcome, askToClose } from "../master-queries.ts";
-import { DIVERGENCE_MS, judge } from "../release/answers.ts";
+import { DIVERGENCE_MS, judge, SILENT_MS } from "../release/answers.ts";
 import { designate } from "../release/designations.ts";
 import type { ReleaseJudgement } from "../release/release.ts";
 import { askForReply } from "../release/reply-texts.ts";
+import { askAboutSurvivors } from "../release/survivors.ts";
 import type { LifecycleContext } from "../state.ts";
 import { onDeadline } from "./missed-deadlines.ts";
 import { watchQuorum } from "./quorum.ts";
-import { retryAdaptively, retryAfter, schedule } from "./timers.ts";
+import { FIRST_RETRY_MS, retryAdaptively, retryAfter, schedule } from "./timers.ts";
 
 const RETRY_MAX_MS = 500;
 /** Share of its timeout after which an attempt triggers a CPU probe of its server. */
 const SUSPICIOUS_SHARE = 0.25;
+/** How long a read waits for its last confirmations, and for verdicts, before it is repeated. */
 const STUCK_READ_MS = 600;
-/** Like `STUCK_READ_MS`, for missing verdicts: tests take longer than messages. */
 const UNJUDGED_READ_MS = 2_000;
 const REPLY_REPEAT_MS = 300;
 /** Members do not store the reply to a read-only request, so after this long nobody has it. */
@@ -139,7 +141,9 @@ function askAgain(regulator: LifecycleContext, request: PendingRequest): void {
   const { current } = request;
   const judgement = judge(regulator, request);
   if (!current || !judgement) return;
+  if (judgement.kind === "needMembers" || judgement.kind === "needVerdicts") noteSilence(regulator, current);
   if (isStuckRead(regulator, request, current, judgement)) {
+    request.isForReadBatch = false;
     advance(regulator, request, "superseded");
     return;
   }
@@ -166,19 +170,27 @@ function askAgain(regulator: LifecycleContext, request: PendingRequest): void {
   retryAdaptively(regulator, request, request.retryDelayMs);
 }
 
+/** A member is silent if another has answered this attempt, and nothing has come from it for a while. */
+function noteSilence(regulator: LifecycleContext, { members, votes, startedAt }: Attempt): void {
+  if (votes.size === 0 || regulator.step.now - startedAt < FIRST_RETRY_MS) return;
+  for (const member of members)
+    if (!votes.has(member) && !isHeardWithin(regulator, member, SILENT_MS)) regulator.leases.silent.add(member);
+}
+
 /**
- * True for a read that members confirmed but that stays pending after escalation. Either something newer was verified,
- * so the masters can no longer verify it, or one of its testers refused it. A read has no effects, so it is repeated.
+ * True for a read that some members confirmed, but that a read batch cannot release: one member is silent, has restarted or
+ * refused it. A read has no effects, so it is repeated in a write batch, which the masters can verify.
  */
 function isStuckRead(
-  { step: { now } }: LifecycleContext,
-  { readOnly, state }: PendingRequest,
-  { startedAt, votes }: Attempt,
+  { step: { now }, leases: { silent } }: LifecycleContext,
+  { isForReadBatch, state }: PendingRequest,
+  { startedAt, votes, members }: Attempt,
   { kind }: ReleaseJudgement,
 ): boolean {
-  if (!readOnly || state !== "running" || votes.size === 0) return false;
+  if (!isForReadBatch || state !== "running" || votes.size === 0) return false;
+  if (members.some((member) => silent.has(member) && !votes.has(member))) return true;
   if (kind === "needVerdicts") return now - startedAt >= UNJUDGED_READ_MS;
-  return (kind === "needMembers" || kind === "needAncestors") && now - startedAt >= STUCK_READ_MS;
+  return kind === "needMembers" && now - startedAt >= STUCK_READ_MS;
 }
 
 function questionTo(
@@ -203,11 +215,7 @@ function questionTo(
       return { ...ask, test: insist || isTester, reply: request.replies.size === 0 && (insist || isTester) };
     }
     case "needMembers":
-      // A read-only request with a member missing: the others report it, and the masters decide (docs/PROTOCOL.md §3.4).
-      if (vote) return request.readOnly ? { ...ask, escalate: true } : undefined;
-      return ask;
-    case "needAncestors":
-      return request.readOnly ? { ...ask, escalate: true } : undefined;
+      return vote ? undefined : ask;
     case "release":
       return { ...ask, reply: true };
     default:
@@ -234,8 +242,8 @@ export function runMaintenance(regulator: LifecycleContext): void {
   maintainLateness(regulator, regulator.lifecycle.maintenanceAt);
   if (link.claimDue(now)) {
     const { nonce, replaces } = link;
-    const { mastersKey } = regulator.leases.keys;
-    const claim = { kind: "claimPrimary", component: "traffic-regulator", nonce, mastersKey } as const;
+
+    const claim = { kind: "claimPrimary", component: "traffic-regulator", nonce } as const;
     sendToMasters(regulator, replaces === undefined ? claim : { ...claim, replaces });
   }
   if (link.followDue(now)) follow(regulator);
@@ -243,6 +251,7 @@ export function runMaintenance(regulator: LifecycleContext): void {
   if (isPrimary(regulator) && regulator.leases.placement.domains.every((domain) => domain.settled && domain.epoch > 0))
     startGenesis(regulator);
   watchQuorum(regulator);
+  askAboutSurvivors(regulator);
   expireRuns(regulator);
   if (moveLeases(regulator)) dispatchWaiting(regulator);
   startRuns(regulator);

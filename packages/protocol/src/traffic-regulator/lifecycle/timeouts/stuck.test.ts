@@ -19,7 +19,8 @@ describe("a read that cannot be released is retried", () => {
     stage.answer("state-replica-1", request, { verdict: PASS, durable: false });
     stage.answer("state-replica-2", request, { verdict: fails(), durable: false });
     const again = nextAttempt(stage, request);
-    for (const member of MEMBERS) stage.answer(member, again, { verdict: PASS, durable: false });
+    expect(again.ticket.body.readOnly).toBe(false);
+    stage.answerAll(again);
     expect(stage.status(request.exchange)).toBe(200);
   });
 

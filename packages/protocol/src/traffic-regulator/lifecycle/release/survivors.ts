@@ -1,0 +1,115 @@
+/**
+ * Tracks the batches that survived each domain's last settlement. Nothing is dispatched in the domain until the masters have
+ * verified them all, so every chain starts from verified state (docs/PROTOCOL.md §4). A survivor that fails its tests is
+ * aborted by another epoch, even if a power cut has made this regulator forget its requests.
+ */
+import type {
+  Answer,
+  ChangeName,
+  Decision,
+  Digest,
+  Epoch,
+  ObjectClusterNumber,
+  RequestId,
+  ServerName,
+} from "@redoubt/shared";
+import { weakQuorum } from "../../../quorum.ts";
+import { inRanges } from "../../../ranges.ts";
+import type { AttributionState } from "../../attribution/index.ts";
+import { askMember, type Domain, isUsable, type LeasesContext, requestEpochChange } from "../../leases/index.ts";
+import type { RequestLogs } from "../../logs/index.ts";
+
+/** Pending requests ask for their own verdicts, so only survivors that are still undecided after this long need more. */
+const OVERDUE_MS = 1_500;
+const ASK_AGAIN_MS = 500;
+
+interface Survivor {
+  readonly epoch: Epoch;
+  /** A cluster of its domain. */
+  readonly cluster: ObjectClusterNumber;
+  readonly names: ChangeName[];
+  /** By request, the testers whose latest verdict is not a pass. */
+  readonly objections: Map<RequestId, Set<ServerName>>;
+  readonly overdueAt: number;
+  askAt: number;
+}
+
+export class Survivors {
+  readonly byDigest = new Map<Digest, Survivor>();
+
+  holdsUp({ epoch }: Pick<Domain, "epoch">): boolean {
+    for (const survivor of this.byDigest.values()) if (survivor.epoch === epoch) return true;
+    return false;
+  }
+}
+
+/** What this file needs of the regulator. */
+interface SurvivorContext extends LeasesContext {
+  readonly lifecycle: { readonly survivors: Survivors };
+  readonly attribution: Pick<AttributionState, "fates">;
+  readonly logs: RequestLogs;
+}
+
+export function noteSurvivors(
+  regulator: SurvivorContext,
+  { clusters, epoch, survivors }: Extract<Decision, { kind: "settled" }>,
+): void {
+  const { byDigest } = regulator.lifecycle.survivors;
+  for (const [digest, { cluster }] of byDigest) if (inRanges(clusters, cluster)) byDigest.delete(digest);
+  const overdueAt = regulator.step.now + OVERDUE_MS;
+  for (const name of survivors) {
+    const survivor: Survivor = byDigest.get(name.digest) ?? {
+      epoch,
+      cluster: clusters[0]?.from ?? 0,
+      names: [],
+      objections: new Map(),
+      overdueAt,
+      askAt: overdueAt,
+    };
+    survivor.names.push(name);
+    byDigest.set(name.digest, survivor);
+    // An earlier regulator may have released some replies of the batch and not others.
+    if (regulator.logs.which(name.requestId) === "L2") regulator.attribution.fates.released(name.digest);
+  }
+}
+
+/** Asks all members to test the overdue survivors. In the basic profile the members ask for a tester themselves. */
+export function askAboutSurvivors(regulator: SurvivorContext): void {
+  const { now } = regulator.step;
+  for (const survivor of regulator.lifecycle.survivors.byDigest.values()) {
+    const domain = regulator.leases.placement.domainOf(survivor.cluster);
+    if (now < survivor.askAt || !isUsable(regulator, domain)) continue;
+    survivor.askAt = now + ASK_AGAIN_MS;
+    for (const member of domain.members)
+      for (const { requestId, attempt } of survivor.names)
+        askMember(regulator, member, { requestId, attempt, test: true, reply: false, escalate: false });
+    // The others wait for the first, so one at a time is enough.
+    for (const other of regulator.lifecycle.survivors.byDigest.values())
+      if (other.epoch === survivor.epoch) other.askAt = survivor.askAt;
+  }
+}
+
+/** Counts a verdict on an entry of a survivor, and has the batch aborted once enough testers object to one entry. */
+export function onSurvivorVerdict(
+  regulator: SurvivorContext,
+  tester: ServerName,
+  { changeDigest, requestId, verdict }: Pick<Answer, "changeDigest" | "requestId" | "verdict">,
+): void {
+  const survivor = regulator.lifecycle.survivors.byDigest.get(changeDigest);
+  const name = survivor?.names.find((each) => each.requestId === requestId);
+  const { wanted } = regulator;
+  if (!survivor || !name || !verdict || !wanted) return;
+  const objections = survivor.objections.get(requestId) ?? new Set();
+  survivor.objections.set(requestId, objections);
+  if (verdict.kind === "pass") objections.delete(tester);
+  else objections.add(tester);
+  const domain = regulator.leases.placement.domainOf(survivor.cluster);
+  const isBasic = wanted.profile === "basic";
+  const count = (isBasic ? wanted.acceptanceTestServers : domain.members).filter((server) =>
+    objections.has(server),
+  ).length;
+  if (count < weakQuorum(isBasic ? (wanted.acceptanceFaultsTolerated ?? 0) : domain.faultsTolerated)) return;
+  if (regulator.step.now < survivor.overdueAt || domain.epoch !== survivor.epoch) return;
+  if (regulator.attribution.fates.invalidate(changeDigest))
+    requestEpochChange(regulator, domain, "a surviving batch failed its acceptance test", { invalid: name });
+}

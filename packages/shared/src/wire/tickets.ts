@@ -1,0 +1,91 @@
+/** The layout of tickets. The terms are apart from the rest, so that a batch or a dispatch contains them once. */
+import type { Terms, Ticket, TicketBody } from "../change.ts";
+import type { ByteReader, ByteWriter } from "../encoding/bytes.ts";
+import type { Digest, ServerName } from "../ids.ts";
+import {
+  MEMBERS_MAX,
+  readCluster,
+  readClusters,
+  readDigest,
+  readFlag,
+  readName,
+  readNames,
+  readRequestId,
+  writeClusters,
+} from "./fields.ts";
+
+export function writeTerms(writer: ByteWriter, terms: Terms): ByteWriter {
+  writer
+    .text(terms.applicationVersion)
+    .u8(terms.readOnly ? 1 : 0)
+    .text(terms.executionServer)
+    .integer(terms.regulatorEpoch);
+  writeClusters(writer, terms.clusters);
+  writer
+    .u32(terms.home)
+    .u8(terms.profile === "basic" ? 1 : 0)
+    .list(terms.testers, (tester) => writer.text(tester));
+  return writer.integer(terms.faultsTolerated);
+}
+
+export const readTerms = (reader: ByteReader): Terms => ({
+  applicationVersion: readName(reader),
+  readOnly: readFlag(reader),
+  executionServer: readName(reader),
+  regulatorEpoch: reader.integer(),
+  clusters: readClusters(reader),
+  home: readCluster(reader),
+  profile: readFlag(reader) ? "basic" : "optimized",
+  testers: readNames(reader),
+  faultsTolerated: reader.integer(),
+});
+
+/** The fields that differ from request to request. */
+export function writeRequest(writer: ByteWriter, body: TicketBody): ByteWriter {
+  writer.digest(body.requestId).integer(body.attempt).text(body.operation).digest(body.inputDigest);
+  return writer.text(body.principal).integer(body.now).digest(body.seed).integer(body.expiresAt);
+}
+
+export const readRequest = (reader: ByteReader, terms: Terms): TicketBody => ({
+  requestId: readRequestId(reader),
+  attempt: reader.integer(),
+  operation: readName(reader),
+  applicationVersion: terms.applicationVersion,
+  inputDigest: readDigest(reader),
+  principal: readName(reader),
+  now: reader.integer(),
+  seed: readDigest(reader),
+  readOnly: terms.readOnly,
+  executionServer: terms.executionServer,
+  regulatorEpoch: terms.regulatorEpoch,
+  clusters: terms.clusters,
+  home: terms.home,
+  profile: terms.profile,
+  testers: terms.testers,
+  faultsTolerated: terms.faultsTolerated,
+  expiresAt: reader.integer(),
+});
+
+/** `only`: the receiver, which can check no other member's HMAC. */
+export function writeEntries(writer: ByteWriter, { entries }: Ticket, only?: ServerName): void {
+  const members = only === undefined ? Object.keys(entries) : Object.hasOwn(entries, only) ? [only] : [];
+  writer.list(members, (member) => writer.text(member).digest(entries[member] as Digest));
+}
+
+export function readEntries(reader: ByteReader): Ticket["entries"] {
+  const count = reader.u32();
+  if (count > MEMBERS_MAX) throw new RangeError(`${count} members, at most ${MEMBERS_MAX} expected`);
+  const entries: Record<ServerName, Digest> = {};
+  // Assigning a string to `__proto__` has no effect.
+  for (let index = 0; index < count; index++) entries[readName(reader)] = readDigest(reader);
+  return entries;
+}
+
+export function writeTicket(writer: ByteWriter, ticket: Ticket): void {
+  writeEntries(writeRequest(writeTerms(writer, ticket.body), ticket.body), ticket);
+}
+
+export const readTicket = (reader: ByteReader): Ticket => ({
+  body: readRequest(reader, readTerms(reader)),
+  entries: readEntries(reader),
+});

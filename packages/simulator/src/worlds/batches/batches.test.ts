@@ -1,0 +1,105 @@
+import { type ChangeRecord, type Digest, epochOf } from "@redoubt/shared";
+import { describe, expect, test } from "vitest";
+import { nodeHasher } from "../../hasher.test-support.ts";
+import { longestOf, type Observation } from "../../observation/observation.ts";
+import { checkWorld, planWorld } from "../../scenario.ts";
+import { World } from "../../world.ts";
+import type { Alter } from "../index.ts";
+import { everyTenthBatch, failingEntries } from "./attacked-batches.ts";
+import { differingTesters } from "./differing-testers.ts";
+import { duplicateEntries, refusedTails } from "./flawed-entries.ts";
+import { joinedSurvivors } from "./joined-survivors.ts";
+import { SILENCE_MS, SILENCES_AT_MS, silentMember } from "./silent-member.ts";
+
+/** Runs the first seed, which must violate nothing. */
+function run(alter: Alter): Observation & Pick<World, "counts"> {
+  const plan = alter(planWorld(1, nodeHasher, "plain"));
+  const world = new World(plan);
+  world.run();
+  const observation = world.observation();
+  expect(checkWorld(plan, observation)).toEqual([]);
+  return { ...observation, counts: world.counts };
+}
+
+/** The batches on the replicas' disks, apart from genesis. */
+function batchesOf({ stored }: Observation): Map<Digest, ChangeRecord[]> {
+  const batches = new Map<Digest, ChangeRecord[]>();
+  for (const { digest, record } of [...stored.values()].flat()) {
+    const batch = batches.get(digest) ?? [];
+    if (record.ticket.body.operation !== "genesis" && !batch.includes(record)) batches.set(digest, [...batch, record]);
+  }
+  return batches;
+}
+
+const isAttack = ({ ticket }: ChangeRecord): boolean => ticket.body.operation === "plunder";
+
+describe("batches violate nothing", { timeout: 120_000 }, () => {
+  test("with a failing entry in the middle", () => {
+    const batches = [...batchesOf(run(failingEntries)).values()];
+    expect(batches.filter((batch) => batch.slice(1, -1).some(isAttack)).length).toBeGreaterThan(0);
+  });
+
+  test("with an attack in about every tenth batch, and only the attackers are blocked", () => {
+    const observation = run(everyTenthBatch);
+    const batches = [...batchesOf(observation).values()];
+    const attacked = batches.filter((batch) => batch.some(isAttack));
+    expect(attacked.length / batches.length).toBeGreaterThan(0.08);
+    expect(attacked.filter((batch) => batch.length > 1).length).toBeGreaterThan(attacked.length / 2);
+    expect(observation.counts["fact:hostBlocked"]).toBe(10);
+  });
+
+  test("when testers differ over different entries, and no server is discarded", () => {
+    const objections = new Map<string, string>();
+    const observation = run((usual) => {
+      const plan = differingTesters(usual);
+      return {
+        ...plan,
+        objects: (tester, test) => {
+          const objects = plan.objects?.(tester, test) ?? false;
+          if (objects) objections.set(test.requestId, tester);
+          return objects;
+        },
+      };
+    });
+    const objectors = [...batchesOf(observation).values()].map(
+      (batch) => new Set(batch.flatMap(({ ticket }) => objections.get(ticket.body.requestId) ?? [])).size,
+    );
+    expect(objectors.filter((count) => count >= 2).length).toBeGreaterThan(0);
+    expect(observation.counts["fact:discardServer"]).toBeUndefined();
+  });
+
+  test.each([
+    ["a request twice", duplicateEntries, "byzantine:S-twice"],
+    ["a wrong version at the end", refusedTails, "byzantine:S-tail"],
+  ] as const)("when a compromised server sends %s", (_what, alter, behaviour) => {
+    const { counts } = run(alter);
+    expect(counts[behaviour]).toBeGreaterThan(0);
+    expect(counts["fact:discardServer"]).toBeGreaterThan(0);
+  });
+
+  test("when two chains have survivors at a join of their domains", () => {
+    const observation = run(joinedSurvivors);
+    const batches = batchesOf(observation);
+    const chainsOf = (survivors: readonly { readonly digest: Digest }[]): number =>
+      new Set(survivors.flatMap(({ digest }) => batches.get(digest) ?? []).map(({ ticket }) => epochOf(ticket.body)))
+        .size;
+    const settlements = longestOf(observation.decisions)
+      .flatMap(({ decisions }) => decisions)
+      .filter((decision) => decision.kind === "settled");
+    expect(settlements.map(({ survivors }) => chainsOf(survivors))).toContain(2);
+  });
+
+  test("while a member is silent, and reads are answered before it is back", () => {
+    const observation = run(silentMember);
+    for (const atMs of SILENCES_AT_MS) {
+      const reads = observation.operations.filter(
+        ({ operation, invokedAt }) => operation === "read" && invokedAt > atMs && invokedAt < atMs + SILENCE_MS / 2,
+      );
+      expect(reads.length).toBeGreaterThan(3);
+      expect(Math.max(...reads.map(({ completedAt = Number.NaN }) => completedAt))).toBeLessThan(atMs + SILENCE_MS);
+    }
+    expect([...batchesOf(observation).values()].flat().some(({ ticket }) => ticket.body.operation === "read")).toBe(
+      true,
+    );
+  });
+});
