@@ -21,6 +21,7 @@ import { workloads } from "./workloads.mjs";
  * @typedef {object} Result
  * @property {number} requests answered, with whatever status
  * @property {Record<string, number>} statuses
+ * @property {number} refusalMs the longest wait for a 503 `overloaded`, after which a caller pauses as Retry-After asks
  * @property {string[]} wrong the first answers that were not right
  * @property {number} elapsedMs
  * @property {{ p50: number, p90: number, p99: number, max: number }} latencyMs
@@ -48,6 +49,7 @@ async function run({ url, key, paths, callers, seconds, workload: name, options,
   const statuses = {};
   /** @type {string[]} */
   const wrong = [];
+  let refusalMs = 0;
   const cpuBefore = process.cpuUsage();
   const startedAt = performance.now();
   const endAt = seconds === 0 ? Number.POSITIVE_INFINITY : startedAt + seconds * 1_000;
@@ -85,6 +87,11 @@ async function run({ url, key, paths, callers, seconds, workload: name, options,
           setTimeout(() => socket.write(sent), RETRY_MS);
           return;
         }
+        if (answer.status === "503" && answer.body.includes("overloaded") && seconds > 0) {
+          refusalMs = Math.max(refusalMs, performance.now() - sentAt);
+          setTimeout(next, Math.min(RETRY_MS, endAt - performance.now() + 1));
+          return;
+        }
         latencies.push(performance.now() - sentAt);
         if (answer.status !== "200" || !workload.isRight(asked, answer.body)) {
           if (wrong.length < WRONG_SHOWN) wrong.push(`${answer.status} ${answer.body.slice(0, 300)}`);
@@ -104,6 +111,7 @@ async function run({ url, key, paths, callers, seconds, workload: name, options,
     requests: latencies.length,
     statuses,
     wrong,
+    refusalMs,
     elapsedMs,
     latencyMs: { p50: quantile(0.5), p90: quantile(0.9), p99: quantile(0.99), max: quantile(1) },
     cpuMicroseconds: user + system,

@@ -6,7 +6,7 @@ import { readCosts } from "./kept-costs.mjs";
 import { programOf } from "./systems.mjs";
 
 const USAGE = `npm run bench -- [--quick] [--only redoubt,plain,postgres,bare] [--peers [--restate]] [--callers 1,10,100] [--work 1,10] [--seconds 5] [--rounds 3] [--json]
-                 [--work-callers 10] [--keep FILE | --compare FILE] [--against FOLDER]
+                 [--work-callers 10] [--keep FILE | --compare FILE] [--against FOLDER] [--reads]
        npm run bench -- --paper [--out FOLDER] [--seconds 1] [--rounds 3] [--json]
        npm run bench -- --idle [--requests 0] [--seconds 60] [--profile optimized] [--json]
        npm run bench -- --growth [--requests 1000000] [--seconds 5] [--rounds 3] [--profile optimized] [--json]
@@ -14,10 +14,11 @@ const USAGE = `npm run bench -- [--quick] [--only redoubt,plain,postgres,bare] [
   --only       systems to measure. redoubt: a temporary cluster; plain: the same handlers in one unprotected Node process;
                postgres: the same transfer with an idempotency key on Postgres with one synchronous standby;
                bare: the unchecked baseline, the same five processes and three disks without any checks
-  --peers      also measure the same transfer on three etcd nodes. etcd is downloaded from Debian into a cache folder,
+  --peers      also measure the same transfer on three etcd nodes, and Conduit's requests. etcd is downloaded from Debian into a cache folder,
                whose path is printed. A system that is unavailable is skipped and reported
   --restate    with --peers: also measure Restate, from npm. Its server calls api.github.com when it starts
   --against    also measure transfers on another version of Redoubt: a checkout on which npm run setup has run
+  --reads      also measure reads of a balance, with 100 callers
   --callers    numbers of concurrent clients; each sends one transfer at a time over its own connection
   --work       CPU milliseconds of computation in the handler, measured with --work-callers clients; none skips this
   --seconds    duration of each measurement
@@ -45,6 +46,7 @@ const FLAGS = {
   only: { type: "string", default: "" },
   peers: { type: "boolean", default: false },
   restate: { type: "boolean", default: false },
+  reads: { type: "boolean", default: false },
   against: { type: "string", default: "" },
   callers: { type: "string", default: "1,10,100" },
   work: { type: "string", default: "1,10" },
@@ -117,6 +119,7 @@ export function readOptions() {
     json: flags.json,
     only,
     against,
+    reads: flags.reads,
     peers: flags.peers ? ["etcd", ...(flags.restate ? ["restate"] : [])] : [],
     callers,
     works: flags.work === "none" ? [] : numbers("work", flags.work, DECIMAL, 1_000),

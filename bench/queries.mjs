@@ -4,6 +4,7 @@
  */
 import { mkdirSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { registerAuthor } from "./conduit.mjs";
 import { IMPORT_MAX, writeConduitWithImport } from "./conduit-with-import.mjs";
 import { readFlags } from "./flags.mjs";
 import { mediansOf, Session } from "./session.mjs";
@@ -61,13 +62,7 @@ async function start(name, ports) {
     },
   );
   const tokens = [];
-  for (let author = 0; author < AUTHORS; author++) {
-    const user = { username: `author-${author}`, email: `author-${author}@example.org`, password: "benchmark" };
-    const request = { method: "POST", headers: { "content-type": "application/json" }, body: JSON.stringify({ user }) };
-    const answer = await fetch(`${session.system(name).url}/api/users`, request);
-    if (!answer.ok) throw new Error(`registering: ${answer.status} ${await answer.text()}`);
-    tokens.push(/** @type {{ user: { token: string } }} */ (await answer.json()).user.token);
-  }
+  for (let author = 0; author < AUTHORS; author++) tokens.push(await registerAuthor(session.system(name).url, author));
   return tokens;
 }
 

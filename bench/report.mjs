@@ -21,8 +21,9 @@ const cpuWithLoad = (/** @type {import("./measure.mjs").Point | undefined} */ po
  * What the cluster is judged by, by the clock and by CPU time; undefined what this run did not measure.
  * @param {Points} transfer
  * @param {Points | undefined} work
+ * @param {Points} [reads]
  */
-export function ratiosOf({ redoubt, plain, postgres, restate, etcd, bare, other }, work) {
+export function ratiosOf({ redoubt, plain, postgres, restate, etcd, bare, other }, work, reads) {
   const both = (
     /** @type {string} */ name,
     /** @type {number} */ at,
@@ -44,6 +45,8 @@ export function ratiosOf({ redoubt, plain, postgres, restate, etcd, bare, other 
     ...both("throughputOfOtherVersionAt100", 100, redoubt, other),
     ...both("throughputOfOtherVersionAt10", 10, redoubt, other),
     ...both("throughputOfOtherVersionAt1", 1, redoubt, other),
+    ...both("readsOfOtherVersionAt100", 100, reads?.redoubt, reads?.other),
+    ...both("throughputAt1000Of100", 100, { 100: redoubt?.[1000] }, redoubt),
     ...both("throughputOfPlainWith1MsOfWork", 1, work?.redoubt, work?.plain),
     ...both("throughputOfPlainWith10MsOfWork", 10, work?.redoubt, work?.plain),
     ...both("bareOfPlainAt100", 100, bare, plain),
@@ -69,6 +72,8 @@ const RATIO_TEXTS = {
   throughputOfOtherVersionAt100: "of the other version, 100 callers",
   throughputOfOtherVersionAt10: "of the other version, 10 callers",
   throughputOfOtherVersionAt1: "of the other version, 1 caller",
+  readsOfOtherVersionAt100: "of the other version, reads of 100 callers",
+  throughputAt1000Of100: "of itself with 100 callers, 1 000 callers",
   bareOfPlainAt100: "unchecked: of the unprotected server, 100 callers",
   bareOfPlainAt10: "unchecked: of the unprotected server, 10 callers",
   bareOfPlainWith1MsOfWork: "unchecked: of the unprotected server, 1 ms of computation",
@@ -114,14 +119,18 @@ function costs(points) {
 /**
  * @param {object} report
  * @param {Points} report.transfer
+ * @param {Points} [report.reads]
+ * @param {Points} [report.conduit]
  * @param {Points | undefined} report.work
  * @param {Record<string, number | undefined>} report.ratios
  * @param {{ versions: Record<string, string>, missing: Record<string, string> } | undefined} report.peers
  */
-export function printReport({ transfer, work, ratios, peers }) {
+export function printReport({ transfer, reads, conduit, work, ratios, peers }) {
   const parts = [speeds("callers", transfer)];
   if (transfer.redoubt) parts.push(costs(transfer.redoubt));
   if (transfer.other) parts.push(`The other version:\n${costs(transfer.other)}`);
+  if (reads) parts.push(speeds("callers that read", reads));
+  if (conduit) parts.push(speeds("Conduit, 10 callers", conduit));
   if (work) parts.push(speeds("CPU ms of work", work));
   const shown = Object.entries(RATIO_TEXTS).flatMap(([name, text]) =>
     ratios[name] === undefined ? [] : [[text, short(ratios[name]), short(ratios[`${name}ByCpu`])]],

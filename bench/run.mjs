@@ -7,6 +7,7 @@ import { writeFileSync } from "node:fs";
 import { cpus } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { measureConduit } from "./conduit.mjs";
 import { assertEqualWork } from "./equal-work.mjs";
 import { measureEvaluation } from "./evaluation/measure.mjs";
 import { csvOf, pageOf } from "./evaluation/page.mjs";
@@ -28,6 +29,7 @@ import {
 } from "./systems.mjs";
 
 const CUSTOMERS = 1_000;
+const READERS = 100;
 const MONEY = CUSTOMERS * 200_000;
 const CALIBRATION_UNITS = 20_000_000;
 
@@ -92,6 +94,12 @@ async function warmUp(load) {
   } while (turns * warmUpSeconds < clusterWarmUpSeconds || isCold());
 }
 
+async function measureReads() {
+  const load = { workload: "balance", options: { customers: CUSTOMERS }, callers: READERS, seconds };
+  for (const name of session.names) await session.load(name, { ...load, seconds: 2 * warmUpSeconds });
+  return session.measure("reads", { [READERS]: load }, rounds);
+}
+
 /** @param {Peers} peers */
 async function measureTransfers(peers) {
   await session.start("transfer", BANK, startsOf(options.only));
@@ -105,6 +113,7 @@ async function measureTransfers(peers) {
   await warmUp(load);
   const loads = Object.fromEntries(callers.map((count) => [count, { ...load, callers: count, seconds }]));
   const runs = await session.measure("transfer", loads, rounds);
+  const reads = options.reads ? await measureReads() : undefined;
   for (const name of session.names) {
     await session.system(name).settle?.();
     const { outcome, wrong } = await session.load(name, { ...load, workload: "money", callers: 10, seconds: 0 });
@@ -114,7 +123,7 @@ async function measureTransfers(peers) {
       );
   }
   await session.stopSystems();
-  return runs;
+  return { runs, reads };
 }
 
 /** How many units of work take a millisecond of CPU time in the unprotected server. */
@@ -147,7 +156,7 @@ async function measureWork() {
   return runs;
 }
 
-/** @param {Awaited<ReturnType<typeof measureTransfers>>} runs @returns {import("./kept-costs.mjs").Costs} */
+/** @param {Awaited<ReturnType<typeof measureTransfers>>["runs"]} runs @returns {import("./kept-costs.mjs").Costs} */
 function costsOf({ redoubt, plain }) {
   const points = redoubt?.[mostCallers] ?? [];
   const names = Object.keys(points[0]?.cpuMicrosecondsPerRequest ?? {});
@@ -219,7 +228,10 @@ async function main() {
     options.peers.length > 0
       ? await fetchPeers((line) => session.tell(line), options.peers)
       : { found: {}, missing: {} };
-  const transferRuns = await measureTransfers(peers);
+  const { runs: transferRuns, reads: readRuns } = await measureTransfers(peers);
+  const hasConduit = options.peers.length > 0 && options.only.includes("redoubt");
+  const conduit = hasConduit ? mediansOf(await measureConduit(session, options)) : undefined;
+  const reads = readRuns && mediansOf(readRuns);
   const workRuns = await measureWork();
   const transfer = mediansOf(transferRuns);
   const work = workRuns && mediansOf(workRuns);
@@ -229,9 +241,11 @@ async function main() {
   const report = {
     ...topOf(transfer.redoubt?.[mostCallers]),
     transfer,
+    reads,
+    conduit,
     work,
     workCallers: work && options.workCallers,
-    ratios: ratiosOf(transfer, work),
+    ratios: ratiosOf(transfer, work, reads),
     peers: options.peers.length > 0 ? reportOfPeers(peers) : undefined,
     grown,
     commit: costs.commit,

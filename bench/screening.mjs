@@ -144,6 +144,7 @@ async function measure(pids, workload) {
     done += Math.min(...(await loadBoth(pids, workload, seconds)).map(({ requests }) => requests));
     session.tell(`${workload}: warmed up with ${done} requests`);
   }
+  /** @type {{ plain: number, screened: number, ratio: number }[]} */
   const points = [];
   for (let round = 1; round <= rounds; round++) {
     const [plain = 0, screened = 0] = (await loadBoth(pids, workload, seconds)).map(({ perRequest }) => perRequest);

@@ -36,6 +36,12 @@ export const workloads = {
     },
   }),
 
+  /** The balance of any customer. */
+  balance: ({ customers }) => ({
+    next: () => ({ operation: "balance", input: { customer: random(customers) } }),
+    isRight: ({ input }, body) => JSON.parse(body).customer === input.customer,
+  }),
+
   /** Imports a statement with three lines of text, which together book nothing. */
   statement: ({ customers }) => ({
     next() {
