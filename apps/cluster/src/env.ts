@@ -109,12 +109,12 @@ function selfContained(given: string): string {
   url.username ||= encodeURIComponent(PGUSER || USER);
   url.password ||= encodeURIComponent(PGPASSWORD);
   url.port ||= PGPORT;
-  const names = ["options", ...LIBPQ_FILES];
+  const names = ["options", "channel_binding", ...LIBPQ_FILES];
   if (withHost !== given) names.push("host");
   // `ssl=true` is another spelling of an sslmode.
   if (!url.searchParams.has("ssl")) names.push("sslmode");
   for (const name of names) {
-    const value = url.searchParams.getAll(name).at(-1) ?? process.env[`PG${name.toUpperCase()}`];
+    const value = url.searchParams.getAll(name).at(-1) ?? process.env[`PG${name.replace("_", "").toUpperCase()}`];
     if (value) url.searchParams.set(name, LIBPQ_FILES.includes(name) && value !== "system" ? resolve(value) : value);
   }
   return url.href;

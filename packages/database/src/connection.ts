@@ -5,7 +5,8 @@
  * session state except `sessionSettings`: it uses SET LOCAL, transaction-level advisory locks and unnamed prepared statements.
  */
 import pg from "pg";
-import { negotiationOf, type TlsAttempt, tlsAttempts, withoutTlsParameters } from "./tls.ts";
+import { requireChannelBinding } from "./channel-binding.ts";
+import { channelBindingOf, negotiationOf, type TlsAttempt, tlsAttempts, withoutTlsParameters } from "./tls.ts";
 
 export const connectTimeoutMs = 10_000;
 const idleTimeoutMs = 300_000;
@@ -31,7 +32,9 @@ class Client extends pg.Client {
   readonly #hasOptions: boolean;
 
   constructor(config: ClientConfig = {}) {
-    super(config);
+    const binding = config.connectionString === undefined ? "disable" : channelBindingOf(config.connectionString);
+    super({ ...config, enableChannelBinding: binding !== "disable" && Boolean(config.ssl) });
+    if (binding === "require") requireChannelBinding(this);
     this.#settings = config.keepsServerSettings ? {} : sessionSettings;
     this.#hasOptions = /[?&]options=/.test(config.connectionString ?? "");
     // Without a listener, a connection that breaks between two queries would crash the process. adapter-pg removes its own

@@ -14,6 +14,19 @@ export type TlsAttempt = ConnectionOptions | false;
 
 const MODES = ["disable", "allow", "prefer", "require", "verify-ca", "verify-full"];
 const TLS_PARAMETER = /^(ssl(mode|rootcert|cert|key|password|crl|negotiation)?|uselibpqcompat)(=|$)/;
+const IGNORED = [
+  "require_auth",
+  "gssencmode",
+  "sslcertmode",
+  "sslcrldir",
+  "ssl_min_protocol_version",
+  "target_session_attrs",
+  "connect_timeout",
+  "hostaddr",
+  "dbname",
+  "passfile",
+  "service",
+];
 /** The `sslmode` that each value of node-postgres's `ssl` parameter stands for. */
 const MODE_BY_SSL = new Map([
   ["true", "verify-full"],
@@ -47,6 +60,16 @@ export const parametersOf = (url: string): URLSearchParams =>
 export const negotiationOf = (url: string): "postgres" | "direct" =>
   parametersOf(url).get("sslnegotiation") === "direct" ? "direct" : "postgres";
 
+/** @throws TlsSettingError */
+export function channelBindingOf(url: string): "disable" | "prefer" | "require" {
+  const value = parametersOf(url).get("channel_binding") ?? "disable";
+  if (value === "disable" || value === "prefer" || value === "require") return value;
+  throw new TlsSettingError("channel_binding must be one of disable, prefer, require");
+}
+
+/** The parameters of a URL that libpq knows and node-postgres does not. */
+export const ignoredParameters = (url: string): string[] => IGNORED.filter((name) => parametersOf(url).has(name));
+
 /** The URL as passed to node-postgres, which would let any of these parameters replace the TLS options that it is given. */
 export function withoutTlsParameters(url: string): string {
   const at = url.indexOf("?");
@@ -63,9 +86,13 @@ export function tlsAttempts(url: string): TlsAttempt[] {
   const parameters = parametersOf(url);
   const mode = modeOf(parameters);
   const isSocket = /^(\/|%2f)/i.test(parameters.get("host") || new URL(url).hostname);
-  if (mode === "disable" || isSocket) return [false];
+  const needsTls = channelBindingOf(url) === "require";
+  if (mode === "disable" || isSocket) {
+    if (needsTls) throw new TlsSettingError("channel_binding=require needs TLS, which this URL turns off");
+    return [false];
+  }
   const secure = { ...verification(mode, parameters), ...clientCertificate(parameters) };
-  if (negotiationOf(url) === "direct") return [secure];
+  if (needsTls || negotiationOf(url) === "direct") return [secure];
   if (mode === "allow") return [false, secure];
   return mode === "prefer" ? [secure, false] : [secure];
 }

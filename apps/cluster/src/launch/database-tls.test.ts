@@ -13,6 +13,8 @@ const MISSING = "Debian's PostgreSQL is not installed (apt install postgresql)";
 const ACCESS = `hostssl tls_only all 127.0.0.1/32 scram-sha-256
 hostnossl plain_only all 127.0.0.1/32 scram-sha-256
 hostssl by_certificate all 127.0.0.1/32 cert
+hostssl by_password all 127.0.0.1/32 password
+hostssl by_trust all 127.0.0.1/32 trust
 host postgres all 127.0.0.1/32 scram-sha-256
 `;
 
@@ -43,7 +45,8 @@ beforeAll(async () => {
     }),
     startDebianPostgres(),
   ]);
-  for (const name of ["tls_only", "plain_only", "by_certificate"]) await secure?.create(name);
+  for (const name of ["tls_only", "plain_only", "by_certificate", "by_password", "by_trust"])
+    await secure?.create(name);
 }, SLOW_START_MS);
 
 afterEach(() => vi.unstubAllEnvs());
@@ -65,6 +68,7 @@ async function outcome(url: string): Promise<string> {
   return ways[0] ?? "only the pool was refused";
 }
 
+const UNBOUND = /did not authenticate with SCRAM-SHA-256-PLUS/;
 const UNTRUSTED = /certificate was not accepted/;
 
 test.for<[string, string | RegExp]>([
@@ -90,6 +94,14 @@ test.for<[string, string | RegExp]>([
   ["postgres?sslmode=no-verify", "tls"],
   ["by_certificate?sslmode=require", /client certificate/],
   ["by_certificate?sslcert=FILES/client.crt&sslkey=FILES/client.key", "tls"],
+  ["postgres?channel_binding=require", "tls"],
+  ["postgres?channel_binding=require&sslmode=disable", /needs TLS/],
+  ["postgres?channel_binding=required", /channel_binding must be one of/],
+  ["plain_only?channel_binding=prefer", "plain"],
+  ["plain_only?channel_binding=require", /pg_hba\.conf/],
+  ["by_password?channel_binding=prefer", "tls"],
+  ["by_password?channel_binding=require", UNBOUND],
+  ["by_trust?channel_binding=require", UNBOUND],
 ])("%s: %s", async ([target, expected], { skip }) => {
   if (!secure) return skip(MISSING);
   expect(await outcome(secure.url(target.replaceAll("FILES", folder)))).toMatch(expected);
