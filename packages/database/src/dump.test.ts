@@ -1,5 +1,7 @@
+import { once } from "node:events";
+import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import pg from "pg";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { DatabaseLoader, DatabaseMoment, inOrder } from "./dump.ts";
 import { MigrationError, migrationsDirectory } from "./migrate.ts";
 import { startTestPostgres, startTimeoutMs, type TestPostgres } from "./testing/test-postgres.ts";
@@ -75,4 +77,46 @@ test("referenced tables come first, and cycles are refused", () => {
   ];
   expect(inOrder([a, b])).toEqual(["b", "a"]);
   expect(() => inOrder([a, { ...b, parents: ["a"] }])).toThrow("in a circle");
+});
+
+test("a second snapshot replaces the first", async () => {
+  const source = await postgres.database("manager");
+  const moment = await DatabaseMoment.open(source);
+  await moment.hold();
+  await query(
+    source,
+    `INSERT INTO "ClusterSetting" (key, value, "updatedBy", "updatedAt") VALUES ('a', '1', '', now())`,
+  );
+  expect(await moment.count("ClusterSetting")).toBe(0);
+  await moment.hold();
+  expect(await moment.count("ClusterSetting")).toBe(1);
+  await moment.close();
+});
+
+test.for(["hold", "count", "rows", "close"] as const)("a server that hangs does not block %s", async (step) => {
+  const target = new URL(await postgres.database("auth"));
+  const sockets: Socket[] = [];
+  const proxy = createServer({ allowHalfOpen: true }, (near) => {
+    const far = connect(Number(target.port), target.hostname);
+    sockets.push(near, far);
+    near
+      .on("error", () => undefined)
+      .pipe(far)
+      .on("error", () => undefined)
+      .pipe(near);
+  });
+  await once(proxy.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => {
+    for (const socket of sockets) socket.destroy();
+    proxy.close();
+  });
+  const url = new URL(target);
+  url.port = String((proxy.address() as AddressInfo).port);
+  const timeouts = { beginMs: 10_000, batchMs: 10_000, tableMs: 10_000 };
+  const moment = await DatabaseMoment.open(url.href, timeouts);
+  Object.assign(timeouts, { beginMs: 50, batchMs: 50, tableMs: 50 });
+  for (const socket of sockets) socket.unpipe();
+  const steps = { hold: () => moment.hold(), count: () => moment.count("any"), rows: () => moment.rows("any").next() };
+  if (step !== "close") await expect(steps[step]()).rejects.toThrow("it did not respond within 0.05 s");
+  await expect(moment.close()).resolves.toBeUndefined();
 });

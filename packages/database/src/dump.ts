@@ -4,10 +4,10 @@
  * Rows are in PostgreSQL's own text format, so every type is restored exactly, across major versions and without pg_dump.
  * Tables are ordered so that no row references a later one.
  */
-import type pg from "pg";
 import { connectClient } from "./connection.ts";
 import { migrateDeploy } from "./migrate.ts";
 import { longTransaction } from "./session.ts";
+import { TimedClient } from "./timed-client.ts";
 
 const ROWS_AT_ONCE = 200;
 const MIGRATIONS_TABLE = "_prisma_migrations";
@@ -15,13 +15,26 @@ const OWN_TABLES = "SELECT tablename AS name FROM pg_tables WHERE schemaname = c
 /** Fixes the text format of values, in addition to the settings of every connection. */
 const FORMAT = `SET LOCAL IntervalStyle = 'postgres'; SET LOCAL bytea_output = 'hex'; SET LOCAL extra_float_digits = 1; SET LOCAL array_nulls = on`;
 
-async function connectInTransaction(url: string, mode: string): Promise<pg.Client> {
-  const client = await connectClient(url);
+export interface DumpTimeouts {
+  /** For beginning the transaction. */
+  readonly beginMs: number;
+  /** For each batch of rows, and each query of the catalogue. */
+  readonly batchMs: number;
+  /** For a statement that reads a whole table. */
+  readonly tableMs: number;
+}
+
+const TIMEOUTS: DumpTimeouts = { beginMs: 10_000, batchMs: 60_000, tableMs: 600_000 };
+
+/** @returns the connection, and the statements that began its transaction */
+async function connectInTransaction(url: string, mode: string, timeouts = TIMEOUTS): Promise<[TimedClient, string]> {
+  const client = new TimedClient(await connectClient(url));
   try {
-    await client.query(`${await longTransaction(client, mode)}; ${FORMAT}`);
-    return client;
+    const begin = `${await client.within(timeouts.beginMs, (raw) => longTransaction(raw, mode))}; ${FORMAT}`;
+    await client.query(timeouts.beginMs, begin);
+    return [client, begin];
   } catch (error) {
-    await client.end().catch(() => undefined);
+    await client.close();
     throw error;
   }
 }
@@ -30,25 +43,33 @@ const quoted = (name: string): string => `"${name.replaceAll('"', '""')}"`;
 
 /** Reads a database from the snapshot taken by {@link hold}, regardless of duration and concurrent writes. */
 export class DatabaseMoment {
-  readonly #client: pg.Client;
+  readonly #client: TimedClient;
+  readonly #begin: string;
+  readonly #timeouts: DumpTimeouts;
+  #isHeld = false;
 
-  private constructor(client: pg.Client) {
+  private constructor([client, begin]: [TimedClient, string], timeouts: DumpTimeouts) {
     this.#client = client;
+    this.#begin = begin;
+    this.#timeouts = timeouts;
   }
 
   /** Connects without taking the snapshot. Rejects when the database is unreachable. */
-  static async open(url: string): Promise<DatabaseMoment> {
-    return new DatabaseMoment(await connectInTransaction(url, "REPEATABLE READ READ ONLY"));
+  static async open(url: string, timeouts = TIMEOUTS): Promise<DatabaseMoment> {
+    return new DatabaseMoment(await connectInTransaction(url, "REPEATABLE READ READ ONLY", timeouts), timeouts);
   }
 
-  /** Takes the snapshot, in about a millisecond. */
+  /** Takes the snapshot, in about a millisecond. It replaces an earlier one. */
   async hold(): Promise<void> {
-    await this.#client.query("SELECT 1 FROM pg_class LIMIT 1");
+    const restart = this.#isHeld ? `ROLLBACK; ${this.#begin}; ` : "";
+    this.#isHeld = true;
+    await this.#client.query(this.#timeouts.beginMs, `${restart}SELECT 1 FROM pg_class LIMIT 1`);
   }
 
   /** The names of the applied migrations, in order. */
   async migrations(): Promise<string[]> {
-    const { rows } = await this.#client.query<{ name: string }>(
+    const rows = await this.#client.query<{ name: string }>(
+      this.#timeouts.batchMs,
       `SELECT migration_name AS name FROM ${MIGRATIONS_TABLE} WHERE rolled_back_at IS NULL ORDER BY migration_name`,
     );
     return rows.map(({ name }) => name);
@@ -56,7 +77,8 @@ export class DatabaseMoment {
 
   /** Referenced tables come first. */
   async tables(): Promise<string[]> {
-    const { rows } = await this.#client.query<{ name: string; parents: string[] }>(
+    const rows = await this.#client.query<{ name: string; parents: string[] }>(
+      this.#timeouts.batchMs,
       `SELECT c.relname AS name, array(
          SELECT p.relname::text FROM pg_constraint k JOIN pg_class p ON p.oid = k.confrelid
          WHERE k.conrelid = c.oid AND k.contype = 'f' AND p.oid <> c.oid) AS parents
@@ -68,24 +90,31 @@ export class DatabaseMoment {
   }
 
   async count(table: string): Promise<number> {
-    const { rows } = await this.#client.query<{ count: string }>(`SELECT count(*) FROM ${quoted(table)}`);
+    const rows = await this.#client.query<{ count: string }>(
+      this.#timeouts.tableMs,
+      `SELECT count(*) FROM ${quoted(table)}`,
+    );
     return Number(rows[0]?.count);
   }
 
   /** Each row as a JSON string; batches of a few hundred. */
   async *rows(table: string): AsyncGenerator<string[], void> {
     const name = quoted(table);
-    await this.#client.query(`DECLARE rows NO SCROLL CURSOR FOR SELECT to_json(t::text)::text AS row FROM ${name} t`);
+    const { batchMs } = this.#timeouts;
+    await this.#client.query(
+      batchMs,
+      `DECLARE rows NO SCROLL CURSOR FOR SELECT to_json(t::text)::text AS row FROM ${name} t`,
+    );
     for (;;) {
-      const { rows } = await this.#client.query<{ row: string }>(`FETCH ${ROWS_AT_ONCE} FROM rows`);
+      const rows = await this.#client.query<{ row: string }>(batchMs, `FETCH ${ROWS_AT_ONCE} FROM rows`);
       if (rows.length === 0) break;
       yield rows.map(({ row }) => row);
     }
-    await this.#client.query("CLOSE rows");
+    await this.#client.query(batchMs, "CLOSE rows");
   }
 
   async close(): Promise<void> {
-    await this.#client.end().catch(() => undefined);
+    await this.#client.close();
   }
 }
 
@@ -102,9 +131,9 @@ export function inOrder(tables: readonly { readonly name: string; readonly paren
 
 /** Loads a database with the rows that {@link DatabaseMoment} read from another. */
 export class DatabaseLoader {
-  readonly #client: pg.Client;
+  readonly #client: TimedClient;
 
-  private constructor(client: pg.Client) {
+  private constructor([client]: [TimedClient, string]) {
     this.#client = client;
   }
 
@@ -119,13 +148,14 @@ export class DatabaseLoader {
 
   /** Drops all tables of a database that was empty before the load. */
   static async empty(url: string): Promise<void> {
-    const client = await connectInTransaction(url, "READ COMMITTED");
+    const [client] = await connectInTransaction(url, "READ COMMITTED");
     try {
-      const { rows } = await client.query<{ name: string }>(OWN_TABLES);
-      if (rows.length > 0) await client.query(`DROP TABLE ${rows.map(({ name }) => quoted(name)).join(", ")} CASCADE`);
-      await client.query("COMMIT");
+      const rows = await client.query<{ name: string }>(TIMEOUTS.batchMs, OWN_TABLES);
+      if (rows.length > 0)
+        await client.query(TIMEOUTS.tableMs, `DROP TABLE ${rows.map(({ name }) => quoted(name)).join(", ")} CASCADE`);
+      await client.query(TIMEOUTS.batchMs, "COMMIT");
     } finally {
-      await client.end().catch(() => undefined);
+      await client.close();
     }
   }
 
@@ -134,6 +164,7 @@ export class DatabaseLoader {
     const name = quoted(table);
     // OFFSET 0: each row is read once, not once for every column.
     await this.#client.query(
+      TIMEOUTS.tableMs,
       `INSERT INTO ${name} SELECT (row).* FROM
          (SELECT line::${name} AS row FROM json_array_elements_text($1::json) line OFFSET 0) read`,
       [`[${rows.join(",")}]`],
@@ -142,12 +173,12 @@ export class DatabaseLoader {
 
   /** Commits all rows atomically. */
   async commit(): Promise<void> {
-    const { rows } = await this.#client.query<{ name: string }>(OWN_TABLES);
-    for (const { name } of rows) await this.#client.query(`ANALYZE ${quoted(name)}`);
-    await this.#client.query("COMMIT");
+    const rows = await this.#client.query<{ name: string }>(TIMEOUTS.batchMs, OWN_TABLES);
+    for (const { name } of rows) await this.#client.query(TIMEOUTS.tableMs, `ANALYZE ${quoted(name)}`);
+    await this.#client.query(TIMEOUTS.tableMs, "COMMIT");
   }
 
   async close(): Promise<void> {
-    await this.#client.end().catch(() => undefined);
+    await this.#client.close();
   }
 }
