@@ -5,7 +5,7 @@ import { dirname, join } from "node:path";
 import { LINK_PROTOCOL } from "../adapters/link/index.ts";
 import { dataLayout, SERVER_ENTRY } from "../runtime/data-layout.ts";
 
-const buildFile = (data: string): string => join(dataLayout(data).run, "build");
+export const buildFile = (data: string): string => join(dataLayout(data).run, "build");
 const protocolFile = (data: string): string => join(dataLayout(data).run, "protocol");
 
 /** Depends on the programs' contents, not on their location. */

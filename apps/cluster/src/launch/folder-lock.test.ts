@@ -2,10 +2,16 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, mkdirSync, readdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
+import { NO_PRIVATE_MOUNTS, openPrivateMounts } from "../../../../tooling/test/private-mounts.ts";
+import { tryWrite } from "../adapters/disk/file-systems.ts";
 import { readProcessIdentity } from "../adapters/supervisor/index.ts";
 import { type TemporaryDirectory, temporaryDirectory } from "../adapters/testing/temporary-directory.ts";
+import { dataLayout } from "../runtime/data-layout.ts";
+import { recordProcess } from "../runtime/record-process.ts";
+import { buildFile } from "./build.ts";
 import { lockFolder } from "./folder-lock.ts";
+import { stopCluster } from "./start.ts";
 
 let scratch: TemporaryDirectory;
 const lock = (): string => join(scratch.path, "run", "launch.lock");
@@ -71,3 +77,27 @@ test("on a full disk a stop proceeds, a start is refused, and neither leaves a f
   await expect(lockFolder(scratch.path, "up", ignore)).rejects.toThrow("ENOSPC");
   expect(readdirSync(run)).toEqual([]);
 });
+
+test.for(["no free inodes", "read-only"])(
+  "a cluster is stopped on a file system that is broken: %s",
+  async (fault, { skip }) => {
+    skip(NO_PRIVATE_MOUNTS !== null, NO_PRIVATE_MOUNTS ?? "");
+    const mounts = await openPrivateMounts();
+    onTestFinished(() => mounts.close());
+    mounts.mount("-t", "tmpfs", "-o", "size=1m,nr_inodes=20", "tmpfs", scratch.path);
+    const data = mounts.outside(scratch.path);
+    const { run, ending } = dataLayout(data);
+    const agent = spawn("/bin/cat");
+    onTestFinished(() => void agent.kill());
+    const exited = once(agent, "exit");
+    recordProcess(run, "node-1", agent.pid as number);
+    writeFileSync(buildFile(data), "");
+    if (fault === "read-only") mounts.mount("-o", "remount,ro", scratch.path);
+    for (let number = 0; tryWrite(() => writeFileSync(join(data, String(number)), "")); number++);
+    const unlock = await lockFolder(data, "down", ignore);
+    expect(await stopCluster(data)).toBe(1);
+    unlock();
+    expect(await exited).toEqual([null, "SIGTERM"]);
+    expect(existsSync(ending)).toBe(fault !== "read-only");
+  },
+);

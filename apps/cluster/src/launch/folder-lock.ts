@@ -55,13 +55,13 @@ export async function lockFolder(data: string, command: Purpose, say: (line: str
   }
 }
 
-/** A stop must work on a full disk, so it then proceeds without the lock. No start can take the lock there either. */
+/** A stop must work on a full or read-only disk, so it then proceeds without the lock. No start can take the lock there either. */
 function attemptLock(path: string, command: Purpose): LockAttempt {
   try {
     return takeLock(path, command);
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
-    if (command !== "down" || (code !== "ENOSPC" && code !== "EDQUOT")) throw error;
+    if (command !== "down" || !["ENOSPC", "EDQUOT", "EROFS"].includes(code ?? "")) throw error;
     const holder = lockHolder(path);
     return holder === undefined ? { taken: true, release: () => undefined } : { taken: false, holder };
   }

@@ -3,7 +3,8 @@
  * cluster is ready.
  */
 
-import { existsSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { tryWrite } from "../adapters/disk/file-systems.ts";
 import {
   endLeftovers,
   isAlive,
@@ -17,7 +18,7 @@ import { RefusedError } from "../runtime/command-errors.ts";
 import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 import { portsOf } from "../runtime/ports.ts";
-import { recordBuild } from "./build.ts";
+import { buildFile, recordBuild } from "./build.ts";
 import { patienceUsed, processorPressure, stillAt, TELL_PERIOD_MS } from "./timeouts.ts";
 
 const isAgent = (record: ProcessRecord): boolean => /^node-\d+$/.test(record.name);
@@ -130,7 +131,9 @@ async function answers(url: string): Promise<boolean> {
 export async function stopCluster(data: string): Promise<number> {
   const layout = dataLayout(data);
   if (!existsSync(layout.run)) return 0;
-  sayEnding(data);
+  // Without a free inode, a file that only a running cluster needs becomes the marker.
+  if (!tryWrite(() => sayEnding(data)) && existsSync(buildFile(data)))
+    tryWrite(() => renameSync(buildFile(data), layout.ending));
   const agents = listProcessRecords(layout.run).filter(isAgent);
   await Promise.all(agents.map((record) => stop(record, { graceMs: 3_000 })));
   let count = agents.length;
@@ -140,7 +143,6 @@ export async function stopCluster(data: string): Promise<number> {
     count += ended.length;
     if (ended.length === 0) break;
   }
-  rmSync(layout.endpoints, { force: true });
-  rmSync(layout.lastGoodCertificate, { force: true });
+  for (const file of [layout.endpoints, layout.lastGoodCertificate]) tryWrite(() => rmSync(file, { force: true }));
   return count;
 }
