@@ -6,6 +6,7 @@ import {
   renameSync,
   rmSync,
   truncateSync,
+  utimesSync,
   writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
@@ -135,6 +136,46 @@ test("a new follower resumes at the saved position, even if the file was renamed
   expect(await readAll(follow(position)), "under another name").toEqual(["half", "two"]);
   rmSync(`${file}.1`);
   expect(await readAll(follow(position)), "gone").toEqual(["two"]);
+});
+
+/** Follows the file to its end and stops. Then writes other files, each a second after the one before. */
+async function whileDown(change: () => void, files: Record<string, string>): Promise<string[]> {
+  writeFileSync(`${file}.9`, "ancient\n");
+  utimesSync(`${file}.9`, 1, 1);
+  writeFileSync(file, "read\n");
+  utimesSync(file, 2, 2);
+  const first = follow();
+  await readAll(first);
+  await first.close();
+  change();
+  for (const [index, [suffix, text]] of Object.entries(files).entries()) {
+    appendFileSync(`${file}${suffix}`, text);
+    utimesSync(`${file}${suffix}`, 3 + index, 3 + index);
+  }
+  return readAll(follow(first.position));
+}
+
+test.for([
+  [".3", ".2", ".1"],
+  ["-20260101", "-20260102", "-20260103"],
+] as const)("several rotations while nothing follows the file lose no line: %s", async ([own, second, third]) => {
+  const files = { [own]: "one\n", [second]: "two\n", ".bak": "foreign\n", [third]: "three\n", "": "four\n" };
+  expect(await whileDown(() => renameSync(file, `${file}${own}`), files)).toEqual(["one", "two", "three", "four"]);
+});
+
+test("a rotated file is read although the newest is still empty", async () => {
+  expect(await whileDown(() => renameSync(file, `${file}.2`), { ".1": "one\n", "": "" })).toEqual(["one"]);
+});
+
+test("if the followed file is gone, the later ones are read, and compressed ones count as skipped", async () => {
+  const files = { ".2.gz": "12345", ".1": "one\n", "": "two\n" };
+  expect(await whileDown(() => rmSync(file), files)).toEqual(["one", "two"]);
+  expect(skipped).toBe(5);
+});
+
+test("after a copy and truncation, the rest of the copy is read", async () => {
+  const files = { ".2": "read\none\n", ".1": "two\n", "": "three\n" };
+  expect(await whileDown(() => truncateSync(file), files)).toEqual(["one", "two", "three"]);
 });
 
 test("an overlong line uses bounded memory, and the next line is read", async () => {

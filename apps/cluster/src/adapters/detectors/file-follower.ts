@@ -2,10 +2,11 @@
  * Tails another program's file, in chunks and with bounded memory. It reads a renamed file to its end before switching
  * to the new one, starts over if the file is truncated or rewritten, and resumes at its position after a restart.
  */
-import { constants } from "node:fs";
+import { constants, existsSync } from "node:fs";
 import { type FileHandle, open, readdir, stat } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { z } from "zod";
+import { rotatedAfter } from "./rotated-files.ts";
 
 const CHUNK_BYTES = 64 * 1024;
 /** A file is identified by its first bytes, since a rewritten file may be longer than before. */
@@ -21,6 +22,8 @@ export const positionSchema = z.object({
   offset: z.number(),
   /** The file's first bytes, hexadecimal. */
   head: z.string(),
+  /** When the file was last written. It identifies the later files if this one is gone. */
+  modifiedMs: z.number().optional(),
 });
 export type Position = z.infer<typeof positionSchema>;
 
@@ -86,10 +89,10 @@ export class FileFollower {
   async #compare(handle: FileHandle): Promise<void> {
     const position = this.#position;
     if (position === undefined) return;
-    const { size } = await handle.stat();
+    const { size, mtimeMs: modifiedMs } = await handle.stat();
     const head = await headOf(handle);
     const isSame = isSameFile(position, head, size);
-    this.#position = { ...position, head, offset: isSame ? position.offset : 0 };
+    this.#position = { ...position, head, modifiedMs, offset: isSame ? position.offset : 0 };
     if (!isSame) this.#dropPartialLine();
     this.#skip(size);
   }
@@ -103,12 +106,11 @@ export class FileFollower {
     return (this.#position?.offset ?? 0) + this.#rest.length;
   }
 
-  /** Opens the file of the saved position, even if it was renamed; otherwise the file with the configured name. */
+  /** Opens the file of the saved position, even if it was renamed; otherwise the one that was written next. */
   async #open(): Promise<FileHandle | undefined> {
     const { file } = this.#parts;
     const known = this.#position;
-    const renamed = known && (await findInode(file, known.inode));
-    const handle = await openRegular(renamed ?? file);
+    const handle = await openRegular(known ? await this.#resumeAt(known) : file);
     if (handle === undefined) {
       this.#isNew = true;
       return undefined;
@@ -116,14 +118,29 @@ export class FileFollower {
     this.#isMissing = false;
     const { ino: inode, size } = await handle.stat();
     const head = await headOf(handle);
-    const isKnown = known?.inode === inode && isSameFile(known, head, size);
-    if (!isKnown) {
-      this.#position = { inode, offset: known || this.#isNew ? 0 : size, head };
+    if (known?.inode !== inode || !isSameFile(known, head, size)) {
+      // logrotate's copytruncate leaves the known content in another file.
+      const isCopy =
+        known !== undefined &&
+        known.head !== "" &&
+        isSameFile(known, head, size) &&
+        inode !== (await stat(file).catch(() => undefined))?.ino;
+      this.#position = { inode, offset: isCopy ? known.offset : known || this.#isNew ? 0 : size, head };
       this.#dropPartialLine();
     }
     this.#isNew = true;
     this.#handle = handle;
     return handle;
+  }
+
+  async #resumeAt(known: Position): Promise<string> {
+    const { file, onSkipped } = this.#parts;
+    const renamed = await findInode(file, known.inode);
+    if (known.modifiedMs === undefined) return renamed ?? file;
+    if (renamed !== undefined && (await holds(renamed, known))) return renamed;
+    const { next, skippedBytes } = await rotatedAfter(file, known.modifiedMs);
+    if (skippedBytes > 0 && (next !== undefined || existsSync(file))) onSkipped(skippedBytes);
+    return next?.path ?? file;
   }
 
   #skip(size: number): void {
@@ -172,13 +189,18 @@ export class FileFollower {
       return undefined;
     });
     this.#isMissing = named === undefined;
+    if (named?.ino === this.#position?.inode) return false;
+    const { ino, size, mtimeMs } = await handle.stat();
+    const { next, skippedBytes } = await rotatedAfter(this.#parts.file, mtimeMs, ino);
     // logrotate creates the new file before the writer reopens it. Until then, lines still arrive in the old one.
-    if (named === undefined || named.ino === this.#position?.inode || named.size === 0) return false;
-    if ((await handle.stat()).size > this.#readTo) return true;
+    const inode = next?.inode ?? (named?.size ? named.ino : undefined);
+    if (inode === undefined) return false;
+    if (size > this.#readTo) return true;
+    if (skippedBytes > 0) this.#parts.onSkipped(skippedBytes);
     if (this.#rest.length > 0) this.#take(Buffer.from("\n"));
     this.#dropPartialLine();
     await this.close();
-    this.#position = { inode: named.ino, offset: 0, head: "" };
+    this.#position = { inode, offset: 0, head: "", modifiedMs: mtimeMs };
     return true;
   }
 }
@@ -192,6 +214,16 @@ async function headOf(handle: FileHandle): Promise<string> {
 /** True if the file is unchanged or was only appended to. */
 const isSameFile = ({ head, offset }: Position, now: string, size: number): boolean =>
   now.startsWith(head) && size >= offset;
+
+async function holds(file: string, position: Position): Promise<boolean> {
+  const handle = await openRegular(file);
+  if (handle === undefined) return false;
+  try {
+    return isSameFile(position, await headOf(handle), (await handle.stat()).size);
+  } finally {
+    await handle.close();
+  }
+}
 
 /** Opens only regular files, since opening a pipe would block. Undefined if the file does not exist. */
 async function openRegular(file: string): Promise<FileHandle | undefined> {
