@@ -18,6 +18,8 @@ export interface FileSystemReading {
 }
 
 const FULL = "is full";
+const HUNG = "does not respond";
+const HUNG_MS = 20_000;
 const FAULTS: Readonly<Record<string, string>> = {
   ENOSPC: FULL,
   EDQUOT: "is over its quota",
@@ -47,30 +49,78 @@ export function tryWrite(write: () => void): boolean {
   }
 }
 
+const NO_FIGURES = { sizeBytes: 0, freeBytes: 0, inodes: 0, freeInodes: 0 };
+
 /** Follows symbolic links. Folders that do not exist are left out. */
-export async function readFileSystems(folders: readonly string[]): Promise<FileSystemReading[]> {
-  const groups = new Map<string, { first: string; folders: string[]; denied: string | null }>();
-  for (const folder of folders) {
-    const device = await stat(folder).then(
-      ({ dev }) => dev,
-      () => undefined,
-    );
-    const denied = await access(folder, constants.W_OK).then(() => null, faultOf);
-    if (device === undefined && denied === null) continue;
-    const key = `${device} ${denied}`;
-    const group = groups.get(key) ?? { first: folder, folders: [], denied };
-    group.folders.push(folder);
-    groups.set(key, group);
+export const readFileSystems = (folders: readonly string[]): Promise<FileSystemReading[]> =>
+  new FileSystemReader().read(folders);
+
+/** For repeated checks. A call to a hung disk blocks one of Node.js's four I/O threads, so that disk gets no second one. */
+export class FileSystemReader {
+  /** The folders with a call that has timed out and not yet returned. */
+  readonly #hung = new Set<string>();
+  #last: readonly FileSystemReading[] = [];
+
+  async read(folders: readonly string[]): Promise<FileSystemReading[]> {
+    const groups = new Map<string, { first: string; folders: string[]; denied: string | null }>();
+    const readings: FileSystemReading[] = [];
+    for (const folder of folders) {
+      const place = await this.#ask(folder, () => placeOf(folder));
+      if (place === undefined) continue;
+      const key = place === HUNG ? `hung ${this.#lastOf(folder)?.path}` : `${place.device} ${place.denied}`;
+      const group = groups.get(key) ?? { first: folder, folders: [], denied: place === HUNG ? HUNG : place.denied };
+      group.folders.push(folder);
+      groups.set(key, group);
+    }
+    for (const { first, folders: held, denied } of groups.values()) {
+      const read = () =>
+        readOne(first, denied).catch((error: unknown) => {
+          const fault = faultOf(error);
+          return fault === null ? undefined : { path: first, ...NO_FIGURES, fault };
+        });
+      const reading = denied === HUNG ? HUNG : await this.#ask(first, read);
+      if (reading === undefined) continue;
+      const figures = reading === HUNG ? { path: first, ...NO_FIGURES, ...this.#lastOf(first), fault: HUNG } : reading;
+      const same = readings.findIndex(({ path, fault }) => path === figures.path && fault === HUNG);
+      const [merged] = same === -1 ? [] : readings.splice(same, 1);
+      readings.push({ ...figures, ...merged, folders: [...(merged?.folders ?? []), ...held] });
+    }
+    this.#last = readings;
+    return readings;
   }
-  const readings: FileSystemReading[] = [];
-  for (const { first, folders: held, denied } of groups.values()) {
-    const reading = await readOne(first, denied).catch((error: unknown) => {
-      const fault = faultOf(error);
-      return fault === null ? undefined : { path: first, sizeBytes: 0, freeBytes: 0, inodes: 0, freeInodes: 0, fault };
+
+  #lastOf(folder: string): FileSystemReading | undefined {
+    return this.#last.find(({ folders }) => folders.includes(folder));
+  }
+
+  /** While a disk hangs, a folder that was never seen is left out, because it may be on that disk. */
+  async #ask<Value>(folder: string, call: () => Promise<Value>): Promise<Value | typeof HUNG | undefined> {
+    const known = this.#lastOf(folder);
+    if ((known?.folders ?? [folder]).some((each) => this.#hung.has(each))) return HUNG;
+    if (known === undefined && this.#hung.size > 0) return undefined;
+    let timer: NodeJS.Timeout | undefined;
+    const timeout = new Promise<typeof HUNG>((resolve) => {
+      timer = setTimeout(() => {
+        this.#hung.add(folder);
+        resolve(HUNG);
+      }, HUNG_MS).unref();
     });
-    if (reading !== undefined) readings.push({ ...reading, folders: held });
+    const answer = call().finally(() => {
+      clearTimeout(timer);
+      this.#hung.delete(folder);
+    });
+    return Promise.race([answer, timeout]);
   }
-  return readings;
+}
+
+/** Undefined if the folder does not exist. */
+async function placeOf(folder: string): Promise<{ device: number | undefined; denied: string | null } | undefined> {
+  const device = await stat(folder).then(
+    ({ dev }) => dev,
+    () => undefined,
+  );
+  const denied = await access(folder, constants.W_OK).then(() => null, faultOf);
+  return device === undefined && denied === null ? undefined : { device, denied };
 }
 
 async function readOne(folder: string, denied: string | null): Promise<Omit<FileSystemReading, "folders">> {
@@ -92,7 +142,11 @@ async function testWrite(folder: string): Promise<string | null> {
   if (process.platform !== "linux") return null;
   try {
     const file = await open(folder, UNNAMED_FILE, 0o600);
-    await file.write(BLOCK).finally(() => file.close());
+    // Without the sync, a write to a hung device would succeed in the page cache.
+    await file
+      .write(BLOCK)
+      .then(() => file.datasync())
+      .finally(() => file.close());
     return null;
   } catch (error) {
     return faultOf(error);

@@ -1,7 +1,7 @@
 /** Watches every file system that holds a part of the data folder, and marks the servers whose journal cannot be written. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { type FileSystemReading, readFileSystems } from "../../../adapters/disk/file-systems.ts";
+import { FileSystemReader, type FileSystemReading } from "../../../adapters/disk/file-systems.ts";
 import { dataLayout } from "../../../runtime/data-layout.ts";
 import type { DiskStatus } from "../../administration/index.ts";
 import type { Registry } from "../../health/registry.ts";
@@ -35,6 +35,7 @@ function isLow({ sizeBytes, freeBytes, inodes, freeInodes }: FileSystemReading, 
 
 export class Disks implements ResourceCheck {
   readonly #parts: DiskParts;
+  readonly #reader = new FileSystemReader();
   #disks: readonly DiskStatus[] = [];
   #nextAtMs = 0;
 
@@ -71,7 +72,7 @@ export class Disks implements ResourceCheck {
     const journals = registry.servers
       .filter(({ component }) => WITH_JOURNAL.includes(component))
       .map((view) => ({ view, folder: layout.journal(view.node, view.server) }));
-    const readings = await readFileSystems([
+    const readings = await this.#reader.read([
       data,
       layout.run,
       layout.logs,

@@ -12,15 +12,13 @@ import { type Finding, messageOf, type ResourceCheck } from "./finding.ts";
 /** As long as `redoubt up` waits for a cluster. */
 const CLUSTER_START_MS = 240_000;
 const MASTER_START_MS = 20_000;
-const HUNG_MS = 20_000;
 
 export class Resources {
   readonly disks: Disks;
   readonly certificates: Certificates;
   readonly databases: Databases;
   readonly #manager: Manager;
-  /** Checks that are running, with the number of polls they have missed. */
-  readonly #running = new Map<ResourceCheck, number>();
+  readonly #running = new Set<ResourceCheck>();
 
   constructor(manager: Manager) {
     const { server, cluster, registry, consoleAddress } = manager;
@@ -37,7 +35,6 @@ export class Resources {
 
   get findings(): Finding[] {
     return [
-      ...this.#hungDisk(),
       ...this.disks.findings,
       ...this.certificates.findings,
       ...this.databases.findings,
@@ -49,21 +46,13 @@ export class Resources {
   /** To be called once a second. */
   poll(nowMs: number): void {
     for (const check of [this.disks, this.certificates, this.databases]) {
-      const missed = this.#running.get(check);
-      this.#running.set(check, missed === undefined ? 0 : missed + 1);
-      if (missed !== undefined) continue;
+      if (this.#running.has(check)) continue;
+      this.#running.add(check);
       void check
         .poll(nowMs)
         .catch((error: unknown) => this.#manager.server.log.warn({ error: messageOf(error) }, "a health check failed"))
         .finally(() => this.#running.delete(check));
     }
-  }
-
-  #hungDisk(): Finding[] {
-    if ((this.#running.get(this.disks) ?? 0) * 1_000 < HUNG_MS) return [];
-    const title = "A disk of the data folder does not respond";
-    const detail = `checking it has taken more than ${HUNG_MS / 1_000} s`;
-    return [{ kind: "disk-unwritable", subject: "data", level: "degraded", severity: "critical", title, detail }];
   }
 
   /** The database of a master that is down is left out: a master stops its bundled database when it exits. */
