@@ -1,8 +1,9 @@
 "use client";
 import { useQuery } from "@tanstack/react-query";
 import Link from "next/link";
+import { lazy, Suspense } from "react";
 import { type ShownNode, troublesOf } from "@/features/nodes/order";
-import { SeparationBanner } from "@/features/nodes/separation-banner";
+
 import { AsOf, useStale } from "@/live/as-of";
 import { beatMs } from "@/live/freshness";
 import { useLive } from "@/live/live-provider";
@@ -22,6 +23,11 @@ import { headlineOf } from "./tolerance";
 import { ToleranceTable } from "./tolerance-table";
 import { Topology } from "./topology/topology";
 import { Traffic } from "./traffic";
+
+/** Rarely shown, so it stays out of the first page's script. */
+const SeparationBanner = lazy(async () => ({
+  default: (await import("@/features/nodes/separation-banner")).SeparationBanner,
+}));
 
 const neverAsked = "1970-01-01T00:00:00.000Z";
 const eventsShown = 10;
@@ -53,7 +59,11 @@ export function OverviewPanel() {
       />
       {!stale && <Attention open={open} />}
       {!stale && <Troubles nodes={status.nodes} findings={findings} isGrave={headline.tone === "bad"} />}
-      <SeparationBanner nodes={status.nodes} />
+      {status.nodes.some(({ servers }) => servers.some(({ separation }) => separation?.mechanism === "none")) && (
+        <Suspense>
+          <SeparationBanner nodes={status.nodes} />
+        </Suspense>
+      )}
       <Traffic stale={stale} />
       {/* Two columns where the whole topology has room in the first. */}
       <div className="mt-6 grid grid-cols-[minmax(0,1fr)] gap-x-6 gap-y-6 min-[1420px]:grid-cols-[minmax(0,1fr)_minmax(0,470px)]">

@@ -1,27 +1,21 @@
 "use client";
 /** Shown on every page while learning or automatic blocking is paused, so that nobody forgets to resume it. */
 import { useQuery } from "@tanstack/react-query";
+import { lazy, Suspense } from "react";
 import { useTRPC } from "@/live/trpc";
-import { inert } from "@/text/inert";
-import { Banner } from "@/ui/banner";
-import { NameLink } from "@/ui/link";
-import { Time } from "@/ui/time";
-import { pausables } from "./words";
+
+/** Rarely shown, so it stays out of the first page's script. */
+const PauseNotices = lazy(() => import("./pause-notices"));
 
 /** No event reports a change of the switches. */
 const pollMs = 10_000;
 
 export function PauseBanner() {
   const { data } = useQuery({ ...useTRPC().cluster.status.queryOptions(), refetchInterval: pollMs });
-  return (data?.paused ?? []).map(({ what, by, since, reason }) => (
-    <Banner
-      key={what}
-      tone="warn"
-      className="mx-4 mt-4 sm:mx-6"
-      title={`${inert(by)} paused ${pausables[what].name}`}
-      action={<NameLink href="/signatures">Manage</NameLink>}
-    >
-      <Time iso={since} />: {inert(reason)}
-    </Banner>
-  ));
+  if (!data?.paused?.length) return null;
+  return (
+    <Suspense>
+      <PauseNotices paused={data.paused} />
+    </Suspense>
+  );
 }
