@@ -64,6 +64,11 @@ describe("CPU time of a request", { timeout: TIMEOUT_MS }, () => {
     expect(await run("next", "return 1;")).toEqual({ body: 1 });
   });
 
+  test("the budget also holds for the first request of a worker that is still starting", async () => {
+    for (let worker = 0; worker < 3; worker++)
+      expect(await poolOf().run("spins", "for (;;) {}")).toMatchObject({ reason: "cpu" });
+  });
+
   test("threads of a handler add up, also while the handler itself only waits", async () => {
     const { run } = poolOf();
     const threads = `

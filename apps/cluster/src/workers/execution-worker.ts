@@ -73,7 +73,13 @@ export function startExecutionWorker(options: ExecutionWorkerOptions): Execution
   const socket = child.stdio[SHELL_DESCRIPTOR] as Socket;
   let live = true;
   let ownPid: number | undefined;
+  let isReady = false;
   let outgoing: string[] = [];
+
+  const flush = (): void => {
+    if (live && outgoing.length > 0) socket.write(`${outgoing.join("\n")}\n`);
+    outgoing = [];
+  };
 
   const gone = (reason: "crash" | "oversize", detail: string, end?: ProcessEnd): void => {
     if (!live) return;
@@ -116,6 +122,10 @@ export function startExecutionWorker(options: ExecutionWorkerOptions): Execution
         hold(group, ownPid);
       }
       options.onFrame(frame);
+      if (frame.kind === "ready") {
+        isReady = true;
+        flush();
+      }
     }
   });
 
@@ -126,12 +136,8 @@ export function startExecutionWorker(options: ExecutionWorkerOptions): Execution
     cpuMs: () => group?.cpuMs() ?? processCpuMs(ownPid ?? child.pid),
     send(frame) {
       if (!live) return;
-      if (outgoing.length === 0)
-        setImmediate(() => {
-          const text = `${outgoing.join("\n")}\n`;
-          outgoing = [];
-          if (live) socket.write(text);
-        });
+      // Work waits until the worker is ready. A handler that spins would hold back that frame, and so escape its limits.
+      if (isReady && outgoing.length === 0) setImmediate(flush);
       outgoing.push(JSON.stringify(frame));
     },
     end() {
