@@ -79,7 +79,8 @@ export class ShopCluster {
     const body = JSON.stringify({ json: input });
     const query = kind === "query" && input !== undefined ? `?input=${encodeURIComponent(body)}` : "";
     const response = await fetch(`http://127.0.0.1:${this.#portBase + 2}/trpc/${procedure}${query}`, {
-      headers: { authorization: `Bearer ${this.#token}`, "content-type": "application/json" },
+      // Screening blocks this process for many seconds, and the manager closes an idle connection meanwhile.
+      headers: { authorization: `Bearer ${this.#token}`, "content-type": "application/json", connection: "close" },
       signal: AbortSignal.timeout(ANSWER_TIMEOUT_MS),
       ...(kind === "mutate" ? { method: "POST", body } : {}),
     });
