@@ -13,6 +13,9 @@ const AUDIT_PERCENT = 20;
 /** A gap this large comes from a regulator failover and will never be filled. */
 const NUMBERS_SKIPPED = 5_000;
 
+const STRIKES_MAX = 3;
+const DRAIN_MS = 1_000;
+
 export interface ManagerSurroundings {
   readonly later: (delayMs: number, run: () => void) => void;
   /** The primary. */
@@ -58,6 +61,8 @@ export class SimulatedManager {
   readonly #incarnations = new Map<ServerName, string>();
   /** Execution servers that temporarily get no work. */
   readonly #withheld = new Set<ServerName>();
+  /** For each accused replica, the processes that it was seen with. */
+  readonly #strikes = new Map<ServerName, Set<string>>();
   #version = 1;
   #factsThrough = 0;
   /** The sequence number of the latest version activation. */
@@ -115,8 +120,21 @@ export class SimulatedManager {
       if (fact.kind === "quarantined" && fact.state === "held") this.#decide(fact.requestId);
       if (fact.kind === "discardServer" && this.#incarnations.get(fact.server) === fact.incarnation)
         this.#restart(fact.server);
+      if (fact.kind === "misbehaviour" && fact.accusation?.alternative)
+        this.#strike(fact.server, fact.accusation.alternative);
     }
     this.#sendToRegulator({ kind: "factsAcknowledged", through: this.#factsThrough });
+  }
+
+  /** Either the accused or this process lies. The process is drained and replaced, until the accused would be convicted. */
+  #strike(accused: ServerName, { server, incarnation }: { server: ServerName; incarnation: string }): void {
+    const strikes = this.#strikes.get(accused) ?? new Set();
+    if (strikes.size >= STRIKES_MAX || strikes.has(incarnation)) return;
+    this.#strikes.set(accused, strikes.add(incarnation));
+    if (this.#withheld.size + 1 < this.#incarnations.size) this.withhold(server, DRAIN_MS);
+    this.#surroundings.later(DRAIN_MS, () => {
+      if (this.#incarnations.get(server) === incarnation) this.executionServerDied(server);
+    });
   }
 
   /** What administrators do about a held request: release it, twice and in two tabs; confirm it; or nothing. */

@@ -19,6 +19,7 @@ let views: ServerView[];
 let journals: Record<string, string>;
 let rebuilds: Map<string, string | undefined>;
 let captured: string[];
+let replaced: string[];
 let drained: Set<string>;
 let timeline: string[];
 let events: FeedFact[];
@@ -62,6 +63,7 @@ function startManager(): void {
       version: 1,
       find: (server) => view(server) as unknown as PlacedServer,
       nodeOf: () => "node-1",
+      replace: (server) => replaced.push(server) > 0,
       orderRebuild: (server, id) => void rebuilds.set(server, id),
     },
     regulator: {
@@ -96,7 +98,7 @@ function setProcess(server: string, incarnation: string, rebuilt?: string): void
 }
 
 beforeEach(() => {
-  [views, captured, timeline, events] = [[], [], [], []];
+  [views, captured, replaced, timeline, events] = [[], [], [], [], []];
   [rebuilds, drained, settings] = [new Map(), new Set(), new Map()];
   [agentVersion, now, stored] = [1, 1e12, "{}"];
   for (const server of [...REPLICAS, ...namesOf("acceptance-test-server"), ...namesOf("execution-server")])
@@ -243,14 +245,23 @@ it("leaves the decision to an administrator while switched off, also under the n
 });
 
 describe("misbehaviour that an execution server may have caused", () => {
-  it("convicts nobody with one or two of them, and moves the leases on", async () => {
+  it("convicts nobody with one or two of them, and replaces those processes after a drain", async () => {
     for (const executionServer of [1, 1, 1, 2, 2]) await accuse(LIAR, 0, executionServer);
     expect([latest(), [...drained]]).toEqual([undefined, ["execution-server-1", "execution-server-2"]]);
     now += 10 * 60_000;
     await convictions.step();
-    expect([...drained]).toEqual([]);
+    expect([[...drained], replaced]).toEqual([[], ["execution-server-1", "execution-server-2"]]);
     await accuse(LIAR, 0, 3);
     expect(latest()).toBeUndefined();
+  });
+
+  it("leaves a process alone that has started meanwhile, and never drains the last one", async () => {
+    for (const executionServer of [1, 2, 3]) await accuse(LIAR, 0, executionServer);
+    expect([...drained]).toEqual(["execution-server-1", "execution-server-2"]);
+    setProcess("execution-server-2", "second");
+    now += 1_000;
+    await convictions.step();
+    expect([[...drained], replaced]).toEqual([[], ["execution-server-1", "execution-server-3"]]);
   });
 
   it("gets the process replaced with three, once a day, and never its journal", async () => {

@@ -15,12 +15,13 @@ import { Announcer, progressOf, titleOf } from "./announcer.ts";
 import { DAY_MS, policyObstacle, safetyObstacle } from "./obstacles.ts";
 import type { ConvictionParts } from "./parts.ts";
 import { ISOLATING, isolate, type Progress, rejoin } from "./replacement.ts";
+import { SuspectProcesses } from "./suspect-processes.ts";
 
 const SETTING = "convictions.automatic";
 /** Unproved misbehaviour must be seen with this many execution server processes, as for a malformed request. */
 const STRIKES_NEEDED = 3;
 const STRIKE_MS = 10 * 60_000;
-const DRAIN_MS = 1_000;
+
 /** Older closed convictions are forgotten, unless they count towards the daily limit. */
 const RECORDS_KEPT = 50;
 const EVIDENCE_MAX = 500;
@@ -34,15 +35,15 @@ const isoOf = (at: number): string => new Date(at).toISOString();
 export class Convictions {
   readonly #parts: ConvictionParts;
   readonly #announcer: Announcer;
+  readonly #suspects: SuspectProcesses;
   /** Undefined until the setting is loaded. */
   #isAutomatic: boolean | undefined;
   #isStepping = false;
-  /** Execution servers that are drained so that another one takes their leases. */
-  #drain: { readonly servers: readonly ServerName[]; readonly until: number } | undefined;
 
   constructor(parts: ConvictionParts) {
     this.#parts = parts;
     this.#announcer = new Announcer(parts);
+    this.#suspects = new SuspectProcesses(parts);
   }
 
   open({ settings }: Pick<ManagerOpening, "settings">): void {
@@ -60,7 +61,7 @@ export class Convictions {
   }
 
   get isIdle(): boolean {
-    return this.#drain === undefined && !this.#records.some(isOpen);
+    return this.#suspects.isIdle && !this.#records.some(isOpen);
   }
 
   list(): ConvictionList {
@@ -100,7 +101,7 @@ export class Convictions {
     regulator.configure();
   }
 
-  /** True at the last strike. Before that, the leases move on, so that the server is seen with another process. */
+  /** True at the last strike. Each strike also costs the execution server its process, which may be the one that lies. */
   #strike(server: ServerName, { server: executionServer, incarnation }: Alternative): boolean {
     const book = this.#book;
     const at = this.#parts.now();
@@ -108,25 +109,9 @@ export class Convictions {
     const earlier = book.strikes.filter((strike) => strike.server === server);
     if (earlier.some((each) => each.executionServer === executionServer && each.incarnation === incarnation))
       return false;
-    const strike = { server, executionServer, incarnation, at };
-    book.strikes.push(strike);
-    if (earlier.length + 1 >= STRIKES_NEEDED) return true;
-    this.#moveLeases([...earlier, strike]);
-    return false;
-  }
-
-  #moveLeases(strikes: ConvictionBook["strikes"]): void {
-    const { registry, regulator, otherWork, now } = this.#parts;
-    const up = registry.of("execution-server").filter(({ state }) => state === "up");
-    const servers = up
-      .filter(({ server, report }) =>
-        strikes.some((each) => each.executionServer === server && each.incarnation === report?.incarnation),
-      )
-      .map(({ server }) => server);
-    if (servers.length === 0 || servers.length === up.length || otherWork() !== undefined) return;
-    if (this.#drain) regulator.endDrain(this.#drain.servers.filter((server) => !servers.includes(server)));
-    this.#drain = { servers, until: now() + DRAIN_MS };
-    regulator.drain(servers);
+    book.strikes.push({ server, executionServer, incarnation, at });
+    this.#suspects.add(executionServer, incarnation);
+    return earlier.length + 1 >= STRIKES_NEEDED;
   }
 
   #add(fields: Omit<ConvictionRecord, "id" | "state" | "detail">): void {
@@ -176,11 +161,8 @@ export class Convictions {
 
   /** Advances every open conviction as far as it can go now. */
   async step(): Promise<void> {
-    const { regulator, state, now } = this.#parts;
-    if (this.#drain && now() >= this.#drain.until) {
-      regulator.endDrain(this.#drain.servers);
-      this.#drain = undefined;
-    }
+    const { state } = this.#parts;
+    this.#suspects.step();
     if (this.#isStepping || this.#isAutomatic === undefined) return;
     this.#isStepping = true;
     try {

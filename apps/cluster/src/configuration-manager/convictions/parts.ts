@@ -16,7 +16,7 @@ export interface ConvictionParts {
   readonly feed: Pick<ManagerFeed, "record">;
   readonly incidents: Pick<Incidents, "report" | "close">;
   readonly registry: Pick<Registry, "server" | "of" | "node">;
-  readonly membership: Pick<Membership, "find" | "nodeOf" | "orderRebuild" | "version">;
+  readonly membership: Pick<Membership, "find" | "nodeOf" | "orderRebuild" | "replace" | "version">;
   readonly regulator: Pick<RegulatorLink, "configure" | "drain" | "endDrain">;
   readonly isolation: Pick<Isolation, "capture">;
   readonly state: Pick<StateLink, "placement">;
