@@ -189,6 +189,7 @@ export const furtherParts = [
     limitMs: 8 * minuteMs,
     run: clusterTests("e2e/cluster/suites/separation.e2e.ts", "separation"),
   },
+  { name: "test-hosts", limitMs: 3 * minuteMs, run: clusterTests("e2e/hosts/network.e2e.ts", "test-hosts") },
   { name: "package", limitMs: 5 * minuteMs, run: packageOnce() },
   {
     name: "external-databases",
