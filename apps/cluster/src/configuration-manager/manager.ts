@@ -56,6 +56,7 @@ import { EndedCertificates } from "./membership/expired-certificates.ts";
 import { Membership } from "./membership/membership.ts";
 import { ProcessControl } from "./membership/process-control.ts";
 import { Monitoring } from "./monitoring/monitoring.ts";
+import { silentMachineOf } from "./placement/layout.ts";
 import { Blocks } from "./quarantine/blocks.ts";
 import { Detectors } from "./quarantine/detectors.ts";
 import { factIntakeOf, twoPersonReasons } from "./quarantine/fact-intake-wiring.ts";
@@ -287,7 +288,7 @@ export class Manager {
         this.failures.judged(view);
       },
       onNodeState: (node, from, cause) => {
-        tellNodeState({ feed, incidents }, node, from, cause);
+        tellNodeState({ feed, incidents }, node, from, cause, silentMachineOf(this, node.name));
         if (!this.rejuvenation.isRenewing(node.name)) this.failures.nodeJudged(node);
       },
       onNewProcess: (name) => {

@@ -6,9 +6,12 @@
  */
 import type { ServerName } from "@redoubt/shared";
 import { type DegreeStatus, degreeStatus } from "./degree-status.ts";
+import { describeSpread, spreadOf } from "./failure-domains.ts";
 import {
+  domainOf,
   type PlaceableNode,
   type Placement,
+  type PlacementFailure,
   placeServers,
   type ServerComponent,
   type WantedCounts,
@@ -28,14 +31,21 @@ export interface PlannedVerdict {
   readonly sentence: string;
 }
 
+export interface Blocker {
+  readonly sentence: string;
+  readonly remedy: string;
+}
+
 export interface DegreePlanning {
   readonly from: DegreeStatus;
   readonly to: DegreeStatus;
   readonly steps: readonly PlannedStep[];
   readonly availability: PlannedVerdict;
   readonly durability: PlannedVerdict;
+  /** Whether the group then survives the loss of a failure domain; absent if it cannot be placed. */
+  readonly domains?: PlannedVerdict;
   readonly warnings: readonly string[];
-  readonly blockers: readonly { readonly sentence: string; readonly remedy: string }[];
+  readonly blockers: readonly Blocker[];
   /** The number of servers for which no node has a free slot. */
   readonly missingSlots: number;
 }
@@ -78,10 +88,13 @@ export function planDegreeChange(question: DegreeQuestion): DegreePlanning {
   const placed = placeServers(nodes, { ...wanted, [component]: target }, placement);
   if (!placed.ok) {
     const { missing } = placed.error;
-    const sentence = `${missing} more slot${missing === 1 ? " is" : "s are"} needed than the nodes have free.`;
-    const remedy = `Add nodes with ${missing} free slot${missing === 1 ? "" : "s"}, or ask for ${target - missing}.`;
-    const availability = { ok: false, sentence };
-    return { ...base, steps: [], availability, blockers: [{ sentence, remedy }], missingSlots: missing };
+    const slots = `${missing} free slot${missing === 1 ? "" : "s"}`;
+    const blocker = noSuitableNode(placed.error) ?? {
+      sentence: `${missing} more slot${missing === 1 ? " is" : "s are"} needed than the nodes have free.`,
+      remedy: `Add nodes with ${slots}, or ask for ${target - missing}.`,
+    };
+    const availability = { ok: false, sentence: blocker.sentence };
+    return { ...base, steps: [], availability, blockers: [blocker], missingSlots: missing };
   }
   const steps = stepsBetween(question, placed.value);
   const lowest = steps.reduce((least, step) => Math.min(least, step.liveAfter), live);
@@ -102,7 +115,18 @@ export function planDegreeChange(question: DegreeQuestion): DegreePlanning {
   const blockers = [...atRisk(question, steps)];
   if (blockers.length === 0 && !availability.ok)
     blockers.push({ sentence: availability.sentence, remedy: "Start the servers that are down first." });
-  return { ...base, steps, availability, blockers, missingSlots: 0 };
+  const spread = spreadOf(component, { nodes, placement: placed.value });
+  const domains = { ok: spread.toleratedByDesign > 0, sentence: describeSpread(component, spread) };
+  return { ...base, steps, availability, domains, blockers, missingSlots: 0 };
+}
+
+/** The refusal when the nodes' roles or states are the obstacle; undefined when they are only full. */
+export function noSuitableNode({ component, cause }: Omit<PlacementFailure, "missing">): Blocker | undefined {
+  if (cause === undefined) return undefined;
+  const invite = `Add a host with that role: redoubt node invite NAME --roles ${component}`;
+  return cause === "no-role"
+    ? { sentence: `No node has the role ${component}.`, remedy: invite }
+    : { sentence: `Every node that may run a ${component} is down or being removed.`, remedy: invite };
 }
 
 function durabilityOf({ component, target, wanted }: DegreeQuestion): PlannedVerdict {
@@ -141,7 +165,7 @@ const REASONS = {
 } as const;
 
 function stepsBetween(
-  { component, placement, live, down = [], collocated, target, wanted }: DegreeQuestion,
+  { component, nodes, placement, live, down = [], collocated, target, wanted }: DegreeQuestion,
   after: readonly Placement[],
 ): PlannedStep[] {
   const of = (list: readonly Placement[]): Placement[] => list.filter((entry) => entry.component === component);
@@ -158,7 +182,8 @@ function stepsBetween(
   };
   for (const { server, node } of of(after).filter((entry) => !before.has(entry.server))) {
     count += 1;
-    const place = `${node} has a free slot and the fewest servers of this component`;
+    const fewest = new Set(nodes.map(domainOf)).size > 1 ? "and its failure domain has the fewest" : "and the fewest";
+    const place = `${node} has a free slot ${fewest} servers of this component`;
     const why = reasons.start === "" ? place : `${place}; it ${reasons.start}`;
     steps.push({ action: "start", server, node, why, liveAfter: count, faultsToleratedAfter: tolerated() });
   }

@@ -60,10 +60,12 @@ export const quarantineReasonOf = (text: string): QuarantineReason =>
 export const discardKey = (server: ServerName, incarnation: string): string =>
   `server-discarded:${server}:${incarnation}`;
 
+export const DEADLINE_PASSED = "a deadline passed";
+
 const DETECTORS: Readonly<Record<Extract<RegulatorFact, { kind: "discardServer" }>["detector"], string>> = {
   "acceptance-test": "an acceptance test failed",
   "checksum-vote": "the replicas' checksums differ",
-  deadline: "a deadline passed",
+  deadline: DEADLINE_PASSED,
   crash: "a worker crashed",
   refusal: "state replicas refused what it sent",
   "reply-audit": "the reply differs from the one the replicas confirmed",

@@ -75,6 +75,8 @@ function event<Kind extends string, Payload extends z.core.$ZodLooseShape>(kind:
 export const feedEventSchema = z.discriminatedUnion("kind", [
   event("node.state", {
     node: name,
+    /** Present if the node shares this machine with other nodes, and all of them are silent. */
+    machine: name.optional(),
     from: nodeStateSchema,
     to: nodeStateSchema,
     cause: sentence,

@@ -124,6 +124,7 @@ function printPlan(plan: Plan): void {
   for (const { sentence, remedy } of plan.blockers) note(`cannot be applied: ${sentence} ${remedy}`);
   for (const warning of plan.warnings) note(`warning: ${warning}`);
   print(`availability: ${plan.availability.sentence}\ndurability: ${plan.durability.sentence}`);
+  if (plan.domains) print(`failure domains: ${plan.domains.sentence}`);
 }
 
 /** Returns when the desired number of servers are live and counted. Waits through a manager failover. */

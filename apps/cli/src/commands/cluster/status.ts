@@ -7,6 +7,7 @@ import { print, printJson, printTable, state } from "../../output.ts";
 import { describePause } from "../security/signatures.ts";
 import { describeBackups } from "./backup.ts";
 import { type CommonOptions, withCommonOptions } from "../shared-options.ts";
+import { printDomains } from "./status-domains.ts";
 import { printHealth } from "./status-health.ts";
 
 interface Confined {
@@ -97,6 +98,8 @@ export function registerStatus(program: Command): void {
         degree.faultsToleratedByDesign,
       ]),
     );
+    // A manager of an earlier release reports no domains.
+    if (status.domains !== undefined) printDomains(status.domains);
     printSeparation(servers);
     printConfinement(servers);
     // A manager of an earlier release reports no builds.

@@ -1,13 +1,14 @@
 /** Cluster-wide operations: status, nodes, settings and shutdown. */
 import { spawn } from "node:child_process";
 import { join } from "node:path";
-import { serverNumber } from "@redoubt/protocol";
+import { domainTolerance, serverNumber } from "@redoubt/protocol";
 import type { Confinement, FeedEvent } from "@redoubt/shared";
 import { buildsInUse } from "../../adapters/postgres/index.ts";
 import { hostPid } from "../../adapters/supervisor/index.ts";
 import { portsOf } from "../../runtime/ports.ts";
 import type { ClusterSettings, ClusterStatus, NodeDetail, NodeStatus, ServerStatus } from "../administration/index.ts";
 import { type NodeView, type ServerView, writeFaultOf } from "../health/registry.ts";
+import { layoutOf } from "../placement/layout.ts";
 import type { PortParts } from "./parts.ts";
 
 /** The fields in which events name a node, a server or a client. */
@@ -34,6 +35,7 @@ export class ClusterView {
       cluster: { name: cluster.name, profile: cluster.profile, startedAt: new Date(cluster.startedAt).toISOString() },
       nodes: registry.nodes.map((node) => nodeStatus(this.#parts, node)),
       degrees: degrees.all(),
+      domains: domainTolerance(layoutOf(this.#parts)),
       logs: traffic.logs,
       processes: processesOf(this.#parts),
       health: this.#parts.monitoring.health,

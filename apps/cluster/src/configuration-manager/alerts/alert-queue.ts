@@ -31,6 +31,7 @@ export interface AlertQueueParts {
   readonly clusterName: string;
   readonly console: { readonly url: string };
   readonly silence: Silence;
+  readonly hasSeveralMachines: () => boolean;
   /** Called when deliveries have been queued. */
   readonly onQueued: () => void;
 }
@@ -128,7 +129,8 @@ export class AlertQueue {
 
   async #readGrouping(): Promise<IncidentGrouping> {
     const rows = await this.#parts.database.persistently((store) => store.incidentGroups.unfinished());
-    return new IncidentGrouping(rows.map(({ state }) => state as unknown as IncidentGroup));
+    const open = rows.map(({ state }) => state as unknown as IncidentGroup);
+    return new IncidentGrouping(open, this.#parts.hasSeveralMachines);
   }
 
   #group(

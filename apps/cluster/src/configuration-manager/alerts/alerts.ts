@@ -16,6 +16,7 @@ import {
   type Subscription,
 } from "../administration/index.ts";
 import { type AuditLog, audited } from "../administration-port/audit/audit.ts";
+import { hasSeveralMachines, type LayoutParts } from "../placement/layout.ts";
 import type { ManagerFeed } from "../storage/feed.ts";
 import { type AlertContent, AlertDeliverer } from "./alert-deliverer.ts";
 import { AlertQueue, CURSOR } from "./alert-queue.ts";
@@ -36,6 +37,7 @@ export interface AlertsParts extends AlertSenderParts, MaintainedNodes {
   readonly feed: ManagerFeed;
   readonly incidents: Pick<Incidents, "report" | "close">;
   readonly log: Logger;
+  readonly membership?: LayoutParts["membership"];
   /** How often open incidents are sent to Alertmanager again. */
   readonly resendMs?: number;
 }
@@ -77,6 +79,7 @@ export class Alerts {
       ...parts,
       // When a silence ends, the finding is checked again and maintenance may still apply.
       silence: (finding) => this.silences.until(finding) ?? this.maintenance.until(finding),
+      hasSeveralMachines: () => hasSeveralMachines(parts.membership?.nodes ?? []),
       onQueued: () => this.#deliverer.wake(),
     });
   }

@@ -26,7 +26,7 @@ export const deciderOf = (row: Degree | undefined): "person" | "policy" | "file"
   row?.deciderKind === "person" || row?.deciderKind === "policy" ? row.deciderKind : "file";
 
 export function toPlan(row: PlanRow, planning: DegreePlanning, bytesToCopy: number): DegreePlan {
-  const { from, to, steps, availability, durability, warnings, blockers } = planningSchema.parse(planning);
+  const { from, to, steps, availability, durability, domains, warnings, blockers } = planningSchema.parse(planning);
   const estimatedMs = steps.reduce(
     (sum, { action }) => sum + (action === "start" ? START_ESTIMATE_MS : STOP_ESTIMATE_MS),
     0,
@@ -42,6 +42,7 @@ export function toPlan(row: PlanRow, planning: DegreePlanning, bytesToCopy: numb
     estimatedMs,
     availability,
     durability,
+    ...(domains && { domains }),
     warnings: [...warnings],
     blockers: [...blockers],
     expiresAt: row.expiresAt.toISOString(),

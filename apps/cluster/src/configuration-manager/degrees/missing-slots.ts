@@ -1,5 +1,5 @@
 /** Keeps an "Additional nodes needed" incident open while desired servers have no free slot. */
-import type { PlacementFailure } from "@redoubt/protocol";
+import { noSuitableNode, type PlacementFailure } from "@redoubt/protocol";
 import type { Incidents } from "../alerts/incidents.ts";
 
 /** @param needed undefined if every server has a slot */
@@ -14,13 +14,14 @@ export function tellMissingSlots(
     return;
   }
   const { component, missing } = needed;
+  const unsuitable = noSuitableNode(needed);
   void incidents.report({
     key,
     kind: "nodes-needed",
     title: `Additional nodes needed: ${missing} slots are missing for ${component}`,
     severity: "critical",
     subject: component,
-    text: because || `there is no free slot for ${missing} servers of ${component}`,
+    text: because || (unsuitable?.sentence ?? `there is no free slot for ${missing} servers of ${component}`),
     evidence: { component, missing },
   });
 }

@@ -44,15 +44,18 @@ export function closeIncidentsOfRemoved(incidents: Incidents, server: ServerName
     void incidents.close(key, SERVER_REMOVED);
 }
 
+/** @param machine the node's machine, if its other nodes are silent too */
 export function tellNodeState(
   { feed, incidents }: { feed: ManagerFeed; incidents: Incidents },
   node: NodeView,
   from: NodeState,
   cause: string,
+  machine?: string,
 ): void {
   const to = node.state;
   const severity = to === "down" ? "warning" : to === "suspect" ? "notice" : "info";
-  void feed.record({ kind: "node.state", severity, node: node.name, from, to, cause: sentence(cause) });
+  const subject = { node: node.name, ...(to === "down" && machine !== undefined && { machine }) };
+  void feed.record({ kind: "node.state", severity, ...subject, from, to, cause: sentence(cause) });
   const key = `node-down:${node.name}`;
   if (to === "down")
     void incidents.report({

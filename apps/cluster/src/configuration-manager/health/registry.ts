@@ -175,9 +175,8 @@ export class Registry {
       delete this.#memory.value.servers[name];
     }
     for (const { server, component, node } of placement) {
-      const view = this.#servers.get(server);
-      if (view) view.node = node;
-      else this.#servers.set(server, this.#newView(server, component, node));
+      // Nothing that a moved server's earlier process reported applies to the next one.
+      if (this.#servers.get(server)?.node !== node) this.#servers.set(server, this.#newView(server, component, node));
     }
     this.#memory.changed();
   }
@@ -263,7 +262,9 @@ export class Registry {
     const waiting = verdict.state === "unknown" || (verdict.state === "starting" && health === undefined);
     const remembered = waiting && view.state === "up" && this.#isRemembered(view);
     if (remembered && now - view.runningSinceMs < 6 * REPORT_PERIOD_MS) return;
-    if (this.hasLostData(view.server) && (verdict.state === "up" || verdict.state === "suspect"))
+    const isUnheard = report === undefined && health === undefined && view.state !== "unknown";
+    if (isUnheard && this.#nodes.get(view.node)?.state === "down") this.#enterServer(view, "down", "its node is down");
+    else if (this.hasLostData(view.server) && (verdict.state === "up" || verdict.state === "suspect"))
       this.#enterServer(view, "starting", "it has lost its data and must copy it from the other servers");
     else this.#enterServer(view, verdict.state, verdict.cause);
   }

@@ -10,6 +10,7 @@ import { CommandLine } from "@/ui/hash";
 import { PageHeader } from "@/ui/page";
 import { Head, Table } from "@/ui/table";
 import { Unavailable } from "@/ui/unavailable";
+import { FailureDomains } from "../placement/failure-domains";
 import { DegreeRow } from "./degree-row";
 import { FailuresTable } from "./failures-table";
 
@@ -34,6 +35,7 @@ export function DegreesPanel() {
           ))}
         </Table>
       )}
+      <FailureDomains className="mt-6" />
       <FailuresTable />
       <div className="mt-6 max-w-md">
         <CommandLine command="npx redoubt degree apply execution-server --count 5" />

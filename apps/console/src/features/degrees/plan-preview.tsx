@@ -45,6 +45,7 @@ export function PlanPreview({ plan, busy, onApply, onDiscard }: PlanPreviewProps
       <div className="flex flex-col gap-1">
         <Verdict name="Availability" verdict={plan.availability} />
         <Verdict name="Durability" verdict={plan.durability} />
+        {plan.domains && <Verdict name="Failure domains" verdict={plan.domains} otherwise="warn" />}
       </div>
       <Steps plan={plan} />
       <div className="flex flex-wrap items-center gap-2">
@@ -95,9 +96,15 @@ function Comparison({ plan }: { plan: DegreePlan }) {
   );
 }
 
-function Verdict({ name, verdict }: { name: string; verdict: DegreePlan["availability"] }) {
+interface VerdictProps {
+  name: string;
+  verdict: DegreePlan["availability"];
+  otherwise?: "bad" | "warn";
+}
+
+function Verdict({ name, verdict, otherwise = "bad" }: VerdictProps) {
   return (
-    <Status tone={verdict.ok ? "good" : "bad"} wrap>
+    <Status tone={verdict.ok ? "good" : otherwise} wrap>
       <span className="text-ink">
         <span className="font-medium">{name}:</span> {verdict.sentence}
       </span>

@@ -14,6 +14,7 @@ import { Unavailable } from "@/ui/unavailable";
 import { Detectors } from "../detectors/detectors";
 import { Health } from "../health/health";
 import { Maintenance } from "../maintenance/maintenance";
+import { FailureDomains } from "../placement/failure-domains";
 import { Confinement } from "./confinement";
 import { Convictions } from "./convictions";
 import { Drills } from "./drills";
@@ -48,6 +49,7 @@ export function NodesPanel() {
           <SeparationBanner nodes={data} />
           <NodesTable nodes={orderByTrouble(data)} stale={stale} />
           <Legend />
+          <FailureDomains className="mt-6" />
           <Section id="servers" title="Servers" className="mt-6">
             <ServersTable nodes={orderByTrouble(data)} stale={stale} />
           </Section>

@@ -77,7 +77,11 @@ export function OverviewPanel() {
           />
         </Section>
         <div className="grid min-w-0 grid-cols-[minmax(0,1fr)] content-start gap-6 lg:max-[1419px]:grid-cols-[minmax(0,7fr)_minmax(0,5fr)]">
-          <Section id="tolerance" title="Fault tolerance">
+          <Section
+            id="tolerance"
+            title="Fault tolerance"
+            aside={`host or domain failures tolerated: ${status.domains.toleratedNow}`}
+          >
             <ToleranceTable degrees={status.degrees} stale={stale} />
           </Section>
           <Section id="nodes" title="Nodes">

@@ -12,6 +12,8 @@ export interface Advice {
   readonly isDowntime?: boolean;
   /** Its reporter already waits before it opens and closes it, so messages are not delayed again. */
   readonly isDebounced?: boolean;
+  /** It is part of its node's incident if that node is down. */
+  readonly isHostSymptom?: boolean;
 }
 
 const ADVICE: Readonly<Record<string, Advice>> = {
@@ -29,6 +31,7 @@ const ADVICE: Readonly<Record<string, Advice>> = {
     path: "/nodes",
   },
   failover: {
+    isHostSymptom: true,
     isDowntime: true,
     isDebounced: true,
     did: "",

@@ -12,12 +12,13 @@ export const MINUTE = 60;
 export class Told {
   readonly notices: { stage: string; key: string; subject: string; text: string; atSecond: number }[] = [];
   readonly saved = new Map<string, string>();
-  grouping = new IncidentGrouping();
+  grouping: IncidentGrouping;
   #number = 0;
   #nowMs = START_MS;
   readonly #silence: Silence | undefined;
 
-  constructor(silence?: Silence) {
+  constructor(silence?: Silence, { hasSeveralMachines = false } = {}) {
+    this.grouping = new IncidentGrouping([], () => hasSeveralMachines);
     this.#silence = (finding) => {
       const until = silence?.(finding) ?? null;
       return until !== null && until > this.#nowMs ? until : null;

@@ -20,6 +20,8 @@ export interface Headline {
   readonly path: string;
   /** The node that is down, or whose server is. Maintenance of that node suppresses the alert. */
   readonly away?: string;
+  /** The node whose failure would be enough to explain it. */
+  readonly symptomOf?: string;
 }
 
 /** A reason to alert. Silences apply to each finding of an incident separately. */

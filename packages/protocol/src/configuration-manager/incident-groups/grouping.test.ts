@@ -99,7 +99,7 @@ describe("a server", () => {
 
   test("that fails with its node is part of the node's incident", () => {
     const told = new Told().at(0, server("e-1", "up", "down"), node("down"), server("e-2", "up", "down"));
-    told.at(60, node("up"), server("e-1", "down", "up"));
+    told.at(60, node("up"), server("e-1", "down", "up"), server("e-2", "down", "up"));
     expect(told.pass(5 * MINUTE).notices).toMatchObject([
       { stage: "opened", subject: expect.stringContaining("node-2 is down") },
       { stage: "over" },

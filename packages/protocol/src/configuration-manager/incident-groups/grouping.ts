@@ -26,9 +26,11 @@ export interface GroupingStep {
 
 export class IncidentGrouping {
   #open: IncidentGroup[];
+  readonly #hasSeveralMachines: () => boolean;
 
-  constructor(open: readonly IncidentGroup[] = []) {
+  constructor(open: readonly IncidentGroup[] = [], hasSeveralMachines: () => boolean = () => false) {
     this.#open = [...open];
+    this.#hasSeveralMachines = hasSeveralMachines;
   }
 
   get open(): readonly IncidentGroup[] {
@@ -69,20 +71,39 @@ export class IncidentGrouping {
   take(event: FeedEvent, atMs: number, silence?: Silence): GroupingStep {
     const step = this.pass(atMs, silence);
     const signal = signalOf(event);
-    if (signal === null || (event.kind === "server.state" && this.#isExplained(signal, atMs))) return step;
+    if (signal === null || this.#joinHost(signal, event, atMs, step)) return step;
+    if (event.kind === "server.state" && this.#isExplained(signal, atMs)) return step;
     const group = this.#find(signal, atMs, step) ?? this.#start(signal, event, atMs);
     if (group === undefined) return step;
-    add(group, signal, event, atMs);
+    const { tellInMs, hostWaitMs = tellInMs } = signal;
+    const waits = hostWaitMs !== undefined && this.#hasSeveralMachines();
+    add(group, waits ? { ...signal, tellInMs: hostWaitMs } : signal, event, atMs);
     if (signal.explains !== undefined) this.#explain(group, signal.explains, atMs, step);
     step.changed.add(group);
     return step;
+  }
+
+  /** A symptom of a node that is down becomes a line of that node's incident, and causes no message. */
+  #joinHost(signal: Signal, event: FeedEvent, atMs: number, step: GroupingStep): boolean {
+    const node = signal.headline?.symptomOf;
+    if (node === undefined) return false;
+    const { threads, text, holds } = signal;
+    // The incident lasts until the node's servers are back too. Some restart just after the node has returned.
+    const isServerDown = event.kind === "server.state" && holds !== undefined;
+    const host = this.#open.find((group) =>
+      isServerDown ? holdsAt(group.explained, node, atMs) : group.holds.includes(`node:${node}`),
+    );
+    if (host === undefined) return false;
+    add(host, isServerDown ? { threads, text, holds } : { threads: [], text }, event, atMs);
+    step.changed.add(host);
+    return true;
   }
 
   #isExplained({ subjects = [] }: Signal, atMs: number): boolean {
     return this.#open.some(({ explained }) => subjects.some((name) => holdsAt(explained, name, atMs)));
   }
 
-  /** Merges the pending server-down incidents that `main` explains. */
+  /** Merges the incidents that `main` explains, unless subscribers have been notified of them. */
   #explain(
     main: IncidentGroup,
     { name, forMs }: NonNullable<Signal["explains"]>,
@@ -91,10 +112,11 @@ export class IncidentGrouping {
   ): void {
     main.explained[name] = forMs === null ? null : atMs + forMs;
     for (const other of this.#open) {
-      const isPart =
-        other.told === null && other.headline.weight === SERVER_DOWN_WEIGHT && other.subjects.includes(name);
-      if (other === main || !isPart) continue;
+      const isSymptom = mainFindings(other).every(({ headline }) => headline.symptomOf === name);
+      const isServerDown = other.headline.weight === SERVER_DOWN_WEIGHT && other.subjects.includes(name);
+      if (other === main || other.told !== null || !(isSymptom || isServerDown)) continue;
       takeCauses(main, other);
+      if (isSymptom) takeDownServers(main, other);
       other.closedAtMs = atMs;
       other.partOf = main.id;
       step.changed.add(other);
@@ -105,7 +127,8 @@ export class IncidentGrouping {
   #find(signal: Signal, atMs: number, step: GroupingStep): IncidentGroup | undefined {
     const names = [...signal.threads, ...(signal.briefThreads ?? [])];
     const found = this.#open.filter(({ threads }) => names.some((name) => holdsAt(threads, name, atMs)));
-    const main = found.find(({ told }) => told !== null) ?? found[0];
+    const notified = found.filter(({ told }) => told !== null);
+    const main = notified.find(({ holds }) => holds.includes(signal.ends ?? "")) ?? notified[0] ?? found[0];
     if (main === undefined) return undefined;
     for (const other of found) {
       if (other === main || other.told !== null) continue;
@@ -184,6 +207,13 @@ function takeCauses(main: IncidentGroup, other: IncidentGroup): void {
   const causes = [...main.causes, ...other.causes].sort((one, next) => one.number - next.number);
   main.causes = causes.slice(0, CAUSES_MAX);
   main.moreCauses += other.moreCauses + causes.length - main.causes.length;
+}
+
+function takeDownServers(main: IncidentGroup, other: IncidentGroup): void {
+  for (const thread of other.holds.filter((each) => each.startsWith("server:") && !main.holds.includes(each))) {
+    main.holds.push(thread);
+    main.threads[thread] = null;
+  }
 }
 
 function absorb(main: IncidentGroup, other: IncidentGroup): void {

@@ -1,5 +1,6 @@
 /** What a feed event means for incidents. Covers the whole catalogue: a new kind of event must be handled here. */
 import type { FeedEvent, FeedEventKind, FeedEventOf, FeedSeverity, QuarantineState } from "@redoubt/shared";
+import { DEADLINE_PASSED } from "../fact-outcome.ts";
 import { adviceFor } from "./advice.ts";
 import type { Headline } from "./group.ts";
 
@@ -18,6 +19,8 @@ export interface Signal {
   readonly blocked?: readonly string[];
   /** A server or node whose failure, just before or after, is part of this. */
   readonly explains?: { readonly name: string; readonly forMs: number | null };
+  /** On a cluster of several machines, the first message waits this long: the cause may be the loss of a machine. */
+  readonly hostWaitMs?: number;
   /** A condition that keeps the incident open, and one that has ended. */
   readonly holds?: string;
   readonly ends?: string;
@@ -40,6 +43,10 @@ const VERDICT_WAIT_MS = 15 * SECOND_MS;
 const SUSPICION_QUIET_MS = 10 * MINUTE_MS;
 /** Time to kill a discarded process and start another. */
 const REPLACEMENT_MS = 10 * SECOND_MS;
+/** A server and its node's agent report at different moments, and so are found silent at different moments. */
+const SILENCE_SKEW_MS = 4 * SECOND_MS;
+/** A timeout or a failover can come at once, but a node is down only after six silent seconds. */
+const HOST_WAIT_MS = 10 * SECOND_MS;
 const NO_VERDICT_END = "no fault was found in the server or the request";
 const TITLE_MAX = 80;
 
@@ -156,22 +163,27 @@ function discarded(event: FeedEventOf<"server.discarded">): Signal {
     return { threads, text: `${server} exonerated: ${cause}`, isVerdict: true, end, quietMs: 0 };
   }
   const headline = { did: "", asks: null, path: requestId === null ? "/nodes" : `/requests/${requestId}` };
+  // A lost machine gives no wrong results.
+  const isTimeout = verdict === "suspected" ? cause.startsWith(DEADLINE_PASSED) : severity !== "critical";
+  const symptom = isTimeout ? { symptomOf: node } : {};
   const explains = { name: server, forMs: REPLACEMENT_MS };
   const replacement = { threads, explains, severity, subjects: [server, node], replaced: server };
   if (verdict === "suspected")
     return {
       ...replacement,
       text: `${server} discarded: ${cause}`,
-      headline: { ...headline, weight: 2, title: `${server} is suspected of a fault.` },
+      headline: { ...headline, weight: 2, title: `${server} is suspected of a fault.`, ...symptom },
       end: NO_VERDICT_END,
       tellInMs: VERDICT_WAIT_MS,
       quietMs: SUSPICION_QUIET_MS,
     };
   const summary = `${server} ${severity === "critical" ? "returned a wrong result" : "hung or crashed"}`;
+  const title = `${summary}: ${plain(cause.split(";")[0] ?? "", TITLE_MAX)}.`;
   return {
     ...replacement,
     text: `${server} confirmed faulty: ${cause}`,
-    headline: { ...headline, weight: 3, title: `${summary}: ${plain(cause.split(";")[0] ?? "", TITLE_MAX)}.`, summary },
+    headline: { ...headline, weight: 3, title, summary, ...symptom },
+    ...(isTimeout && { hostWaitMs: HOST_WAIT_MS }),
     isVerdict: true,
     end: "the faulty process was replaced",
     tellInMs: SOON_MS,
@@ -184,6 +196,7 @@ export const SERVER_DOWN_WEIGHT = 1;
 /** The cause that `judgeServer` gives for a server that an administrator stopped. */
 export const STOPPED_BY_ORDER = "stopped by order of the configuration manager";
 export const SERVER_REMOVED = "the server was removed from the cluster";
+export const NODE_REMOVED = "the node was removed from the cluster";
 
 function serverState({ server, node, from, to, cause, severity }: FeedEventOf<"server.state">): Signal | null {
   const thread = serverThread(server);
@@ -206,24 +219,27 @@ function serverState({ server, node, from, to, cause, severity }: FeedEventOf<"s
       asks: hasExited ? null : "Check the process and its machine.",
       path: "/nodes",
       away: node,
+      symptomOf: node,
     },
     severity,
     tellInMs: SOON_MS,
+    ...(!hasExited && { hostWaitMs: SILENCE_SKEW_MS }),
   };
 }
 
-function nodeState({ node, to, cause, severity }: FeedEventOf<"node.state">): Signal | null {
+function nodeState({ node, machine, to, cause, severity }: FeedEventOf<"node.state">): Signal | null {
   const thread = `node:${node}`;
   if (to === "up")
     return { threads: [thread], text: null, ends: thread, end: `${node} is up again`, quietMs: FLAP_QUIET_MS };
   if (to !== "down") return null;
+  const summary = machine === undefined ? `${node} is down` : `Host ${machine} is down`;
   return {
-    threads: [thread],
+    threads: machine === undefined ? [thread] : [thread, `machine:${machine}`],
     text: `${node} is down: ${plain(cause)}`,
     headline: {
       weight: 3,
-      title: `${node} is down: ${plain(cause, TITLE_MAX)}.`,
-      summary: `${node} is down`,
+      title: `${summary}: ${machine === undefined ? plain(cause, TITLE_MAX) : "none of its node agents reports"}.`,
+      summary,
       did: "",
       asks: "Check the machine, its network and its node agent.",
       path: "/nodes",
@@ -243,11 +259,12 @@ const REPORTED_OTHERWISE: ReadonlySet<string> = new Set(["server-down", "server-
 function incidentOpened(event: FeedEventOf<"incident.opened">): Signal | null {
   const { incidentId, subject, severity, node, detail, about = "" } = event;
   if (REPORTED_OTHERWISE.has(about)) return null;
-  const { did, asks, path, isPerSubject, isAboutServer, isDowntime, isDebounced } = adviceFor(about);
+  const { did, asks, path, isPerSubject, isAboutServer, isDowntime, isDebounced, isHostSymptom } = adviceFor(about);
   const thread = `incident:${incidentId}`;
   const title = plain(event.title);
   const line = detail === undefined ? title : `${title}: ${plain(detail)}`;
   const away = isDowntime && node !== undefined ? { away: node } : {};
+  const symptom = isHostSymptom && node !== undefined ? { symptomOf: node } : {};
   return {
     threads: [
       thread,
@@ -255,7 +272,8 @@ function incidentOpened(event: FeedEventOf<"incident.opened">): Signal | null {
       ...(isAboutServer ? [serverThread(subject)] : []),
     ],
     text: line,
-    headline: { weight: 3, title: `${title}.`, did, asks, path, ...away },
+    headline: { weight: 3, title: `${title}.`, did, asks, path, ...away, ...symptom },
+    ...(isHostSymptom && { hostWaitMs: HOST_WAIT_MS }),
     severity,
     subjects: node === undefined ? [subject] : [subject, node],
     holds: thread,
@@ -266,9 +284,10 @@ function incidentOpened(event: FeedEventOf<"incident.opened">): Signal | null {
 function incidentClosed(event: FeedEventOf<"incident.closed">): Signal {
   const { incidentId, title, subject, about = "", resolution = "the problem has ended" } = event;
   const end = plain(resolution);
-  // A server that is removed while it is down never reports "up".
-  if (about === "server-down" && resolution === SERVER_REMOVED) {
-    const thread = serverThread(subject);
+  // A server or node that is removed while it is down never reports "up".
+  const isNodeRemoved = about === "node-down" && resolution === NODE_REMOVED;
+  if (isNodeRemoved || (about === "server-down" && resolution === SERVER_REMOVED)) {
+    const thread = isNodeRemoved ? `node:${subject}` : serverThread(subject);
     return { threads: [thread], text: null, ends: thread, end, quietMs: FLAP_QUIET_MS };
   }
   const thread = `incident:${incidentId}`;

@@ -1,4 +1,5 @@
 /** API types for nodes, servers, degrees and traffic. Times are ISO 8601 UTC. */
+import type { DomainTolerance } from "@redoubt/protocol";
 import type {
   Component,
   Confinement,
@@ -93,6 +94,8 @@ export interface ClusterStatus {
   cluster: { name: string; profile: string; startedAt: string };
   nodes: NodeStatus[];
   degrees: Partial<Record<FeedComponent, DegreeStatus>>;
+  /** `degrees` counts the faults of single servers; this counts the loss of whole failure domains. */
+  domains: DomainTolerance;
   logs: { L1: number; L2: number; L3: number };
   processes: { name: string; pid: number }[];
   health: ClusterHealth;
@@ -208,6 +211,8 @@ export interface DegreePlan {
   availability: DegreeVerdict;
   /** Whether every verified version keeps t+1 copies at every step. */
   durability: DegreeVerdict;
+  /** Whether the group then survives the loss of a failure domain; absent if its servers cannot be placed. */
+  domains?: DegreeVerdict;
   warnings: string[];
   blockers: { sentence: string; remedy: string }[];
   expiresAt: string;

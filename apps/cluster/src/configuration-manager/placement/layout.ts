@@ -1,0 +1,37 @@
+/** The cluster's machines and failure domains, and where its servers are among them. */
+import { domainTolerance, type Layout, machineOf, type PlaceableNode } from "@redoubt/protocol";
+import type { HealthFinding } from "../administration/index.ts";
+import { isLive, type Registry } from "../health/registry.ts";
+import type { Membership } from "../membership/membership.ts";
+
+export interface LayoutParts {
+  readonly membership: Pick<Membership, "placement"> & { readonly nodes: readonly PlaceableNode[] };
+  readonly registry: Pick<Registry, "servers" | "node">;
+}
+
+export const layoutOf = ({ membership, registry }: LayoutParts): Layout => ({
+  nodes: membership.nodes,
+  placement: membership.placement,
+  down: registry.servers.filter((view) => !isLive(view)).map(({ server }) => server),
+});
+
+export const hasSeveralMachines = (nodes: readonly PlaceableNode[]): boolean => new Set(nodes.map(machineOf)).size > 1;
+
+/** The name of the node's machine, if that has further nodes and none of them reports. */
+export function silentMachineOf({ membership, registry }: LayoutParts, name: string): string | undefined {
+  const { nodes } = membership;
+  const node = nodes.find((each) => each.name === name);
+  if (node === undefined || !hasSeveralMachines(nodes)) return undefined;
+  const neighbours = nodes.filter(({ machine }) => machine === node.machine);
+  if (neighbours.length === 1 || neighbours.some((each) => registry.node(each.name)?.state === "up")) return undefined;
+  return node.machine ?? registry.node(name)?.address;
+}
+
+/** On a single machine this is no news, and there is nothing to do about it. */
+export function domainFindings(parts: LayoutParts): HealthFinding[] {
+  if (!hasSeveralMachines(parts.membership.nodes)) return [];
+  const detail = "spread the servers with redoubt node rebalance, add hosts, or raise a degree";
+  return domainTolerance(layoutOf(parts))
+    .risks.filter(({ stopsService }) => stopsService)
+    .map(({ sentence }) => ({ level: "warning", title: sentence.replace(/\.$/, ""), detail }));
+}
