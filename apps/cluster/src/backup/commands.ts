@@ -81,7 +81,7 @@ export async function backup(request: BackupRequest, say: Say, interrupted: Abor
     writeRunRecord(data, record);
     // So that `redoubt down` stops it.
     if (scheduled) recordOwnProcess(layout.run, "scheduled-backup");
-    const order = { data, file, keyFile, allowsDegraded };
+    const order = { id: record.id, data, file, keyFile, allowsDegraded };
     const earlier = scheduled ? readBackupState(data).scheduledFiles : [];
     const saved = await withProgress(say, (progress) => takeBackup(order, progress, interrupted));
     const pruned = prune(earlier, file, scheduled?.keep ?? 0);

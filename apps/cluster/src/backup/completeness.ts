@@ -4,6 +4,7 @@
 import { decodeSegmentHeader, segmentFileName } from "../adapters/journal/segments/segment-format.ts";
 import { scanRecords } from "../adapters/journal/segments/segment-scan.ts";
 import { BUNDLE_FILES } from "../applications/load-application.ts";
+import { CHECKPOINT_FILE, SEGMENT_FILE } from "../archive/held-journal.ts";
 import { type ExpectedJournal, type Inventory, names } from "./inventory.ts";
 
 /** `redoubt up` would replace a missing key with a new one, which invalidates whatever depended on the old one. */
@@ -15,9 +16,6 @@ const KEYS = [
   "secrets/auth-secret",
 ];
 const USER_KEY_SINCE_FORMAT = 8;
-
-export const SEGMENT_FILE = /^(\d{10})\.(segment|archive)$/;
-export const CHECKPOINT_FILE = /^\d{16}\.checkpoint$/;
 
 export interface SavedFile {
   readonly size: number;

@@ -23,6 +23,7 @@ const memorySchema = z.object({
 export interface ExpectedJournal {
   readonly server: string;
   readonly component: (typeof WITH_JOURNAL)[number];
+  readonly node: string;
   readonly folder: string;
   /** Absent in the folders of earlier versions, and for regulators other than the primary. */
   readonly report: z.infer<typeof journalReportsSchema>[string] | undefined;
@@ -31,6 +32,8 @@ export interface ExpectedJournal {
 export interface Inventory {
   readonly cluster: ClusterFile;
   readonly memoryFile: string;
+  /** The text of that file. */
+  readonly memory: string;
   readonly journals: readonly ExpectedJournal[];
   readonly applications: readonly string[];
 }
@@ -40,8 +43,7 @@ export interface Inventory {
  * @throws RefusedError if one of the two files is missing or invalid
  */
 export function readInventory(read: (name: string) => Buffer | undefined): Inventory {
-  const parse = <Value>(name: string, schema: z.ZodType<Value>): Value => {
-    const bytes = read(name);
+  const parse = <Value>(name: string, schema: z.ZodType<Value>, bytes = read(name)): Value => {
     if (bytes === undefined) throw new RefusedError(`${name} is missing`);
     try {
       return schema.parse(JSON.parse(bytes.toString()));
@@ -51,13 +53,15 @@ export function readInventory(read: (name: string) => Buffer | undefined): Inven
   };
   const cluster = parse(names.clusterFile, clusterFileSchema);
   const memoryFile = `${names.managerMemory(cluster.nodes[0]?.name ?? "")}/memory.json`;
-  const { placement, applications, journals: reports } = parse(memoryFile, memorySchema);
+  const memory = read(memoryFile);
+  const { placement, applications, journals: reports } = parse(memoryFile, memorySchema, memory);
   const journals = WITH_JOURNAL.flatMap((component) =>
     placement
       .filter((placed) => placed.component === component)
       .map(({ server, node }) => ({
         server,
         component,
+        node,
         folder: names.journal(node, server),
         report: reports?.[server],
       })),
@@ -65,6 +69,7 @@ export function readInventory(read: (name: string) => Buffer | undefined): Inven
   return {
     cluster,
     memoryFile,
+    memory: String(memory),
     journals,
     applications: [...new Set([cluster.application, ...(applications?.known ?? [])])],
   };

@@ -53,3 +53,11 @@ test("the servers resume when the work fails", async () => {
   await expect(failing).rejects.toThrow("no room");
   expect(isStopped(master)).toBe(false);
 });
+
+test("a server that was frozen before stays frozen", async () => {
+  const replica = await start("state-replica-1");
+  process.kill(replica, "SIGSTOP");
+  await expect.poll(() => isStopped(replica)).toBe(true);
+  await atOneMoment(scratch.path, async () => undefined);
+  expect(isStopped(replica)).toBe(true);
+});

@@ -14,14 +14,16 @@ import type { Progress } from "./progress.ts";
 
 const ENTRY_CHARACTERS = 1024 * 1024;
 
+export type DatabaseSource = Pick<DatabaseMoment, keyof DatabaseMoment>;
+
 interface OpenDatabase {
   readonly name: string;
   readonly schema: ClusterDatabase["schema"];
-  readonly moment: DatabaseMoment;
+  readonly moment: DatabaseSource;
 }
 
 /** The databases of the masters that the cluster has now, which need not be those of its first start. */
-function currentDatabases({ cluster, journals }: Inventory): ClusterDatabase[] {
+export function currentDatabases({ cluster, journals }: Inventory): ClusterDatabase[] {
   const masters = journals.filter(({ component }) => component === "state-master");
   const changing = masters.filter(({ report }) => report?.state === "changing").map(({ server }) => server);
   return databasesOf({ ...cluster, degrees: { ...cluster.degrees, "state-master": masters.length } }).filter(
@@ -33,40 +35,58 @@ const failure = (name: string, error: unknown): RefusedError =>
   new RefusedError(`cannot read the database ${name}: ${messageOf(error)}`);
 
 export class SourceDatabases {
-  readonly warnings: string[] = [];
   readonly #data: string;
-  readonly #open: OpenDatabase[] = [];
+  #open: OpenDatabase[] = [];
+  readonly #failures: string[] = [];
   readonly #closers: (() => Promise<void>)[] = [];
 
   constructor(data: string) {
     this.#data = data;
   }
 
-  /** A majority of the masters' databases is enough: each has all rows, and a master without one copies another's. */
-  async open(inventory: Inventory, isRunning: boolean): Promise<void> {
-    const wanted = currentDatabases(inventory);
-    const failures: string[] = [];
+  get warnings(): string[] {
+    return this.#failures.map((text) => `${text}; after a restore its master copies it from the others`);
+  }
+
+  /** Connects from this machine. */
+  open(wanted: readonly ClusterDatabase[], isRunning: boolean): Promise<void> {
+    return this.add(wanted, async (database) => DatabaseMoment.open(await this.#urlOf(database, isRunning)));
+  }
+
+  async add(
+    wanted: readonly ClusterDatabase[],
+    connect: (database: ClusterDatabase) => Promise<DatabaseSource>,
+  ): Promise<void> {
     for (const database of wanted) {
       const { name, schema } = database;
       try {
-        const moment = await DatabaseMoment.open(await this.#urlOf(database, isRunning));
+        const moment = await connect(database);
         this.#closers.push(() => moment.close());
         this.#open.push({ name, schema, moment });
       } catch (error) {
-        if (schema !== "master") throw failure(name, error);
-        failures.push(failure(name, error).message);
+        this.#leaveOut(database, error);
       }
     }
-    if (failures.length * 2 >= wanted.filter(({ schema }) => schema === "master").length)
-      throw new RefusedError(`a majority of the masters' databases is needed: ${failures.join("; ")}`);
-    this.warnings.push(...failures.map((text) => `${text}; after a restore its master copies it from the others`));
+    this.#checkMajority();
   }
 
   /** Fixes the snapshot that every later read sees. */
   async hold(): Promise<void> {
-    await Promise.all(
-      this.#open.map(({ name, moment }) => moment.hold().catch((error) => Promise.reject(failure(name, error)))),
-    );
+    await Promise.all(this.#open.map((each) => each.moment.hold().catch((error) => this.#leaveOut(each, error))));
+    this.#checkMajority();
+  }
+
+  #leaveOut({ name, schema }: Pick<ClusterDatabase, "name" | "schema">, error: unknown): void {
+    if (schema !== "master") throw failure(name, error);
+    this.#open = this.#open.filter((each) => each.name !== name);
+    this.#failures.push(failure(name, error).message);
+  }
+
+  /** A majority of the masters' databases is enough: each has all rows, and a master without one copies another's. */
+  #checkMajority(): void {
+    const masters = this.#open.filter(({ schema }) => schema === "master").length;
+    if (this.#failures.length > 0 && this.#failures.length >= masters)
+      throw new RefusedError(`a majority of the masters' databases is needed: ${this.#failures.join("; ")}`);
   }
 
   async describe(): Promise<About["databases"]> {

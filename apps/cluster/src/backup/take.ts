@@ -7,23 +7,13 @@ import { checkTargetFolder, readKeyOutside } from "../archive/backup-places.ts";
 import type { BackupKey } from "../archive/encryption.ts";
 import { fileError } from "../archive/file-errors.ts";
 import { ABOUT_FILE, type About, BACKUP_FORMAT } from "../archive/format.ts";
-import { lockFolder } from "../launch/folder-lock.ts";
 import { RefusedError } from "../runtime/command-errors.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 import { checkCompleteness, describeGap } from "./completeness.ts";
-import { HeldFiles } from "./held-files.ts";
-import { atOneMoment, keepers } from "./one-moment.ts";
+import type { HeldFiles } from "./held-files.ts";
 import type { Progress } from "./progress.ts";
-import { SourceDatabases } from "./source-databases.ts";
+import { type BackupOrder, type Snapshot, type SnapshotTask, snapshotOfMachine } from "./snapshot.ts";
 import { listProblems, rebuiltAfterRestore, verifyBackup } from "./verify.ts";
-
-export interface BackupOrder {
-  readonly data: string;
-  readonly file: string;
-  readonly keyFile: string | undefined;
-  /** A minority of the replicas' or masters' journals may be missing. */
-  readonly allowsDegraded: boolean;
-}
 
 export interface Backup {
   readonly file: string;
@@ -37,16 +27,6 @@ export interface Backup {
   readonly warnings: readonly string[];
 }
 
-/** Runs in reverse order when the backup ends. */
-type CleanUps = (() => unknown)[];
-
-interface Snapshot {
-  readonly held: HeldFiles;
-  readonly databases: SourceDatabases;
-  readonly moment: string;
-  readonly stillMs: number;
-}
-
 /** @throws RefusedError unless a complete backup was written and read back */
 export async function takeBackup(order: BackupOrder, progress: Progress, interrupted: AbortSignal): Promise<Backup> {
   const { data, file, keyFile } = order;
@@ -56,11 +36,12 @@ export async function takeBackup(order: BackupOrder, progress: Progress, interru
   mkdirSync(run, { recursive: true });
   const lock = takeLock(join(run, "backup.lock"), "backup");
   if (!lock.taken) throw new RefusedError(`another backup of this cluster is running (pid ${lock.holder.pid})`);
-  const cleanUps: CleanUps = [lock.release];
+  const cleanUps: SnapshotTask["cleanUps"] = [lock.release];
   try {
     // Earlier versions left this copy behind when they were killed.
     rmSync(join(data, "backup-held"), { recursive: true, force: true });
-    const { held, databases, moment, stillMs } = await takeSnapshot(data, cleanUps, progress, interrupted);
+    const snapshot = await snapshotOfMachine({ order, cleanUps, progress, interrupted });
+    const { held, databases, moment, stillMs } = snapshot;
     const { omitted, warnings } = checkSnapshot(order, held, key);
     const cluster = held.inventory.cluster.name;
     const about: About = {
@@ -72,7 +53,7 @@ export async function takeBackup(order: BackupOrder, progress: Progress, interru
       files: [...held.files.keys()].sort(),
       omitted,
     };
-    const bytes = await writeArchive(file, contents(about, databases, held, progress), interrupted, {
+    const bytes = await writeArchive(file, contents(about, snapshot, progress), interrupted, {
       key,
       check: (draft) => verifyBackup(draft, { key, progress, interrupted }),
     });
@@ -91,45 +72,6 @@ function checkTarget(data: string, file: string): string | undefined {
   } catch (error) {
     throw fileError(error, "write", file);
   }
-}
-
-async function takeSnapshot(
-  data: string,
-  cleanUps: CleanUps,
-  progress: Progress,
-  interrupted: AbortSignal,
-): Promise<Snapshot> {
-  const { run } = dataLayout(data);
-  // A stopped cluster must not start during the backup.
-  if (keepers(run).length === 0) cleanUps.push(await lockFolder(data, "backup", progress.say));
-  const isRunning = keepers(run).length > 0;
-  // A first pass finds errors early and fills the page cache, which shortens the pause.
-  let held = new HeldFiles(data);
-  const databases = new SourceDatabases(data);
-  cleanUps.push(
-    () => databases.close(),
-    () => held.release(),
-  );
-  progress.step(isRunning ? "connecting to the databases" : "starting the databases of the stopped cluster");
-  await databases.open(held.inventory, isRunning);
-  interrupted.throwIfAborted();
-  const hold = async (): Promise<void> => {
-    const holding = databases.hold();
-    holding.catch(() => undefined);
-    held.release();
-    held = new HeldFiles(data);
-    await holding;
-  };
-  progress.step("taking a snapshot");
-  let moment = new Date().toISOString();
-  const stillMs = !isRunning
-    ? await hold().then(() => 0)
-    : await atOneMoment(run, () => {
-        moment = new Date().toISOString();
-        return hold();
-      });
-  if (isRunning) progress.say(`the servers were paused for ${Math.ceil(stillMs)} ms`);
-  return { held, databases, moment, stillMs: Math.ceil(stillMs) };
 }
 
 function checkSnapshot(
@@ -155,13 +97,18 @@ function checkSnapshot(
 
 async function* contents(
   about: About,
-  databases: SourceDatabases,
-  held: HeldFiles,
+  { databases, held, checkSpace }: Snapshot,
   progress: Progress,
 ): AsyncGenerator<Content, void> {
   yield { name: ABOUT_FILE, text: `${JSON.stringify(about, undefined, 2)}\n` };
-  yield* databases.contents(progress);
-  const files = held.contents((bytes) => progress.add(bytes));
+  for await (const rows of databases.contents(progress)) {
+    checkSpace?.();
+    yield rows;
+  }
+  const files = held.contents((bytes) => {
+    checkSpace?.();
+    progress.add(bytes);
+  });
   progress.step(
     "saving journals, keys and applications",
     files.reduce((sum, { size }) => sum + size, 0),

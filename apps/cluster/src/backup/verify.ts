@@ -8,14 +8,14 @@ import { collect } from "../archive/byte-reader.ts";
 import type { BackupKey } from "../archive/encryption.ts";
 import { fileError, messageOf } from "../archive/file-errors.ts";
 import { type About, damagedFile, ROWS_FOLDER } from "../archive/format.ts";
+import { SEGMENT_BYTES_MAX } from "../archive/held-journal.ts";
 import { RefusedError } from "../runtime/command-errors.ts";
 import { checkCompleteness, describeGap, type Gap, type SavedFile } from "./completeness.ts";
 import { type Inventory, readInventory } from "./inventory.ts";
 import type { Progress } from "./progress.ts";
 
 const TOP_LEVEL = ["cluster.json", "ca", "secrets", "first-start", "nodes", "applications", ROWS_FOLDER];
-/** Limits for what is kept in memory; a segment has 8 MiB, and a cluster has at most a few dozen journals. */
-const KEPT_BYTES_MAX = 64 * 1024 * 1024;
+/** Limits what is kept in memory; a cluster has at most a few dozen journals. */
 const JOURNALS_MAX = 128;
 const PROBLEMS_SHOWN = 12;
 const NEWLINE = 0x0a;
@@ -72,7 +72,7 @@ class Contents {
     if (top === ROWS_FOLDER) return this.#countRows(`${database}/${table}`, pieces);
     const isDescription = name === "cluster.json" || basename(name) === "memory.json";
     const isKept = isDescription || this.#becomesLastSegment(name);
-    if (isKept && (size > KEPT_BYTES_MAX || this.#lastSegments.size > JOURNALS_MAX))
+    if (isKept && (size > SEGMENT_BYTES_MAX || this.#lastSegments.size > JOURNALS_MAX))
       throw damagedFile(file, `${name} exceeds the limits of a cluster`);
     if (!isKept) for await (const _piece of pieces);
     this.files.set(name, { size, bytes: isKept ? await collect(pieces) : undefined });

@@ -1,0 +1,95 @@
+/**
+ * A journal's files, held as they are at one moment without writing anything to disk.
+ *
+ * The open segment is read into memory. Closed segments and checkpoints are kept open, so they stay readable if their server deletes
+ * them. Compressed segments are never deleted and are read by path later.
+ */
+import { closeSync, fstatSync, lstatSync, openSync, read, readdirSync, readFileSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { isServerId } from "../adapters/supervisor/index.ts";
+import { RefusedError } from "../runtime/command-errors.ts";
+import { fileError } from "./file-errors.ts";
+
+export const SEGMENT_FILE = /^(\d{10})\.(segment|archive)$/;
+export const CHECKPOINT_FILE = /^\d{16}\.checkpoint$/;
+/** The largest open segment that is read into memory; a segment has 8 MiB. */
+export const SEGMENT_BYTES_MAX = 64 * 1024 * 1024;
+const PIECE_BYTES = 1024 * 1024;
+
+const readAt = promisify(read);
+
+export interface HeldFile {
+  readonly size: number;
+  readonly bytes?: Buffer | undefined;
+  readonly descriptor?: number;
+}
+
+export const isJournalFile = (name: string): boolean => SEGMENT_FILE.test(name) || CHECKPOINT_FILE.test(name);
+
+export const openSegmentOf = (names: Iterable<string>): string | undefined =>
+  [...names].sort().findLast((name) => name.endsWith(".segment"));
+
+export function releaseFiles(files: Iterable<HeldFile>): void {
+  for (const { descriptor } of files) if (descriptor !== undefined) closeSync(descriptor);
+}
+
+/**
+ * @returns the files by name
+ * @throws RefusedError naming the path that cannot be read
+ */
+export function holdJournal(folder: string): Map<string, HeldFile> {
+  const files = new Map<string, HeldFile>();
+  try {
+    const names = readdirSync(folder).filter(isJournalFile).sort();
+    const open = openSegmentOf(names);
+    for (const name of names) files.set(name, holdFile(join(folder, name), name === open));
+    return files;
+  } catch (error) {
+    releaseFiles(files.values());
+    throw fileError(error, "read", folder);
+  }
+}
+
+/** A compromised replica could block the backup with a pipe, or have it copy a file that the replica may not read. */
+function holdFile(path: string, isOpenSegment: boolean): HeldFile {
+  const entry = lstatSync(path);
+  const target = entry.isSymbolicLink() ? statSync(path) : entry;
+  if ((entry.isSymbolicLink() && isServerId(entry.uid)) || !(target.isFile() || target.isDirectory()))
+    throw new RefusedError(`${path} is not a regular file`);
+  if (path.endsWith(".archive")) return { size: target.size };
+  if (!isOpenSegment) {
+    const descriptor = openSync(path, "r");
+    return { size: fstatSync(descriptor).size, descriptor };
+  }
+  if (target.size > SEGMENT_BYTES_MAX) throw new RefusedError(`${path} is too large for a segment`);
+  const bytes = readFileSync(path);
+  return { size: bytes.length, bytes };
+}
+
+export async function* piecesOf(
+  path: string,
+  { size, bytes, descriptor: held }: HeldFile,
+): AsyncGenerator<Buffer, void> {
+  if (bytes !== undefined) {
+    yield bytes;
+    return;
+  }
+  let opened: number | undefined;
+  try {
+    if (held === undefined) opened = openSync(path, "r");
+    const descriptor = (held ?? opened) as number;
+    if (fstatSync(descriptor).size !== size) throw new RefusedError(`${path} changed during the backup; try again`);
+    for (let position = 0; position < size; ) {
+      const piece = Buffer.allocUnsafe(Math.min(PIECE_BYTES, size - position));
+      const { bytesRead } = await readAt(descriptor, piece, 0, piece.length, position);
+      if (bytesRead === 0) return;
+      position += bytesRead;
+      yield piece.subarray(0, bytesRead);
+    }
+  } catch (error) {
+    throw fileError(error, "read", path);
+  } finally {
+    if (opened !== undefined) closeSync(opened);
+  }
+}
