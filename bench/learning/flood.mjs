@@ -17,6 +17,7 @@ import { CALLERS, senderOf } from "./legitimate.mjs";
 
 const ADDRESSES = 100;
 const TICK_MS = 20;
+const WARM_UP_SECONDS = 5;
 /** The regulator reports the size of its logs once a second. */
 const REPORT_DELAY_MS = 1_200;
 const DRAIN_TIMEOUT_MS = 180_000;
@@ -97,7 +98,7 @@ export async function measureFlood(shop, { names, rate, rounds, seconds }, log) 
   /** @type {Record<string, number>} */
   const outcomes = {};
   const totals = { quiet: 0, flooded: 0 };
-  await serveHonest(shop, requests, seconds, errors);
+  await serveHonest(shop, requests, WARM_UP_SECONDS, errors);
   for (let round = 0; round < rounds; round++) {
     /** @type {("quiet" | "flooded")[]} */
     const periods = round % 2 === 0 ? ["quiet", "flooded"] : ["flooded", "quiet"];

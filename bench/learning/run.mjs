@@ -19,8 +19,9 @@ import { copySignatures } from "./signatures.mjs";
 const WARM_UP_REQUESTS = 1_500;
 const CLUSTER_SAMPLE = 2_000;
 const VARIANT_CLIENTS = 8;
-const FLOOD_ROUNDS = 4;
-const FLOOD_SECONDS = 4;
+const FLOOD_ROUNDS = 2;
+/** The suspect lane runs a request for some seconds and then pauses eight times as long. A period covers both. */
+const FLOOD_SECONDS = 30;
 
 const { values: flags } = parseArgs({
   options: {

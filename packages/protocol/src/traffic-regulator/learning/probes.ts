@@ -44,7 +44,7 @@ function ask(regulator: LearningContext, job: Job, probe: Probe): void {
   const { learning, step } = regulator;
   const start = learning.share.begin(step.now);
   const finish = (answer: Answer): void => {
-    if (answer !== "invalid") learning.share.end("probe", start, step.now);
+    if (answer !== "invalid") learning.share.end(job.kind === "audit" ? "lane" : "probe", start, step.now);
     job.spentMs += step.now - start.at;
     job.answer = answer;
     learning.probing = undefined;

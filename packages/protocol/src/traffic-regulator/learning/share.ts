@@ -6,7 +6,7 @@
 /** Pause after a probe or a request in the suspect lane, as a multiple of its duration, under heavy traffic. @limit Learning */
 const PAUSE_FACTOR = 8;
 const PAUSE_MAX_MS = 30_000;
-/** The lane yields sooner, because a flood can keep it busy without end, while probes have a budget. */
+/** The lane and the audits of rejections yield sooner: a flood can keep them busy without end, while probes have a budget. */
 const HEAVY_PER_SECOND = { probe: 50, lane: 5 } as const;
 
 export interface RunStart {
