@@ -5,9 +5,11 @@ import type { AdministrationRouter } from "@redoubt/cluster/api";
 import { shellWord } from "@redoubt/shared";
 import { createTRPCClient, httpBatchLink, TRPCClientError } from "@trpc/client";
 import superjson from "superjson";
-import { type Access, findCluster, isRunning } from "./data-folder.ts";
-import { readEnvironment } from "./env.ts";
+import { findCluster, isRunning } from "./data-folder.ts";
 import { CommandFailure } from "./failure.ts";
+import { authorityOf, originsOf, tokenOf } from "./remote/credentials.ts";
+import { currentConnection } from "./remote/options.ts";
+import { type Call, RemoteTransport } from "./remote/transport.ts";
 
 const REQUEST_LIMIT_MS = 60_000;
 const TAKEOVER_MS = 10_000;
@@ -15,17 +17,21 @@ const TRY_AGAIN_MS = 100;
 
 export type Administration = ReturnType<typeof createTRPCClient<AdministrationRouter>>;
 
-export function connect(access: Access): Administration {
-  return createTRPCClient<AdministrationRouter>({
-    links: [
-      httpBatchLink({
-        url: `${access.url}/trpc`,
-        transformer: superjson,
-        headers: { authorization: `Bearer ${access.token}` },
-        fetch: (input, init) => fetchPatiently(access.data, String(input), init as RequestInit),
-      }),
-    ],
+/** An authenticated way to the manager. */
+export interface Access {
+  /** @param path below the root of the administration API: /trpc/… or /isolated/… */
+  readonly send: (path: string, call?: Call) => Promise<Response>;
+  /** The error text for a manager that does not answer. */
+  readonly unreachable: (cause: string) => string;
+}
+
+function connect({ send }: Access): Administration {
+  const link = httpBatchLink({
+    url: "/trpc",
+    transformer: superjson,
+    fetch: (path, init) => send(String(path), init as Call),
   });
+  return createTRPCClient<AdministrationRouter>({ links: [link] });
 }
 
 /** Retries, because nothing listens for a moment during a manager failover or restart. */
@@ -48,15 +54,44 @@ function mayRepeat(error: unknown, method = "GET"): boolean {
   return code === "ECONNREFUSED" || (method === "GET" && (code === "ECONNRESET" || code === "UND_ERR_SOCKET"));
 }
 
-/** An API token in the environment replaces the data folder's token; with a URL too, no data folder is needed. */
-function accessOf(data: string): Access {
-  const { apiToken, apiUrl } = readEnvironment();
-  if (apiToken === undefined) return findCluster(data);
-  if (apiUrl === undefined) return findCluster(data, apiToken);
-  return { data, url: `${new URL(apiUrl).origin}/api`, token: apiToken };
+const withToken = (token: string, { method = "GET", headers, body }: Call = {}) => ({
+  method,
+  headers: { ...headers, authorization: `Bearer ${token}` },
+  ...(body !== undefined && { body }),
+});
+
+/** An API token replaces the data folder's token. */
+function localAccess(folder: string, apiToken: string | undefined): Access {
+  const { data, url, token } = findCluster(folder, apiToken);
+  return {
+    // A download has no time limit.
+    send: (path, call) =>
+      path.startsWith("/trpc/")
+        ? fetchPatiently(data, url + path, withToken(token, call))
+        : fetch(url + path, withToken(token, call)),
+    unreachable: (cause) =>
+      `the configuration manager at ${url} is not responding (${cause}); if the cluster is stopped, start it with: redoubt up --data ${shellWord(data)}`,
+  };
 }
 
-/** Runs work against the cluster of a data folder. */
+function accessOf(data: string): Access {
+  const connection = currentConnection();
+  if (connection.url === undefined) return localAccess(data, tokenOf(connection));
+  const origins = originsOf(connection.url);
+  const token = tokenOf(connection);
+  if (token === undefined)
+    throw new CommandFailure(
+      "a remote cluster needs an API token: give --token-file, or set REDOUBT_API_TOKEN_FILE or REDOUBT_API_TOKEN",
+      2,
+    );
+  const transport = new RemoteTransport(origins, authorityOf(connection));
+  return {
+    send: (path, call) => transport.send(path.startsWith("/trpc/") ? `/api${path}` : path, withToken(token, call)),
+    unreachable: (cause) => `no valid answer from the administration API at ${origins.join(", ")} (${cause})`,
+  };
+}
+
+/** Runs work against the cluster of a data folder, or the one that `--url` names. */
 export async function administer<Value>(
   data: string,
   work: (administration: Administration, access: Access) => Promise<Value>,
@@ -76,9 +111,8 @@ const isUsage = (error: unknown): boolean =>
 
 function explain(error: unknown, access: Access): string {
   if (!(error instanceof TRPCClientError)) return error instanceof Error ? error.message : String(error);
-  if (error.data === undefined || error.data === null) {
-    return `the configuration manager at ${access.url} is not responding (${error.message}); if the cluster is stopped, start it with: redoubt up --data ${shellWord(access.data)}`;
-  }
+  if (error.cause instanceof CommandFailure) return error.cause.message;
+  if (error.data === undefined || error.data === null) return access.unreachable(error.message);
   return issuesIn(error.message) ?? error.message;
 }
 

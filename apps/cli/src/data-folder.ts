@@ -9,14 +9,14 @@ const endpointsSchema = z.object({
   administration: z.array(z.object({ server: z.string(), url: z.string(), primary: z.boolean() })).min(1),
 });
 
-export interface Access {
+interface LocalCluster {
   readonly data: string;
   /** Of the manager's primary. */
   readonly url: string;
   readonly token: string;
 }
 
-export function findCluster(folder: string, apiToken?: string): Access {
+export function findCluster(folder: string, apiToken?: string): LocalCluster {
   const data = resolve(folder);
   const endpoints = readOwn(data, "run/endpoints.json");
   if (endpoints === undefined) throw new CommandFailure(absence(data, folder));

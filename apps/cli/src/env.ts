@@ -11,8 +11,10 @@ const schema = z.object({
     .string()
     .regex(/^rat_[\w-]+$/, "REDOUBT_API_TOKEN must be a token from redoubt token create")
     .optional(),
-  /** With an API token: the console through which a remote cluster is reached. */
-  REDOUBT_API_URL: z.url({ protocol: /^https?$/, error: "REDOUBT_API_URL must be the console's URL" }).optional(),
+  /** The defaults of `--url`, `--token-file` and `--ca-file`, which are checked where they are used. */
+  REDOUBT_API_URL: z.string().optional(),
+  REDOUBT_API_TOKEN_FILE: z.string().optional(),
+  REDOUBT_CA_FILE: z.string().optional(),
   /** Of the first administrator; checked here, used by the launcher, which has the same environment. */
   REDOUBT_ADMIN_EMAIL: z.email("REDOUBT_ADMIN_EMAIL must be an e-mail address").optional(),
   REDOUBT_ADMIN_PASSWORD: z.string().min(12, "REDOUBT_ADMIN_PASSWORD must have at least 12 characters").optional(),
@@ -22,15 +24,21 @@ export interface CommandEnvironment {
   readonly data: string;
   readonly apiToken: string | undefined;
   readonly apiUrl: string | undefined;
+  readonly apiTokenFile: string | undefined;
+  readonly caFile: string | undefined;
 }
 
 export function readEnvironment(): CommandEnvironment {
   const parsed = schema.safeParse(process.env);
   if (!parsed.success) throw new CommandFailure(parsed.error.issues.map((issue) => issue.message).join("; "), 2);
-  const { REDOUBT_DATA: data = ".redoubt", REDOUBT_API_TOKEN: apiToken, REDOUBT_API_URL: apiUrl } = parsed.data;
-  if (apiUrl !== undefined && apiToken === undefined)
-    throw new CommandFailure("REDOUBT_API_URL is set, but REDOUBT_API_TOKEN is not", 2);
-  return { data, apiToken, apiUrl };
+  const { data: values } = parsed;
+  return {
+    data: values.REDOUBT_DATA ?? ".redoubt",
+    apiToken: values.REDOUBT_API_TOKEN,
+    apiUrl: values.REDOUBT_API_URL,
+    apiTokenFile: values.REDOUBT_API_TOKEN_FILE,
+    caFile: values.REDOUBT_CA_FILE,
+  };
 }
 
 /** systemd names the device and inode of the journal's socket in JOURNAL_STREAM. */

@@ -31,6 +31,7 @@ import { registerState } from "./commands/records/state.ts";
 import { registerStatus } from "./commands/cluster/status.ts";
 import { registerTokens } from "./commands/access/tokens.ts";
 import { registerUp } from "./commands/cluster/up.ts";
+import { addRemoteOptions } from "./remote/options.ts";
 import { requestIdText } from "./request-id.ts";
 
 /** Throws CommanderError instead of exiting. */
@@ -74,6 +75,7 @@ export function buildProgram(): Command {
     registerCompletion,
   ])
     register(program);
+  addRemoteOptions(program);
   inheritSettings(program);
   allowWords(program, "hosts", "list");
   allowWords(program, "signatures", "list");

@@ -4,15 +4,28 @@
  */
 import { resolve } from "node:path";
 import { bundleApplication } from "./applications/bundle-application.ts";
+import { InvalidBundle, packBundle } from "./applications/packed-bundle.ts";
 
-const { folder, out, version } = JSON.parse(process.argv[2] ?? "{}") as {
+const { folder, out, version, pack } = JSON.parse(process.argv[2] ?? "{}") as {
   readonly folder?: unknown;
   readonly out?: unknown;
   readonly version?: number;
+  /** Also return the bundle as `content`, in the form in which it is uploaded. */
+  readonly pack?: boolean;
 };
-if (typeof folder !== "string" || typeof out !== "string") throw new Error("folder and out expected");
-const bundled = await bundleApplication(resolve(folder), resolve(out), version);
-const answer = bundled.ok
-  ? { ok: true, hash: bundled.value.hash, name: bundled.value.contract.name, version: bundled.value.contract.version }
-  : { ok: false, problems: bundled.error };
-process.stdout.write(`${JSON.stringify(answer)}\n`);
+
+async function answer(): Promise<object> {
+  if (typeof folder !== "string" || typeof out !== "string") throw new Error("folder and out expected");
+  const bundled = await bundleApplication(resolve(folder), resolve(out), version);
+  if (!bundled.ok) return { ok: false, problems: bundled.error };
+  const { hash, contract, directory } = bundled.value;
+  const made = { ok: true, hash, name: contract.name, version: contract.version };
+  try {
+    return pack ? { ...made, content: (await packBundle(directory)).toString("base64") } : made;
+  } catch (error) {
+    if (!(error instanceof InvalidBundle)) throw error;
+    return { ok: false, problems: [{ where: "bundle", field: "", message: error.message }] };
+  }
+}
+
+process.stdout.write(`${JSON.stringify(await answer())}\n`);

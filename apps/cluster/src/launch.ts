@@ -7,7 +7,7 @@
  * is interrupted. A stop always runs to completion.
  */
 import { existsSync } from "node:fs";
-import { resolve } from "node:path";
+import { join, resolve } from "node:path";
 import { shellWord } from "@redoubt/shared";
 import type { BackupRequest } from "./backup/commands.ts";
 import { withProgress } from "./backup/progress.ts";
@@ -35,6 +35,7 @@ import { telling } from "./launch/timeouts.ts";
 import { RefusedError, UsageError } from "./runtime/command-errors.ts";
 import { type ClusterFile, readClusterFile } from "./runtime/configuration/cluster-file.ts";
 import { publicUrl } from "./runtime/configuration/listener-settings.ts";
+import { remoteUrl } from "./runtime/configuration/remote-file.ts";
 import { dataLayout } from "./runtime/data-layout.ts";
 import { portsOf } from "./runtime/ports.ts";
 
@@ -94,6 +95,10 @@ async function up(request: Request, interrupted: AbortSignal): Promise<unknown> 
       clientUrl: `http://127.0.0.1:${ports.clientApi}`,
       publicUrl: publicUrl(cluster.door, ports.clientApi) ?? null,
       consoleUrl: `http://127.0.0.1:${ports.console}`,
+      remote: cluster.remote && {
+        url: remoteUrl(cluster.remote, ports.remoteAdministration),
+        caFile: cluster.remote.tls ? null : join(dataLayout(data).authority, "certificate.pem"),
+      },
       administrator: administrator ?? null,
       example: exampleRequest(servingContract(data, cluster)) ?? null,
     };

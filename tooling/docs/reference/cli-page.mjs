@@ -46,6 +46,8 @@ export async function loadProgram(root) {
 
 /** Described once at the top of the page, for the commands that have both. */
 const COMMON = ["--data", "--json"];
+/** Also described there, for the commands that work remotely. */
+const REMOTE = ["--url", "--token-file", "--ca-file"];
 
 /** @param {Command} command @returns {string} */
 const nameOf = (command) => (command.parent ? `${nameOf(command.parent)} ${command.name()}` : command.name());
@@ -91,13 +93,16 @@ function sectionOf(command) {
   const { options, registeredArguments } = command;
   if (command.commands.length > 0 && options.length === 0) return [heading, about];
   const hasCommon = COMMON.every((flag) => options.some(({ long }) => long === flag));
-  const own = options.filter(({ long = "" }) => !hasCommon || !COMMON.includes(long));
+  const visible = options.filter(({ hidden }) => !hidden);
+  const isRemote = REMOTE.every((flag) => visible.some(({ long }) => long === flag));
+  const shared = [...(hasCommon ? COMMON : []), ...(isRemote ? REMOTE : [])];
+  const own = visible.filter(({ long = "" }) => !shared.includes(long));
   const usage = [
     nameOf(command),
     ...registeredArguments.map(placeholderOf),
     ...own.filter(({ mandatory }) => mandatory).map(({ flags }) => flags),
     ...(own.some(({ mandatory }) => !mandatory) ? ["[options]"] : []),
-    ...(hasCommon ? ["[--data <dir>] [--json]"] : []),
+    ...(hasCommon ? [`[--data <dir>${isRemote ? " | --url <url>" : ""}] [--json]`] : []),
   ];
   const rows = [
     ...registeredArguments.map((argument) => [code(placeholderOf(argument)), meaningOf(argument)]),
@@ -135,6 +140,9 @@ ${table(
   ["Common flag", "Meaning"],
   [
     ["`--data <dir>`", "The cluster's data folder. Default: `REDOUBT_DATA`, or `.redoubt` if that is not set."],
+    ["`--url <url>`", "The address of a [remote cluster](REMOTE.md); several with commas. Default: `REDOUBT_API_URL`."],
+    ["`--token-file <file>`", "Wherever `--url` is accepted: a file that contains an API token."],
+    ["`--ca-file <file>`", "With `--url`: the certificate of the authority to trust."],
     ["`--json`", "Print the result as one line of JSON on standard output. Progress and errors go to standard error."],
   ],
 )}

@@ -74,7 +74,15 @@ export const USER_VARIABLES = {
   ],
   REDOUBT_API_URL: [
     "none",
-    "The console's URL, to administer a cluster on another machine. Needs `REDOUBT_API_TOKEN`.",
+    "The address of a [remote cluster](REMOTE.md); several with commas. Needs an API token. `--url` and `--data` take precedence.",
+  ],
+  REDOUBT_API_TOKEN_FILE: [
+    "none",
+    "A file that contains an API token. It takes precedence over `REDOUBT_API_TOKEN`, and `--token-file` over both.",
+  ],
+  REDOUBT_CA_FILE: [
+    "the public authorities",
+    "The certificate of the authority to trust for a remote cluster. `--ca-file` takes precedence.",
   ],
   REDOUBT_ADMIN_EMAIL: ["`admin@redoubt.local`", "E-mail address of the administrator that the first start creates."],
   REDOUBT_ADMIN_PASSWORD: ["random, shown once", "That administrator's password, of at least 12 characters."],

@@ -1,5 +1,8 @@
-/** The root command. It accepts `--data` and `--json` before the command's name too, as in `redoubt --data DIR status`. */
+/** The root command. It accepts the common options before the command's name too, as in `redoubt --data DIR status`. */
 import { Command, type ParseOptionsResult } from "commander";
+import { REMOTE_FLAGS } from "../remote/options.ts";
+
+const WITH_VALUE = ["--data", ...REMOTE_FLAGS];
 
 export class RootCommand extends Command {
   override parseOptions(args: string[]): ParseOptionsResult {
@@ -15,8 +18,9 @@ function withCommonOptionsLast(root: Command, args: readonly string[]): string[]
   let command: Command | undefined = root;
   while (command !== undefined && command.commands.length > 0) {
     const [next] = rest;
-    if (next === "--data" && rest.length > 1) options.push(...rest.splice(0, 2));
-    else if (next === "--json" || next?.startsWith("--data=")) options.push(...rest.splice(0, 1));
+    if (WITH_VALUE.includes(next ?? "") && rest.length > 1) options.push(...rest.splice(0, 2));
+    else if (next === "--json" || WITH_VALUE.some((flag) => next?.startsWith(`${flag}=`)))
+      options.push(...rest.splice(0, 1));
     else if (next === undefined || next.startsWith("-")) break;
     else {
       words.push(...rest.splice(0, 1));

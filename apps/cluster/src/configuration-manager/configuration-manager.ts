@@ -27,6 +27,7 @@ import { addBackupMetrics } from "./backups/backup-metrics.ts";
 import { Manager } from "./manager.ts";
 import { clusterMetrics } from "./monitoring/metrics.ts";
 import { serveMetrics } from "./monitoring/metrics-server.ts";
+import { serveRemote } from "./remote/serve-remote.ts";
 import { ManagerDatabase } from "./storage/database.ts";
 import { primaryManager, writeEndpoints } from "./storage/endpoints-file.ts";
 import { ManagerSeat } from "./storage/leader-lock.ts";
@@ -71,7 +72,7 @@ export async function runConfigurationManager(environment: ServerEnvironment): P
   manager = new Manager(server, cluster, authority, database);
   await manager.open(isFirst, hasSeat ? openLinks : async () => undefined);
   server.log.info("accepting links from servers");
-  await servePeople(manager);
+  await servePeople(manager, authority);
 }
 
 function openSeat(server: ServerProcess, cluster: ClusterFile): ManagerSeat {
@@ -152,7 +153,7 @@ async function keepIdentity(server: ServerProcess, authority: CertificateAuthori
 }
 
 /** Serves the administration API at the same address as the previous manager. */
-async function servePeople(manager: Manager): Promise<void> {
+async function servePeople(manager: Manager, authority: CertificateAuthority): Promise<void> {
   const { server, cluster, feed } = manager;
   const { layout, log, environment } = server;
   const ports = portsOf(cluster.portBase);
@@ -201,6 +202,11 @@ async function servePeople(manager: Manager): Promise<void> {
   addBackupMetrics(series, port.backups);
   const metrics = await serveMetrics(series, ports.metrics);
   server.onStop(() => metrics.close());
+  if (cluster.remote) {
+    const { remote: settings, portBase } = cluster;
+    const consoleOrigin = (): string => manager.consoleAddress.url;
+    await serveRemote({ server, settings, portBase, authority, tokens: port.tokens, consoleOrigin });
+  }
   await opened;
   logInAudit.start();
   port.backups.start(port.audit);

@@ -19,13 +19,12 @@ import { loadApplication } from "../applications/load-application.ts";
 import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { neverBlocked } from "../runtime/configuration/listener-settings.ts";
 import { inStep } from "../runtime/in-step.ts";
-import { portsOf } from "../runtime/ports.ts";
 import type { ServerProcess, ServerProcessHandlers } from "../runtime/server-process.ts";
 import { Clients } from "./access/clients.ts";
 import { Alerts } from "./alerts/alerts.ts";
 import { Incidents } from "./alerts/incidents.ts";
 import { LimitIncidents } from "./alerts/limit-incidents.ts";
-import { ConsoleAddress } from "./alerts/senders/console-address.ts";
+import type { ConsoleAddress } from "./alerts/senders/console-address.ts";
 import { ApplicationVersions } from "./applications/application-versions.ts";
 import { StoredData } from "./backups/stored-data.ts";
 import { type Convictions, convictionsOf } from "./convictions/index.ts";
@@ -64,6 +63,7 @@ import type { FactIntake } from "./quarantine/facts.ts";
 import { Isolation } from "./quarantine/isolation.ts";
 import { Signatures } from "./quarantine/signatures.ts";
 import { isDatabase, WorkerAttempts } from "./quarantine/worker-attempts.ts";
+import { consoleAddressOf } from "./remote/console-address-of.ts";
 import { Rules } from "./screening/rules.ts";
 import type { ManagerDatabase } from "./storage/database.ts";
 import { ManagerFeed } from "./storage/feed.ts";
@@ -184,12 +184,7 @@ export class Manager {
     this.rules = new Rules(this);
     this.signatures = new Signatures(this);
     this.clients = new Clients(database, regulator, this.blocks, server);
-    this.consoleAddress = new ConsoleAddress({
-      database,
-      localUrl: `http://127.0.0.1:${portsOf(cluster.portBase).console}`,
-      file: layout.consoleUrl,
-      clientProxies: cluster.door?.trustedProxies ?? [],
-    });
+    this.consoleAddress = consoleAddressOf(this);
     this.alerts = new Alerts({
       ...common,
       webhookKey: secretOf(join(layout.secrets, "webhook-key")),

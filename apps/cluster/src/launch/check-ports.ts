@@ -24,6 +24,9 @@ export async function checkPorts(cluster: ClusterFile, isNew: boolean): Promise<
     { port: ports.console, address: "127.0.0.1", what: "console" },
     { port: ports.administration, address: "127.0.0.1", what: "administration API" },
     { port: ports.metrics, address: "127.0.0.1", what: "metrics" },
+    ...(cluster.remote
+      ? [{ port: ports.remoteAdministration, address: cluster.remote.address, what: "--admin-address" }]
+      : []),
     ...cluster.nodes.map((node) => ({ port: node.port, address: node.address, what: `agent of ${node.name}` })),
   ];
   // A process that listens on the wildcard address also holds these ports.

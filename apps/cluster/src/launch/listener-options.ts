@@ -13,7 +13,7 @@ import { parseUserIssuers } from "../runtime/configuration/user-issuers.ts";
 import { TrustedProxies } from "../traffic-regulator/http/client-address.ts";
 
 /** Clears a value that an earlier start saved. */
-const NONE = "none";
+export const NONE = "none";
 
 const isLocal = (address: string): boolean => address.startsWith("127.") || address === "::1";
 
@@ -59,14 +59,20 @@ function issuersOf(before: Door["userIssuers"], flags: readonly string[] = []): 
   return named("--user-issuer", () => parseUserIssuers(flags.filter((flag) => flag !== NONE)));
 }
 
-function tlsOf(before: Door["tls"], certificate: string | undefined, key: string | undefined): Door["tls"] {
+/** @param flag what the names of the two flags begin with */
+export function tlsOf(
+  before: Door["tls"],
+  certificate: string | undefined,
+  key: string | undefined,
+  flag = "--tls",
+): Door["tls"] {
   if (certificate === NONE && (key === undefined || key === NONE)) return undefined;
   if ((certificate === undefined) !== (key === undefined))
     throw new UsageError(
-      `${key === undefined ? "--tls-key" : "--tls-cert"}: expected too; a certificate and its key must be given together`,
+      `${flag}-${key === undefined ? "key" : "cert"}: expected too; a certificate and its key must be given together`,
     );
   const files = certificate !== undefined && key !== undefined ? { certificate, key } : before;
-  if (files) named("--tls-cert", () => readCertificate(files));
+  if (files) named(`${flag}-cert`, () => readCertificate(files));
   return files;
 }
 

@@ -7,6 +7,7 @@ import { SERVER_COMPONENTS, type ServerComponent } from "@redoubt/shared";
 import { z } from "zod";
 import { UsageError } from "../runtime/command-errors.ts";
 import { doorOptionsSchema } from "../runtime/configuration/listener-file.ts";
+import { remoteOptionsSchema } from "../runtime/configuration/remote-file.ts";
 import { serversMax } from "../runtime/ports.ts";
 
 /** The settings accepted at startup, for state replicas, acceptance test servers (basic profile) and masters. */
@@ -57,6 +58,7 @@ const optionsSchema = z.object({
   settings: z.record(z.string(), z.string().regex(/^\d{1,12}$/, "--setting: a whole number expected")).default({}),
   degrees: z.record(z.string(), z.number().int("--degree: a whole number expected")).default({}),
   door: doorOptionsSchema.default({ trustProxy: [] }),
+  remote: remoteOptionsSchema.optional(),
 });
 
 type Setting = (typeof SETTINGS)[number];

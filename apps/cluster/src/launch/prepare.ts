@@ -38,6 +38,7 @@ import { DATA_FORMAT } from "./data-format.ts";
 import { doorOf } from "./listener-options.ts";
 import { firstStart, type LaunchOptions } from "./options.ts";
 import { startAgain } from "./recorded.ts";
+import { remoteOf } from "./remote/remote-options.ts";
 
 export const MEMBERSHIP_KEY = "membership-key.pem";
 export const CONSOLE_ADMIN_FILE = "console-first-admin.json";
@@ -53,8 +54,13 @@ export async function prepareCluster(
   const layout = dataLayout(given.data);
   const previous = readClusterFile(given.data);
   const door = doorOf(previous?.door, given.door);
-  const { door: _before, ...rest } = previous ? await startAgain(previous, given) : await newCluster(given);
-  const cluster: ClusterFile = door ? { ...rest, door } : rest;
+  const remote = remoteOf(previous?.remote, given.remote);
+  const {
+    door: _door,
+    remote: _remote,
+    ...rest
+  } = previous ? await startAgain(previous, given) : await newCluster(given);
+  const cluster: ClusterFile = { ...rest, ...(door && { door }), ...(remote && { remote }) };
   await check(cluster, previous === undefined);
   for (const folder of [layout.run, layout.logs]) mkdirSync(folder, { recursive: true });
   for (const folder of [layout.secrets, layout.authority]) mkdirSync(folder, { recursive: true, mode: 0o700 });

@@ -31,6 +31,8 @@ export const portsOf = (base: number) => ({
   authPostgres: base + 95,
   /** The managers' leader lock; see configuration-manager/storage/leader-lock.ts. */
   managerSeat: base + 96,
+  /** HTTPS for the command line, the console and the metrics; open only with `--admin-address`. */
+  remoteAdministration: base + 97,
 });
 
 /** How many servers of a component can have a port. */

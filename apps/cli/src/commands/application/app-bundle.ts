@@ -1,23 +1,27 @@
 /** Bundles an application folder for `app check`, `app deploy` and `dev`, and formats the problems found. */
 import { spawn } from "node:child_process";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { CommandFailure } from "../../failure.ts";
 import { INSTALLATION_ROOT } from "../../installation-root.ts";
 
 export type Problem = { readonly where: string; readonly field: string; readonly message: string };
-export type Bundled =
-  | { readonly ok: true; readonly hash: string; readonly name: string; readonly version: number }
+export type Upload = { readonly hash: string; readonly content: string };
+type Bundled<More = unknown> =
+  | ({ readonly ok: true; readonly hash: string; readonly name: string; readonly version: number } & More)
   | { readonly ok: false; readonly problems: readonly Problem[] };
 
 const BUNDLER = resolve(INSTALLATION_ROOT, "apps", "cluster", "dist", "bundle-command.js");
 
-/**
- * Bundles into a folder, in a process of its own: the developer's contract is evaluated on the way.
- * @param version instead of the contract's own
- */
-export function bundle(folder: string, out: string, version?: number): Promise<Bundled> {
+/** Bundles into a folder, with this version number instead of the contract's own. */
+export const bundle = (folder: string, out: string, version: number): Promise<Bundled> =>
+  runBundler(folder, { out, version });
+
+/** In a process of its own, because the developer's contract is evaluated on the way. */
+function runBundler<Answer>(folder: string, options: object): Promise<Answer> {
   return new Promise((done, failed) => {
-    const request = JSON.stringify({ folder: resolve(folder), out, version });
+    const request = JSON.stringify({ folder: resolve(folder), ...options });
     const child = spawn(process.execPath, [BUNDLER, request], { stdio: ["ignore", "pipe", "inherit"] });
     let output = "";
     child.stdout.setEncoding("utf8").on("data", (chunk: string) => {
@@ -25,17 +29,27 @@ export function bundle(folder: string, out: string, version?: number): Promise<B
     });
     child.once("error", failed);
     child.once("close", (code) => {
-      if (code === 0) done(JSON.parse(output) as Bundled);
+      if (code === 0) done(JSON.parse(output) as Answer);
       else failed(new CommandFailure(`${folder} could not be bundled`));
     });
   });
 }
 
-/** The bundle, in the data folder of the cluster: the manager loads it by its hash. */
-export async function bundled(folder: string, data: string): Promise<{ hash: string; version: number }> {
-  const made = await bundle(folder, join(data, "applications"));
+/** Bundles in a temporary folder, and returns the bundle in the form in which it is uploaded. */
+export async function pack(folder: string): Promise<Bundled<Upload>> {
+  const out = mkdtempSync(join(tmpdir(), "redoubt-app-"));
+  try {
+    return await runBundler(folder, { out, pack: true });
+  } finally {
+    rmSync(out, { recursive: true, force: true });
+  }
+}
+
+/** Like `pack`, but throws if the application is invalid. */
+export async function packed(folder: string): Promise<Upload> {
+  const made = await pack(folder);
   if (!made.ok) throw new CommandFailure(`refused:\n${made.problems.map(lineOf).join("\n")}`);
-  return made;
+  return { hash: made.hash, content: made.content };
 }
 
 export const lineOf = ({ where, field, message }: Problem): string =>

@@ -4,7 +4,7 @@ import { type Administration, administer } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
 import { note, print, printJson, shortened } from "../../output.ts";
 import { type CommonOptions, withCommonOptions } from "../shared-options.ts";
-import { bundled, lineOf } from "./app-bundle.ts";
+import { lineOf, packed, type Upload } from "./app-bundle.ts";
 
 interface CandidateOptions extends CommonOptions {
   readonly unload: boolean;
@@ -21,9 +21,9 @@ export function registerAppCandidate(app: Command): void {
       .option("--reason <text>", "reason to record in the audit log", "requested from the command line"),
   ).action(async (folder: string | undefined, { data, json, unload, reason }: CandidateOptions) => {
     if (unload && folder !== undefined) throw new CommandFailure("--unload takes no folder", 2);
-    const { candidate } = await administer(data, async (administration, access) => {
+    const { candidate } = await administer(data, async (administration) => {
       if (unload) await administration.applications.unloadCandidate.mutate({ reason });
-      if (folder !== undefined) await loadCandidate(administration, (await bundled(folder, access.data)).hash, reason);
+      if (folder !== undefined) await loadCandidate(administration, await packed(folder), reason);
       return administration.applications.status.query();
     });
     if (json) return printJson(candidate);
@@ -34,8 +34,9 @@ export function registerAppCandidate(app: Command): void {
 }
 
 /** Warns if the candidate could not be deployed as it is. */
-export async function loadCandidate({ applications }: Administration, hash: string, reason: string): Promise<void> {
-  const { problems } = await applications.loadCandidate.mutate({ hash, reason });
+export async function loadCandidate({ applications }: Administration, upload: Upload, reason: string): Promise<void> {
+  await applications.upload.mutate(upload);
+  const { problems } = await applications.loadCandidate.mutate({ hash: upload.hash, reason });
   if (problems.length > 0)
     note(`the candidate is loaded, but cannot be deployed as it is:\n${problems.map(lineOf).join("\n")}`);
 }

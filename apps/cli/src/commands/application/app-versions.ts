@@ -2,15 +2,15 @@
  * `redoubt app check|deploy|versions|rollback`: validate, deploy without downtime, list and roll back application
  * versions.
  */
-import { existsSync, mkdtempSync, rmSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import type { Command } from "commander";
 import { fullVersionHash } from "../../arguments/version-hash.ts";
 import { type Administration, administer } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
 import { note, print, printJson, printTable, shortened } from "../../output.ts";
-import { bundle, bundled, lineOf, type Problem } from "./app-bundle.ts";
+import { currentConnection } from "../../remote/options.ts";
+import { lineOf, pack, packed, type Problem } from "./app-bundle.ts";
 import { type CommonOptions, wholeNumber, withCommonOptions } from "../shared-options.ts";
 
 export const TRIAL_REQUESTS = 1_000;
@@ -59,31 +59,29 @@ export function registerAppVersions(app: Command): void {
   ).action(rollback);
 }
 
-const hasCluster = (data: string): boolean => existsSync(join(resolve(data), "run", "endpoints.json"));
+const hasCluster = (data: string): boolean =>
+  currentConnection().url !== undefined || existsSync(join(resolve(data), "run", "endpoints.json"));
 
 async function check(folder: string, options: CommonOptions): Promise<void> {
-  const isAlone = !hasCluster(options.data);
-  const out = isAlone ? mkdtempSync(join(tmpdir(), "redoubt-app-")) : join(resolve(options.data), "applications");
-  try {
-    const made = await bundle(folder, out);
-    if (!made.ok) return refuse(options, { hash: null, version: null, comparedWith: null, problems: made.problems });
-    if (isAlone) {
-      if (options.json) printJson({ ...made, comparedWith: null, problems: [], notes: [], rollback: null });
-      else
-        print(
-          `version ${made.version} (${shortened(made.hash)}) is valid; no cluster is running, so compatibility was not checked`,
-        );
-      return;
-    }
-    const result = await administer(options.data, ({ applications }) => applications.check.query({ hash: made.hash }));
-    if (result.problems.length > 0) return refuse(options, result);
-    if (options.json) return printJson(result);
-    print(`version ${result.version} (${shortened(result.hash)}) can replace ${shortened(result.comparedWith)}`);
-    for (const each of result.notes) print(`  note: ${lineOf(each)}`);
-    print(result.rollback.possible ? `it can be rolled back. ${result.rollback.sentence}` : result.rollback.sentence);
-  } finally {
-    if (isAlone) rmSync(out, { recursive: true, force: true });
+  const outcome = await pack(folder);
+  if (!outcome.ok)
+    return refuse(options, { hash: null, version: null, comparedWith: null, problems: outcome.problems });
+  const { content, ...made } = outcome;
+  if (!hasCluster(options.data)) {
+    if (options.json) return printJson({ ...made, comparedWith: null, problems: [], notes: [], rollback: null });
+    return print(
+      `version ${made.version} (${shortened(made.hash)}) is valid; no cluster is running, so compatibility was not checked`,
+    );
   }
+  const result = await administer(options.data, async ({ applications }) => {
+    await applications.upload.mutate({ hash: made.hash, content });
+    return applications.check.query({ hash: made.hash });
+  });
+  if (result.problems.length > 0) return refuse(options, result);
+  if (options.json) return printJson(result);
+  print(`version ${result.version} (${shortened(result.hash)}) can replace ${shortened(result.comparedWith)}`);
+  for (const each of result.notes) print(`  note: ${lineOf(each)}`);
+  print(result.rollback.possible ? `it can be rolled back. ${result.rollback.sentence}` : result.rollback.sentence);
 }
 
 function refuse<Result extends { readonly problems: readonly Problem[] }>(
@@ -95,8 +93,9 @@ function refuse<Result extends { readonly problems: readonly Problem[] }>(
 }
 
 async function deploy(folder: string, options: DeployOptions): Promise<void> {
-  const deployed = await administer(options.data, async (administration, access) => {
-    const { hash } = await bundled(folder, access.data);
+  const deployed = await administer(options.data, async (administration) => {
+    const { hash, content } = await packed(folder);
+    await administration.applications.upload.mutate({ hash, content });
     await tellAboutWayBack(administration, hash);
     return administration.applications.deploy.mutate({ hash, trialRequests: options.trial, reason: options.reason });
   });

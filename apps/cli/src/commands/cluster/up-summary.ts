@@ -14,6 +14,8 @@ export interface Launched {
   /** Null without `--public-url` or a certificate. */
   readonly publicUrl: string | null;
   readonly consoleUrl: string;
+  /** With `--admin-address`. `caFile` is null if the certificate was given. */
+  readonly remote?: { readonly url: string; readonly caFile: string | null };
   readonly administrator: { readonly email: string; readonly password: string } | null;
   /** A request to try; null if no valid input could be generated. */
   readonly example: { readonly operation: string; readonly input: unknown; readonly isChange: boolean } | null;
@@ -22,7 +24,7 @@ export interface Launched {
 const secretFile = (data: string, name: string): string => join(resolve(data), "secrets", name);
 
 export async function presentStart(launched: Launched, { data, json }: { data: string; json: boolean }): Promise<void> {
-  const { clientUrl, publicUrl, consoleUrl, administrator } = launched;
+  const { clientUrl, publicUrl, consoleUrl, remote, administrator } = launched;
   const key = await defaultClientKey(data);
   const emailFile = secretFile(data, "console-admin-shown");
   const email =
@@ -35,6 +37,7 @@ export async function presentStart(launched: Launched, { data, json }: { data: s
     printJson({
       client: { url: clientUrl, key: showsSecrets ? key : null, ...(publicUrl && { publicUrl }) },
       console: { url: consoleUrl, email, password: showsSecrets ? password : null },
+      ...(remote && { remote }),
       data: launched.data,
     });
   } else {
@@ -47,7 +50,7 @@ export async function presentStart(launched: Launched, { data, json }: { data: s
             ${email}${passwordNote}
   Clients   ${clientUrl}
             ${publicUrl ? `${publicUrl} from other machines\n            ` : ""}key ${showsSecrets ? key : `in ${keyFile}`}
-  Data      ${launched.data}
+${remoteLines(remote)}  Data      ${launched.data}
 
   Try:  ${exampleCommand(launched, authorization)}
   Stop: redoubt down --data ${shellWord(launched.data)}
@@ -55,6 +58,12 @@ export async function presentStart(launched: Launched, { data, json }: { data: s
   }
   writeFileSync(emailFile, `${email}\n`, { mode: 0o600 });
   rmSync(secretFile(data, "console-first-admin.json"), { force: true });
+}
+
+function remoteLines(remote: Launched["remote"]): string {
+  if (remote === undefined) return "";
+  const trust = remote.caFile === null ? "" : `            its certificate is signed by ${remote.caFile}\n`;
+  return `  Remote    ${remote.url} for the console, redoubt --url and /metrics\n${trust}`;
 }
 
 /** Returns the note that is printed in its place. */

@@ -9,10 +9,11 @@ import { watchCluster } from "../../foreground.ts";
 import { INSTALLATION_ROOT } from "../../installation-root.ts";
 import { note, print, printJson, stayWithoutReader } from "../../output.ts";
 import { type CommonOptions, wholeNumber, withCommonOptions, withDatabases } from "../shared-options.ts";
+import { type AdminPortOptions, adminPortOf, fileOrNone, withAdminPort } from "./up-remote.ts";
 import { type Launched, presentStart } from "./up-summary.ts";
 
 /** An omitted option takes the value saved in the data folder, or the default on the first start. */
-interface UpOptions extends CommonOptions {
+interface UpOptions extends CommonOptions, AdminPortOptions {
   readonly app?: string;
   readonly profile?: string;
   readonly strictPaper?: boolean;
@@ -49,12 +50,8 @@ function setting(text: string, previous: Record<string, string>): Record<string,
 
 const several = (value: string, previous: readonly string[]): string[] => [...previous, value];
 
-/** `none` clears the value saved by an earlier start. */
-const fileOrNone = (file: string | undefined): string | undefined =>
-  file === undefined || file === "none" ? file : resolve(file);
-
 export function registerUp(program: Command): void {
-  withCommonOptions(
+  const command = withCommonOptions(
     withDatabases(program.command("up"))
       .description("start a cluster with its console and the protected application")
       .option("--app <folder>", "folder of the application to protect (default: examples/bank)")
@@ -102,7 +99,8 @@ export function registerUp(program: Command): void {
         "after",
         "\nThe configuration is set at the first start and saved in the data folder. Later starts need only --data.",
       ),
-  ).action((options: UpOptions) => up(options));
+  );
+  withAdminPort(command).action((options: UpOptions) => up(options));
   withCommonOptions(program.command("down").description("stop a cluster and keep its data")).action(
     async (options: CommonOptions) => {
       const { ended } = (await launch({ command: "down", data: options.data })) as { ended: number };
@@ -166,6 +164,7 @@ export async function up(
           trustProxy: options.trustProxy,
           publicUrl: options.publicUrl,
         },
+        remote: adminPortOf(options),
       },
     },
     interrupted,

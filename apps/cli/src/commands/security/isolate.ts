@@ -5,8 +5,7 @@ import { resolve } from "node:path";
 import { Readable } from "node:stream";
 import { pipeline } from "node:stream/promises";
 import { type Command, Option } from "commander";
-import { type Administration, administer } from "../../administration.ts";
-import type { Access } from "../../data-folder.ts";
+import { type Access, type Administration, administer } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
 import { print, printJson, printTable } from "../../output.ts";
 import { type CommonOptions, withCommonOptions } from "../shared-options.ts";
@@ -107,8 +106,8 @@ async function save(archiveId: string, file: string | undefined, { data, json }:
 The archive contains client data and is readable only by you (0600). Its last file, SHA256SUMS, lists the hashes of all the others.`);
 }
 
-async function download({ url, token }: Access, { archiveId, sha256 }: Archive, path: string): Promise<void> {
-  const answer = await fetch(`${url}/isolated/${archiveId}`, { headers: { authorization: `Bearer ${token}` } });
+async function download({ send }: Access, { archiveId, sha256 }: Archive, path: string): Promise<void> {
+  const answer = await send(`/isolated/${archiveId}`);
   if (!answer.ok || !answer.body) {
     const { error } = (await answer.json()) as { error: string };
     throw new CommandFailure(error);

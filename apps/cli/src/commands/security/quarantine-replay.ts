@@ -5,7 +5,7 @@ import { fullVersionHash } from "../../arguments/version-hash.ts";
 import { CommandFailure } from "../../failure.ts";
 import { print, printJson, printTable } from "../../output.ts";
 import { requestIdText, wholeRequestId } from "../../request-id.ts";
-import { bundled } from "../application/app-bundle.ts";
+import { packed } from "../application/app-bundle.ts";
 import { loadCandidate } from "../application/app-candidate.ts";
 import { type CommonOptions, withCommonOptions } from "../shared-options.ts";
 
@@ -38,11 +38,11 @@ export function registerReplay(quarantine: Command): void {
     const { unmask, app, on } = options;
     const reason = options.reason ?? (unmask ? undefined : DEFAULT_REASON);
     if (reason === undefined) throw new CommandFailure("--unmask needs --reason", 2);
-    const replay = await administer(options.data, async (administration, access) => {
+    const replay = await administer(options.data, async (administration) => {
       const requestId = await wholeRequestId(administration, given);
-      const version = app === undefined ? await hashOf(administration, on) : (await bundled(app, access.data)).hash;
-      if (app !== undefined && !(await isLoaded(administration, version)))
-        await loadCandidate(administration, version, reason);
+      const upload = app === undefined ? undefined : await packed(app);
+      const version = upload?.hash ?? (await hashOf(administration, on));
+      if (upload && !(await isLoaded(administration, version))) await loadCandidate(administration, upload, reason);
       return administration.quarantine.replay.mutate({ requestId, version, reason, unmask });
     });
     if (options.json) printJson(replay);

@@ -53,7 +53,7 @@ describe("bash offers", () => {
     ],
     [
       ["log", "L1", ""],
-      ["--client", "--limit", "--data", "--json", "--help"],
+      ["--client", "--limit", "--data", "--json", "--url", "--token-file", "--ca-file", "--help"],
     ],
     [["up", "--app", "my"], ["my service"]],
     [

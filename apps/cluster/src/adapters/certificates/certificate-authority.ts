@@ -7,6 +7,7 @@
 import "reflect-metadata";
 import { createPrivateKey, X509Certificate as NodeCertificate, randomBytes, webcrypto } from "node:crypto";
 import { existsSync, mkdirSync, readFileSync, renameSync, statSync, writeFileSync } from "node:fs";
+import { isIP } from "node:net";
 import { join } from "node:path";
 import * as x509 from "@peculiar/x509";
 import { generateLinkKeyPair, parseLinkPublicKey } from "./keys.ts";
@@ -29,6 +30,11 @@ const LEAF_EXTENSIONS = [
   new x509.BasicConstraintsExtension(false, undefined, true),
   new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
   new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth, x509.ExtendedKeyUsage.clientAuth]),
+];
+const HOST_EXTENSIONS = [
+  new x509.BasicConstraintsExtension(false, undefined, true),
+  new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
+  new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth]),
 ];
 
 /** What a certificate is asked for. */
@@ -53,6 +59,8 @@ export interface CertificateAuthority {
   readonly certificatePem: string;
   /** Throws RangeError naming the field that is wrong. */
   issueCertificate(request: CertificateRequest): Promise<IssuedCertificate>;
+  /** A certificate (PEM) for an HTTPS server with these host names and addresses. No link accepts it as an identity. */
+  issueHostCertificate(names: readonly string[], publicKeyPem: string): Promise<string>;
 }
 
 /** 16 bytes, the first in 0x40 … 0x7f: positive and without leading zeros, so every tool prints the same digits. */
@@ -164,6 +172,25 @@ export async function openCertificateAuthority(directory: string): Promise<Certi
     clusterName,
     certificatePem,
     issueCertificate: (request) => issue(request, clusterName, authority.subject, signingKey, authorityKey),
+    async issueHostCertificate(names, publicKeyPem) {
+      const notBefore = new Date(Date.now() - BACKDATE_MS);
+      const alternatives = names.map((value) => ({ type: isIP(value) === 0 ? "dns" : "ip", value }) as const);
+      const certificate = await x509.X509CertificateGenerator.create(
+        {
+          serialNumber: newSerial(),
+          subject: "CN=Redoubt administration",
+          issuer: authority.subject,
+          notBefore,
+          notAfter: new Date(notBefore.getTime() + LEAF_LIFETIME_HOURS_MAX * HOUR_MS),
+          publicKey: await publicKeyOf(publicKeyPem),
+          signingKey,
+          signingAlgorithm: ALGORITHM,
+          extensions: [...HOST_EXTENSIONS, new x509.SubjectAlternativeNameExtension(alternatives), authorityKey],
+        },
+        webcrypto,
+      );
+      return certificate.toString("pem");
+    },
   };
 }
 

@@ -80,6 +80,13 @@ export class ApiTokens {
     return { name: actorNameOf(row), role, via: "token" };
   }
 
+  async whyRefused(token: string): Promise<string> {
+    const row = (await this.#load()).get(hashOf(token));
+    if (row?.revokedAt) return `The API token ${row.name} was revoked at ${row.revokedAt.toISOString()}.`;
+    if (row?.expiresAt) return `The API token ${row.name} expired at ${row.expiresAt.toISOString()}.`;
+    return "This cluster does not know the API token. It may be incomplete, or belong to another cluster.";
+  }
+
   /** Actor names of the tokens that are valid now. */
   async activeActors(): Promise<ReadonlySet<string>> {
     const rows = [...(await this.#load()).values()];

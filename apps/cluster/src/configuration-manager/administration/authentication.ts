@@ -18,6 +18,8 @@ export interface JwksProvider {
 export interface ApiTokenDirectory {
   /** Null for an unknown, expired or revoked token. */
   authenticate(token: string): Promise<Actor | null>;
+  /** Why `authenticate` refused it, for its holder. */
+  whyRefused(token: string): Promise<string>;
   activeActors(): Promise<ReadonlySet<string>>;
 }
 
@@ -54,6 +56,12 @@ const payloadSchema = z.object({
   sid: z.string().min(1).max(200),
   exp: z.int().positive(),
 });
+
+/** The API token in an Authorization header, valid or not. */
+export function apiTokenIn(authorization: string | undefined): string | undefined {
+  const token = /^Bearer (\S+)$/.exec(authorization ?? "")?.[1];
+  return token?.startsWith(API_TOKEN_PREFIX) ? token : undefined;
+}
 
 export function createAuthentication(options: AuthenticationOptions): Authenticate {
   if (options.adminToken.length < adminTokenLengthMin) {

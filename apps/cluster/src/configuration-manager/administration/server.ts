@@ -8,10 +8,12 @@ import { TRPCError } from "@trpc/server";
 import { createHTTPHandler } from "@trpc/server/adapters/standalone";
 import type { AdministrationPort } from "../administration-port/port.ts";
 import { ARCHIVES_PATH, sendArchive } from "./archive-download.ts";
-import { createAuthentication, type JwksProvider, withApiTokens } from "./authentication.ts";
+import { apiTokenIn, createAuthentication, type JwksProvider, withApiTokens } from "./authentication.ts";
 import { AdministrationError } from "./data/actor.ts";
 import type { EventFeed, SessionDirectory } from "./feed.ts";
 import { attachLive } from "./live.ts";
+import { isAllowed } from "./permissions.ts";
+import { UPLOAD_LENGTH_MAX } from "./procedures/applications.ts";
 import { administrationRouter } from "./router.ts";
 import type { AdministrationContext } from "./trpc.ts";
 
@@ -36,6 +38,7 @@ export interface AdministrationServer {
 }
 
 const bodySizeMax = 256 * 1024;
+const UPLOAD_PATH = /^\/trpc\/applications\.upload(\?|$)/;
 /** Procedures that need no stored records: diagnosing a failing cluster must not wait for a database. */
 const ALWAYS_SHOWN: readonly string[] = ["cluster.status", "monitoring.check"];
 /** How long other calls wait for the records to load. */
@@ -46,23 +49,34 @@ export async function startAdministrationServer(options: AdministrationServerOpt
   const opening = watchOpening(options.opened ?? Promise.resolve());
   const apiTokens = options.port.tokens;
   const authenticate = createAuthentication({ adminToken: options.adminToken, jwks: options.jwks, apiTokens });
-  const trpc = createHTTPHandler({
-    router: administrationRouter,
-    basePath: "/trpc/",
-    maxBodySize: bodySizeMax,
-    async createContext({ req, info }): Promise<AdministrationContext> {
-      if (!info.calls.every(({ path }) => ALWAYS_SHOWN.includes(path)) && !(await opening.soon()))
-        throw new TRPCError({ code: "SERVICE_UNAVAILABLE", message: "The manager is starting; try in a moment." });
-      const session = await authenticate(req.headers.authorization).catch((error: unknown) => {
-        if (!(error instanceof AdministrationError)) throw error;
-        throw new TRPCError({ code: "SERVICE_UNAVAILABLE", message: error.message });
-      });
-      return { actor: session?.actor ?? null, port: options.port, feed: options.feed };
-    },
-    onError({ error }) {
-      if (error.code === "INTERNAL_SERVER_ERROR") options.onFault(error.cause ?? error);
-    },
-  });
+  const handlerUpTo = (maxBodySize: number): RequestListener =>
+    createHTTPHandler({
+      router: administrationRouter,
+      basePath: "/trpc/",
+      maxBodySize,
+      async createContext({ req, info }): Promise<AdministrationContext> {
+        if (!info.calls.every(({ path }) => ALWAYS_SHOWN.includes(path)) && !(await opening.soon()))
+          throw new TRPCError({ code: "SERVICE_UNAVAILABLE", message: "The manager is starting; try in a moment." });
+        const session = await authenticate(req.headers.authorization).catch((error: unknown) => {
+          if (!(error instanceof AdministrationError)) throw error;
+          throw new TRPCError({ code: "SERVICE_UNAVAILABLE", message: error.message });
+        });
+        const refused = session === null ? apiTokenIn(req.headers.authorization) : undefined;
+        if (refused !== undefined)
+          throw new TRPCError({ code: "UNAUTHORIZED", message: await apiTokens.whyRefused(refused) });
+        return { actor: session?.actor ?? null, port: options.port, feed: options.feed };
+      },
+      onError({ error }) {
+        if (error.code === "INTERNAL_SERVER_ERROR") options.onFault(error.cause ?? error);
+      },
+    });
+  const [ordinary, large] = [handlerUpTo(bodySizeMax), handlerUpTo(UPLOAD_LENGTH_MAX + bodySizeMax)];
+  const trpc: RequestListener = async (request, response) => {
+    if (!UPLOAD_PATH.test(request.url ?? "")) return ordinary(request, response);
+    // Only a caller who may deploy can make the manager hold a large body. The others get their refusal as usual.
+    const session = await authenticate(request.headers.authorization).catch(() => null);
+    (session !== null && isAllowed(session.actor.role, "application.deploy") ? large : ordinary)(request, response);
+  };
   const http = createServer(
     { requestTimeout: 60_000, headersTimeout: 10_000 },
     answer(trpc, opening.isOver, options.port, authenticate),

@@ -31,8 +31,8 @@ export interface ProcedureMeta {
 }
 
 const detailLengthMax = 4096;
-/** Input fields that are never written to the audit log. */
-const secretFields: ReadonlySet<string> = new Set(["code", "header", "key", "password", "secret"]);
+/** Input fields that are never written to the audit log. `content` is an application's code. */
+const secretFields: ReadonlySet<string> = new Set(["code", "content", "header", "key", "password", "secret"]);
 
 const trpcCodes = {
   "not-found": "NOT_FOUND",
@@ -98,7 +98,11 @@ const authorise = t.middleware(({ ctx, meta, next }) => {
     throw new TRPCError({ code: "FORBIDDEN", message });
   }
   if (ctx.actor.via === "token" && deniedToTokens.includes(meta.permission))
-    throw new TRPCError({ code: "FORBIDDEN", message: "An API token cannot manage tokens or users." });
+    throw new TRPCError({
+      code: "FORBIDDEN",
+      message:
+        "An API token cannot manage tokens or users. Use the console, or run the command on the manager's host without a token.",
+    });
   return next({ ctx: { ...ctx, actor: ctx.actor } });
 });
 

@@ -35,6 +35,7 @@ import {
   otherBundles,
 } from "./describe.ts";
 import { loadedBy, pause, untilLoaded } from "./loading.ts";
+import { storeUpload } from "./uploads.ts";
 
 const SETTING = "applications";
 const ADMIT_LIMIT_MS = 15_000;
@@ -167,6 +168,10 @@ export class ApplicationVersions {
       rollback: replaces === undefined ? null : this.#offer(replaces),
       bundles: await otherBundles(this.#parts.folder, new Set([current])),
     };
+  }
+
+  upload(hash: string, content: string): Promise<void> {
+    return storeUpload(this.#parts.folder, hash, content);
   }
 
   /** Compares a bundle on the manager's node with the current version. */

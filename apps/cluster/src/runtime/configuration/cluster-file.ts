@@ -6,6 +6,7 @@ import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { z } from "zod";
 import { dataLayout } from "../data-layout.ts";
 import { doorSchema } from "./listener-file.ts";
+import { remoteSchema } from "./remote-file.ts";
 
 const degree = z.number().int().min(1).max(16);
 
@@ -35,6 +36,8 @@ export const clusterFileSchema = z.object({
   settings: z.record(z.string(), z.string()).default({}),
   /** The listener for remote clients; if absent, only local clients can connect. */
   door: doorSchema.optional(),
+  /** The HTTPS port for remote administration; closed if absent. */
+  remote: remoteSchema.optional(),
   application: z.string(),
   /** Milliseconds since 1970. */
   createdAt: z.number(),

@@ -1,10 +1,18 @@
-/** Application versions: list, check, deploy a bundle stored on the manager's node, and roll back in one step. */
+/** Application versions: list, upload, check and deploy a bundle, and roll back in one step. */
 import { z } from "zod";
+import { PACKED_BYTES_MAX } from "../../../applications/packed-bundle.ts";
 import { hashInput, reasonInput } from "../inputs.ts";
 import { change, read, router } from "../trpc.ts";
 
 const TRIAL_REQUESTS_DEFAULT = 1_000;
+/** Characters of base64. */
+export const UPLOAD_LENGTH_MAX = Math.ceil(PACKED_BYTES_MAX / 3) * 4;
 
+const uploadInput = z.object({
+  hash: hashInput,
+  /** The packed bundle (applications/packed-bundle.ts) in base64. */
+  content: z.string().max(UPLOAD_LENGTH_MAX, `expected at most ${PACKED_BYTES_MAX / 2 ** 20} MiB`),
+});
 const deployInput = z.object({
   hash: hashInput,
   /** The length of the canary period, in requests (docs/PROTOCOL.md §6). */
@@ -23,6 +31,11 @@ const rollbackInput = z.object({
 
 export const applicationProcedures = router({
   status: read("metadata.read").query(({ ctx }) => ctx.port.applications.overview()),
+  /** Stores a bundle, so that the other procedures can name it by its hash. None of its code runs yet. */
+  upload: change("application.deploy", uploadInput, ({ hash }) => ({
+    subject: hash,
+    summary: `Upload the application bundle ${hash.slice(0, 12)}`,
+  })).mutation(({ ctx, input }) => ctx.port.applications.upload(input.hash, input.content)),
   check: read("metadata.read")
     .input(z.object({ hash: hashInput }))
     .query(({ ctx, input }) => ctx.port.applications.check(input.hash)),

@@ -1,6 +1,6 @@
 /**
  * The console's public address, used for links in messages and accepted as an origin of logins. Until an administrator
- * sets it, it is a local address. It is tested by sending a request to it: the test passes if the request arrives here,
+ * sets it, it is that of the HTTPS port, or else a local one. It is tested by sending a request to it: the test passes if the request arrives here,
  * whatever the response.
  */
 import { randomUUID } from "node:crypto";
@@ -22,6 +22,8 @@ export interface ConsoleAddressParts {
   readonly database: ManagerDatabase;
   /** Where the console listens. */
   readonly localUrl: string;
+  /** Of the HTTPS port, if it is open. */
+  readonly remoteUrl?: string | undefined;
   /** The console reads this file at every login. */
   readonly file: string;
   /** Proxies that are trusted in front of the client API are trusted in front of the console too. */
@@ -56,7 +58,7 @@ export class ConsoleAddress {
     return this.#named === null ? [] : [this.#named];
   }
 
-  /** @param url null resets it to the local address; undefined leaves it unchanged */
+  /** @param url null resets it to the default; undefined leaves it unchanged */
   async set(url: string | null | undefined, { name }: Actor, proxies?: string[]): Promise<ConsoleReach> {
     const { database } = this.#parts;
     if (url !== undefined) {
@@ -74,9 +76,11 @@ export class ConsoleAddress {
 
   async show(): Promise<ConsoleReach> {
     const { url } = this;
+    const { localUrl, remoteUrl } = this.#parts;
     const now = Date.now();
+    // The manager serves the HTTPS port itself, with a certificate that its outbound requests need not trust.
     if (this.#found?.url !== url || this.#found.untilMs < now)
-      this.#found = { url, untilMs: now + KNOWN_MS, problem: this.#ask(url) };
+      this.#found = { url, untilMs: now + KNOWN_MS, problem: this.#ask(url === remoteUrl ? localUrl : url) };
     const isLocal = LOOPBACK.test(new URL(url).hostname);
     return { url, isLocal, trustedProxies: this.#proxies, problem: await this.#found.problem };
   }
@@ -102,8 +106,8 @@ export class ConsoleAddress {
   }
 
   #name(origin: string | null): void {
-    this.#named = origin;
-    publish(this.#parts.file, origin ?? "");
+    this.#named = origin ?? this.#parts.remoteUrl ?? null;
+    publish(this.#parts.file, this.#named ?? "");
   }
 
   #trust(proxies: string[]): void {

@@ -1,0 +1,100 @@
+/** A bundle as one piece of data, for uploads and for storage in a database: its files as a JSON object, compressed with gzip. */
+import { existsSync } from "node:fs";
+import { mkdir, mkdtemp, readFile, rename, rm, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { gunzip, gzip } from "node:zlib";
+import { z } from "zod";
+import { openBundle } from "./bundle-access.ts";
+import {
+  type ApplicationManifest,
+  BUNDLE_FILES,
+  type BundleFile,
+  bundleHash,
+  loadApplication,
+  sha256,
+} from "./load-application.ts";
+
+/** Bytes of an uploaded bundle, compressed. @limit Administration */
+export const PACKED_BYTES_MAX = 16 * 2 ** 20;
+/** Bytes of an uploaded bundle, uncompressed. @limit Administration */
+const UNPACKED_BYTES_MAX = 64 * 2 ** 20;
+
+/** The data is not the bundle that it is said to be. */
+export class InvalidBundle extends Error {}
+
+const filesSchema = z.record(z.enum(BUNDLE_FILES), z.string());
+const contractSchema = z.object({
+  name: z.string(),
+  title: z.string(),
+  version: z.int(),
+  operations: z.record(z.string(), z.object({})),
+  objects: z.record(z.string(), z.object({})),
+});
+
+/** Throws InvalidBundle if the bundle is too large. */
+export async function packBundle(directory: string): Promise<Buffer> {
+  const files = await Promise.all(
+    BUNDLE_FILES.map(async (name) => [name, await readFile(join(directory, name), "utf8")]),
+  );
+  const plain = Buffer.from(JSON.stringify(Object.fromEntries(files)));
+  const packed = await promisify(gzip)(plain);
+  if (plain.length > UNPACKED_BYTES_MAX || packed.length > PACKED_BYTES_MAX) throw tooLarge();
+  return packed;
+}
+
+const tooLarge = (): InvalidBundle =>
+  new InvalidBundle(
+    `the bundle is too large: at most ${UNPACKED_BYTES_MAX / 2 ** 20} MiB expected, and ${PACKED_BYTES_MAX / 2 ** 20} MiB compressed`,
+  );
+
+/** Stores it as `applications/<hash>`, in place of a damaged copy. Throws InvalidBundle before anything is written. */
+export async function unpackBundle(packed: Uint8Array, hash: string, applications: string): Promise<void> {
+  const contents = await contentsOf(packed);
+  const files = Object.fromEntries(BUNDLE_FILES.map((name) => [name, sha256(contents[name])])) as typeof contents;
+  if (bundleHash(files) !== hash) throw new InvalidBundle(`the files have the hash ${bundleHash(files)}, not ${hash}`);
+  const { name, title, version } = parse(contractSchema, contents["contract.json"], "contract.json is not a contract");
+  const directory = join(applications, hash);
+  if (isIntactBundle(directory)) return;
+  await mkdir(applications, { recursive: true });
+  const work = await mkdtemp(join(applications, ".unpacking-"));
+  try {
+    const manifest: ApplicationManifest = { format: 1, name, title, version, hash, files };
+    for (const file of BUNDLE_FILES) await writeFile(join(work, file), contents[file], { flush: true });
+    await writeFile(join(work, "manifest.json"), `${JSON.stringify(manifest, null, 2)}\n`, { flush: true });
+    openBundle(work, applications);
+    if (existsSync(directory) && !isIntactBundle(directory)) await rm(directory, { recursive: true, force: true });
+    await rename(work, directory).catch((error: unknown) => {
+      // The same bundle may have arrived twice.
+      if (!isIntactBundle(directory)) throw error;
+    });
+  } finally {
+    await rm(work, { recursive: true, force: true });
+  }
+}
+
+export function isIntactBundle(directory: string): boolean {
+  try {
+    loadApplication(directory);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+async function contentsOf(packed: Uint8Array): Promise<Record<BundleFile, string>> {
+  const plain = await promisify(gunzip)(packed, { maxOutputLength: UNPACKED_BYTES_MAX }).catch(
+    ({ code }: NodeJS.ErrnoException) => {
+      throw code === "ERR_BUFFER_TOO_LARGE" ? tooLarge() : new InvalidBundle("complete gzip data expected");
+    },
+  );
+  return parse(filesSchema, plain.toString("utf8"), `exactly these files expected: ${BUNDLE_FILES.join(", ")}`);
+}
+
+function parse<Value>(schema: z.ZodType<Value>, text: string, problem: string): Value {
+  try {
+    return schema.parse(JSON.parse(text));
+  } catch {
+    throw new InvalidBundle(problem);
+  }
+}
