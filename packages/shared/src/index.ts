@@ -53,3 +53,4 @@ export * from "./ip-address.ts";
 export * from "./text-file.ts";
 export * from "./identity/system-principals.ts";
 export * from "./separation.ts";
+export * from "./nodes.ts";

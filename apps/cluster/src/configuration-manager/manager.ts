@@ -6,14 +6,7 @@
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import type {
-  AnyMessage,
-  Component,
-  ControlMessage,
-  HealthReportMessage,
-  ServerName,
-  ToConfigurationManager,
-} from "@redoubt/shared";
+import type { AnyMessage, Component, ControlMessage, ServerName, ToConfigurationManager } from "@redoubt/shared";
 import type { CertificateAuthority } from "../adapters/certificates/index.ts";
 import { loadApplication } from "../applications/load-application.ts";
 import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";
@@ -56,6 +49,9 @@ import { Membership } from "./membership/membership.ts";
 import { ProcessControl } from "./membership/process-control.ts";
 import { Monitoring } from "./monitoring/monitoring.ts";
 import { silentMachineOf } from "./placement/layout.ts";
+import { takeAgentMessage } from "./nodes/agent-messages.ts";
+import { Agents } from "./nodes/agents.ts";
+import { NodeRecords } from "./nodes/node-records.ts";
 import { Blocks } from "./quarantine/blocks.ts";
 import { Detectors } from "./quarantine/detectors.ts";
 import { factIntakeOf, twoPersonReasons } from "./quarantine/fact-intake-wiring.ts";
@@ -85,6 +81,8 @@ export class Manager {
   readonly feed: ManagerFeed;
   readonly incidents: Incidents;
   readonly #endedCertificates: EndedCertificates;
+  readonly nodes: NodeRecords;
+  readonly agents: Agents;
   readonly membership: Membership;
   readonly registry: Registry;
   readonly regulator: RegulatorLink;
@@ -115,8 +113,8 @@ export class Manager {
   readonly monitoring: Monitoring;
   readonly storedData: StoredData;
   readonly #memory: MemoryFile;
-  readonly #certificates: CertificateDesk;
-  readonly #control: ProcessControl;
+  readonly certificates: CertificateDesk;
+  readonly control: ProcessControl;
   readonly contract: ReturnType<typeof loadApplication>["contract"];
   readonly #gate = new HealthGate();
   readonly links: ServerProcessHandlers = {
@@ -135,16 +133,21 @@ export class Manager {
     this.contract = loadApplication(join(layout.applications, cluster.application)).contract;
     this.#memory = new MemoryFile(layout.managerMemory(cluster.nodes[0]?.name ?? environment.node));
     const memory = this.#memory;
-    this.#certificates = new CertificateDesk(authority, memory);
+    this.certificates = new CertificateDesk(authority, memory);
     this.feed = new ManagerFeed(this.database, log);
     this.incidents = new Incidents(this.database, this.feed, log);
     this.#endedCertificates = new EndedCertificates(this.incidents);
-    this.registry = new Registry(cluster, memory);
+    this.nodes = new NodeRecords(cluster, memory, environment.node);
+    this.agents = new Agents({
+      send: (node, message) => server.send(node, message),
+      clockOffsetMs: (node) => this.registry.node(node)?.clockOffsetMs,
+    });
+    this.registry = new Registry(cluster, memory, environment.server);
     this.membership = new Membership({
       cluster,
       memory,
       server,
-      certificates: this.#certificates,
+      certificates: this.certificates,
       signingKey: readMembershipKey(layout.authority),
       onPlaced: (placement) => this.registry.expect(placement),
     });
@@ -152,8 +155,8 @@ export class Manager {
     const common = { cluster, database, memory, membership, registry, feed, incidents, log };
     this.history = new HealthHistory({ self: environment.server, database, registry, log });
     this.regulator = new RegulatorLink({ cluster, server, memory, membership, registry });
-    const [regulator, certificates] = [this.regulator, this.#certificates];
-    this.#control = new ProcessControl({ server, memory, membership, registry, certificates, regulator });
+    const { regulator, certificates } = this;
+    this.control = new ProcessControl({ server, memory, membership, registry, certificates, regulator });
     this.state = new StateLink(server, membership, registry);
     this.holders = new LeaseHolders(this.state);
     this.traffic = new TrafficView(feed, database);
@@ -204,7 +207,7 @@ export class Manager {
       ...common,
       folder: layout.isolated,
       degrees,
-      discard: (...order) => this.#control.discard(...order),
+      discard: (...order) => this.control.discard(...order),
     });
     this.convictions = convictionsOf(this, memory);
     this.storage = new StorageEvents(feed, incidents, (name) => membership.nodeOf(name) ?? "");
@@ -218,6 +221,10 @@ export class Manager {
    */
   async open(isFirst: boolean, openLinks: () => Promise<void>): Promise<void> {
     this.#listenToRegistry();
+    this.nodes.onChange(() => {
+      this.registry.expectNodes(this.nodes.all);
+      this.membership.resume();
+    });
     await openLinks();
     if (this.#memory.existed) this.membership.resume();
     else if (isFirst) this.degrees.placeFromFile();
@@ -271,7 +278,7 @@ export class Manager {
     const limits = new LimitIncidents(incidents);
     this.registry.listen({
       onEnded: (view, ended) => {
-        this.#control.ended(view, ended);
+        this.control.ended(view, ended);
         this.failures.ended(view, ended);
         void this.isolation.ended(view.server, ended.incarnation);
       },
@@ -279,7 +286,7 @@ export class Manager {
         tellServerState({ feed, incidents }, view, from);
         this.rejuvenation.noteTolerance();
         if (view.component === "execution-server") this.regulator.configure();
-        this.#control.judged(view);
+        this.control.judged(view);
         this.failures.judged(view);
       },
       onNodeState: (node, from, cause) => {
@@ -361,9 +368,7 @@ export class Manager {
   }
 
   #onControl(from: Sender, message: ControlMessage): void {
-    if (message.kind === "healthReport" && from.component === "node-agent") this.#onReport(from.server, message);
-    else if (message.kind === "certify" && from.component === "node-agent")
-      void this.#control.certify(from.server, message);
+    if (from.component === "node-agent") takeAgentMessage(this, from.server, message);
     else if (message.kind === "serverHealth" && this.#gate.mayPass(from.server, performance.now())) {
       const health = parseServerHealth(message, from.server);
       if (health) {
@@ -375,15 +380,5 @@ export class Manager {
         if (from.server === this.regulator.name) this.effects.takeHealth(health);
       } else this.server.log.warn({ from: from.server }, "ignoring an invalid health report");
     } else this.effects.take(message);
-  }
-
-  #onReport(node: string, message: HealthReportMessage): void {
-    for (const { server, incarnation, serial } of message.servers)
-      this.#certificates.noteSerial(server, incarnation, serial);
-    this.registry.takeReport(node, message);
-    this.history.takeReport(node, message);
-    this.detectors.take(node, message.detectors);
-    this.membership.bringUpToDate(node, message.membershipVersion);
-    this.regulator.configureSoon();
   }
 }

@@ -22,6 +22,7 @@ import {
   recordOwnProcess,
 } from "../adapters/supervisor/index.ts";
 import type { ServerEnvironment } from "../env.ts";
+import { Calls } from "../runtime/calls/calls.ts";
 import { readClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { TLS_FILES } from "../runtime/data-layout.ts";
 import { certifyHere, layDownKeys } from "../runtime/identity-files.ts";
@@ -35,6 +36,7 @@ import { emptyJournal } from "./empty-journal.ts";
 import { FiguresReader } from "./figures.ts";
 import { endServer } from "./isolate-server.ts";
 import { offerLifeLine } from "./life-line.ts";
+import { answerOperations } from "./operations.ts";
 import { stopDatabaseOf } from "./removed-database.ts";
 import { ServerRunner } from "./server-runner.ts";
 import { ServerStarts } from "./server-starts.ts";
@@ -65,6 +67,7 @@ class NodeAgent {
   readonly #detectors: DetectorFeeds;
   readonly #figures: FiguresReader;
   readonly #starts: ServerStarts;
+  readonly #calls = new Calls({ send: (to, message) => this.#server.send(to, message) });
 
   constructor(server: ServerProcess) {
     this.#server = server;
@@ -89,10 +92,14 @@ class NodeAgent {
   async run(): Promise<void> {
     const { node } = this.#server.environment;
     if (identityAge(this.#identityFolder) === "ended") await this.#enrolAgain();
+    answerOperations(this.#calls, { server: this.#server, runners: this.#runners });
     await this.#server.open({
       onMessage: () => undefined,
-      onControl: (from, message) =>
-        message.kind === "askProcessor" ? this.#tellProcessor(from.server, message) : this.#receive(message),
+      onControl: (from, message) => {
+        if (message.kind === "askProcessor") this.#tellProcessor(from.server, message);
+        else if (message.kind !== "call" && message.kind !== "callReply") this.#receive(message);
+        else if (from.component === "configuration-manager") this.#calls.take(from.server, message);
+      },
     });
     // If two agents were started for this node, this is the one that got the port.
     recordOwnProcess(this.#server.layout.run, this.#server.environment.server);

@@ -3,6 +3,8 @@ import { join } from "node:path";
 
 export const dataLayout = (data: string) => ({
   clusterFile: join(data, "cluster.json"),
+  /** Takes the place of cluster.json on a joined host. */
+  nodeFile: join(data, "node.json"),
   authority: join(data, "ca"),
   secrets: join(data, "secrets"),
   adminToken: join(data, "secrets", "admin-token"),
@@ -31,6 +33,8 @@ export const dataLayout = (data: string) => ({
   applications: join(data, "applications"),
   /** Forensic captures of isolated servers; not in backups. */
   isolated: join(data, "isolated"),
+  /** Files on their way between the manager and a node's agent. */
+  transfers: join(data, "transfers"),
   nodeFolder: (node: string) => join(data, "nodes", node),
   membership: (node: string) => join(data, "nodes", node, "membership.json"),
   /** The manager's state, whichever server is the manager. It is the folder of a new cluster's only manager. */

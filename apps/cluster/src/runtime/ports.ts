@@ -33,6 +33,8 @@ export const portsOf = (base: number) => ({
   managerSeat: base + 96,
   /** HTTPS for the command line, the console and the metrics; open only with `--admin-address`. */
   remoteAdministration: base + 97,
+  /** Where the active manager admits nodes and replaces their expired certificates. */
+  join: base + 94,
 });
 
 /** How many servers of a component can have a port. */

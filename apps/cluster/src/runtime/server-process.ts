@@ -100,6 +100,15 @@ export class ServerProcess {
     return this.#peers;
   }
 
+  /** The primary configuration manager, as last announced. */
+  get manager(): ServerName | undefined {
+    return this.#manager;
+  }
+
+  isConnected(peer: ServerName): boolean {
+    return this.#links?.isConnected(peer) ?? false;
+  }
+
   /** Opens the links. The directory comes from the file the agent keeps, then from the manager. */
   async open(handlers: ServerProcessHandlers): Promise<void> {
     const { cluster, node, server, address, port } = this.environment;

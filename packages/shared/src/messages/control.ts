@@ -315,7 +315,25 @@ export type EffectsEmittedMessage = {
   readonly number: number;
 };
 
+/** Manager ↔ agent: runs an operation. The input and the output are msgpack. */
+export type CallMessage = {
+  readonly kind: "call";
+  readonly id: string;
+  readonly operation: string;
+  readonly payload: Uint8Array;
+  /** When the caller gives up, on the receiver's clock; null if the caller does not know that clock. */
+  readonly deadline: number | null;
+};
+export type CallReplyMessage = {
+  readonly kind: "callReply";
+  readonly id: string;
+  readonly payload: Uint8Array;
+  readonly error: string | null;
+};
+
 export type ControlMessage =
+  | CallMessage
+  | CallReplyMessage
   | SystemRequestMessage
   | SystemReplyMessage
   | EffectsEmittedMessage
@@ -342,6 +360,8 @@ export const MAY_SEND_CONTROL: Readonly<
 > = {
   directory: { from: ["configuration-manager"], to: "any" },
   membership: { from: ["configuration-manager"], to: ["node-agent"] },
+  call: { from: ["configuration-manager", "node-agent"], to: ["configuration-manager", "node-agent"] },
+  callReply: { from: ["configuration-manager", "node-agent"], to: ["configuration-manager", "node-agent"] },
   certify: { from: ["node-agent"], to: ["configuration-manager"] },
   certificate: { from: ["configuration-manager"], to: ["node-agent"] },
   healthReport: { from: ["node-agent"], to: ["configuration-manager"] },

@@ -14,6 +14,8 @@ import type { LeaseHolders } from "../links/lease-holders.ts";
 import type { RegulatorLink } from "../links/regulator-link.ts";
 import type { StateLink } from "../links/state-link.ts";
 import type { Membership } from "../membership/membership.ts";
+import type { Agents } from "../nodes/agents.ts";
+import type { NodeRecords } from "../nodes/node-records.ts";
 import type { Blocks } from "../quarantine/blocks.ts";
 import type { Signatures } from "../quarantine/signatures.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
@@ -26,6 +28,8 @@ export interface PortParts {
   readonly server: ServerProcess;
   readonly database: ManagerDatabase;
   readonly feed: ManagerFeed;
+  readonly nodes: NodeRecords;
+  readonly agents: Agents;
   readonly registry: Registry;
   readonly membership: Membership;
   readonly degrees: Degrees;

@@ -24,6 +24,7 @@ import type {
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { inStep } from "../../runtime/in-step.ts";
 import { REPORT_PERIOD_MS, RESTING_REPORT_PERIOD_MS } from "../../runtime/report-period.ts";
+import { nodesOf } from "../nodes/node-list.ts";
 import { provedServers } from "../storage/conviction-records.ts";
 import type { MemoryFile } from "../storage/memory.ts";
 import { Heartbeats } from "./heartbeats.ts";
@@ -32,7 +33,7 @@ const TICK_MS = 500;
 
 export interface NodeView {
   readonly name: string;
-  readonly address: string;
+  address: string;
   state: NodeState;
   cause: string;
   /** Milliseconds since 1970. */
@@ -42,6 +43,8 @@ export interface NodeView {
   startedAt: number | null;
   membershipVersion: number;
   lastReportAt: number | null;
+  /** How far its clock was ahead of the manager's at that report. */
+  clockOffsetMs?: number;
   host: HealthReportMessage["host"] | undefined;
   processes: HealthReportMessage["processes"];
   readonly heartbeats: Heartbeats;
@@ -92,14 +95,34 @@ export class Registry {
   readonly #servers = new Map<ServerName, ServerView>();
   readonly #clock = new ObserverClock(TICK_MS);
   readonly #rest: () => void;
+  readonly #self: ServerName | undefined;
   #listener: RegistryListener | undefined;
   #lostData: ReadonlySet<ServerName> = new Set();
 
-  constructor(cluster: ClusterFile, memory: MemoryFile) {
+  /** @param self this manager */
+  constructor(cluster: ClusterFile, memory: MemoryFile, self?: ServerName) {
     this.#memory = memory;
-    const heardAtMs = this.#clock.beat(performance.now());
-    for (const { name, address } of cluster.nodes) {
-      const known = memory.value.nodes[name];
+    this.#self = self;
+    this.#clock.beat(performance.now());
+    this.expectNodes(nodesOf(cluster, memory.value));
+    this.#rest = inStep(() => this.#tick(), TICK_MS);
+  }
+
+  /** Sets the expected nodes, and forgets all others. */
+  expectNodes(nodes: readonly { readonly name: string; readonly address: string }[]): void {
+    for (const name of this.#nodes.keys()) {
+      if (nodes.some((node) => node.name === name)) continue;
+      this.#nodes.delete(name);
+      delete this.#memory.value.nodes[name];
+    }
+    const heardAtMs = this.#clock.at(performance.now());
+    for (const { name, address } of nodes) {
+      const view = this.#nodes.get(name);
+      if (view) {
+        view.address = address;
+        continue;
+      }
+      const known = this.#memory.value.nodes[name];
       this.#nodes.set(name, {
         name,
         address,
@@ -116,7 +139,6 @@ export class Registry {
         heardAtMs,
       });
     }
-    this.#rest = inStep(() => this.#tick(), TICK_MS);
   }
 
   listen(listener: RegistryListener): void {
@@ -184,9 +206,11 @@ export class Registry {
   takeReport(from: string, message: HealthReportMessage): void {
     const node = this.#nodes.get(from);
     if (!node || message.node !== from) return;
-    const isNewAgent = node.pid !== message.pid;
+    // After a reboot, and in containers, a new agent may have the pid of the previous one.
+    const isNewAgent = node.pid !== message.pid || node.startedAt !== (message.startedAt ?? null);
     node.heardAtMs = this.#clock.at(performance.now());
     node.lastReportAt = Date.now();
+    node.clockOffsetMs = message.at - node.lastReportAt;
     node.heartbeats.beat(node.lastReportAt);
     node.pid = message.pid;
     node.startedAt = message.startedAt ?? null;
@@ -242,10 +266,10 @@ export class Registry {
   }
 
   #judge(view: ServerView): void {
-    const { report, health, component } = view;
+    const { report, health } = view;
     const now = this.#clock.at(performance.now());
     // This manager needs no report to know that it is up.
-    if (component === "configuration-manager" && health?.pid === process.pid) {
+    if (view.server === this.#self && health !== undefined) {
       this.#enterServer(view, "up", "answers");
       return;
     }

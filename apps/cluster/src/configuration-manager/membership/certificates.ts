@@ -15,6 +15,8 @@ import type { MemoryFile } from "../storage/memory.ts";
 const LIFETIME_MS = LEAF_LIFETIME_HOURS_MAX * 3_600_000;
 const REVOKED_MAX = 2_000;
 const ISSUED_MAX = 1_000;
+/** A process renews its certificate three times in a lifetime, so it never needs more. */
+const VALID_PER_SERVER_MAX = 4;
 
 interface Issued {
   readonly certificatePem: string;
@@ -63,7 +65,39 @@ export class CertificateDesk {
   /** Revokes this process's certificates. True if any was newly revoked; that is persisted before it returns. */
   revokeProcess(server: ServerName, incarnation: string, reportedSerial = ""): boolean {
     this.noteSerial(server, incarnation, reportedSerial);
-    const serials = [...(this.#serials.get(`${server} ${incarnation}`) ?? [])];
+    return this.#revoke([...(this.#serials.get(`${server} ${incarnation}`) ?? [])]);
+  }
+
+  /**
+   * Records a certificate before a joined node gets it, so that all of them can be revoked with the node, whatever it
+   * reports. True if that revoked an older certificate of the same server.
+   */
+  giveTo(node: string, server: ServerName, serial: string): boolean {
+    if (this.wasGivenTo(node, serial)) return false;
+    const { value } = this.#memory;
+    const valid = (value.nodeCertificates?.[node] ?? []).filter(
+      (given) => given.until > Date.now() && !Object.hasOwn(value.revoked, given.serial),
+    );
+    valid.push({ server, serial, until: Date.now() + LIFETIME_MS });
+    value.nodeCertificates = { ...value.nodeCertificates, [node]: valid };
+    const surplus = valid.filter((given) => given.server === server).slice(0, -VALID_PER_SERVER_MAX);
+    if (this.#revoke(surplus.map((given) => given.serial))) return true;
+    this.#memory.write();
+    return false;
+  }
+
+  wasGivenTo(node: string, serial: string): boolean {
+    return this.#memory.value.nodeCertificates?.[node]?.some((given) => given.serial === serial) ?? false;
+  }
+
+  /** Revokes the certificates of a joined node's agent and servers. */
+  revokeNode(node: string): void {
+    const { [node]: given = [], ...others } = this.#memory.value.nodeCertificates ?? {};
+    this.#memory.value.nodeCertificates = others;
+    this.#revoke(given.map(({ serial }) => serial));
+  }
+
+  #revoke(serials: readonly string[]): boolean {
     const { revoked } = this.#memory.value;
     const fresh = serials.filter((serial) => !Object.hasOwn(revoked, serial));
     if (fresh.length === 0) return false;

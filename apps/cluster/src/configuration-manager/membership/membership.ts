@@ -9,6 +9,7 @@ import {
   type DetectorFeed,
   type DirectoryMessage,
   type MembershipMessage,
+  type NodeRecord,
   ok,
   type Result,
   type ServerName,
@@ -16,6 +17,7 @@ import {
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { signMembership } from "../../runtime/membership-file.ts";
 import type { ServerProcess } from "../../runtime/server-process.ts";
+import { nodesOf, recordsOf } from "../nodes/node-list.ts";
 import { type MemoryFile, nextVersion } from "../storage/memory.ts";
 import type { CertificateDesk } from "./certificates.ts";
 import { companionsOf, FIRST_INCARNATION, orderOf, type PlacedServer, peersOf } from "./orders.ts";
@@ -70,8 +72,10 @@ export class Membership {
     return this.placement.length > 0;
   }
 
-  get nodes(): { name: string; slots: number }[] {
-    return this.#cluster.nodes.map(({ name }) => ({ name, slots: this.#cluster.slotsPerNode }));
+  /** A joined node is a machine of its own. */
+  get nodes(): (NodeRecord & { readonly machine?: string })[] {
+    const nodes = nodesOf(this.#cluster, this.#memory.value);
+    return nodes.map((node) => (node.joinedAt === null ? node : { ...node, machine: node.name }));
   }
 
   find(server: ServerName): PlacedServer | undefined {
@@ -140,7 +144,7 @@ export class Membership {
       this.#memory.changed();
     }
     if (!this.isPlaced || knownVersion === this.version) return;
-    this.#server.send(node, this.#membershipOf(node));
+    this.#server.send(node, this.membershipOf(node));
   }
 
   /** Sends everyone a new directory immediately, after a placement change or a revocation. */
@@ -176,11 +180,15 @@ export class Membership {
     return { applications: { known, ready, ...(candidate === undefined ? {} : { candidate }) } };
   }
 
+  get #peers(): DirectoryMessage["peers"] {
+    return peersOf(this.placement, recordsOf(this.#cluster, this.#memory.value), this.#cluster.portBase);
+  }
+
   get directory(): DirectoryMessage {
     this.#directory ??= {
       kind: "directory",
       version: this.#memory.value.directoryVersion,
-      peers: peersOf(this.placement, this.#cluster),
+      peers: this.#peers,
       revokedSerials: this.#certificates.revokedSerials,
       manager: this.#server.environment.server,
       ...this.#applications,
@@ -188,14 +196,15 @@ export class Membership {
     return this.#directory;
   }
 
-  /** Reissues the saved placement after a start. The version changes only if the content does. */
+  /** Reissues the saved placement after a start, or after the nodes have changed. The version changes only if the content does. */
   resume(): void {
     if (this.isPlaced) this.#issue();
   }
 
   #issue(): void {
     const ordered = createHash("sha256")
-      .update(JSON.stringify(this.#cluster.nodes.map(({ name }) => this.#contentOf(name))))
+      .update(JSON.stringify(this.nodes.map(({ name }) => this.#contentOf(name))))
+      .update(JSON.stringify(this.#peers))
       .update(JSON.stringify(this.#applications))
       .update(this.#server.environment.server)
       .digest("hex");
@@ -206,7 +215,7 @@ export class Membership {
     this.#ordered = ordered;
     this.#onPlaced(this.placement);
     this.publishDirectory();
-    for (const { name } of this.#cluster.nodes) this.#server.send(name, this.#membershipOf(name));
+    for (const { name } of this.nodes) this.#server.send(name, this.membershipOf(name));
   }
 
   #contentOf(node: string) {
@@ -218,7 +227,7 @@ export class Membership {
     };
   }
 
-  #membershipOf(node: string): MembershipMessage {
+  membershipOf(node: string): MembershipMessage {
     const { version, directory } = this;
     const content = this.#contentOf(node);
     return signMembership({ kind: "membership", version, node, ...content, directory }, this.#signingKey);

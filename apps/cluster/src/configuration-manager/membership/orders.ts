@@ -4,7 +4,7 @@
  */
 import type { ServerComponent } from "@redoubt/protocol";
 import { serverNumber } from "@redoubt/protocol";
-import type { CompanionOrder, PeerAddress, ServerName, ServerOrder } from "@redoubt/shared";
+import type { CompanionOrder, NodeRecord, PeerAddress, ServerName, ServerOrder } from "@redoubt/shared";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { doorSettings } from "../../runtime/configuration/listener-settings.ts";
 import { portsOf } from "../../runtime/ports.ts";
@@ -67,6 +67,7 @@ function settingsOf({ server, component }: PlacedServer, cluster: ClusterFile): 
       ...doorSettings(cluster.door),
       ...(cluster.door?.userIssuers && { userIssuers: JSON.stringify(cluster.door.userIssuers) }),
       clientApiPort: String(ports.clientApi),
+      // Unused, but a change of settings would restart the regulators of a cluster that is being upgraded.
       nodeAddresses: cluster.nodes.map(({ address }) => address).join(","),
     };
   }
@@ -83,16 +84,20 @@ export function companionsOf(node: string, placement: readonly PlacedServer[], c
   return [{ name: "console", incarnation: FIRST_INCARNATION, settings }];
 }
 
-/** All addresses: agents first, then servers by name. */
-export function peersOf(placement: readonly PlacedServer[], cluster: ClusterFile): PeerAddress[] {
-  const ports = portsOf(cluster.portBase);
-  const addresses = new Map(cluster.nodes.map(({ name, address }) => [name, address]));
-  const agents = cluster.nodes.map(({ name, address, port }) => ({
-    server: name,
-    component: "node-agent" as const,
-    address,
-    port,
-  }));
+/**
+ * All addresses: agents first, then servers by name.
+ * @param nodes with the removed ones, whose servers keep their entries until they are placed elsewhere
+ */
+export function peersOf(
+  placement: readonly PlacedServer[],
+  nodes: readonly NodeRecord[],
+  portBase: number,
+): PeerAddress[] {
+  const ports = portsOf(portBase);
+  const addresses = new Map(nodes.map(({ name, address }) => [name, address]));
+  const agents = nodes
+    .filter(({ state }) => state !== "removed")
+    .map(({ name, address, port }) => ({ server: name, component: "node-agent" as const, address, port }));
   const servers = placement.map(({ server, component, node }) => ({
     server,
     component,

@@ -30,7 +30,7 @@ export class ProcessControl {
   }
 
   async certify(node: string, message: CertifyMessage): Promise<void> {
-    const { server: links, certificates } = this.#parts;
+    const { server: links, certificates, membership } = this.#parts;
     const { server, incarnation } = message;
     if (!this.#mayHaveCertificate(node, message)) {
       links.log.warn(
@@ -41,6 +41,10 @@ export class ProcessControl {
     }
     try {
       const { certificatePem, serial } = await certificates.issue(message);
+      // The node may have been removed meanwhile.
+      if (!this.#mayHaveCertificate(node, message)) return;
+      const isJoined = membership.nodes.some((each) => each.name === node && each.joinedAt !== null);
+      if (isJoined && certificates.giveTo(node, server, serial)) membership.publishDirectory();
       links.send(node, { kind: "certificate", server, incarnation, certificatePem, serial });
     } catch (error) {
       links.log.warn(
@@ -53,7 +57,8 @@ export class ProcessControl {
   /** An agent may request certificates for itself and for the processes that the membership places on its node. */
   #mayHaveCertificate(node: string, { server, component, incarnation }: CertifyMessage): boolean {
     const { registry, membership } = this.#parts;
-    if (component === "node-agent") return server === node && registry.node(node) !== undefined;
+    if (registry.node(node) === undefined) return false;
+    if (component === "node-agent") return server === node;
     const placed = membership.find(server);
     const isOrdered = placed?.node === node && placed.component === component;
     return isOrdered && component !== "configuration-manager" && incarnation.startsWith(`${placed.incarnation}.`);

@@ -9,6 +9,7 @@ import { DETECTORS, nodeStateSchema, SERVER_COMPONENTS, serverStateSchema } from
 import { z } from "zod";
 import { tryWrite } from "../../adapters/disk/file-systems.ts";
 import { convictionBookSchema } from "./conviction-records.ts";
+import { storedNodesShape } from "./stored-nodes.ts";
 
 const component = z.enum(SERVER_COMPONENTS);
 
@@ -93,6 +94,7 @@ const memorySchema = z.object({
       regulator: z.string().optional(),
     })
     .optional(),
+  ...storedNodesShape,
   journals: journalReportsSchema.optional(),
   convictions: convictionBookSchema.optional(),
   nodes: z.record(z.string(), z.object({ state: nodeStateSchema, since: z.number() })),

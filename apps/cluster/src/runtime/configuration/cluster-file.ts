@@ -3,6 +3,7 @@
  * it.
  */
 import { existsSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { SERVER_COMPONENTS } from "@redoubt/shared";
 import { z } from "zod";
 import { dataLayout } from "../data-layout.ts";
 import { doorSchema } from "./listener-file.ts";
@@ -21,7 +22,20 @@ export const clusterFileSchema = z.object({
   development: z.boolean().default(false),
   drills: z.boolean(),
   portBase: z.number().int(),
+  /** The nodes in the first host's data folder. The manager records those that join. */
   nodes: z.array(z.object({ name: z.string(), address: z.string(), port: z.number().int() })),
+  /** Present if other hosts can join. */
+  host: z
+    .object({
+      /** Where other hosts reach the first one, and the address on which it listens. */
+      address: z.string(),
+      bind: z.string(),
+      roles: z.array(z.enum(SERVER_COMPONENTS)).optional(),
+      domain: z.string().optional(),
+      /** The first placement waits until the cluster has this many nodes. */
+      expectedNodes: z.number().int().optional(),
+    })
+    .optional(),
   slotsPerNode: z.number().int(),
   /** The server counts at the first start; after that, the manager's table is authoritative. */
   degrees: z.object({

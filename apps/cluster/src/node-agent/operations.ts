@@ -1,0 +1,15 @@
+/** Everything that the manager can ask of a node agent. */
+import type { Calls } from "../runtime/calls/calls.ts";
+import type { ServerProcess } from "../runtime/server-process.ts";
+import { serveFiles } from "./served-files.ts";
+import type { ServerRunner } from "./server-runner.ts";
+
+export interface AgentParts {
+  readonly server: ServerProcess;
+  /** The node's servers, by name. */
+  readonly runners: ReadonlyMap<string, ServerRunner>;
+}
+
+export function answerOperations(calls: Calls, agent: AgentParts): void {
+  serveFiles(calls, agent.server.environment.data);
+}
