@@ -6,7 +6,7 @@
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import type { AnyMessage, Component, ControlMessage, ServerName, ToConfigurationManager } from "@redoubt/shared";
+import type { Component, ControlMessage, ServerName } from "@redoubt/shared";
 import type { CertificateAuthority } from "../adapters/certificates/index.ts";
 import { loadApplication } from "../applications/load-application.ts";
 import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";
@@ -14,10 +14,11 @@ import { neverBlocked } from "../runtime/configuration/listener-settings.ts";
 import { inStep } from "../runtime/in-step.ts";
 import type { ServerProcess, ServerProcessHandlers } from "../runtime/server-process.ts";
 import { Clients } from "./access/clients.ts";
-import { Alerts } from "./alerts/alerts.ts";
+import type { Alerts } from "./alerts/alerts.ts";
 import { Incidents } from "./alerts/incidents.ts";
 import { LimitIncidents } from "./alerts/limit-incidents.ts";
 import type { ConsoleAddress } from "./alerts/senders/console-address.ts";
+import { alertsOf } from "./alerts-wiring.ts";
 import { ApplicationVersions } from "./applications/application-versions.ts";
 import { StoredData } from "./backups/stored-data.ts";
 import { type Convictions, convictionsOf } from "./convictions/index.ts";
@@ -25,7 +26,6 @@ import { AgentRenewal } from "./degrees/agent-renewal.ts";
 import { DegreeAdvice } from "./degrees/degree-advice.ts";
 import { Degrees } from "./degrees/degrees.ts";
 import { Seating } from "./degrees/member-admission.ts";
-import { lostWithout } from "./degrees/node-loss.ts";
 import { REJUVENATION_PERIOD_MS, Rejuvenation } from "./degrees/rejuvenation.ts";
 import { restartContextOf, restartProblem } from "./degrees/restart-check.ts";
 import type { DrillRuns } from "./drill-control/drill-runs.ts";
@@ -61,10 +61,10 @@ import { Signatures } from "./quarantine/signatures.ts";
 import { isDatabase, WorkerAttempts } from "./quarantine/worker-attempts.ts";
 import { consoleAddressOf } from "./remote/console-address-of.ts";
 import { Rules } from "./screening/rules.ts";
+import { takeServerMessage } from "./server-messages.ts";
 import type { ManagerDatabase } from "./storage/database.ts";
 import { ManagerFeed } from "./storage/feed.ts";
 import { MemoryFile } from "./storage/memory.ts";
-import { secretOf } from "./storage/secret-file.ts";
 
 const OWN_BEAT_MS = 1_000;
 const HOUSEKEEPING_MS = 60_000;
@@ -118,7 +118,7 @@ export class Manager {
   readonly contract: ReturnType<typeof loadApplication>["contract"];
   readonly #gate = new HealthGate();
   readonly links: ServerProcessHandlers = {
-    onMessage: (from, message) => this.#onMessage(from, message),
+    onMessage: (from, message) => takeServerMessage(this, from, message),
     onControl: (from, message) => this.#onControl(from, message),
     onPeerConnected: (name) => this.membership.sendDirectory(name),
   };
@@ -188,15 +188,7 @@ export class Manager {
     this.signatures = new Signatures(this);
     this.clients = new Clients(database, regulator, this.blocks, server);
     this.consoleAddress = consoleAddressOf(this);
-    this.alerts = new Alerts({
-      ...common,
-      webhookKey: secretOf(join(layout.secrets, "webhook-key")),
-      clusterName: cluster.name,
-      console: this.consoleAddress,
-      secretsFolder: layout.secrets,
-      nodes: cluster.nodes.map(({ name }) => name),
-      lostWithout: (nodes) => lostWithout({ membership, degrees }, nodes),
-    });
+    this.alerts = alertsOf(this);
     incidents.observe(this.alerts.direct);
     this.detectors = new Detectors({ ...common, send: (node, message) => server.send(node, message) });
     this.drills = drillRunsOf(this);
@@ -319,52 +311,6 @@ export class Manager {
     this.history.beat(Date.now(), lateMs);
     this.#endedCertificates.look();
     this.seating.keepMasters();
-  }
-
-  #onMessage(from: Sender, message: AnyMessage): void {
-    const received = message as ToConfigurationManager;
-    switch (received.kind) {
-      case "regulatorFacts":
-        // A deposed primary may not know it yet, and its events could get processes killed.
-        if (from.server !== this.regulator.name) return;
-        this.facts.take(received.facts);
-        if (received.facts.some(({ fact }) => fact.kind === "epochOpened")) void this.holders.look();
-        return;
-      case "logPage":
-        this.traffic.takeLogs(received.counts);
-        this.regulator.takeLogPage(received);
-        return;
-      case "replayResult":
-        this.regulator.replays.answer(received.query, received.outcome);
-        return;
-      case "signatureAnswer":
-        this.signatures.take(received);
-        return;
-      case "applicationStatus":
-        this.applications.take(received);
-        return;
-      case "traffic":
-        this.traffic.take(received.counters);
-        this.history.takeTraffic(from.server, received.counters);
-        return;
-      case "metadata":
-        this.state.takeMetadata(received);
-        return;
-      case "objectDescription":
-        this.state.takeDescription(received);
-        return;
-      case "changesDescription":
-        this.state.takeChanges(received);
-        return;
-      case "storageEvents":
-        this.storage.take(received.server, received.events);
-        this.marks.take(received.server, received.events);
-        return;
-      case "stream":
-        return;
-      default:
-        this.server.log.warn({ from: from.server }, "ignoring an unexpected message");
-    }
   }
 
   #onControl(from: Sender, message: ControlMessage): void {
