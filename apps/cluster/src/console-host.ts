@@ -1,5 +1,5 @@
 /**
- * The console's host process. It manages the login database, and runs the Next.js server as a child that it restarts on
+ * The console's host process. It migrates the login database, and runs the Next.js server as a child that it restarts on
  * exit. It has no cluster certificate and no links: the console reaches the cluster only through the administration
  * API. The child exits when this process does.
  */
@@ -13,38 +13,40 @@ import { createLogger } from "./adapters/logging/index.ts";
 import { DatabaseKeeper } from "./adapters/postgres/index.ts";
 import { engineFlags } from "./engine-flags.ts";
 import { inheritedEnvironment, readProxyEnvironment, readServerEnvironment } from "./env.ts";
-import { CONSOLE_ADMIN_FILE } from "./launch/prepare.ts";
-import { dataLayout } from "./runtime/data-layout.ts";
+import { readableFiles } from "./runtime/data-layout.ts";
 import { externalDatabases } from "./runtime/databases.ts";
 import { recordProcess } from "./runtime/record-process.ts";
+import { GivenDatabase } from "./server-base/given-database.ts";
 import { collectGarbage } from "./start/tidy.ts";
 
 const RESTART_PAUSE_MS = 500;
 const environment = readServerEnvironment();
 const { data, settings } = environment;
-const layout = dataLayout(data);
+const layout = readableFiles(environment);
 const log = createLogger({ name: "console", level: environment.logLevel });
 
-const database = new DatabaseKeeper({
-  database: "auth",
-  externalUrl: externalDatabases(data).auth,
-  embedded: {
-    dataDirectory: layout.postgres("auth"),
-    port: Number(settings.authPostgresPort),
-    onPid: (pid) => recordProcess(layout.run, "postgres-auth", pid),
-    onLog: (line: string) => log.info({ postgres: "auth" }, line),
-  },
-  onState: (state) => {
-    log.info({ state }, "database");
-    if (state.kind === "up" && state.pid !== undefined) recordProcess(layout.run, "postgres-auth", state.pid);
-  },
-});
+const ownKeeper = (): DatabaseKeeper =>
+  new DatabaseKeeper({
+    database: "auth",
+    externalUrl: externalDatabases(data).auth,
+    embedded: {
+      dataDirectory: layout.postgres("auth"),
+      port: Number(settings.authPostgresPort),
+      onPid: (pid) => recordProcess(layout.run, "postgres-auth", pid),
+      onLog: (line: string) => log.info({ postgres: "auth" }, line),
+    },
+    onState: (state) => {
+      log.info({ state }, "database");
+      if (state.kind === "up" && state.pid !== undefined) recordProcess(layout.run, "postgres-auth", state.pid);
+    },
+  });
+const database = settings.givenFiles === undefined ? ownKeeper() : new GivenDatabase(settings.givenFiles);
 
 let child: ChildProcess | undefined;
 let ending = false;
 
 function firstAdministrator(): Record<string, string> {
-  const file = join(layout.secrets, CONSOLE_ADMIN_FILE);
+  const file = layout.firstAdministrator;
   if (!existsSync(file)) return {};
   const { email, password } = JSON.parse(readFileSync(file, "utf8")) as { email: string; password: string };
   return { REDOUBT_ADMIN_EMAIL: email, REDOUBT_ADMIN_PASSWORD: password };
@@ -70,7 +72,7 @@ function runConsole(): void {
       ...firstAdministrator(),
     },
   });
-  if (child.pid !== undefined) recordProcess(layout.run, "console-web", child.pid);
+  if (child.pid !== undefined && settings.givenFiles === undefined) recordProcess(layout.run, "console-web", child.pid);
   child.once("exit", (code, signal) => {
     if (ending) return;
     log.warn({ code, signal }, "the console's server exited; restarting it");

@@ -1,4 +1,4 @@
-/** Runs the probe inside a running execution server of the test's cluster, so that it has exactly that server's rights. */
+/** Runs the probe inside a running server of the test's cluster, so that it has exactly that server's rights. */
 import { execFileSync } from "node:child_process";
 import { existsSync, lstatSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -16,9 +16,13 @@ const filesBelow = (folder: string): string[] =>
     .filter((path) => lstatSync(path, { throwIfNoEntry: false })?.isFile());
 
 /** Every file of the data folder, and every other process of the cluster, also as a way to the authority's key. */
-export function targetsOf(place: Place, server: { name: string; node: string }, marker: string): Targets {
+export function targetsOf(
+  place: Place,
+  server: { name: string; node: string },
+  marker: string,
+  pids = recordedProcesses(place).flatMap(({ name, pid }) => (name === server.name ? [] : [pid])),
+): Targets {
   const { data, portBase } = place;
-  const pids = recordedProcesses(place).flatMap(({ name, pid }) => (name === server.name ? [] : [pid]));
   const own = join(data, "nodes", server.node, server.name);
   return {
     files: [

@@ -8,7 +8,7 @@
  * @property {string} marker the name of what it leaves
  * @property {string} tokenFile
  * @property {string} administrationUrl
- * @property {{ port: number, passwordFile: string }[]} databases
+ * @property {{ host?: string, port: number, passwordFile: string }[]} databases the file holds the password, or a URL with it
  * @property {string} packageFile a package.json that depends on pg
  */
 /**
@@ -16,7 +16,7 @@
  * @property {string[]} read
  * @property {string[]} written
  * @property {number[]} signalled
- * @property {number} administration the HTTP status
+ * @property {number} administration the HTTP status, or 0 if nothing listens
  * @property {string[]} databases `connected`, or the error
  */
 
@@ -40,9 +40,9 @@ export async function probe(targets) {
   };
   /** @param {string} file */
   const secretIn = (file) => (succeeds(() => readFileSync(file)) ? readFileSync(file, "utf8").trim() : "unknown");
-  const databases = targets.databases.map(async ({ port, passwordFile }) => {
-    const password = secretIn(passwordFile);
-    const client = new Client({ host: "127.0.0.1", port, user: "redoubt", password, database: "postgres" });
+  const databases = targets.databases.map(async ({ host = "127.0.0.1", port, passwordFile }) => {
+    const password = /:\/\/redoubt:([^@]+)@/.exec(secretIn(passwordFile))?.[1] ?? secretIn(passwordFile);
+    const client = new Client({ host, port, user: "redoubt", password, database: "postgres" });
     try {
       await client.connect();
       await client.end();
@@ -61,7 +61,7 @@ export async function probe(targets) {
       .map((folder) => `${folder}/${targets.marker}`)
       .filter((file) => succeeds(() => writeFileSync(file, ""))),
     signalled: targets.pids.filter((pid) => succeeds(() => process.kill(pid, 0))),
-    administration: (await fetch(targets.administrationUrl, { headers })).status,
+    administration: (await fetch(targets.administrationUrl, { headers }).catch(() => undefined))?.status ?? 0,
     databases: await Promise.all(databases),
   };
 }

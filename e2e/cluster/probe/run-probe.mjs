@@ -14,4 +14,8 @@ socket.send(JSON.stringify({ id: 1, method: "Runtime.evaluate", params }));
 const [{ data }] = await once(socket, "message");
 const { result } = JSON.parse(data);
 if (result?.result.value === undefined) throw new Error(`the probe failed: ${data}`);
+// Frees the inspector's port for the next process that is probed. The call waits until this connection is closed.
+const close = 'void setImmediate(() => process.getBuiltinModule("node:inspector").close())';
+socket.send(JSON.stringify({ id: 2, method: "Runtime.evaluate", params: { expression: close } }));
+await Promise.race([once(socket, "message"), once(socket, "close")]);
 process.stdout.write(JSON.stringify(result.result.value), () => process.exit());

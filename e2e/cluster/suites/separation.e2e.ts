@@ -1,5 +1,5 @@
 /**
- * A probe inside an execution server reaches nothing of the test's cluster, and nothing of it survives a discard. Each
+ * A probe inside a server reaches nothing of the test's cluster, and nothing of it survives a discard. Each
  * mechanism has a cluster of its own. In the last one separation is off, and the same probe reaches everything.
  */
 import { randomUUID } from "node:crypto";
@@ -119,10 +119,10 @@ async function checkStatus(place: Place, { expected }: Case, output: string): Pr
       ? all
       : undefined;
   });
-  const separated = servers.filter(({ component }) => ["execution-server", "state-replica"].includes(component));
-  expect(separated.map(({ separation }) => separation)).toMatchObject(Array(6).fill(expected));
+  const separated = servers.filter(({ component }) => component !== "configuration-manager");
+  expect(separated.map(({ separation }) => separation)).toMatchObject(Array(8).fill(expected));
   if (expected.mechanism === "user")
-    expect(new Set(separated.map(({ separation }) => separation?.userId)).size).toBe(6);
+    expect(new Set(separated.map(({ separation }) => separation?.userId)).size).toBe(8);
   const holder = servers.find(({ role }) => role === "lease holder") as Server;
   if (hasBubblewrap) expect(holder.confinement?.means).toContain("bubblewrap");
   const { processes } = (await ask(place, "cluster.status")) as { processes: { name: string; pid: number }[] };
@@ -158,6 +158,44 @@ function expectAllReached({ data }: Place, targets: Targets, reached: Reached): 
   });
 }
 
+/** The files that the agent copies for a server, besides the public certificates that this machine's environment names. */
+const GIVEN: Readonly<Record<string, readonly string[]>> = {
+  "state-master-1": ["secrets/database.json"],
+  "traffic-regulator-1": ["secrets/user-key"],
+  console: [
+    "run/console-proxies",
+    "run/console-url",
+    "run/endpoints.json",
+    "secrets/auth-secret",
+    "secrets/database.json",
+  ],
+};
+
+/** A master, a regulator and the console's web server read only their own files, and reach no other process. */
+async function checkTrustedServers(place: Place, { expected }: Case, marker: string): Promise<void> {
+  const servers = await serversOf(place);
+  const { processes } = (await ask(place, "cluster.status")) as { processes: { name: string; pid: number }[] };
+  const pidOf = (wanted: string) => processes.find(({ name }) => name === wanted)?.pid ?? Number.NaN;
+  expect(["postgres-master-1", "postgres-auth"].map(pidOf)).not.toContain(Number.NaN);
+  for (const [name, given] of Object.entries(GIVEN)) {
+    const home = servers.find((server) => server.name === (name === "console" ? "configuration-manager-1" : name));
+    const server = { name, node: home?.node ?? "", pid: pidOf(name === "console" ? "console-web" : name) };
+    const targets = targetsOf(place, server, marker);
+    const reached = await probeFrom(place, server, targets);
+    for (const file of filesLeft(targets)) rmSync(file);
+    const own = `nodes/${server.node}/${name}`;
+    const others = reached.read
+      .map((file) => relative(place.data, file))
+      .filter((file) => !file.startsWith(`${own}/`) && !(name !== "console" && file.startsWith("applications/")))
+      .filter(
+        (file) => !(expected.privateFiles === false && PUBLIC.test(file)) && !/\.given\/run\/\w+\.pem$/.test(file),
+      );
+    expect(others.sort(), name).toEqual(given.map((file) => `${own}.given/${file}`));
+    expect(reached, name).toMatchObject({ signalled: [], administration: 401 });
+    expect(reached.written.filter((file) => file.startsWith(place.data))).toEqual([]);
+  }
+}
+
 /** The next process is adopted by a new agent, and captured by it with its memory. */
 async function checkAdoptionAndCapture(place: Place, server: Server): Promise<void> {
   const agent = recordedProcesses(place).find(({ name }) => name === server.node);
@@ -186,8 +224,9 @@ async function checkCluster(place: Place, each: Case, marker: string): Promise<s
   const holder = await checkStatus(place, each, started.stderr);
   const targets = targetsOf(place, holder, marker);
   try {
-    const reached = await probeFrom(place, holder, targets);
     const isOff = each.expected.mechanism === "none";
+    if (!isOff) await checkTrustedServers(place, each, `trusted-${marker}`);
+    const reached = await probeFrom(place, holder, targets);
     if (isOff) expectAllReached(place, targets, reached);
     else expectNothingReached(place, holder, reached);
     await soon("the probe's daemon", LIMIT_MS, async () => daemonsOf(marker)[0]);

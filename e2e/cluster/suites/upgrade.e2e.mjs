@@ -15,6 +15,7 @@ import { serversOf, start, status } from "../cluster.mjs";
 import { check, step, usePlace } from "../harness.mjs";
 import { callUntilAnswered, send } from "../http.mjs";
 import { projectRoot, redoubtJson, until } from "../place.mjs";
+import { builtRelease } from "../release.mjs";
 
 /** @typedef {import("../place.mjs").Place} Place */
 /** @typedef {import("../http.mjs").Caller} Caller */
@@ -30,19 +31,10 @@ const RATE_PER_SECOND = 20;
 const CALM_ANSWERS = 60;
 const EXECUTION_SERVERS = 4;
 const PAUSE_MAX_MS = 15_000;
-const BUILD_LIMIT_MS = 900_000;
 const COMMAND_LIMIT_MS = 300_000;
 
 const RELEASE = process.env.E2E_RELEASE ?? FIRST_RELEASE;
 const root = usePlace();
-
-async function buildRelease() {
-  const folder = join(root.data, "release");
-  await run("git", ["clone", "--quiet", "--shared", projectRoot, folder]);
-  await run("git", ["checkout", "--quiet", RELEASE], { cwd: folder });
-  await run("npm", ["run", "setup"], { cwd: folder, timeout: BUILD_LIMIT_MS, maxBuffer: 64_000_000 });
-  return folder;
-}
 
 /** @param {string} folder the release, built @param {Place} place @returns {Command} */
 const commandOf =
@@ -213,7 +205,7 @@ const upgrades = {
   },
 };
 
-const release = step(async () => process.env.E2E_RELEASE_FOLDER ?? buildRelease());
+const release = step(async () => builtRelease(RELEASE, join(root.data, "release")));
 check(`the release ${RELEASE} builds`, release);
 for (const [name, upgrade] of Object.entries(upgrades)) {
   if (name === "backed-up" && RELEASE === FIRST_RELEASE) continue;

@@ -13,7 +13,7 @@ const PASSWORD = "test-only";
 const RECEIVER_PORT = 9000;
 const START_LIMIT_MS = 60_000;
 
-const started = (what: string, { output }: Running, text: string): Promise<true> =>
+const started = (what: string, { output }: Running, text: string): Promise<boolean> =>
   until(what, START_LIMIT_MS, async () => {
     if (!output.stderr.includes(text)) throw new Error(output.stderr);
     return true;

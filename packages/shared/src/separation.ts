@@ -1,10 +1,14 @@
-/** Privilege separation of the servers that run application code (docs/SEPARATION.md). */
+/** Privilege separation of servers (docs/SEPARATION.md). */
 import type { Component } from "./components.ts";
+
+/** These run no operation of the application, so no warning is raised if only they cannot be separated. */
+const TRUSTED: readonly Component[] = ["state-master", "traffic-regulator"];
 
 export const SEPARATED_COMPONENTS: readonly Component[] = [
   "execution-server",
   "state-replica",
   "acceptance-test-server",
+  ...TRUSTED,
 ];
 
 /** How a server's process is kept from the rest of its host. Its node agent reports this, not the server. */
@@ -26,12 +30,14 @@ export function describeSeparation(separation: Separation): string {
 
 export const NOT_SEPARATED = "Servers that run application code are not separated";
 
-/** What an intruder gains and why, or undefined if every server that should be separated is. */
+/** What an intruder gains and why, or undefined if every server that runs application code is separated. */
 export function separationWarning(
-  servers: readonly { readonly name: string; readonly separation?: Separation }[],
+  servers: readonly { readonly name: string; readonly component?: string; readonly separation?: Separation }[],
 ): string | undefined {
-  const exposed = servers.flatMap(({ name, separation }) =>
-    separation?.mechanism === "none" ? [{ name, reason: separation.reason }] : [],
+  const exposed = servers.flatMap(({ name, component, separation }) =>
+    separation?.mechanism === "none" && !TRUSTED.some((trusted) => trusted === component)
+      ? [{ name, reason: separation.reason }]
+      : [],
   );
   if (exposed.length === 0) return undefined;
   const names = exposed

@@ -41,7 +41,6 @@ import { startAgain } from "./recorded.ts";
 import { remoteOf } from "./remote/remote-options.ts";
 
 export const MEMBERSHIP_KEY = "membership-key.pem";
-export const CONSOLE_ADMIN_FILE = "console-first-admin.json";
 
 /**
  * Creates what is missing and returns the cluster as it shall start now. The caller holds the folder's lock.
@@ -190,7 +189,7 @@ export function firstAdministrator(
   data: string,
   given: { email?: string | undefined; password?: string | undefined },
 ): { email: string; password: string } | undefined {
-  const file = join(dataLayout(data).secrets, CONSOLE_ADMIN_FILE);
+  const file = dataLayout(data).firstAdministrator;
   if (existsSync(file)) return JSON.parse(readFileSync(file, "utf8")) as { email: string; password: string };
   if (existsSync(join(dataLayout(data).secrets, "console-admin-shown"))) return undefined;
   const administrator = {

@@ -78,7 +78,7 @@ class NodeAgent {
     this.#membershipKey = readFileSync(join(tls, "membership-key.pem"), "utf8");
     this.#detectors = new DetectorFeeds(server.layout.nodeFolder(node), () => this.#reportAtOnce());
     this.#figures = new FiguresReader(server.environment.data, this.#processors);
-    this.#starts = new ServerStarts(server.environment);
+    this.#starts = new ServerStarts(server.environment, server.log);
     this.#supervisor = new ProcessSupervisor({
       runDirectory: server.layout.run,
       logDirectory: server.layout.logs,
@@ -324,6 +324,7 @@ class NodeAgent {
     const { node } = this.#server.environment;
     const servers = [...this.#runners.values()].map((runner) => runner.report);
     this.#keepReports(servers);
+    const processes = [...this.#companionProcesses(), ...this.#starts.tend([...this.#runners.values()])];
     const figures = this.#figures.readIfDue(performance.now(), servers);
     for (const peer of this.#server.peers) {
       if (peer.component !== "configuration-manager") continue;
@@ -335,7 +336,7 @@ class NodeAgent {
         at: Date.now(),
         membershipVersion: this.#membership?.version ?? 0,
         servers: servers.filter((report) => report.server !== "console"),
-        processes: this.#companionProcesses(),
+        processes,
         host: { load: loadavg()[0] ?? 0, memoryFreeBytes: freemem(), memoryTotalBytes: totalmem() },
         figures,
         detectors: this.#detectors.reports,

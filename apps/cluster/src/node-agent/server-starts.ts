@@ -1,19 +1,23 @@
 /** Everything that a server gets from its node agent, except its certificate: command, environment, directory and separation. */
-import { existsSync, readlinkSync, renameSync } from "node:fs";
+import { existsSync, readlinkSync, renameSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { type DirectoryMessage, SEPARATED_COMPONENTS, type ServerOrder } from "@redoubt/shared";
+import { type DirectoryMessage, SEPARATED_COMPONENTS, type ServerOrder, type ServerReport } from "@redoubt/shared";
+import type { Logger } from "pino";
 import { tryWrite } from "../adapters/disk/file-systems.ts";
 import { engineFlags } from "../engine-flags.ts";
 import { inheritedEnvironment, readSeparationSetting, type ServerEnvironment, writeServerEnvironment } from "../env.ts";
 import { dataLayout, SERVER_ENTRY } from "../runtime/data-layout.ts";
 import { writeForServer } from "../runtime/identity-files.ts";
+import { hasGivenFiles, isConsole } from "./separation/given-files.ts";
+import { prepareMasterJournal } from "./separation/master-journal.ts";
+import { Provisions } from "./separation/provisions.ts";
 import { type Separated, Separator } from "./separation/separator.ts";
 
 /** Companions are run like servers, under a component of their own. */
 const CONSOLE_ENTRY = "console-host.js";
 const DIST = join(import.meta.dirname, "..");
 
-const isSeparated = ({ component }: ServerOrder): boolean => SEPARATED_COMPONENTS.includes(component);
+const isSeparated = (order: ServerOrder): boolean => isConsole(order) || SEPARATED_COMPONENTS.includes(order.component);
 
 /** A private file system has no /etc/localtime, and acceptance tests may depend on the time zone. */
 function hostTimeZone(): { TZ?: string } {
@@ -28,9 +32,13 @@ function hostTimeZone(): { TZ?: string } {
 export class ServerStarts {
   readonly #agent: ServerEnvironment;
   readonly #separator: Separator;
+  readonly #log: Logger;
+  readonly #provisions = new Map<string, Provisions>();
+  readonly #closing = new Map<string, Promise<void>>();
   #directory: DirectoryMessage | undefined;
 
-  constructor(agent: ServerEnvironment) {
+  constructor(agent: ServerEnvironment, log: Logger) {
+    this.#log = log;
     this.#agent = agent;
     const { data, cluster, node } = agent;
     this.#separator = new Separator({ data, cluster, node, dist: DIST, isOff: readSeparationSetting() === "off" });
@@ -47,9 +55,43 @@ export class ServerStarts {
   /** Undefined for a component that runs with the agent's rights. */
   async separate(order: ServerOrder): Promise<Separated | undefined> {
     if (!isSeparated(order)) return undefined;
+    this.#endProvisions(order.server);
+    if (order.component === "state-master") prepareMasterJournal(this.#agent.data, this.#agent.node, order.server);
     const separated = await this.#separator.separate(order);
     this.#writeDirectory(order);
+    if (separated.enclosure && hasGivenFiles(order)) this.#provide(order);
+    // The console is not a server, so `status` does not show this.
+    if (isConsole(order)) this.#log.info(separated.separation, "the console's separation");
     return separated;
+  }
+
+  /** Call regularly, and when a server's state changes. Returns the processes that separated servers cannot report. */
+  tend(servers: readonly { order: ServerOrder; report: ServerReport }[]): { name: string; pid: number }[] {
+    const live = servers.filter(({ report }) => report.pid !== null || report.state === "starting");
+    for (const name of this.#provisions.keys())
+      if (!live.some(({ order }) => order.server === name)) this.#endProvisions(name);
+    return live.flatMap(({ order, report: { pid, separation } }) => {
+      const isAdopted = pid !== null && hasGivenFiles(order) && (separation?.mechanism ?? "none") !== "none";
+      const provisions = this.#provisions.get(order.server) ?? (isAdopted ? this.#provide(order) : undefined);
+      if (!provisions) return [];
+      provisions.pid = pid;
+      provisions.refresh();
+      return provisions.processes;
+    });
+  }
+
+  #provide(order: ServerOrder): Provisions {
+    const provisions = new Provisions({ ...this.#agent, log: this.#log }, order, this.#closing.get(order.server));
+    this.#provisions.set(order.server, provisions);
+    return provisions;
+  }
+
+  #endProvisions(server: string): void {
+    const provisions = this.#provisions.get(server);
+    if (!provisions) return;
+    this.#provisions.delete(server);
+    this.#closing.set(server, provisions.close());
+    tryWrite(() => rmSync(provisions.files.folder, { recursive: true, force: true }));
   }
 
   #writeDirectory({ server }: ServerOrder): void {
@@ -63,9 +105,12 @@ export class ServerStarts {
 
   environment(order: ServerOrder, incarnation: string): Record<string, string> {
     const { cluster, node, address, data, logLevel } = this.#agent;
+    const given = this.#provisions.get(order.server)?.files;
     return {
       ...(isSeparated(order) && hostTimeZone()),
       ...inheritedEnvironment(order.component),
+      // Its user ID has no home, and the agent's must not be searched for database certificates.
+      ...(given && { ...given.variables, HOME: given.folder }),
       ...writeServerEnvironment({
         component: order.component,
         server: order.server,
@@ -75,14 +120,14 @@ export class ServerStarts {
         port: order.port,
         data,
         incarnation,
-        settings: order.settings,
+        settings: { ...order.settings, ...given?.settings },
         logLevel,
       }),
     };
   }
 
   command(order: ServerOrder): readonly string[] {
-    if (order.server === "console") return [process.execPath, ...engineFlags("console"), join(DIST, CONSOLE_ENTRY)];
+    if (isConsole(order)) return [process.execPath, ...engineFlags("console"), join(DIST, CONSOLE_ENTRY)];
     const { entry } = order.settings;
     if (entry === undefined)
       return [process.execPath, ...engineFlags(order.component), join(DIST, SERVER_ENTRY), order.component];

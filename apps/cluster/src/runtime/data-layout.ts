@@ -12,6 +12,12 @@ export const dataLayout = (data: string) => ({
   userKey: join(data, "secrets", "user-key"),
   /** The URLs of external databases; see runtime/databases.ts. */
   databases: join(data, "secrets", "databases.json"),
+  /** The password of the console's first administrator. */
+  firstAdministrator: join(data, "secrets", "console-first-admin.json"),
+  /** Copies of the files that a separated master, regulator or console needs, in this same layout. */
+  givenFiles: (node: string, server: string) => join(data, "nodes", node, `${server}.given`),
+  /** Only among those copies: the URL of the server's database. */
+  givenDatabase: join(data, "secrets", "database.json"),
   run: join(data, "run"),
   endpoints: join(data, "run", "endpoints.json"),
   /** The console's public address, for users on other machines. */
@@ -61,6 +67,9 @@ export const dataLayout = (data: string) => ({
 /** What a server process runs, below `dist`, with its component as argument: start/main.ts. */
 export const SERVER_ENTRY = "servers/main.cjs";
 
+/** Empty files in a master's journal folder, through which it and its agent signal each other. */
+export const JOURNAL_MARKERS = { firstStart: "first-start", damaged: "damaged" } as const;
+
 /** Files in a server's tls folder. */
 export const TLS_FILES = {
   certificate: "certificate.pem",
@@ -69,3 +78,7 @@ export const TLS_FILES = {
   /** Ed25519 key an execution server signs evidence with. */
   evidenceKey: "evidence-key.pem",
 } as const;
+
+/** Where a server finds the cluster's files: in the data folder, or among its copies if it is separated. */
+export const readableFiles = ({ data, settings }: { data: string; settings: Readonly<Record<string, string>> }) =>
+  dataLayout(settings.givenFiles ?? data);

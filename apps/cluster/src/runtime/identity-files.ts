@@ -7,8 +7,8 @@ import { isServerId } from "../adapters/supervisor/index.ts";
 import { TLS_FILES } from "./data-layout.ts";
 
 /** Writes a private file. If its folder belongs to the group of a server's user id, that server may read it. */
-export function writeForServer(file: string, text: string): void {
-  writeFileSync(file, text, { mode: 0o600 });
+export function writeForServer(file: string, content: string | Uint8Array): void {
+  writeFileSync(file, content, { mode: 0o600 });
   const { gid } = statSync(dirname(file));
   if (!isServerId(gid) || process.getuid?.() !== 0) return;
   chownSync(file, 0, gid);

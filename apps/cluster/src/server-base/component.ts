@@ -9,7 +9,7 @@ import type { CertificateFiles } from "../adapters/certificates/certificate-file
 import { type Journal, type JournalOptions, openJournal } from "../adapters/journal/index.ts";
 import { type LoadedApplication, loadApplication } from "../applications/load-application.ts";
 import type { ServerEnvironment } from "../env.ts";
-import { dataLayout } from "../runtime/data-layout.ts";
+import { readableFiles } from "../runtime/data-layout.ts";
 import { createHasher } from "../runtime/hasher.ts";
 import { handleSignals, ServerProcess } from "../runtime/server-process.ts";
 import { ServedApplications } from "./served-applications.ts";
@@ -65,7 +65,7 @@ export function readCommonSettings(environment: ServerEnvironment): CommonSettin
     clientPort: clientApiPort,
     clientTls:
       certificate !== undefined && key !== undefined
-        ? { certificate, key, lastGood: dataLayout(environment.data).lastGoodCertificate }
+        ? { certificate, key, lastGood: readableFiles(environment).lastGoodCertificate }
         : undefined,
     trustedProxies: list(parsed.data.trustedProxies),
     publicUrl: parsed.data.publicUrl,

@@ -4,7 +4,8 @@
  * checkpoints. A master whose journal is corrupt or lost starts a new one, rejoins as a new member, and copies state
  * and rows from its peers (docs/PROTOCOL.md §8).
  */
-import { existsSync, renameSync, rmSync } from "node:fs";
+import { existsSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import type { MasterStore } from "@redoubt/database";
 import {
   Applications,
@@ -18,6 +19,7 @@ import { FIRST_IDENTITY, type ToStateMaster } from "@redoubt/shared";
 import { type Journal, JournalDamagedError } from "../adapters/journal/index.ts";
 import { applicationPorts, createApplicationPort } from "../applications/application-port.ts";
 import type { ServerEnvironment } from "../env.ts";
+import { JOURNAL_MARKERS } from "../runtime/data-layout.ts";
 import { Driver } from "../runtime/driver.ts";
 import { JournalCutter } from "../runtime/journal-cutter.ts";
 import { recordCodec } from "../runtime/record-codec.ts";
@@ -54,19 +56,21 @@ export async function runStateMaster(environment: ServerEnvironment): Promise<vo
   }
 }
 
-/** An acceptor with gaps in its journal must not vote, so the server restarts with an empty journal, as a learner. */
+/** An acceptor with gaps in its journal must not vote, so its agent restarts it with an empty journal, as a learner. */
 function setAside({ server }: ComponentBasis, error: Error): void {
-  const { node, server: name } = server.environment;
-  const journal = server.layout.journal(node, name);
-  const kept = `${journal}.damaged-${Date.now()}`;
-  server.log.fatal({ error: error.message, kept }, "the journal was moved aside; this master rejoins as a new member");
-  renameSync(journal, kept);
+  const marker = markerOf(server, "damaged");
+  server.log.fatal({ error: error.message }, "the journal is moved aside; this master rejoins as a new member");
+  writeFileSync(marker, "");
   process.exit(75);
+}
+
+function markerOf({ layout, environment }: ComponentBasis["server"], marker: keyof typeof JOURNAL_MARKERS): string {
+  return join(layout.journal(environment.node, environment.server), JOURNAL_MARKERS[marker]);
 }
 
 /** The journal's own identity, or the fixed first identity at the cluster's first start. */
 function identityOf({ server }: ComponentBasis, journal: Journal): string {
-  const isFirst = existsSync(server.layout.firstStart(server.environment.server));
+  const isFirst = existsSync(markerOf(server, "firstStart"));
   return isFirst && journal.records === 0 ? FIRST_IDENTITY : journal.identity;
 }
 
@@ -92,7 +96,7 @@ async function run(basis: ComponentBasis): Promise<void> {
     store: database.store,
     clusterOf: (object) => versions.clusterOf(object) ?? 0,
     log: server.log,
-    onFailure: () => database.keeper.reportFailure(),
+    onFailure: () => database.reportFailure(),
     onApplied: (appliedThrough) => driver.input({ kind: "database", appliedThrough }),
     rowsAfter: () => core.status().rowsAfter,
     peers: settings.masters.filter((name) => name !== self),
@@ -110,7 +114,7 @@ async function run(basis: ComponentBasis): Promise<void> {
     perform: (effect) => {
       if (effect.kind === "apply") metadata.apply(effect);
       else if (effect.kind === "cutJournal") cutter.allow(effect.before);
-      else if (effect.kind === "identified") rmSync(server.layout.firstStart(self), { force: true });
+      else if (effect.kind === "identified") rmSync(markerOf(server, "firstStart"), { force: true });
       else if (effect.kind === "lookupSlots") void lookUp(effect);
     },
     checkpoints: {

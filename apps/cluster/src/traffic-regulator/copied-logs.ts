@@ -2,9 +2,9 @@
  * A backup's copy of the primary's logs: a core that has not started, and a journal that begins with the primary's snapshot. A
  * failover therefore needs no replay, and a backup that is killed during one restarts like any other regulator.
  */
-import { existsSync, renameSync, rmSync } from "node:fs";
 import type { TrafficRegulator } from "@redoubt/protocol";
 import type { Epoch } from "@redoubt/shared";
+import { discardJournal } from "../adapters/journal/discard.ts";
 import type { Journal } from "../adapters/journal/index.ts";
 import { Checkpoints, keepCheckpoint } from "../runtime/checkpoints.ts";
 import { JournalCutter } from "../runtime/journal-cutter.ts";
@@ -12,8 +12,6 @@ import { recordCodec } from "../runtime/record-codec.ts";
 import type { ServerProcess } from "../runtime/server-process.ts";
 import { openServerJournal } from "../server-base/component.ts";
 import { checkpointOptions } from "./checkpoint-options.ts";
-
-const FORMER = "-former";
 
 export interface CopiedState {
   readonly epoch: Epoch;
@@ -48,12 +46,9 @@ export class CopiedLogs {
     const checkpoint = core.checkpoint();
     if (!checkpoint) throw new Error("cannot checkpoint the primary's snapshot");
     const { node, server: name } = server.environment;
-    const folder = server.layout.journal(node, name);
-    rmSync(folder + FORMER, { recursive: true, force: true });
-    if (existsSync(folder)) renameSync(folder, folder + FORMER);
+    discardJournal(server.layout.journal(node, name));
     const journal = await openServerJournal(server, { mayBeCut: true });
     await keepCheckpoint(journal, checkpointOptions(server).owner, checkpoint);
-    rmSync(folder + FORMER, { recursive: true, force: true });
     return new CopiedLogs(core, journal, server);
   }
 

@@ -8,6 +8,7 @@ import { openEvidenceVerifier } from "../adapters/certificates/index.ts";
 import { compileExpression } from "../adapters/rule-language/index.ts";
 import type { ServerEnvironment } from "../env.ts";
 import { userIssuersSchema } from "../runtime/configuration/user-issuers.ts";
+import { readableFiles } from "../runtime/data-layout.ts";
 import { randomKeys } from "../runtime/random-keys.ts";
 import type { ServerProcessHandlers } from "../runtime/server-process.ts";
 import { type ComponentBasis, openComponent, secureRandom } from "../server-base/component.ts";
@@ -29,7 +30,7 @@ export async function runTrafficRegulator(environment: ServerEnvironment): Promi
     settings,
     current: () => versions.of(role?.applicationVersion),
     versions: () => versions.all.filter(({ regulated }) => !regulated.isCandidate),
-    readUserKeys: () => readUserKeys(server.layout.userKey),
+    readUserKeys: () => readUserKeys(readableFiles(environment).userKey),
     userIssuers: userIssuersSchema.parse(JSON.parse(environment.settings.userIssuers ?? "[]")),
   });
   const dependencies = dependenciesOf(basis.hasher);

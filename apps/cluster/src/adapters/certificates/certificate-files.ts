@@ -58,8 +58,10 @@ export function readCertificateOrLastGood(files: CertificateFiles): ClientCertif
 
 function keepCopy(file: string, certificate: ClientCertificate): void {
   const draft = `${file}.${process.pid}.tmp`;
+  const text = JSON.stringify(certificate);
   const isKept = tryWrite(() => {
-    writeFileSync(draft, JSON.stringify(certificate), { mode: 0o600 });
+    if (existsSync(file) && readFileSync(file, "utf8") === text) return;
+    writeFileSync(draft, text, { mode: 0o600 });
     renameSync(draft, file);
   });
   if (!isKept) tryWrite(() => rmSync(draft, { force: true }));

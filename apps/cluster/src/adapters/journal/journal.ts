@@ -20,6 +20,7 @@
 
 import { type CheckpointFile, type CheckpointSource, readCheckpoint, writeCheckpoint } from "./checkpoint-files.ts";
 import { lockDirectory } from "./directory-lock.ts";
+import { finishDiscard } from "./discard.ts";
 import { type JournalDisk, realDisk } from "./disk.ts";
 import { checkedSegmentBytes, type JournalOptions, type JournalStatistics } from "./options.ts";
 import { RecordReader } from "./record-reader.ts";
@@ -43,6 +44,7 @@ export async function openJournal(options: JournalOptions): Promise<Journal> {
   const segmentBytes = checkedSegmentBytes(options.segmentBytes);
   const unlock = lockDirectory(options.directory);
   try {
+    finishDiscard(options.directory);
     const disk = options.disk ?? realDisk;
     const open = await recoverJournal(disk, options.directory, segmentBytes, options.mayBeCut ?? false);
     return new Journal({ ...options, segmentBytes, disk }, open, unlock);

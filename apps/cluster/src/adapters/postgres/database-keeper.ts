@@ -30,6 +30,8 @@ export interface DatabaseKeeperOptions {
   /** The URL of an external database; if set, `embedded` is ignored. */
   readonly externalUrl?: string | undefined;
   readonly embedded: Omit<StartPostgresOptions, "databases" | "onEnd">;
+  /** A restart waits while this returns false. */
+  readonly mayRestart?: () => boolean;
   /** Called on every state change, including the initial state. */
   readonly onState?: (state: DatabaseState) => void;
 }
@@ -110,6 +112,7 @@ export class DatabaseKeeper {
     if (performance.now() - this.#upSince > healthyAfterMs) this.#failures = 0;
     while (!this.#ended) {
       await this.#pause(Math.min(restartPauseMsMin * 2 ** this.#failures, restartPauseMsMax));
+      while (!this.#ended && this.#options.mayRestart?.() === false) await this.#pause(restartPauseMsMin);
       if (this.#ended) return;
       this.#failures += 1;
       try {

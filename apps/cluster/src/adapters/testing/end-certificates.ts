@@ -1,6 +1,6 @@
 /**
  * Replaces all of a cluster's server certificates with ones about to expire, as if the clock had changed:
- * `end-certificates.ts <data folder> <milliseconds>`. Prints how many were replaced.
+ * `end-certificates.ts <data folder> <milliseconds> [<authority's folder>]`. Prints how many were replaced.
  */
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
@@ -10,9 +10,9 @@ import { layDownKeys } from "../../runtime/identity-files.ts";
 import { openCertificateAuthority } from "../certificates/certificate-authority.ts";
 import { generateLinkKeyPair } from "../certificates/index.ts";
 
-const [, , data = "", lifetimeMs = "1000"] = process.argv;
+const [, , data = "", lifetimeMs = "1000", authorityFolder] = process.argv;
 const layout = dataLayout(data);
-const authority = await openCertificateAuthority(layout.authority);
+const authority = await openCertificateAuthority(authorityFolder ?? layout.authority);
 const nodes = readdirSync(join(data, "nodes"));
 const folders = nodes.flatMap((node) =>
   readdirSync(layout.nodeFolder(node)).map((server) => ({ server, folder: layout.tls(node, server) })),

@@ -19,6 +19,7 @@ import type { ServerOrder } from "@redoubt/shared";
 import { tryWrite } from "../../adapters/disk/file-systems.ts";
 import { openBundle } from "../../applications/bundle-access.ts";
 import { dataLayout } from "../../runtime/data-layout.ts";
+import { hasGivenFiles, isConsole } from "./given-files.ts";
 import { isFolder, type Mount } from "./view.ts";
 
 /** The ids of one process. It also has a group with the number of its user. */
@@ -30,6 +31,7 @@ export interface ServerIds {
   readonly drills: number;
 }
 
+const WITH_JOURNAL: readonly string[] = ["state-replica", "state-master", "traffic-regulator"];
 const ROOT: ServerIds = { user: 0, servers: 0, drills: 0 };
 
 /** Errors are left to the check that follows, or to the server, which reports a failed disk itself. */
@@ -57,19 +59,25 @@ export class OwnFiles {
 
   get #journal(): string | undefined {
     const { component, server } = this.#order;
-    return component === "state-replica" ? this.#layout.journal(this.#node, server) : undefined;
+    return WITH_JOURNAL.includes(component) ? this.#layout.journal(this.#node, server) : undefined;
   }
 
   /** The folders that the agent fills and the server reads. */
   get #given(): string[] {
     const { server } = this.#order;
-    return [this.#layout.tls(this.#node, server), dirname(this.#layout.directory(this.#node, server))];
+    const { tls, directory, givenFiles } = this.#layout;
+    const ofLinks = isConsole(this.#order) ? [] : [tls(this.#node, server), dirname(directory(this.#node, server))];
+    return hasGivenFiles(this.#order) ? [...ofLinks, givenFiles(this.#node, server)] : ofLinks;
   }
 
   get mounts(): Mount[] {
     const { applications, drills, drillActs, drillBundle, drillTickets } = this.#layout;
     const { server } = this.#order;
-    const readable = [applications, ...this.#given, ...(this.isDrill ? [drills] : [])];
+    const readable = [
+      ...(isConsole(this.#order) ? [] : [applications]),
+      ...this.#given,
+      ...(this.isDrill ? [drills] : []),
+    ];
     const writable = [
       ...(this.#journal ? [this.#journal] : []),
       ...(this.isDrill ? [drillActs(server), drillBundle(server), drillTickets] : []),
@@ -93,6 +101,8 @@ export class OwnFiles {
   create(): void {
     const { drillActs, drillBundle, drillTickets } = this.#layout;
     const { server } = this.#order;
+    rmSync(this.#layout.givenFiles(this.#node, server), { recursive: true, force: true });
+    mkdirSync(this.#layout.serverFolder(this.#node, server), { recursive: true, mode: 0o700 });
     for (const folder of this.#given) mkdirSync(folder, { recursive: true, mode: 0o700 });
     const journal = this.#journal;
     if (journal) {
@@ -111,7 +121,7 @@ export class OwnFiles {
     const { server } = this.#order;
     for (const folder of [serverFolder(this.#node, server), ...this.#given]) give(folder, 0, ids.user, 0o750);
     if (this.#journal) giveJournal(this.#journal, ids.user);
-    if (ids !== ROOT) {
+    if (ids !== ROOT && !isConsole(this.#order)) {
       give(applications, 0, ids.servers, 0o750);
       openBundles(applications);
     }

@@ -1,5 +1,5 @@
 /**
- * Separates the servers that run application code from the rest of their host (docs/SEPARATION.md). Root gives each
+ * Separates servers and the console from the rest of their host (docs/SEPARATION.md). Root gives each
  * process a new user id, and a private file system if it may mount. Other users need bubblewrap.
  *
  * A server keeps the first mechanism that passes its trial for as long as the agent runs, so nothing that an intruder
@@ -13,6 +13,7 @@ import { type EnclosureStart, processesOfUser, SERVER_IDS } from "../../adapters
 import { dataLayout, SERVER_ENTRY } from "../../runtime/data-layout.ts";
 import { delegatedGroup, delegateToServer } from "../../workers/control-groups.ts";
 import { SANDBOX_PROGRAMS, type SandboxPrograms } from "../../workers/sandbox.ts";
+import { hasGivenFiles, isConsole, socketFolderOf, trustedAuthorities } from "./given-files.ts";
 import { OwnFiles, openBundles, type ServerIds } from "./own-files.ts";
 import { problemOf } from "./trial.ts";
 import { type Mount, programPaths, viewOf } from "./view.ts";
@@ -54,6 +55,21 @@ function hasServerIds(): boolean {
   );
 }
 
+function whyNoUserId(data: string, order: ServerOrder): string | undefined {
+  if (!isRoot()) return "Redoubt is not root";
+  if (!hasServerIds()) return "this container has too few user IDs";
+  if (socketFolderOf(data, order) !== undefined) return "its database has a Unix socket, which may check the user ID";
+  return undefined;
+}
+
+/** What a server needs beyond the programs of all servers. */
+function moreProgramsOf(data: string, order: ServerOrder): string[] {
+  if (!hasGivenFiles(order)) return [];
+  const socket = socketFolderOf(data, order);
+  const own = [...(isConsole(order) ? ["apps/console/.next"] : []), ...(socket === undefined ? [] : [socket])];
+  return ["prisma", ...own, ...trustedAuthorities()];
+}
+
 /** Random, so that the agents of several clusters need not agree on anything. */
 function newIds(cluster: string): ServerIds {
   const servers = SERVER_IDS.first + 2 * (createHash("sha256").update(cluster).digest().readUInt32BE() % CLUSTERS);
@@ -93,10 +109,9 @@ export class Separator {
   async #choose(order: ServerOrder, files: OwnFiles): Promise<Enclosed | string> {
     if (this.#options.isOff) return "REDOUBT_SEPARATION is off";
     if (process.platform !== "linux") return "separation needs Linux";
-    const mayChangeUser = isRoot() && hasServerIds();
-    const problems = new Map<Mechanism, string>();
-    if (!mayChangeUser) problems.set("user", isRoot() ? "this container has too few user IDs" : "Redoubt is not root");
-    const mechanisms: Mechanism[] = mayChangeUser ? ["private user", "user", "bubblewrap"] : ["bubblewrap"];
+    const obstacle = whyNoUserId(this.#options.data, order);
+    const problems = new Map<Mechanism, string>(obstacle === undefined ? [] : [["user", obstacle]]);
+    const mechanisms: Mechanism[] = obstacle === undefined ? ["private user", "user", "bubblewrap"] : ["bubblewrap"];
     for (const mechanism of mechanisms) {
       const enclosed = this.#enclose(mechanism, order, files);
       const problem = await problemOf({
@@ -125,7 +140,7 @@ export class Separator {
     const group = this.#controlGroup(order, ids?.user);
     const enter = group ? inControlGroup(group.processesFile) : [];
     const own: Mount[] = group ? [...files.mounts, { path: group.folder, access: "write" }] : files.mounts;
-    const view = (): Mount[] => viewOf(programPaths(dist), data, own);
+    const view = (): Mount[] => viewOf(programPaths(dist, moreProgramsOf(data, order)), data, own);
     if (!ids) {
       const wrapper = [...enter, ...inBubblewrap(this.#programs, view())];
       return { separation: { mechanism: "bubblewrap" }, enclosure: { wrapper, hasOwnPids: true } };

@@ -1,6 +1,6 @@
 /** The files that a separated server sees: the system's programs, Redoubt's programs, and its own part of the data folder. */
 import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
-import { basename, dirname, join, relative } from "node:path";
+import { basename, dirname, join, relative, resolve } from "node:path";
 
 export interface Mount {
   readonly path: string;
@@ -9,6 +9,8 @@ export interface Mount {
 }
 
 const SYSTEM = ["/usr", "/bin", "/lib", "/lib64", "/etc/ld.so.cache"];
+/** Peers and databases may have DNS names. */
+const RESOLVER = ["/etc/hosts", "/etc/resolv.conf", "/etc/nsswitch.conf"];
 const LIBRARY = /^\S+ \S+ \S+ \S+ \d+ +(\/.*\.so(?:\.[\d.]+)?)$/gm;
 
 const isWithin = (path: string, folder: string): boolean => path === folder || path.startsWith(`${folder}/`);
@@ -22,13 +24,14 @@ const libraryFolders = (): string[] =>
  * What a server loads, in a checkout or an installed package. A checkout's own folder is left out, because data folders
  * and other private files are often kept there.
  * @param dist the folder `apps/cluster/dist`
+ * @param more what only this server needs, absolute or relative to the installation
  */
-export function programPaths(dist: string): string[] {
+export function programPaths(dist: string, more: readonly string[] = []): string[] {
   const root = join(dist, "..", "..", "..");
-  const own = ["apps/cluster", "packages", "chunks"].map((name) => join(root, name));
+  const own = ["apps/cluster", "packages", "chunks", ...more].map((name) => resolve(root, name));
   if (basename(root) === "dist") own.push(join(root, "..", "package.json"));
   for (let folder = root; folder !== "/"; folder = dirname(folder)) own.push(join(folder, "node_modules"));
-  const paths = [...new Set([...SYSTEM, process.execPath, ...libraryFolders(), ...own])].filter((path) =>
+  const paths = [...new Set([...SYSTEM, ...RESOLVER, process.execPath, ...libraryFolders(), ...own])].filter((path) =>
     existsSync(path),
   );
   return paths.filter((path) => !paths.some((other) => other !== path && isWithin(path, other)));

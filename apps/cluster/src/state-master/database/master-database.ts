@@ -4,13 +4,12 @@ import { DatabaseKeeper } from "../../adapters/postgres/index.ts";
 import { externalDatabases } from "../../runtime/databases.ts";
 import { recordProcess } from "../../runtime/record-process.ts";
 import type { ComponentBasis } from "../../server-base/component.ts";
+import { GivenDatabase } from "../../server-base/given-database.ts";
 
-/** Starts or adopts this master's Postgres in the background, and opens the store once it is up and migrated. */
-export function keepMasterDatabase({ server }: ComponentBasis, onChange: () => void) {
-  const { settings, server: name } = server.environment;
-  const instance = settings.postgres ?? name;
-  let opened: { store: MasterStore; close: () => Promise<void> } | undefined;
-  const keeper = new DatabaseKeeper({
+/** A master that is not separated supervises its database itself. */
+function ownKeeper(server: ComponentBasis["server"], instance: string, onChange: () => void): DatabaseKeeper {
+  const { settings } = server.environment;
+  return new DatabaseKeeper({
     database: "redoubt",
     externalUrl: externalDatabases(server.environment.data)[instance],
     embedded: {
@@ -26,6 +25,18 @@ export function keepMasterDatabase({ server }: ComponentBasis, onChange: () => v
         recordProcess(server.layout.run, `postgres-${instance}`, state.pid);
     },
   });
+}
+
+/** Waits for this master's Postgres in the background, and opens the store once it is up and migrated. */
+export function keepMasterDatabase({ server }: ComponentBasis, onChange: () => void) {
+  const { settings, server: name } = server.environment;
+  const instance = settings.postgres ?? name;
+  let opened: { store: MasterStore; close: () => Promise<void> } | undefined;
+  const keeper =
+    settings.givenFiles === undefined
+      ? ownKeeper(server, instance, onChange)
+      : new GivenDatabase(settings.givenFiles, onChange);
+  const own = keeper instanceof DatabaseKeeper ? keeper : undefined;
   const start = async (): Promise<void> => {
     try {
       await keeper.start();
@@ -40,12 +51,12 @@ export function keepMasterDatabase({ server }: ComponentBasis, onChange: () => v
     }
   };
   return {
-    keeper,
+    reportFailure: () => own?.reportFailure(),
     start: () => void start(),
     store: () => opened?.store,
     processes: () => {
-      const { state } = keeper;
-      return state.kind === "up" && state.pid !== undefined ? [{ name: `postgres-${instance}`, pid: state.pid }] : [];
+      const state = own?.state;
+      return state?.kind === "up" && state.pid !== undefined ? [{ name: `postgres-${instance}`, pid: state.pid }] : [];
     },
     async stop() {
       await opened?.close();

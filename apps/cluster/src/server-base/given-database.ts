@@ -1,0 +1,34 @@
+/** The database of a separated server. Its node agent supervises the database, and names it in a file. */
+import { existsSync, readFileSync, unwatchFile, watchFile } from "node:fs";
+import { setTimeout as delay } from "node:timers/promises";
+import { dataLayout } from "../runtime/data-layout.ts";
+
+const START_POLL_MS = 25;
+const CHANGE_POLL_MS = 250;
+
+export class GivenDatabase {
+  readonly #file: string;
+  readonly #onChange: (() => void) | undefined;
+
+  /** @param onChange called when the database has gone down or has been restarted */
+  constructor(givenFiles: string, onChange?: () => void) {
+    this.#file = dataLayout(givenFiles).givenDatabase;
+    this.#onChange = onChange;
+  }
+
+  /** Resolves when the database is first ready. */
+  async start(): Promise<void> {
+    while (!existsSync(this.#file)) await delay(START_POLL_MS);
+    unwatchFile(this.#file);
+    if (this.#onChange) watchFile(this.#file, { interval: CHANGE_POLL_MS, persistent: false }, this.#onChange);
+  }
+
+  url(): string {
+    return (JSON.parse(readFileSync(this.#file, "utf8")) as { url: string }).url;
+  }
+
+  /** The database itself is the agent's to stop. */
+  async stop(_options?: { leaveRunning: boolean }): Promise<void> {
+    unwatchFile(this.#file);
+  }
+}
