@@ -53,6 +53,8 @@ const configOf = (url: string, timeoutMs: number): pg.ClientConfig => ({
   connectionString: withoutTlsParameters(url),
   connectionTimeoutMillis: timeoutMs,
   keepAlive: true,
+  // The system's default is two hours. A query whose server has vanished without a reset fails after about twenty seconds.
+  keepAliveInitialDelayMillis: 10_000,
   sslnegotiation: negotiationOf(url),
 });
 

@@ -22,6 +22,7 @@ export * from "./messages/acceptance-test-server.ts";
 export * from "./messages/configuration-manager.ts";
 export * from "./messages/dry-run.ts";
 export * from "./messages/execution-server.ts";
+export * from "./messages/failover.ts";
 export * from "./messages/learning.ts";
 export * from "./messages/review.ts";
 export * from "./messages/rules.ts";

@@ -1,6 +1,7 @@
 /**
  * The configuration manager's process: its identity, links, database and administration API. If there are several
- * managers, one is the primary and the others wait until its process exits (ADR 0027).
+ * managers, one is the primary and the others wait until its process exits (ADR 0027) or, across hosts, until its
+ * lease is over (ADR 0040).
  */
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -24,11 +25,13 @@ import { administrationRouter } from "./administration/router.ts";
 import { startAdministrationServer } from "./administration/server.ts";
 import { openAdministrationPort } from "./administration-port/port.ts";
 import { addBackupMetrics } from "./backups/backup-metrics.ts";
+import { HostReach } from "./failover/host-reach.ts";
+import { Candidate, type TermParts } from "./failover/term.ts";
 import { Manager } from "./manager.ts";
 import { clusterMetrics } from "./monitoring/metrics.ts";
 import { serveMetrics } from "./monitoring/metrics-server.ts";
 import { serveRemote } from "./remote/serve-remote.ts";
-import { ManagerDatabase } from "./storage/database.ts";
+import { ManagerDatabase, type ManagerStorage } from "./storage/database.ts";
 import { primaryManager, writeEndpoints } from "./storage/endpoints-file.ts";
 import { ManagerSeat } from "./storage/leader-lock.ts";
 
@@ -43,16 +46,29 @@ export async function runConfigurationManager(environment: ServerEnvironment): P
   const cluster = readClusterFile(environment.data);
   if (!cluster) throw new Error(`${server.layout.clusterFile} is missing: there is no cluster to manage`);
   let manager: Manager | undefined;
+  const reach = new HostReach();
   const openLinks = (): Promise<void> =>
     server.open({
       onMessage: (from, message) => manager?.links.onMessage(from, message),
-      onControl: (from, message) => manager?.links.onControl?.(from, message),
+      onControl: (from, message) => {
+        if (message.kind === "healthReport") reach.heard(from.server, performance.now());
+        manager?.links.onControl?.(from, message);
+      },
       onPeerConnected: (name, component) => manager?.links.onPeerConnected?.(name, component),
     });
   const seat = openSeat(server, cluster);
   const hasSeat = await seat.tryTake();
   const { manager: externalUrl } = externalDatabases(environment.data);
   const database = new ManagerDatabase(server, portsOf(cluster.portBase).managerPostgres(1), externalUrl);
+  if (cluster.host && externalUrl !== undefined) {
+    const authority = await openCertificateAuthority(server.layout.authority);
+    await keepIdentity(server, authority);
+    await openLinks();
+    const storage = await awaitLease({ server, cluster, seat, database }, { hasSeat, url: externalUrl, reach });
+    manager = new Manager(server, readClusterFile(environment.data) ?? cluster, authority, storage);
+    await manager.open(true, async () => undefined);
+    return servePeople(manager, authority);
+  }
   const startDatabase = (): boolean => {
     const isFirst = !existsSync(server.layout.postgres("manager"));
     database.start();
@@ -64,15 +80,37 @@ export async function runConfigurationManager(environment: ServerEnvironment): P
   await keepIdentity(server, authority);
   if (!hasSeat) {
     await openLinks();
-    await standBy({ server, cluster, seat, database });
+    await standBy({ server, cluster, seat, database }, () => seat.take());
     isFirst = startDatabase();
   }
-  const url = `http://${HOST}:${portsOf(cluster.portBase).administration}`;
-  writeEndpoints(server.layout.endpoints, [{ server: environment.server, url, primary: true }]);
-  manager = new Manager(server, cluster, authority, database);
+  publishEndpoint(server, cluster);
+  manager = new Manager(server, cluster, authority, { database });
   await manager.open(isFirst, hasSeat ? openLinks : async () => undefined);
   server.log.info("accepting links from servers");
   await servePeople(manager, authority);
+}
+
+function publishEndpoint({ layout, environment }: ServerProcess, cluster: ClusterFile): void {
+  const url = `http://${HOST}:${portsOf(cluster.portBase).administration}`;
+  writeEndpoints(layout.endpoints, [{ server: environment.server, url, primary: true }]);
+}
+
+/** Across hosts the leader lock only picks this host's candidate, which also serves its administration port. */
+async function awaitLease(
+  standing: Standing,
+  { hasSeat, url, reach }: { readonly hasSeat: boolean } & Pick<TermParts, "url" | "reach">,
+): Promise<ManagerStorage> {
+  const { server, cluster, seat } = standing;
+  const term = await standBy(standing, async () => {
+    if (!hasSeat) await seat.take();
+    publishEndpoint(server, cluster);
+    return new Candidate({ server, cluster, url, reach }).awaitTerm();
+  });
+  // The connections that were used for the warm-up do not carry the epoch.
+  standing.database.stop().catch(() => undefined);
+  const database = new ManagerDatabase(server, portsOf(cluster.portBase).managerPostgres(1), term.url);
+  database.start();
+  return { database, shared: term.memory };
 }
 
 function openSeat(server: ServerProcess, cluster: ClusterFile): ManagerSeat {
@@ -103,15 +141,16 @@ interface Standing {
 }
 
 /** Resolves when this manager becomes the primary. */
-async function standBy({ server, cluster, seat, database }: Standing): Promise<void> {
+async function standBy<Result>({ server, cluster, database }: Standing, wait: () => Promise<Result>): Promise<Result> {
   const endReports = server.reportHealth(() => ({ ready: true, role: "backup", counters: {}, processes: [] }));
   server.log.info("waiting as a backup");
   const turn = new AbortController();
   void rehearse(database, server.environment.data, cluster, turn.signal);
-  await seat.take();
+  const result = await wait();
   turn.abort();
   endReports();
   server.log.info("taking over as primary manager");
+  return result;
 }
 
 /**

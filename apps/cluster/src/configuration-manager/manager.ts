@@ -62,7 +62,7 @@ import { isDatabase, WorkerAttempts } from "./quarantine/worker-attempts.ts";
 import { consoleAddressOf } from "./remote/console-address-of.ts";
 import { Rules } from "./screening/rules.ts";
 import { takeServerMessage } from "./server-messages.ts";
-import type { ManagerDatabase } from "./storage/database.ts";
+import type { ManagerDatabase, ManagerStorage } from "./storage/database.ts";
 import { ManagerFeed } from "./storage/feed.ts";
 import { MemoryFile } from "./storage/memory.ts";
 
@@ -124,14 +124,18 @@ export class Manager {
   };
   #twoPersons: ReadonlySet<string> = new Set();
 
-  /** @param database already started, because it is the slowest part of startup */
-  constructor(server: ServerProcess, cluster: ClusterFile, authority: CertificateAuthority, database: ManagerDatabase) {
+  constructor(
+    server: ServerProcess,
+    cluster: ClusterFile,
+    authority: CertificateAuthority,
+    { database, shared }: ManagerStorage,
+  ) {
     this.server = server;
     this.cluster = cluster;
     this.database = database;
     const { layout, environment, log } = server;
     this.contract = loadApplication(join(layout.applications, cluster.application)).contract;
-    this.#memory = new MemoryFile(layout.managerMemory(cluster.nodes[0]?.name ?? environment.node));
+    this.#memory = new MemoryFile(layout.managerMemory(cluster.nodes[0]?.name ?? environment.node), shared);
     const memory = this.#memory;
     this.certificates = new CertificateDesk(authority, memory);
     this.feed = new ManagerFeed(this.database, log);
@@ -311,6 +315,7 @@ export class Manager {
     this.history.beat(Date.now(), lateMs);
     this.#endedCertificates.look();
     this.seating.keepMasters();
+    this.control.repeatDiscards();
   }
 
   #onControl(from: Sender, message: ControlMessage): void {

@@ -53,3 +53,12 @@ export function externalDatabases(data: string): ExternalDatabases {
 /** The URL of a running cluster's database; undefined until it has been created. */
 export const databaseUrl = (data: string, { name, port, database }: ClusterDatabase): string | undefined =>
   externalDatabases(data)[name] ?? embeddedDatabaseUrl(dataLayout(data).postgres(name), port, database);
+
+/** Why managers cannot run on more than one host; undefined if they can. */
+export function secondManagerHostProblem(data: string): string | undefined {
+  const external = externalDatabases(data);
+  const bundled = ["manager", "auth"].filter((name) => external[name] === undefined);
+  if (bundled.length === 0) return undefined;
+  const variables = bundled.map((name) => `REDOUBT_DATABASE_URL_${name.toUpperCase()}`).join(" and ");
+  return `A second manager host needs an external PostgreSQL server that both hosts can reach, but this cluster uses a bundled database for ${bundled.join(" and ")}. Set ${variables} at the first start, or move the cluster with \`redoubt backup\` and \`redoubt restore\` (docs/FAILOVER.md).`;
+}

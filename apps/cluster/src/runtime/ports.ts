@@ -27,6 +27,8 @@ export const portsOf = (base: number) => ({
     return base + first + number - 1;
   },
   masterPostgres: (number: number): number => base + 69 + number,
+  /** Where backup managers on other hosts reach the administration API of the active one. */
+  managerRelay: base + 84,
   managerPostgres: (number: number): number => base + 85 + number,
   authPostgres: base + 95,
   /** The managers' leader lock; see configuration-manager/storage/leader-lock.ts. */

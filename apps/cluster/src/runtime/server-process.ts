@@ -29,6 +29,7 @@ import type { ServerEnvironment } from "../env.ts";
 import { dataLayout, TLS_FILES } from "./data-layout.ts";
 import { IDENTITY_LOOK_MS, identityLaidDown, identityTime } from "./identity-renewal.ts";
 import { inStep } from "./in-step.ts";
+import { ManagerFence } from "./manager-fence.ts";
 import { reportPeriod } from "./report-period.ts";
 import { decodeMessage, encodeMessage, type WireMessage } from "./wire.ts";
 
@@ -69,13 +70,13 @@ export class ServerProcess {
   readonly environment: ServerEnvironment;
   readonly log: Logger;
   readonly layout: ReturnType<typeof dataLayout>;
+  /** If set, it decides when and in which form each message is sent. */
+  sendThrough: ((message: WireMessage, send: (message: WireMessage) => void) => void) | undefined;
   #links: PeerLinks | undefined;
   #listener: LinkServer | undefined;
   readonly #revocations = new Revocations();
   #lastSent: { readonly message: WireMessage; readonly frame: Uint8Array } | undefined;
-  #directoryVersion = -1;
-  /** The primary configuration manager, as last announced to this server. */
-  #manager: ServerName | undefined;
+  readonly #fence = new ManagerFence();
   #peers: readonly PeerAddress[] = [];
   readonly #serverListeners: { component: Component; names: string; listener: (names: ServerName[]) => void }[] = [];
   #applications: ApplicationDirectory | undefined;
@@ -102,7 +103,7 @@ export class ServerProcess {
 
   /** The primary configuration manager, as last announced. */
   get manager(): ServerName | undefined {
-    return this.#manager;
+    return this.#fence.manager;
   }
 
   isConnected(peer: ServerName): boolean {
@@ -154,7 +155,7 @@ export class ServerProcess {
           return;
         }
         const { message } = decoded;
-        if (from.component === "configuration-manager" && isVoid(message.kind, from.server, this.#manager)) return;
+        if (from.component === "configuration-manager" && !this.#fence.admits(message, from.server)) return;
         if (!isControlKind(message.kind)) {
           this.#received.set(from.component, (this.#received.get(from.component) ?? 0) + 1);
           handlers.onMessage(from, message as AnyMessage);
@@ -168,8 +169,13 @@ export class ServerProcess {
     this.onStop(async () => this.#links?.close());
   }
 
-  /** One message that goes to several peers in a row is encoded once. */
   send(to: ServerName, message: WireMessage): void {
+    if (this.sendThrough) this.sendThrough(message, (final) => this.#send(to, final));
+    else this.#send(to, message);
+  }
+
+  /** One message that goes to several peers in a row is encoded once. */
+  #send(to: ServerName, message: WireMessage): void {
     // Each member gets a batch with its own HMACs only.
     if (this.#lastSent?.message !== message || message.kind === "change")
       this.#lastSent = { message, frame: encodeMessage(message, message.kind === "change" ? to : undefined) };
@@ -178,7 +184,7 @@ export class ServerProcess {
 
   /** Sends a core's message. A core sees a single manager, which is the current primary. */
   deliver({ component, to, message }: SendEffect): void {
-    this.send(component === "configuration-manager" ? (this.#manager ?? to) : to, message);
+    this.send(component === "configuration-manager" ? (this.#fence.manager ?? to) : to, message);
   }
 
   /** Sends a message that is already encoded. */
@@ -208,10 +214,8 @@ export class ServerProcess {
 
   /** Newer directories replace older ones; the same or an older version is ignored. */
   takeDirectory(directory: DirectoryMessage): void {
-    if (directory.version <= this.#directoryVersion) return;
-    this.#directoryVersion = directory.version;
+    if (!this.#fence.takeDirectory(directory)) return;
     this.#peers = directory.peers;
-    this.#manager = directory.manager;
     this.#tellServers();
     this.#takeApplications(directory.applications);
     this.#revocations.replace(directory.revokedSerials);
@@ -357,15 +361,6 @@ export class ServerProcess {
     return (JSON.parse(readFileSync(file, "utf8")) as { directory?: DirectoryMessage }).directory;
   }
 }
-
-/**
- * Commands from a superseded configuration manager are ignored. Directories name the primary, and are versioned like
- * memberships.
- * @param manager the primary manager, if known
- */
-export const isVoid = (kind: WireMessage["kind"], sender: ServerName, manager: ServerName | undefined): boolean =>
-  manager !== undefined && sender !== manager && !OF_ANY_MANAGER.has(kind);
-const OF_ANY_MANAGER: ReadonlySet<string> = new Set(["directory", "membership", "serverHealth"]);
 
 /** Shuts down gracefully on SIGTERM and SIGINT, and exits immediately on an uncaught error. */
 export function handleSignals(server: ServerProcess): void {

@@ -10,6 +10,7 @@ import type { MasterStore } from "@redoubt/database";
 import {
   Applications,
   createStateMaster,
+  LeaseWitness,
   DamagedVotesError,
   type StateMaster,
   type StateMasterEffect,
@@ -148,9 +149,7 @@ async function run(basis: ComponentBasis): Promise<void> {
         );
       } else driver.input({ kind: "message", from, message: message as ToStateMaster });
     },
-    onPeerGone: (peer, component) => {
-      if (component === "state-master") driver.input({ kind: "lostContact", server: peer });
-    },
+    ...livenessHandlers(server, (peer) => driver.input({ kind: "lostContact", server: peer })),
   });
   server.onStop(() => handOver(core, driver));
   database.start();
@@ -171,6 +170,23 @@ async function run(basis: ComponentBasis): Promise<void> {
     },
     processes: database.processes(),
   }));
+}
+
+/** Watches the other masters' connections, and the primary regulator's heartbeats on behalf of its backups. */
+function livenessHandlers(
+  server: ComponentBasis["server"],
+  onMasterGone: (peer: string) => void,
+): Pick<ServerProcessHandlers, "onControl" | "onPeerGone"> {
+  const witness = new LeaseWitness();
+  return {
+    onControl: ({ server: from }, message) => {
+      if (message.kind === "regulatorProbe") server.send(from, witness.answer(from, message, performance.now()));
+    },
+    onPeerGone: (peer, component) => {
+      if (component === "state-master") onMasterGone(peer);
+      else witness.connectionClosed(peer);
+    },
+  };
 }
 
 /** Compacts old rows in the background. */

@@ -1,6 +1,7 @@
 /**
  * A backup regulator: it replicates the primary's logs and takes over on failover (ADR 0026). `decideFailover` makes the decisions.
  * This file supplies messages and timers, and binds the client address, which succeeds only once the primary has released it.
+ * Across hosts that address is no lock, and `RegulatorPeers` decides instead (ADR 0040).
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import {
@@ -14,6 +15,7 @@ import type { AnyMessage, ControlMessage, Epoch, ServerName } from "@redoubt/sha
 import type { HealthPart, ServerProcess } from "../runtime/server-process.ts";
 import type { ClientDoor } from "./client-listener.ts";
 import { CopiedLogs, type CopiedState } from "./copied-logs.ts";
+import type { OwnStatus, RegulatorPeers } from "./regulator-peers.ts";
 
 const LOOK_MS = 100;
 /** Heartbeats come four times a second. A primary that is only slow still holds the client address, so trying to bind it is harmless. */
@@ -25,6 +27,7 @@ const HANDOVER_MS = 5_000;
 export interface BackupParts {
   readonly server: ServerProcess;
   readonly door: Pick<ClientDoor, "isOpen" | "tryOpen" | "close">;
+  readonly peers: Pick<RegulatorPeers, "isAcrossHosts" | "newestEpoch" | "decide">;
   /** Returns an empty core. */
   readonly createCore: () => TrafficRegulator;
 }
@@ -70,6 +73,9 @@ export class RegulatorBackup {
 
   onControl({ server: from }: { readonly server: ServerName }, message: ControlMessage): void {
     if (message.kind !== "logState" && message.kind !== "logRecords") return;
+    const { peers } = this.#parts;
+    // A replaced primary may not know it yet.
+    if (peers.isAcrossHosts && message.epoch < peers.newestEpoch) return;
     this.#heardAt = performance.now();
     this.#isGone = false;
     this.#lease = { server: from, epoch: message.epoch };
@@ -124,6 +130,14 @@ export class RegulatorBackup {
     this.#ask();
   }
 
+  get status(): OwnStatus {
+    return { role: "backup", epoch: this.#copied ?? 0 };
+  }
+
+  clientOf(credentialDigest: string): string | undefined {
+    return this.#logs?.core.clientOf(credentialDigest);
+  }
+
   get applicationVersion(): string | undefined {
     return this.#logs?.core.applicationVersion;
   }
@@ -169,7 +183,12 @@ export class RegulatorBackup {
       const now = performance.now();
       if (now - Math.max(this.#askedAt, this.#heardAt) >= ASK_AGAIN_MS) this.#ask();
       this.#askMasters(now);
-      const { door } = this.#parts;
+      const { door, peers } = this.#parts;
+      if (peers.isAcrossHosts) {
+        const decided = peers.decide(this.#copied);
+        if (decided.kind === "lead") this.#lead(decided);
+        return;
+      }
       // Connections are refused between the primary's close and this open, so there is hardly a pause between tries.
       while (this.#isHandover && !this.#isGone && !door.isOpen && !(await door.tryOpen())) await sleep(1);
       if (this.#succession.kind === "takeDoor") await door.tryOpen();

@@ -1,6 +1,7 @@
 import { createServer } from "node:net";
 import { problemResponse } from "@redoubt/protocol";
 import { afterEach, describe, expect, test } from "vitest";
+import { freePort } from "../adapters/testing/free-port.ts";
 import type { ServedContract } from "../applications/served-contract.ts";
 import type { CommonSettings } from "../server-base/component.ts";
 import { ClientDoor, type Desk } from "./client-listener.ts";
@@ -30,15 +31,6 @@ function doorAt(clientPort: number, clientAddress = "127.0.0.1"): ClientDoor {
   });
   doors.push(door);
   return door;
-}
-
-/** A port that was free a moment ago. */
-async function freePort(): Promise<number> {
-  const probe = createServer();
-  await new Promise<void>((resolve) => probe.listen(0, "127.0.0.1", resolve));
-  const address = probe.address();
-  await new Promise((resolve) => probe.close(resolve));
-  return typeof address === "object" && address ? address.port : 0;
 }
 
 function deskOf(door: ClientDoor, seen: string[]): Desk & { isOpen: boolean } {

@@ -1,10 +1,11 @@
 /**
- * Listens on the client address, which only one regulator can bind at a time. During a failover it queues requests until the new
- * primary is ready, so that clients need not retry.
+ * Listens on the client address, which only one regulator of a host can bind at a time. Requests go to the core, or from a backup to
+ * the primary on another host. During a failover it queues requests until the new primary is ready, so that clients need not retry.
  */
 import { setTimeout as sleep } from "node:timers/promises";
-import { type AdmitRequest, problemResponse } from "@redoubt/protocol";
+import type { AdmitRequest } from "@redoubt/protocol";
 import { readCertificateOrLastGood, watchCertificate } from "../adapters/certificates/certificate-files.ts";
+import { isLoopback } from "../adapters/link/index.ts";
 import type { ServedContract } from "../applications/served-contract.ts";
 import { doorAddresses } from "../runtime/configuration/listener-settings.ts";
 import type { UserIssuer } from "../runtime/configuration/user-issuers.ts";
@@ -13,6 +14,8 @@ import type { CommonSettings } from "../server-base/component.ts";
 import { EndUserGate } from "./end-users/gate.ts";
 import type { UserKeys } from "./end-users/user-keys.ts";
 import { type Answer, type ClientApi, type ClientApiPorts, openClientApi, type ValidatedInput } from "./http/index.ts";
+import type { LookUpRequest } from "./http/client-api.ts";
+import { NO_PRIMARY, type RelayClient, type RelayServer } from "./relay.ts";
 import { ResponseCounts } from "./response-counts.ts";
 
 /** How long requests are queued before they get 503. */
@@ -29,6 +32,10 @@ export interface DoorParts {
   readonly versions: () => readonly ServedContract[];
   readonly readUserKeys: () => UserKeys;
   readonly userIssuers: readonly UserIssuer[];
+  /** This host's own address. It replaces a configured address that belongs to another host. */
+  readonly hostAddress?: string;
+  /** The client that has this key, while this regulator is a backup. */
+  readonly clientOf?: (credentialDigest: string) => string | undefined;
 }
 
 /** The primary's interface for incoming requests. */
@@ -38,7 +45,11 @@ export interface Desk extends Pick<ClientApiPorts, "onLookUp" | "onAbandoned" | 
 
 export class ClientDoor {
   readonly responses = new ResponseCounts();
+  /** Set while a primary is cut off from the cluster or has been replaced. */
+  isSuspended = false;
   readonly #parts: DoorParts;
+  #relay: RelayClient | undefined;
+  #relayed: RelayServer | undefined;
   readonly #gate: EndUserGate;
   #api: ClientApi | undefined;
   #desk: Desk | undefined;
@@ -59,7 +70,7 @@ export class ClientDoor {
       lookUp: (request) => this.#desk?.onLookUp(request),
       respond: (exchange, answer) => {
         this.responses.count(answer);
-        this.#api?.respond(exchange, answer);
+        if (!this.#relayed?.respond(exchange, answer)) this.#api?.respond(exchange, answer);
       },
       logError: (fields, message) => parts.server.log.error(fields, message),
     });
@@ -67,6 +78,15 @@ export class ClientDoor {
 
   get isOpen(): boolean {
     return this.#api !== undefined;
+  }
+
+  get isReady(): boolean {
+    return this.#desk ? !this.isSuspended && this.#desk.isReady() : (this.#relay?.isReady ?? false);
+  }
+
+  useRelay(asBackup: RelayClient, asPrimary: RelayServer): void {
+    this.#relay = asBackup;
+    this.#relayed = asPrimary;
   }
 
   /** From now on requests go to the core. */
@@ -79,21 +99,41 @@ export class ClientDoor {
 
   /** False while another process has the address; rejects on any other error. */
   async tryOpen(): Promise<boolean> {
+    this.hold();
+    if (await this.openIfFree()) return true;
+    this.#letAllIn();
+    return false;
+  }
+
+  /** Like {@link tryOpen}, without queueing requests. */
+  async openIfFree(): Promise<boolean> {
     try {
-      this.#early = [];
       await this.open();
+      return true;
     } catch (error) {
-      this.#early = undefined;
       if ((error as NodeJS.ErrnoException).code === "EADDRINUSE") return false;
       throw error;
     }
+  }
+
+  /** Queues requests until a primary is ready, for a few seconds at most. */
+  hold(): void {
+    if (this.#early) return;
+    this.#early = [];
     this.#timer = setTimeout(() => this.#letAllIn(), EARLY_MS);
-    return true;
   }
 
   async open(): Promise<void> {
+    const { settings, hostAddress } = this.#parts;
+    await this.#listen(settings.clientAddress).catch((error: NodeJS.ErrnoException) => {
+      if (error.code !== "EADDRNOTAVAIL" || hostAddress === undefined || isLoopback(hostAddress)) throw error;
+      return this.#listen(hostAddress);
+    });
+  }
+
+  async #listen(clientAddress: string): Promise<void> {
     const { settings, current, versions, server } = this.#parts;
-    const { clientAddress, clientTls, trustedProxies, clientPort } = settings;
+    const { clientTls, trustedProxies, clientPort } = settings;
     const [host = clientAddress, ...otherHosts] = doorAddresses(clientAddress);
     const certificate = clientTls && readCertificateOrLastGood(clientTls);
     this.#api = await openClientApi(
@@ -112,12 +152,11 @@ export class ClientDoor {
         },
       },
       {
-        onAdmit: (request) => this.#admit(request),
-        onLookUp: (request) =>
-          this.#desk ? this.#gate.lookUp(request) : this.respond(request.exchange, problemResponse("not-ready")),
-        onAbandoned: (exchange) => this.#desk?.onAbandoned(exchange),
-        isReady: () => this.#desk?.isReady() ?? false,
-        clientOf: (credentialDigest) => this.#desk?.clientOf?.(credentialDigest),
+        onAdmit: (request) => this.admit(request),
+        onLookUp: (request) => this.lookUp(request),
+        onAbandoned: (exchange) => this.abandon(exchange),
+        isReady: () => this.isReady,
+        clientOf: (credentialDigest) => (this.#desk ?? this.#parts).clientOf?.(credentialDigest),
         onThrottled: (answer) => this.responses.count(answer),
         validateInput: (operation, input) => validateBySome(current(), versions(), operation, input),
       },
@@ -131,7 +170,7 @@ export class ClientDoor {
 
   /** To be called when the core may have become ready. */
   letIn(): void {
-    if (this.#early && this.#desk?.isReady()) this.#letAllIn();
+    if (this.#early && this.isReady) this.#letAllIn();
   }
 
   async close(): Promise<void> {
@@ -145,21 +184,41 @@ export class ClientDoor {
   /** Releases the address to a backup first, and closes once the requests in progress have been answered. */
   async handOver(): Promise<void> {
     await sleep(HANDOVER_NOTICE_MS);
-    await this.#api?.drain();
+    await this.drain();
     await this.close();
   }
 
-  #admit(request: AdmitRequest): void {
+  /** Stops listening, and resolves when the open connections have their responses, or after two seconds. */
+  async drain(): Promise<void> {
+    await this.#api?.drain();
+  }
+
+  admit(request: AdmitRequest): void {
     if (this.#early && this.#early.length < EARLY_MAX) this.#early.push(request);
-    else if (this.#desk) this.#gate.admit(request);
-    else this.respond(request.exchange, problemResponse("not-ready", { retryAfterSeconds: 1 }));
+    else if (this.#target) this.#target.admit(request);
+    else this.respond(request.exchange, NO_PRIMARY);
+  }
+
+  lookUp(request: LookUpRequest): void {
+    if (this.#target) this.#target.lookUp(request);
+    else this.respond(request.exchange, NO_PRIMARY);
+  }
+
+  abandon(exchange: string): void {
+    this.#relay?.abandon(exchange);
+    this.#desk?.onAbandoned(exchange);
+  }
+
+  get #target(): EndUserGate | RelayClient | undefined {
+    if (!this.#desk) return this.#relay;
+    return this.isSuspended ? undefined : this.#gate;
   }
 
   #letAllIn(): void {
     clearTimeout(this.#timer);
     const early = this.#early ?? [];
     this.#early = undefined;
-    for (const request of early) this.#admit(request);
+    for (const request of early) this.admit(request);
   }
 }
 

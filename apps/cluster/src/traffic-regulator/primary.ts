@@ -19,6 +19,7 @@ import type { ClientDoor, Desk } from "./client-listener.ts";
 import { step } from "./copied-logs.ts";
 import { LogServer } from "./log-server.ts";
 import { OutboxLink } from "./outbox-link.ts";
+import type { OwnStatus } from "./regulator-peers.ts";
 
 /** Exit code after losing the lease. The node agent restarts the process as a backup. */
 const PASSED_OVER = 0;
@@ -31,6 +32,7 @@ export interface PrimaryParts {
   readonly createCore: () => TrafficRegulator;
   /** Names of the effects that an operation may emit. */
   readonly effectsOf: (operation: string) => readonly string[];
+  readonly onReady: () => void;
   /** Set when a backup takes over. */
   readonly turn: Turn | undefined;
 }
@@ -50,7 +52,11 @@ export class PrimaryRegulator {
   readonly #outbox: OutboxLink;
   readonly #responses: ClientDoor["responses"];
 
-  private constructor({ server, door, turn, effectsOf }: PrimaryParts, core: TrafficRegulator, journal: Journal) {
+  private constructor(
+    { server, door, turn, effectsOf, onReady }: PrimaryParts,
+    core: TrafficRegulator,
+    journal: Journal,
+  ) {
     this.#server = server;
     this.#core = core;
     this.#journal = journal;
@@ -69,7 +75,7 @@ export class PrimaryRegulator {
       onPressure: (isHigh) => server.holdBack(isHigh),
       onStepped: () => {
         this.#logs.stepped();
-        if (tellReadiness()) door.letIn();
+        if (tellReadiness()) onReady();
       },
       checkpoints: checkpointOptions(server, cutter),
       isCurrent: turn?.copy !== undefined,
@@ -98,6 +104,11 @@ export class PrimaryRegulator {
   /** True when a backup is ready to take over, and has been notified. */
   announceLeaving(): boolean {
     return this.#core.ready && hasOthers(this.#server) && this.#logs.announceLeaving();
+  }
+
+  get status(): OwnStatus {
+    const { epoch, applicationVersion } = this.#core;
+    return { role: epoch > 0 ? "primary" : "claiming", epoch, applicationVersion };
   }
 
   get applicationVersion(): string {

@@ -16,19 +16,24 @@ import { RegulatorBackup, type Turn } from "./backup.ts";
 import { ClientDoor } from "./client-listener.ts";
 import { readUserKeys } from "./end-users/user-keys.ts";
 import { hasOthers, PrimaryRegulator } from "./primary.ts";
+import { RegulatorPeers } from "./regulator-peers.ts";
 import { ServedVersions } from "./served-versions.ts";
 
 const VERIFIERS_MAX = 64;
 
+type Role = RegulatorBackup | PrimaryRegulator;
+
 export async function runTrafficRegulator(environment: ServerEnvironment): Promise<void> {
   const basis = openComponent(environment);
   const { server, settings } = basis;
-  let role: RegulatorBackup | PrimaryRegulator | undefined;
+  let role: Role | undefined;
   const versions = new ServedVersions(basis, (application) => role?.loaded(application));
-  const door = new ClientDoor({
+  const door: ClientDoor = new ClientDoor({
     server,
     settings,
-    current: () => versions.of(role?.applicationVersion),
+    hostAddress: environment.address,
+    clientOf: (digest) => (role instanceof RegulatorBackup ? role.clientOf(digest) : undefined),
+    current: () => versions.of((role instanceof RegulatorBackup && peers.primaryVersion) || role?.applicationVersion),
     versions: () => versions.all.filter(({ regulated }) => !regulated.isCandidate),
     readUserKeys: () => readUserKeys(readableFiles(environment).userKey),
     userIssuers: userIssuersSchema.parse(JSON.parse(environment.settings.userIssuers ?? "[]")),
@@ -38,13 +43,13 @@ export async function runTrafficRegulator(environment: ServerEnvironment): Promi
     const { masters } = settings;
     return createTrafficRegulator(dependencies, { self: environment.server, masters, ...versions.forCore });
   };
-  const links: ServerProcessHandlers = {
-    onMessage: (from, message) => role?.onMessage(from, message),
-    onControl: (from, message) => role?.onControl(from, message),
-    onPeerGone: (peer) => {
-      if (role instanceof RegulatorBackup) role.onPeerGone(peer);
-    },
-  };
+  let turn: Turn | undefined;
+  const peers = new RegulatorPeers({
+    server,
+    door,
+    status: () => (role && !(turn && role instanceof RegulatorBackup) ? role.status : { role: "claiming", epoch: 0 }),
+  });
+  const links = linkHandlers(peers, () => role);
   const reportHealth = () =>
     server.reportHealth(() => ({
       ...(role?.health ?? { ready: false, role: "backup", counters: {} }),
@@ -52,24 +57,55 @@ export async function runTrafficRegulator(environment: ServerEnvironment): Promi
       processes: [],
     }));
 
-  let turn: Turn | undefined;
   if (hasOthers(server)) {
-    const backup = new RegulatorBackup({ server, door, createCore });
+    const backup = new RegulatorBackup({ server, door, peers, createCore });
     role = backup;
     await server.open(links);
+    peers.start();
     reportHealth();
+    server.onStop(async () => (peers.isAcrossHosts && role === backup ? peers.leave() : undefined));
     turn = await backup.awaitTurn();
+    door.hold();
+    peers.beat();
   }
   const known = new Set(versions.all);
   const effectsOf = (operation: string) => versions.effectsOf(operation);
-  const primary = await PrimaryRegulator.start({ server, door, createCore, effectsOf, turn });
+  const onReady = (): void => {
+    door.letIn();
+    peers.beat();
+  };
+  const primary = await PrimaryRegulator.start({ server, door, createCore, effectsOf, onReady, turn });
   role = primary;
   for (const version of versions.all) if (!known.has(version)) role.loaded(version.regulated);
-  if (!turn) await server.open(links);
-  if (!door.isOpen) await door.open();
+  if (!turn) {
+    await server.open(links);
+    await door.open();
+  }
   door.serve(role.desk);
-  server.onStop(() => (primary.announceLeaving() ? door.handOver() : door.close()));
-  if (!turn) reportHealth();
+  server.onStop(() => {
+    if (peers.isAcrossHosts) return peers.leave();
+    return primary.announceLeaving() ? door.handOver() : door.close();
+  });
+  if (turn) return;
+  peers.start();
+  reportHealth();
+}
+
+function linkHandlers(peers: RegulatorPeers, role: () => Role | undefined): ServerProcessHandlers {
+  return {
+    onMessage: (from, message) => {
+      if (message.kind === "primaryIs") peers.takeLease(message.server, message.epoch);
+      role()?.onMessage(from, message);
+    },
+    onControl: (from, message) => {
+      if (!peers.take(from.server, message)) role()?.onControl(from, message);
+    },
+    onPeerGone: (peer) => {
+      peers.connectionClosed(peer);
+      const current = role();
+      if (current instanceof RegulatorBackup) current.onPeerGone(peer);
+    },
+  };
 }
 
 const dependenciesOf = (hasher: ComponentBasis["hasher"]): Parameters<typeof createTrafficRegulator>[0] => ({

@@ -29,7 +29,7 @@
 export { covers, exemptWithin, normaliseAddress, normaliseRange } from "./addresses.ts";
 export { RuleMatcher } from "./admission/index.ts";
 export { BREAKER_OPEN_MS, BREAKER_PRINCIPALS } from "./attribution/index.ts";
-export { decideFailover, type FailoverDecision, LogCopy, LogFeed, type LogSource } from "./backup/index.ts";
+export * from "./backup/index.ts";
 export { isSameState as isSameRegulatorState } from "./checkpoint.ts";
 export { describePattern, matchesPattern, quotesValue, SignatureIndex } from "./learning/index.ts";
 export { describeProblems, PROBLEM_TYPE_BASE, problemResponse } from "./problems.ts";

@@ -9,6 +9,7 @@ import type { DetectorFeed, DetectorReport } from "../events/detectors.ts";
 import type { Epoch, ServerName } from "../ids.ts";
 import type { LimitWarning } from "../output-limits.ts";
 import type { Separation } from "../separation.ts";
+import type { FailoverMessage } from "./failover.ts";
 
 export interface PeerAddress {
   readonly server: ServerName;
@@ -35,6 +36,8 @@ export type DirectoryMessage = {
   readonly revokedSerials: readonly string[];
   /** The active configuration manager; absent until there is one. */
   readonly manager?: ServerName;
+  /** Epoch of that manager's lease; absent if managers use no lease (ADR 0040). */
+  readonly managerEpoch?: number;
   /** Absent until the first deployment, meaning the cluster's initial version. */
   readonly applications?: ApplicationDirectory;
 };
@@ -337,6 +340,7 @@ export type ControlMessage =
   | SystemRequestMessage
   | SystemReplyMessage
   | EffectsEmittedMessage
+  | FailoverMessage
   | FollowLogsMessage
   | LogStateMessage
   | LogRecordsMessage
@@ -373,6 +377,11 @@ export const MAY_SEND_CONTROL: Readonly<
   systemRequest: { from: ["configuration-manager"], to: ["traffic-regulator"] },
   systemReply: { from: ["traffic-regulator"], to: ["configuration-manager"] },
   effectsEmitted: { from: ["traffic-regulator"], to: ["configuration-manager"] },
+  regulatorProbe: { from: ["traffic-regulator"], to: ["state-master"] },
+  regulatorSilence: { from: ["state-master"], to: ["traffic-regulator"] },
+  regulatorStatus: { from: ["traffic-regulator"], to: ["traffic-regulator"] },
+  relayRequest: { from: ["traffic-regulator"], to: ["traffic-regulator"] },
+  relayReply: { from: ["traffic-regulator"], to: ["traffic-regulator"] },
   followLogs: { from: ["traffic-regulator"], to: ["traffic-regulator"] },
   logState: { from: ["traffic-regulator"], to: ["traffic-regulator"] },
   logRecords: { from: ["traffic-regulator"], to: ["traffic-regulator"] },

@@ -11,4 +11,4 @@ export {
 } from "./link-server.ts";
 export { PeerLinks, type PeerLinksOptions } from "./peer-links.ts";
 export { Revocations } from "./revocations.ts";
-export { LINK_PROTOCOL, type LinkIdentity } from "./tls.ts";
+export { isLoopback, LINK_PROTOCOL, type LinkIdentity } from "./tls.ts";

@@ -2,16 +2,18 @@
  * The receiving side of links. It accepts connections from the cluster's servers, and passes on their frames with the
  * identity from their certificate.
  *
- * Links are one-way, so nothing is sent back on a connection. The caller decides which component may send which
+ * Links are one-way, so no frame is sent back on a connection. The caller decides which component may send which
  * message, and calls `disconnect` on a violation. No input can crash the process: a bad certificate, garbage or an
  * oversized frame closes the connection and is reported.
  */
 import type { AddressInfo, Socket } from "node:net";
 import { createServer, type Server, type TLSSocket } from "node:tls";
 import type { PeerIdentity } from "../certificates/index.ts";
+import { acknowledgeData } from "./acknowledgements.ts";
 import { DEFAULT_FRAME_BYTES_MAX, FrameDecoder } from "./frames.ts";
 import { Revocations } from "./revocations.ts";
 import {
+  ACKNOWLEDGED_PROTOCOL,
   closeAtExpiry,
   identifyPeer,
   isOfOtherProtocol,
@@ -68,7 +70,7 @@ interface Connection {
 export async function listenForLinks(options: LinkServerOptions): Promise<LinkServer> {
   const server = createServer({
     ...secureContextOptions(options.identity),
-    ALPNProtocols: [LINK_PROTOCOL],
+    ALPNProtocols: [ACKNOWLEDGED_PROTOCOL, LINK_PROTOCOL],
     requestCert: true,
     rejectUnauthorized: true,
     handshakeTimeout: HANDSHAKE_TIMEOUT_MS,
@@ -181,6 +183,7 @@ export class LinkServer {
     socket.setNoDelay(true);
     socket.setKeepAlive(true, KEEP_ALIVE_DELAY_MS);
     this.#options.onPeerConnected?.(connection.peer);
+    if (socket.alpnProtocol === ACKNOWLEDGED_PROTOCOL) acknowledgeData(socket);
     this.#readFrames(connection);
   }
 

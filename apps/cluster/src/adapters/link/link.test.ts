@@ -1,3 +1,5 @@
+import { once } from "node:events";
+import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { type TemporaryDirectory, temporaryDirectory } from "../testing/temporary-directory.ts";
@@ -74,6 +76,39 @@ async function links(options: Partial<PeerLinksOptions> = {}) {
   cleanUps.push(() => peers.close());
   return { peers, violations, events };
 }
+
+describe("links between hosts", () => {
+  it("replace a connection that drops everything silently, and keep one whose receiver is only paused", async () => {
+    const [{ server, frames }, paused] = [await listen(), await listen()];
+    const sockets: Socket[] = [];
+    const network = createServer((near) => {
+      const far = connect(server.port, ADDRESS);
+      sockets.push(
+        near.on("error", () => undefined),
+        far.on("error", () => undefined),
+      );
+      near.pipe(far).pipe(near);
+    });
+    await once(network.listen(0, ADDRESS), "listening");
+    cleanUps.push(async () => {
+      for (const socket of sockets) socket.destroy();
+      network.close();
+    });
+    const [cut, waiting] = [await links({ stallTimeoutMs: 1_000 }), await links({ stallTimeoutMs: 1_000 })];
+    cut.peers.setPeers(dialTo((network.address() as AddressInfo).port));
+    waiting.peers.setPeers(dialTo(paused.server.port));
+    paused.server.pause();
+    waiting.peers.send("state-replica-1", Buffer.from("unread"));
+    await waitUntil(() => waiting.events.length === 1, "the connection to the paused receiver");
+    cut.peers.send("state-replica-1", Buffer.from("before"));
+    await waitUntil(() => frames.length === 1, "the first frame");
+    for (const socket of sockets) socket.unpipe().pause();
+    await waitUntil(() => cut.events.includes("-state-replica-1"), "the stalled connection to be closed");
+    cut.peers.send("state-replica-1", Buffer.from("after"));
+    await waitUntil(() => frames.length === 2, "a frame on a new connection");
+    expect([waiting.events, waiting.violations, cut.violations]).toEqual([["+state-replica-1"], [], []]);
+  });
+});
 
 describe("links", () => {
   it("deliver frames in order, with the name the sender's certificate proves", async () => {

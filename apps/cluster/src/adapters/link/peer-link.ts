@@ -7,9 +7,17 @@
  */
 import { connect, type SecureContext, type TLSSocket } from "node:tls";
 import type { PeerIdentity } from "../certificates/index.ts";
+import { expectAcknowledgements } from "./acknowledgements.ts";
 import type { Revocations } from "./revocations.ts";
 import { type BlockPool, type FrameBlock, SendQueue } from "./send-queue.ts";
-import { closeAtExpiry, identifyPeer, isOfOtherProtocol, LINK_PROTOCOL, type NeedsProtocol } from "./tls.ts";
+import {
+  ACKNOWLEDGED_PROTOCOL,
+  closeAtExpiry,
+  identifyPeer,
+  isOfOtherProtocol,
+  LINK_PROTOCOL,
+  type NeedsProtocol,
+} from "./tls.ts";
 
 const RETRY_DELAY_FIRST_MS = 20;
 /** A restarting peer is back within a second or two. A longer retry delay could double that downtime. */
@@ -17,6 +25,8 @@ const RETRY_DELAY_MAX_MS = 250;
 const SETTLED_AFTER_MS = 1_000;
 const CONNECT_TIMEOUT_MS = 5_000;
 const KEEP_ALIVE_DELAY_MS = 10_000;
+/** Acknowledgements are single bytes, two a second. More than this at once is other data. */
+const ACKNOWLEDGEMENT_BYTES_MAX = 1_024;
 /** The limit of the socket's buffer. The rest waits in the queue, where old frames can still be dropped. */
 const SOCKET_BYTES_MAX = 1_048_576;
 
@@ -34,6 +44,7 @@ export interface SharedLinkState {
   readonly queueBytesMax: number;
   readonly pool: BlockPool;
   readonly needsProtocol: NeedsProtocol | undefined;
+  readonly stallTimeoutMs: (address: string) => number | undefined;
   readonly revocations: Revocations;
   /** Replaced when the process gets a new certificate. */
   secureContext: SecureContext;
@@ -52,6 +63,8 @@ export class PeerLink {
   #address: PeerAddress;
   #socket: TLSSocket | undefined;
   #peer: PeerIdentity | undefined;
+  /** Set on a connection whose receiver acknowledges data. */
+  #onWritten: (() => void) | undefined;
   #bytesInSocket = 0;
   #failures = 0;
   #nextDialAtMs = 0;
@@ -100,6 +113,7 @@ export class PeerLink {
     for (const block of blocks) this.#writeBlock(socket, block);
     if (blocks.length > 1) socket.uncork();
     this.#shared.counters.writes++;
+    this.#onWritten?.();
   }
 
   #writeBlock(socket: TLSSocket, block: FrameBlock): void {
@@ -133,12 +147,14 @@ export class PeerLink {
     const { address, port } = this.#address;
     const { localAddress, secureContext, counters } = this.#shared;
     counters.dials++;
+    const stallTimeoutMs = this.#shared.stallTimeoutMs(address);
+    this.#onWritten = undefined;
     const socket = connect({
       host: address,
       port,
       ...(localAddress === undefined ? {} : { localAddress }),
       secureContext,
-      ALPNProtocols: [LINK_PROTOCOL],
+      ALPNProtocols: stallTimeoutMs === undefined ? [LINK_PROTOCOL] : [ACKNOWLEDGED_PROTOCOL, LINK_PROTOCOL],
       rejectUnauthorized: true,
       // The certificate names a server, not a host; #verify checks it before anything is written.
       checkServerIdentity: () => undefined,
@@ -159,10 +175,13 @@ export class PeerLink {
       const expiresAtMs = this.#verify(socket);
       if (expiresAtMs === undefined) return;
       establishedAtMs = performance.now();
+      if (stallTimeoutMs !== undefined && socket.alpnProtocol === ACKNOWLEDGED_PROTOCOL)
+        this.#onWritten = expectAcknowledgements(socket, stallTimeoutMs);
       cancelExpiry = closeAtExpiry(expiresAtMs, () => socket.destroy());
       this.flush();
     });
-    socket.on("data", () => {
+    socket.on("data", (bytes: Buffer) => {
+      if (this.#onWritten && bytes.length <= ACKNOWLEDGEMENT_BYTES_MAX) return;
       socket.destroy();
       this.#shared.onViolation(this.#peer, "sent data on a one-way link");
     });

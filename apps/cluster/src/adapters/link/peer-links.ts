@@ -6,11 +6,12 @@
  */
 import { createSecureContext } from "node:tls";
 import type { PeerIdentity } from "../certificates/index.ts";
+import { STALL_TIMEOUT_MS } from "./acknowledgements.ts";
 import { DEFAULT_FRAME_BYTES_MAX } from "./frames.ts";
 import { type PeerAddress, PeerLink, type SharedLinkState } from "./peer-link.ts";
 import { Revocations } from "./revocations.ts";
 import { BlockPool } from "./send-queue.ts";
-import { type LinkIdentity, type NeedsProtocol, secureContextOptions } from "./tls.ts";
+import { isLoopback, type LinkIdentity, type NeedsProtocol, secureContextOptions } from "./tls.ts";
 
 export const DEFAULT_QUEUE_BYTES_MAX = 8 * 1024 * 1024;
 const CLOSE_GRACE_MS = 500;
@@ -26,6 +27,8 @@ export interface PeerLinksOptions {
   readonly queueBytesMax?: number;
   /** Sending a longer frame is a bug and throws; default 4 MiB, as at the receiving end. */
   readonly frameBytesMax?: number;
+  /** A connection whose data is not acknowledged for this long is replaced. Default: 5 s, and never on loopback. */
+  readonly stallTimeoutMs?: number;
   /** The wrong peer answered, or the peer sent data on this one-way link. The connection is closed. */
   readonly onViolation: (peer: PeerIdentity | undefined, reason: string) => void;
   readonly onPeerConnected?: (peer: PeerIdentity) => void;
@@ -67,6 +70,7 @@ export class PeerLinks {
       queueBytesMax: options.queueBytesMax ?? DEFAULT_QUEUE_BYTES_MAX,
       pool: new BlockPool(),
       needsProtocol: options.needsProtocol,
+      stallTimeoutMs: (address) => options.stallTimeoutMs ?? (isLoopback(address) ? undefined : STALL_TIMEOUT_MS),
       revocations,
       secureContext: createSecureContext(secureContextOptions(options.identity)),
       counters: { framesOut: 0, bytesOut: 0, writes: 0, dials: 0, lostFrames: 0 },

@@ -53,8 +53,13 @@ export function closeAtExpiry(expiresAtMs: number, close: () => void): () => voi
 /** Negotiated by ALPN. A release that changes what the servers of the request path send each other has a new one. */
 export const LINK_PROTOCOL = "redoubt/2";
 
+/** The same protocol with acknowledgements, which a sender asks for on links between hosts. */
+export const ACKNOWLEDGED_PROTOCOL = `${LINK_PROTOCOL}+ack`;
+
+export const isLoopback = (address: string): boolean => /^(127(\.\d+){3}|::1|localhost)$/.test(address);
+
 /** Whether a peer of this component must speak {@link LINK_PROTOCOL}. Earlier releases name no protocol. */
 export type NeedsProtocol = (component: string) => boolean;
 
 export const isOfOtherProtocol = (socket: TLSSocket, component: string, needs: NeedsProtocol | undefined): boolean =>
-  socket.alpnProtocol !== LINK_PROTOCOL && needs?.(component) === true;
+  socket.alpnProtocol !== LINK_PROTOCOL && socket.alpnProtocol !== ACKNOWLEDGED_PROTOCOL && needs?.(component) === true;

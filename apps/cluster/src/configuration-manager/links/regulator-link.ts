@@ -317,7 +317,13 @@ export class RegulatorLink {
   #repeat(): void {
     this.configure();
     const acknowledged = this.#registry.server(this.name)?.health?.counters.configurationVersion;
-    if (this.#told && acknowledged !== this.#told.message.version) this.#server.send(this.name, this.#told.message);
+    // A former manager whose clock was ahead may have sent a version that it did not save.
+    if (acknowledged !== undefined && acknowledged > this.#memory.value.configurationVersion) {
+      this.#memory.value.configurationVersion = acknowledged;
+      this.#told = undefined;
+      this.configure();
+    } else if (this.#told && acknowledged !== this.#told.message.version)
+      this.#server.send(this.name, this.#told.message);
   }
 
   #content(clients: Clients): Omit<RegulatorConfigurationMessage, "kind" | "version"> {

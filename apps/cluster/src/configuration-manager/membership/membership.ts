@@ -191,6 +191,7 @@ export class Membership {
       peers: this.#peers,
       revokedSerials: this.#certificates.revokedSerials,
       manager: this.#server.environment.server,
+      ...(this.#memory.epoch !== undefined && { managerEpoch: this.#memory.epoch }),
       ...this.#applications,
     };
     return this.#directory;
@@ -206,7 +207,7 @@ export class Membership {
       .update(JSON.stringify(this.nodes.map(({ name }) => this.#contentOf(name))))
       .update(JSON.stringify(this.#peers))
       .update(JSON.stringify(this.#applications))
-      .update(this.#server.environment.server)
+      .update(`${this.#server.environment.server}${this.#memory.epoch ?? ""}`)
       .digest("hex");
     if (ordered !== this.#ordered && ordered !== this.#memory.value.orderedDigest) {
       this.#memory.value.membershipVersion = nextVersion(this.version);

@@ -75,9 +75,11 @@ function settingsOf({ server, component }: PlacedServer, cluster: ClusterFile): 
   return component === "state-replica" ? { ...ofReplicas, ...common } : common;
 }
 
-/** The console runs beside the manager. */
+/** One console runs on each host that has a manager. The first host may have several nodes. */
 export function companionsOf(node: string, placement: readonly PlacedServer[], cluster: ClusterFile): CompanionOrder[] {
-  const home = placement.find(({ component }) => component === "configuration-manager")?.node;
+  const isOfFirstHost = (name: string): boolean => cluster.nodes.some((each) => each.name === name);
+  const isOnHost = (other: string): boolean => other === node || (isOfFirstHost(other) && isOfFirstHost(node));
+  const home = placement.find((placed) => placed.component === "configuration-manager" && isOnHost(placed.node))?.node;
   if (node !== home) return [];
   const ports = portsOf(cluster.portBase);
   const settings = { port: String(ports.console), authPostgresPort: String(ports.authPostgres) };

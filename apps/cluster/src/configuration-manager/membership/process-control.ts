@@ -12,6 +12,8 @@ import type { CertificateDesk } from "./certificates.ts";
 import type { Membership } from "./membership.ts";
 
 const DISCARDED_MAX = 200;
+/** An agent that still reports a discarded process as running this much later has not received the order. */
+const ORDER_LOST_MS = 5_000;
 
 export interface ProcessControlParts {
   readonly server: ServerProcess;
@@ -85,6 +87,17 @@ export class ProcessControl {
     const { registry } = this.#parts;
     if (registry.of(component).some((other) => other.server !== server && other.state === "up"))
       this.discard(server, report.incarnation);
+  }
+
+  /** Repeats orders that a partition or a failover of the manager has lost. Such a process could never serve again. */
+  repeatDiscards(): void {
+    const { server: links, registry } = this.#parts;
+    for (const { server, node, state, since, report } of registry.servers) {
+      if (state !== "discarded" || report?.state !== "running") continue;
+      const agent = registry.node(node);
+      if (agent?.state === "up" && (agent.lastReportAt ?? 0) > since + ORDER_LOST_MS)
+        links.send(node, { kind: "processOrder", server, incarnation: report.incarnation, action: "shutDown" });
+    }
   }
 
   /**

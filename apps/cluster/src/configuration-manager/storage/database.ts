@@ -15,11 +15,18 @@ import { DatabaseKeeper } from "../../adapters/postgres/index.ts";
 import { recordProcess } from "../../runtime/record-process.ts";
 import type { ServerProcess } from "../../runtime/server-process.ts";
 import { AdministrationError } from "../administration/index.ts";
+import type { SharedMemory } from "./memory.ts";
 
 /** What the database needs from its host process. */
 export interface DatabaseSurroundings {
   readonly layout: Pick<ServerProcess["layout"], "run" | "postgres">;
   readonly log: ServerProcess["log"];
+}
+
+export interface ManagerStorage {
+  /** Already started, because it is the slowest part of startup. */
+  readonly database: ManagerDatabase;
+  readonly shared?: SharedMemory;
 }
 
 const INSTANCE = "manager";

@@ -2,8 +2,11 @@
  * The manager's most recent state: placement, issued version numbers, revoked certificates, and node and server states.
  * It is a small file next to the manager's identity, written atomically, so a restarted manager can serve nodes before
  * its database is up. Administrators' decisions are in the database, which takes precedence where the two overlap.
+ *
+ * Managers that use a lease keep it in their database instead (ADR 0040). The file is then a copy, for backups and for
+ * `redoubt up`.
  */
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { DETECTORS, nodeStateSchema, SERVER_COMPONENTS, serverStateSchema } from "@redoubt/shared";
 import { z } from "zod";
@@ -130,18 +133,46 @@ const fresh = (): ManagerMemory => ({
 /** Larger than any earlier version, even if the file was lost, because versions are based on the clock. */
 export const nextVersion = (previous: number): number => Math.max(previous + 1, Date.now());
 
+/** The memory in the database, for the holder of a lease. */
+export interface SharedMemory {
+  readonly epoch: number;
+  /** What the previous holder saved last, as JSON. */
+  readonly stored: string | undefined;
+  readonly writer: { save(text: string): void; saved(): Promise<void> };
+}
+
+/** A file that was written without a lease, and is newer than the database's memory, is moved into the database. */
+function newerOf(inFile: unknown, stored: string | undefined): unknown {
+  if (stored === undefined) return inFile;
+  const inDatabase = memorySchema.parse(JSON.parse(stored));
+  const file = memorySchema.extend({ isCopy: z.never().optional() }).safeParse(inFile).data;
+  return file && file.directoryVersion > inDatabase.directoryVersion ? file : inDatabase;
+}
+
 export class MemoryFile {
   readonly value: ManagerMemory;
   /** False at the very first start, and when the file was lost. */
   readonly existed: boolean;
   readonly #file: string;
+  readonly #shared: SharedMemory | undefined;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(folder: string) {
+  constructor(folder: string, shared?: SharedMemory) {
+    this.#shared = shared;
     this.#file = join(folder, "memory.json");
-    const known = existsSync(this.#file) ? memorySchema.safeParse(readJson(this.#file)) : undefined;
-    this.existed = known?.success === true;
-    this.value = known?.success ? known.data : fresh();
+    const known = memorySchema.safeParse(newerOf(readJson(this.#file), shared?.stored));
+    this.existed = known.success;
+    this.value = known.success ? known.data : fresh();
+  }
+
+  /** Epoch of this manager's lease, if it has one. */
+  get epoch(): number | undefined {
+    return this.#shared?.epoch;
+  }
+
+  /** Resolves when the next manager is sure to find what has been written. Messages on links wait for that by themselves. */
+  async saved(): Promise<void> {
+    await this.#shared?.writer.saved();
   }
 
   /** Schedules a write, batched with other changes. */
@@ -153,9 +184,11 @@ export class MemoryFile {
   write(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;
+    this.#shared?.writer.save(JSON.stringify(this.value));
+    const text = JSON.stringify(this.#shared ? { ...this.value, isCopy: true } : this.value);
     const isWritten = tryWrite(() => {
       mkdirSync(dirname(this.#file), { recursive: true });
-      writeFileSync(`${this.#file}.tmp`, JSON.stringify(this.value), { mode: 0o600, flush: true });
+      writeFileSync(`${this.#file}.tmp`, text, { mode: 0o600, flush: true });
       renameSync(`${this.#file}.tmp`, this.#file);
     });
     if (!isWritten) this.#timer = setTimeout(() => this.write(), WRITE_RETRY_MS).unref();

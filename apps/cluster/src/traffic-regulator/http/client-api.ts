@@ -208,6 +208,10 @@ class Exchanges {
     return address.startsWith("127.") || address === "::1" || this.#trustedProxies.has(address);
   }
 
+  isTrustedProxy(address: string): boolean {
+    return this.#trustedProxies.has(address);
+  }
+
   corsLines(origin: string | undefined): string {
     return this.#configuration.ownRoutes?.cors?.headerLines(origin) ?? "";
   }

@@ -92,8 +92,8 @@ export class Connection {
   /** This connection's share of the server's `heldBytes`. */
   #heldBytes = 0;
 
-  constructor(socket: Socket, ports: ConnectionPorts) {
-    this.address = peerAddress(socket.remoteAddress);
+  constructor(socket: Socket, ports: ConnectionPorts, address = peerAddress(socket.remoteAddress)) {
+    this.address = address;
     this.#socket = socket;
     this.#ports = ports;
     this.#parser = new RequestParser(ports.limits);

@@ -5,7 +5,9 @@ import { problemResponse } from "@redoubt/protocol";
 import type { ClientCertificate } from "../../adapters/certificates/certificate-files.ts";
 import { httpProblemResponse } from "../../adapters/http/http-problems.ts";
 import type { HttpRequest } from "../../adapters/http/request-parser.ts";
+import { peerAddress } from "./client-address.ts";
 import { Connection, type ConnectionLimits, type ConnectionPorts } from "./connection.ts";
+import { ProxiedConnections } from "./proxy-protocol.ts";
 import { TlsDoor } from "./tls-listener.ts";
 
 export interface HttpServerLimits extends ConnectionLimits {
@@ -19,6 +21,8 @@ export interface HttpServerPorts extends Partial<Pick<ConnectionPorts, "corsLine
   onClosed(connection: Connection): void;
   /** Whether this address may use plain HTTP. */
   mayBePlain(address: string): boolean;
+  /** Whether this address may name the client in a PROXY protocol header. */
+  isTrustedProxy?(address: string): boolean;
 }
 
 /** Connections beyond the limit that get a 503; further ones are dropped. */
@@ -49,6 +53,7 @@ export class HttpServer implements ConnectionPorts {
   readonly limits: HttpServerLimits;
   readonly #ports: HttpServerPorts;
   readonly #tls: TlsDoor | undefined;
+  readonly #proxied = new ProxiedConnections();
   readonly #servers: Server[] = [];
   readonly #connections = new Set<Connection>();
   readonly #lookMs: number;
@@ -76,9 +81,12 @@ export class HttpServer implements ConnectionPorts {
   /** May be called for several addresses. Resolves to the port. */
   listen(host: string, port: number): Promise<number> {
     // Half-open connections let a response be sent after the client has finished sending.
-    const server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) =>
-      this.#tls ? this.#tls.take(socket) : this.#takePlain(socket),
-    );
+    const server = createServer({ allowHalfOpen: true, noDelay: true }, (socket) => {
+      const take = (): void => (this.#tls ? this.#tls.take(socket) : this.#takePlain(socket));
+      if (this.#ports.isTrustedProxy?.(peerAddress(socket.remoteAddress)))
+        this.#proxied.take(socket, this.limits.keepAliveMs, take);
+      else take();
+    });
     server.maxConnections = this.limits.connectionsMax + REFUSED_CONNECTIONS_MAX;
     this.#servers.push(server);
     return new Promise((resolve, reject) => {
@@ -134,6 +142,7 @@ export class HttpServer implements ConnectionPorts {
     }, CLOSING_MS);
     const closed = this.#servers.map((server) => new Promise((resolve) => server.close(resolve)));
     this.#tls?.close();
+    this.#proxied.close();
     for (const connection of this.#connections) connection.shutDown(NOT_TAKEN);
     await Promise.all(closed);
     clearTimeout(timer);
@@ -142,7 +151,7 @@ export class HttpServer implements ConnectionPorts {
 
   #takePlain(socket: Socket): void {
     const connection = this.#take(socket);
-    if (!this.#ports.mayBePlain(connection.address)) connection.refuse(NOT_PLAIN);
+    if (!this.#ports.mayBePlain(peerAddress(socket.remoteAddress))) connection.refuse(NOT_PLAIN);
   }
 
   #take(socket: Socket): Connection {
@@ -150,7 +159,7 @@ export class HttpServer implements ConnectionPorts {
       this.nowMs = performance.now() + this.#lookMs;
       this.#timer = setInterval(() => this.#look(), this.#lookMs).unref();
     }
-    const connection = new Connection(socket, this);
+    const connection = new Connection(socket, this, this.#proxied.sourceOf(socket));
     const isFull = this.#connections.size >= this.limits.connectionsMax;
     this.#connections.add(connection);
     if (isFull) connection.refuse(TOO_MANY);
