@@ -24,6 +24,7 @@ import { JOURNAL_MARKERS } from "../runtime/data-layout.ts";
 import { Driver } from "../runtime/driver.ts";
 import { JournalCutter } from "../runtime/journal-cutter.ts";
 import { recordCodec } from "../runtime/record-codec.ts";
+import type { ServerProcessHandlers } from "../runtime/server-process.ts";
 import {
   type ComponentBasis,
   journalCounters,
