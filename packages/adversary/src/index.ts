@@ -19,3 +19,4 @@ export * from "./service-adversaries.ts";
 export { aimAt } from "./shell-adversaries.ts";
 export * from "./shifting.ts";
 export * from "./together.ts";
+export { falseSnapshots } from "./snapshot-adversaries.ts";

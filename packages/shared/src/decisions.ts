@@ -3,6 +3,7 @@
  * from the last slot they have, which is also how a replica catches up after downtime (ADR 0003).
  */
 import type { Digest, Epoch, ObjectClusterNumber, RequestId, ServerName, Slot } from "./ids.ts";
+import type { Horizon } from "./messages/retention.ts";
 import { readSummary } from "./wire/summaries.ts";
 
 /** Inclusive range of object clusters. */
@@ -69,7 +70,10 @@ export type Decision =
       readonly server: ServerName;
       readonly epoch: Epoch;
       readonly nonce: string;
-    };
+    }
+  /** The end of this slot is a possible horizon. `replaces`: an earlier mark that is given up to make room. */
+  | { readonly kind: "marked"; readonly replaces?: Slot }
+  | { readonly kind: "horizon"; readonly horizon: Horizon };
 
 export interface SlotDecisions {
   readonly slot: Slot;

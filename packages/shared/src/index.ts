@@ -24,6 +24,7 @@ export * from "./messages/dry-run.ts";
 export * from "./messages/execution-server.ts";
 export * from "./messages/failover.ts";
 export * from "./messages/learning.ts";
+export * from "./messages/retention.ts";
 export * from "./messages/review.ts";
 export * from "./messages/rules.ts";
 export * from "./messages/state-master.ts";

@@ -16,6 +16,7 @@ import { checkBoard } from "./checkers/board.ts";
 import { checkC2 } from "./checkers/replicas/c2.ts";
 import { checkClosings } from "./checkers/masters/closings.ts";
 import { checkEpochExclusion } from "./checkers/masters/epoch-exclusion.ts";
+import { checkHorizons } from "./checkers/replicas/horizons.ts";
 import { checkLearning } from "./checkers/clients/learning.ts";
 import { checkLeases } from "./checkers/masters/leases.ts";
 import { checkLinearizability } from "./checkers/clients/linearizability.ts";
@@ -43,6 +44,7 @@ import { Schedule } from "./schedule.ts";
 import { World } from "./world.ts";
 import type { WorldPlan } from "./world-plan.ts";
 import { crowd } from "./worlds/batches/crowds.ts";
+import { withRetention } from "./worlds/retention/horizons.ts";
 
 export interface SeedResult {
   readonly seed: number;
@@ -83,6 +85,9 @@ const BANK_CHECKERS: ReadonlySet<Checker> = new Set([
 /** One seed in this many serves the board, with its queries, users and effects, instead of the bank. */
 const BOARD_EVERY = 10;
 
+/** One seed in this many runs with a retention horizon. */
+const RETENTION_EVERY = 7;
+
 const CHECKERS: readonly Checker[] = [
   checkAgreement,
   checkRequests,
@@ -94,6 +99,7 @@ const CHECKERS: readonly Checker[] = [
   checkConvergence,
   checkAppendOnly,
   checkC2,
+  checkHorizons,
   checkClosings,
   checkEpochExclusion,
   checkLeases,
@@ -127,7 +133,7 @@ export function runSeed(
   const schedule = isHeard ? new Schedule(hasher) : undefined;
   const wrap = schedule?.listen ?? wrapCore;
   const usual = planWorld(seed, hasher, alter ? "plain" : adversaries);
-  const plan = alter ? alter(usual) : seed % BOARD_EVERY === 0 ? servingBoard(usual) : usual;
+  const plan = (alter ?? vary)(usual);
   const world = new World({ ...plan, ...(wrap ? { wrapCore: wrap } : {}) });
   const violations: Violation[] = [];
   let history = "";
@@ -155,6 +161,11 @@ export function runSeed(
     ...(schedule ? { schedule: schedule.digest() } : {}),
     violations: violations.map((violation) => ({ seed, ...violation })),
   };
+}
+
+function vary(plan: WorldPlan): WorldPlan {
+  if (plan.seed % BOARD_EVERY === 0) return servingBoard(plan);
+  return plan.seed % RETENTION_EVERY === 0 ? withRetention(plan) : plan;
 }
 
 /** Runs every checker that applies to the world's application. */

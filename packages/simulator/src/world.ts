@@ -20,6 +20,7 @@ import { buildCluster, type SimulatedCluster } from "./cluster/cluster.ts";
 import { RegulatorFailover } from "./cluster/failover.ts";
 import { SimulatedManager } from "./cluster/manager.ts";
 import { MasterDatabases } from "./cluster/master-databases.ts";
+import { retentionFor, type SimulatedRetention, snapshotsOf } from "./cluster/retention.ts";
 import { type ExecuteEffect, runExecution, runTest } from "./cluster/workers.ts";
 import { FaultInjector } from "./faults/fault-injector.ts";
 import { Intruders } from "./faults/intruders.ts";
@@ -62,6 +63,8 @@ export class World {
   readonly #holders = new HolderWatch((kind) => this.#count(kind));
   readonly #batches = new BatchWatch((kind) => this.#count(kind));
   readonly #bystanders = new BystanderWatch((server) => this.#intruders.isInnocent(server));
+  readonly #retention: SimulatedRetention | undefined;
+  readonly #formerlyStored: StoredChange[] = [];
   #operationId = 0;
   #isHealed = false;
 
@@ -97,14 +100,11 @@ export class World {
         this.#quarantines.released(requestId);
       },
     });
-    this.#databases = new MasterDatabases(
-      {
-        later,
-        rowsAfter: (server) => (this.host(server).core as unknown as Partial<StateMaster>).status?.().rowsAfter ?? 0,
-        deliver: (server, input) => this.#deliver(server, input),
-      },
-      this.#random.fork("databases"),
-    );
+    this.#databases = this.#createDatabases();
+    this.#retention = retentionFor(plan.shape, this, (message) => {
+      for (const master of this.#cluster.manager.masters)
+        this.#transmit(MANAGER, "configuration-manager", master, "state-master", message);
+    });
     this.#injector = new FaultInjector({
       ...all,
       network: this.#network,
@@ -113,6 +113,8 @@ export class World {
       wantMembers: (count, after) => this.#manager.wantMembers(count, after),
       wantMasters: (servers) => this.#manager.wantMasters(servers),
       diskLost: (server) => {
+        if (this.#retention && replicas.includes(this.host(server)))
+          this.#formerlyStored.push(...this.#cluster.changesOn(this.host(server).disk.records));
         this.#witness.diskLost(server);
         this.#cluster.journalLost(server);
         this.#databases.lost(server);
@@ -129,6 +131,19 @@ export class World {
       const random = this.#random.fork(client.name);
       return new SimulatedClient(client, `127.9.0.${index + 1}`, random, { now, nextId, later, submit });
     });
+  }
+
+  #createDatabases(): MasterDatabases {
+    const master = (server: ServerName) => this.host(server).core as unknown as Partial<StateMaster>;
+    return new MasterDatabases(
+      {
+        later: (delay, run) => this.time.later(delay, run),
+        horizon: (server) => master(server).horizon?.slot ?? 0,
+        rowsAfter: (server) => master(server).status?.().rowsAfter ?? 0,
+        deliver: (server, input) => this.#deliver(server, input),
+      },
+      this.#random.fork("databases"),
+    );
   }
 
   /** For inspecting a run manually. */
@@ -157,15 +172,16 @@ export class World {
     if (this.#plan.mayFrame && this.counts["fact:breakerTripped"])
       this.time.runUntil(this.time.now + BREAKER_OPEN_MS + livenessPhaseMs, isDone);
     this.time.runUntil(this.time.now + REST_MS, () => false);
-    for (const { disk } of this.#hosts.values()) this.#count("recordsRepaired", disk.repairs);
+    for (const { disk } of this.#hosts.values()) {
+      this.#count("recordsRepaired", disk.repairs);
+      this.#count("snapshotsRepaired", disk.shelf.repairs);
+    }
   }
 
   observation(): Observation {
     this.#witness.takeSnapshot();
-    const stored = new Map<ServerName, StoredChange[]>();
-    for (const host of this.#hosts.values()) {
-      if (host.component === "state-replica") stored.set(host.server, this.#cluster.changesOn(host.disk.records));
-    }
+    const replicas = [...this.#hosts.values()].filter(({ component }) => component === "state-replica");
+    const stored = new Map(replicas.map(({ server, disk }) => [server, this.#cluster.changesOn(disk.records)]));
     return {
       operations: this.clients.flatMap((client) => client.history),
       decisions: this.#witness.decisions,
@@ -179,6 +195,8 @@ export class World {
       snapshots: this.#witness.snapshots,
       lostDisks: this.#witness.lostDisks,
       stored,
+      formerlyStored: this.#formerlyStored,
+      ...(this.#retention && { heldSnapshots: snapshotsOf(this.#plan.hasher, replicas) }),
       faultyReplicas: this.#plan.faultyReplicas,
       mayFrame: this.#plan.mayFrame ?? false,
       executionsAfterRejection: this.#quarantines.executionsAfterRejection,
@@ -243,6 +261,7 @@ export class World {
   #send(from: Host, effect: SendEffect): void {
     for (const message of this.#intruders.bend(from.server, effect.to, effect.message)) {
       if (message.kind === "gap") this.#count("gapReports");
+      else if (message.kind === "snapshotBytes") this.#count("snapshotRangesSent");
       this.#transmit(from.server, from.component, effect.to, effect.component, message);
     }
   }
@@ -258,6 +277,7 @@ export class World {
     for (const at of this.#network.arrivals(from, to, this.time.now)) {
       this.time.at(at, () => {
         if (to === MANAGER) {
+          this.#retention?.receive(message);
           if (from === this.#failover.primary || component !== "traffic-regulator") this.#manager.receive(message);
         } else {
           for (const heard of this.#intruders.hear(to, from, message))

@@ -55,6 +55,15 @@ export class ConfidentialTexts {
     this.#keep(`${requestId}/${attempt}`, [...updates]);
   }
 
+  /** Call with verified versions that come from a snapshot. */
+  loaded(versions: readonly { readonly object: string; readonly bytes: string }[]): void {
+    for (const { object, bytes } of versions) {
+      const value = this.#index.isWatched(object) ? parse(bytes) : undefined;
+      if (value !== undefined)
+        this.#index.take(object, value === null ? undefined : this.#index.textsOf(object, value));
+    }
+  }
+
   /** Called once every record after the restored checkpoint has been replayed. */
   started(): void {
     this.#isAhead = false;

@@ -1,12 +1,24 @@
 /**
  * A journal's files, held as they are at one moment without writing anything to disk.
  *
- * The open segment is read into memory. Closed segments and checkpoints are kept open, so they stay readable if their server deletes
- * them. Compressed segments are never deleted and are read by path later.
+ * The open segment is read into memory. Closed segments, checkpoints and snapshots are kept open, so they stay readable if their
+ * server deletes them. Compressed segments are deleted only behind a horizon; without one they are read by path later.
  */
-import { closeSync, fstatSync, lstatSync, openSync, read, readdirSync, readFileSync, statSync } from "node:fs";
+import {
+  closeSync,
+  fstatSync,
+  lstatSync,
+  openSync,
+  read,
+  readdirSync,
+  readFileSync,
+  readSync,
+  statSync,
+} from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
+import { decodeSegmentHeader, SEGMENT_HEADER_BYTES } from "../adapters/journal/segments/segment-format.ts";
+import { HORIZON_FILE, SNAPSHOT_FILE } from "../adapters/journal/snapshot-files.ts";
 import { isServerId } from "../adapters/supervisor/index.ts";
 import { RefusedError } from "../runtime/command-errors.ts";
 import { fileError } from "./file-errors.ts";
@@ -23,9 +35,12 @@ export interface HeldFile {
   readonly size: number;
   readonly bytes?: Buffer | undefined;
   readonly descriptor?: number;
+  /** Of a closed segment. */
+  readonly firstRecord?: number | undefined;
 }
 
-export const isJournalFile = (name: string): boolean => SEGMENT_FILE.test(name) || CHECKPOINT_FILE.test(name);
+export const isJournalFile = (name: string): boolean =>
+  SEGMENT_FILE.test(name) || CHECKPOINT_FILE.test(name) || SNAPSHOT_FILE.test(name) || name === HORIZON_FILE;
 
 export const openSegmentOf = (names: Iterable<string>): string | undefined =>
   [...names].sort().findLast((name) => name.endsWith(".segment"));
@@ -43,7 +58,9 @@ export function holdJournal(folder: string): Map<string, HeldFile> {
   try {
     const names = readdirSync(folder).filter(isJournalFile).sort();
     const open = openSegmentOf(names);
-    for (const name of names) files.set(name, holdFile(join(folder, name), name === open));
+    const mayBeDropped = names.some((name) => SNAPSHOT_FILE.test(name));
+    for (const name of names)
+      files.set(name, holdFile(join(folder, name), name === open || name === HORIZON_FILE, mayBeDropped));
     return files;
   } catch (error) {
     releaseFiles(files.values());
@@ -52,15 +69,17 @@ export function holdJournal(folder: string): Map<string, HeldFile> {
 }
 
 /** A compromised replica could block the backup with a pipe, or have it copy a file that the replica may not read. */
-function holdFile(path: string, isOpenSegment: boolean): HeldFile {
+function holdFile(path: string, isInMemory: boolean, mayBeDropped: boolean): HeldFile {
   const entry = lstatSync(path);
   const target = entry.isSymbolicLink() ? statSync(path) : entry;
   if ((entry.isSymbolicLink() && isServerId(entry.uid)) || !(target.isFile() || target.isDirectory()))
     throw new RefusedError(`${path} is not a regular file`);
-  if (path.endsWith(".archive")) return { size: target.size };
-  if (!isOpenSegment) {
+  if (path.endsWith(".archive") && !mayBeDropped) return { size: target.size };
+  if (!isInMemory) {
     const descriptor = openSync(path, "r");
-    return { size: fstatSync(descriptor).size, descriptor };
+    const header = Buffer.alloc(SEGMENT_HEADER_BYTES);
+    if (target.isFile()) readSync(descriptor, header, 0, header.length, 0);
+    return { size: fstatSync(descriptor).size, descriptor, firstRecord: decodeSegmentHeader(header)?.firstRecord };
   }
   if (target.size > SEGMENT_BYTES_MAX) throw new RefusedError(`${path} is too large for a segment`);
   const bytes = readFileSync(path);
@@ -79,7 +98,10 @@ export async function* piecesOf(
   try {
     if (held === undefined) opened = openSync(path, "r");
     const descriptor = (held ?? opened) as number;
-    if (fstatSync(descriptor).size !== size) throw new RefusedError(`${path} changed during the backup; try again`);
+    const now = fstatSync(descriptor).size;
+    // A snapshot that was being written is copied as far as it was.
+    if (now < size || (now > size && !path.endsWith(".snapshot")))
+      throw new RefusedError(`${path} changed during the backup; try again`);
     for (let position = 0; position < size; ) {
       const piece = Buffer.allocUnsafe(Math.min(PIECE_BYTES, size - position));
       const { bytesRead } = await readAt(descriptor, piece, 0, piece.length, position);

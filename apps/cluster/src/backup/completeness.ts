@@ -3,6 +3,7 @@
  */
 import { decodeSegmentHeader, segmentFileName } from "../adapters/journal/segments/segment-format.ts";
 import { scanRecords } from "../adapters/journal/segments/segment-scan.ts";
+import { decodeHorizonFile, HORIZON_FILE, snapshotFileName } from "../adapters/journal/snapshot-files.ts";
 import { BUNDLE_FILES } from "../applications/load-application.ts";
 import { CHECKPOINT_FILE, SEGMENT_FILE } from "../archive/held-journal.ts";
 import { type ExpectedJournal, type Inventory, names } from "./inventory.ts";
@@ -19,8 +20,10 @@ const USER_KEY_SINCE_FORMAT = 8;
 
 export interface SavedFile {
   readonly size: number;
-  /** Needed only for the last segment of a journal. */
+  /** Needed only for the last segment of a journal, and for its horizon file. */
   readonly bytes?: Buffer | undefined;
+  /** From a segment's header. If it is unknown, only the file's presence is checked. */
+  readonly firstRecord?: number | undefined;
 }
 
 export type SavedFiles = ReadonlyMap<string, SavedFile>;
@@ -82,6 +85,24 @@ export function checkCompleteness(
 
 export const describeGap = ({ journal, problem }: Gap): string => `${journal.server}: ${problem}`;
 
+/** A master or regulator starts from its newest checkpoint. Returns the first record that it needs. */
+const coveredByCheckpoint = (entries: readonly string[]): number =>
+  Math.max(0, ...entries.filter((name) => CHECKPOINT_FILE.test(name)).map((name) => Number.parseInt(name, 10)));
+
+/** A replica needs its snapshot and every record after it. Returns the first of them, or a problem. */
+function coveredByHorizon(folder: string, files: SavedFiles): number | string {
+  const saved = files.get(`${folder}/${HORIZON_FILE}`);
+  if (!saved) return 0;
+  // Another host holds the file. It is checked when the finished backup is read.
+  if (!saved.bytes) return Number.POSITIVE_INFINITY;
+  const base = decodeHorizonFile(saved.bytes);
+  if (!base) return `${folder}/${HORIZON_FILE} is damaged`;
+  const name = `${folder}/${snapshotFileName(base.horizon.slot)}`;
+  const size = files.get(name)?.size;
+  if (size === undefined) return `${name} is missing`;
+  return size < base.horizon.bytes ? `${name} is truncated` : base.from;
+}
+
 function journalProblem({ component, folder, report }: ExpectedJournal, files: SavedFiles): string | undefined {
   const entries = [...files.keys()].flatMap((name) =>
     name.startsWith(`${folder}/`) ? [name.slice(folder.length + 1)] : [],
@@ -90,11 +111,14 @@ function journalProblem({ component, folder, report }: ExpectedJournal, files: S
   if (numbers.size === 0) return `${folder} has no segments`;
   const sorted = [...numbers].sort((left, right) => left - right);
   const last = sorted.at(-1) as number;
-  // Masters and regulators delete the segments before a checkpoint; replicas keep everything.
-  const mayBeCut = component !== "state-replica" && entries.some((name) => CHECKPOINT_FILE.test(name));
+  const covered = component === "state-replica" ? coveredByHorizon(folder, files) : coveredByCheckpoint(entries);
+  if (typeof covered === "string") return covered;
   const pathOf = (number: number): string => `${folder}/${segmentFileName(number)}`;
-  for (let number = mayBeCut ? (sorted[0] as number) : 1; number < last; number++)
-    if (!numbers.has(number)) return `${pathOf(number)} is missing`;
+  const first = sorted[0] as number;
+  const oldest = files.get(pathOf(first)) ?? files.get(pathOf(first).replace(/segment$/, "archive"));
+  const firstRecord = oldest?.firstRecord ?? (oldest?.bytes && decodeSegmentHeader(oldest.bytes)?.firstRecord) ?? 1;
+  if (first > 1 && firstRecord > covered) return `${pathOf(covered === 0 ? 1 : first - 1)} is missing`;
+  for (let number = first; number < last; number++) if (!numbers.has(number)) return `${pathOf(number)} is missing`;
   const bytes = files.get(pathOf(last))?.bytes;
   if (bytes === undefined) return `${pathOf(last + 1)} is missing`;
   const header = decodeSegmentHeader(bytes);

@@ -3,6 +3,8 @@
  */
 import { statSync } from "node:fs";
 import { basename, dirname } from "node:path";
+import { decodeSegmentHeader, SEGMENT_HEADER_BYTES } from "../adapters/journal/segments/segment-format.ts";
+import { HORIZON_FILE } from "../adapters/journal/snapshot-files.ts";
 import { readArchive } from "../archive/archive-reader.ts";
 import { collect } from "../archive/byte-reader.ts";
 import type { BackupKey } from "../archive/encryption.ts";
@@ -58,6 +60,15 @@ export function listProblems(problems: readonly string[]): string {
 const incomplete = (file: string, problems: readonly string[]): RefusedError =>
   new RefusedError(`${file} is incomplete and cannot be restored:${listProblems(problems)}`);
 
+/** Consumes the pieces, and returns enough of the first ones for a segment's header. */
+async function beginningOf(pieces: AsyncIterable<Buffer>): Promise<Buffer> {
+  let beginning = Buffer.alloc(0);
+  for await (const piece of pieces)
+    if (beginning.length < SEGMENT_HEADER_BYTES)
+      beginning = Buffer.concat([beginning, piece.subarray(0, SEGMENT_HEADER_BYTES)]);
+  return beginning;
+}
+
 /** Collects what the checks need while the archive streams past. */
 class Contents {
   readonly files = new Map<string, SavedFile>();
@@ -70,12 +81,13 @@ class Contents {
     const [top = "", database, table] = name.split("/");
     if (!TOP_LEVEL.includes(top)) throw damagedFile(file, `${name} does not belong in a backup`);
     if (top === ROWS_FOLDER) return this.#countRows(`${database}/${table}`, pieces);
-    const isDescription = name === "cluster.json" || basename(name) === "memory.json";
+    const isDescription = name === "cluster.json" || ["memory.json", HORIZON_FILE].includes(basename(name));
     const isKept = isDescription || this.#becomesLastSegment(name);
     if (isKept && (size > SEGMENT_BYTES_MAX || this.#lastSegments.size > JOURNALS_MAX))
       throw damagedFile(file, `${name} exceeds the limits of a cluster`);
-    if (!isKept) for await (const _piece of pieces);
-    this.files.set(name, { size, bytes: isKept ? await collect(pieces) : undefined });
+    const bytes = isKept ? await collect(pieces) : undefined;
+    const firstRecord = decodeSegmentHeader(bytes ?? (await beginningOf(pieces)))?.firstRecord;
+    this.files.set(name, { size, bytes, firstRecord });
   }
 
   async #countRows(table: string, pieces: AsyncIterable<Buffer>): Promise<void> {
@@ -88,7 +100,7 @@ class Contents {
   #becomesLastSegment(name: string): boolean {
     const before = this.#lastSegments.get(dirname(name));
     if (!name.endsWith(".segment") || (before !== undefined && before > name)) return false;
-    if (before !== undefined) this.files.set(before, { size: this.files.get(before)?.size ?? 0 });
+    if (before !== undefined) this.files.set(before, { size: 0, ...this.files.get(before), bytes: undefined });
     this.#lastSegments.set(dirname(name), name);
     return true;
   }

@@ -64,12 +64,12 @@ export class Checkpoints {
     this.#options = options;
   }
 
-  /** Returns the newest valid checkpoint, after restoring the companion from it. */
-  async load(): Promise<Checkpoint | undefined> {
+  /** Returns the newest valid checkpoint if it reaches beyond `after`, and restores the companion from it. */
+  async load(after = -1): Promise<Checkpoint | undefined> {
     const { owner, companion } = this.#options;
     const found = await this.#journal.loadCheckpoint(owner);
     const [head, ...parts] = found?.parts ?? [];
-    if (found === undefined || head === undefined) return undefined;
+    if (found === undefined || head === undefined || found.through <= after) return undefined;
     const coreParts = Buffer.from(head).readUInt32LE(0);
     companion?.restore(parts.slice(coreParts));
     this.#last = found.through;

@@ -26,6 +26,15 @@ export type OwnEffect<Effect> = Exclude<Effect, { readonly kind: "append" | "sen
 export type AnyEffect = AppendEffect | SendEffect | { readonly kind: string };
 export type AnyInput = { readonly kind: string; readonly now: number; readonly wall: number };
 
+export interface ReplayBase {
+  /** Without a checkpoint, the replay begins at this record. */
+  readonly from: number;
+  /** Checkpoints up to this record are ignored. */
+  readonly through: number;
+  /** The inputs that precede the checkpoint or the replay. */
+  inputs(hasCheckpoint: boolean): AsyncIterable<{ readonly kind: string }>;
+}
+
 export interface DriverParts<Input extends AnyInput, Effect extends AnyEffect> {
   readonly core: Core<Input, Effect>;
   /** Undefined for components without durable state. */
@@ -41,6 +50,8 @@ export interface DriverParts<Input extends AnyInput, Effect extends AnyEffect> {
   readonly onStepped?: () => void;
   /** For a core that makes checkpoints. */
   readonly checkpoints?: CheckpointOptions;
+  /** For a core whose journal continues from a snapshot. */
+  readonly base?: ReplayBase | undefined;
   /** The core has already applied the journal's records. */
   readonly isCurrent?: boolean;
 }
@@ -121,10 +132,12 @@ export class Driver<Input extends AnyInput, Effect extends AnyEffect> {
   }
 
   async #replayInBatches() {
-    const checkpoint = await this.#checkpoints?.load();
+    const { base } = this.#parts;
+    const checkpoint = await this.#checkpoints?.load(base?.through);
+    for await (const input of base?.inputs(checkpoint !== undefined) ?? []) this.#feed(input);
     if (checkpoint) this.#feed({ kind: "restore", checkpoint: checkpoint.parts, through: checkpoint.through });
     let [replayed, damaged] = [0, 0];
-    await this.#parts.journal?.replay(checkpoint?.through ?? 0, ({ first, payloads }) => {
+    await this.#parts.journal?.replay(checkpoint?.through ?? base?.from ?? 0, ({ first, payloads }) => {
       const records = payloads.map((payload): unknown | DamagedRecord => {
         if (payload !== undefined) return this.#recorded(this.#parts.codec.decode(payload));
         damaged += 1;

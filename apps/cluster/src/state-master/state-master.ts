@@ -21,6 +21,7 @@ import { type Journal, JournalDamagedError } from "../adapters/journal/index.ts"
 import { applicationPorts, createApplicationPort } from "../applications/application-port.ts";
 import type { ServerEnvironment } from "../env.ts";
 import { JOURNAL_MARKERS } from "../runtime/data-layout.ts";
+import type { CheckpointOptions } from "../runtime/checkpoints.ts";
 import { Driver } from "../runtime/driver.ts";
 import { JournalCutter } from "../runtime/journal-cutter.ts";
 import { recordCodec } from "../runtime/record-codec.ts";
@@ -104,7 +105,7 @@ async function run(basis: ComponentBasis): Promise<void> {
     peers: settings.masters.filter((name) => name !== self),
     askForRows: (peer, after) => server.send(peer, { kind: "fetchRows", after }),
   });
-  const retention = keepRetention(basis, database.store, metadata);
+  const retention = keepRetention(basis, database.store, metadata, core);
   const cutter = new JournalCutter(journal, server.log);
   const driver: MasterDriver = new Driver<StateMasterInput, StateMasterEffect>({
     core,
@@ -118,16 +119,9 @@ async function run(basis: ComponentBasis): Promise<void> {
       else if (effect.kind === "cutJournal") cutter.allow(effect.before);
       else if (effect.kind === "identified") rmSync(markerOf(server, "firstStart"), { force: true });
       else if (effect.kind === "lookupSlots") void lookUp(effect);
+      if (effect.kind === "apply" && effect.decisions.some(({ kind }) => kind === "horizon")) retention.wake();
     },
-    checkpoints: {
-      owner: CHECKPOINT_OWNER,
-      everyRecords: CHECKPOINT_RECORDS,
-      onSaved: (saved) => {
-        server.log.info(saved, "checkpoint");
-        cutter.saved(saved.through);
-      },
-      onFailure: (error) => server.log.warn({ error: error.message }, "a checkpoint could not be written"),
-    },
+    checkpoints: checkpointsOf(basis, cutter),
   });
   const lookUp = async ({ to, after }: Extract<StateMasterEffect, { kind: "lookupSlots" }>): Promise<void> => {
     driver.input({ kind: "slotsFound", to, after, found: await decisionsAfter(database.store(), after) });
@@ -190,11 +184,29 @@ function livenessHandlers(
   };
 }
 
-/** Compacts old rows in the background. */
-function keepRetention({ server }: ComponentBasis, store: () => MasterStore | undefined, metadata: MasterMetadata) {
+function checkpointsOf({ server }: ComponentBasis, cutter: JournalCutter): CheckpointOptions {
+  return {
+    owner: CHECKPOINT_OWNER,
+    everyRecords: CHECKPOINT_RECORDS,
+    onSaved: (saved) => {
+      server.log.info(saved, "checkpoint");
+      cutter.saved(saved.through);
+    },
+    onFailure: (error) => server.log.warn({ error: error.message }, "a checkpoint could not be written"),
+  };
+}
+
+/** Compacts and deletes old rows in the background. */
+function keepRetention(
+  { server }: ComponentBasis,
+  store: () => MasterStore | undefined,
+  metadata: MasterMetadata,
+  core: StateMaster,
+) {
+  const horizon = () => core.horizon?.slot ?? 0;
   const isBusy = () => metadata.isBehind;
   const windowMs = Number(server.environment.settings.metadataRetentionMs ?? RETENTION_DEFAULT_MS);
-  const retention = new MetadataRetention({ store, windowMs, isBusy, log: server.log });
+  const retention = new MetadataRetention({ store, windowMs, horizon, isBusy, log: server.log });
   server.onStop(async () => retention.close());
   retention.start();
   return retention;

@@ -22,6 +22,7 @@ import {
 } from "../acceptance-test-server/acceptance-testing.ts";
 import { applicationPorts, createApplicationPort } from "../applications/application-port.ts";
 import type { ServerEnvironment } from "../env.ts";
+import type { CheckpointOptions } from "../runtime/checkpoints.ts";
 import { Driver } from "../runtime/driver.ts";
 import { inStep } from "../runtime/in-step.ts";
 import { recordCodec } from "../runtime/record-codec.ts";
@@ -33,6 +34,7 @@ import {
   openComponent,
   openServerJournal,
 } from "../server-base/component.ts";
+import { ReplicaHistory } from "./horizon/replica-history.ts";
 import { ScrubReader } from "./scrub/scrub-reader.ts";
 
 /** Identifies a replica's checkpoint state and the core's format. Increment the number when the format changes. */
@@ -104,12 +106,12 @@ function watchTransfer(core: StateReplica, log: ServerProcess["log"]): () => voi
   }, WATCH_MS);
 }
 
-/** A replica never loses a record (I1): old segments are compressed. Throws an error that names the setting. */
+/** Old segments are compressed, and deleted only behind a snapshot (I1). Throws an error that names the setting. */
 function readRetention(settings: Readonly<Record<string, string>>): JournalRetention {
   const parsed = retentionSettings.safeParse(settings);
   if (!parsed.success) throw new Error(`settings: ${z.prettifyError(parsed.error)}`);
   const { keepSegments, retentionMs } = parsed.data;
-  return retentionMs === undefined ? { keepSegments } : { keepSegments, retentionMs };
+  return { keepSegments, mayBeCut: true, ...(retentionMs === undefined ? {} : { retentionMs }) };
 }
 
 /** The confidentiality index is fed only from the journal, on replay and on append. */
@@ -117,6 +119,24 @@ function noteStored(testing: AcceptanceTesting, record: StateReplicaDurable): vo
   if (record.kind === "accepted" || record.kind === "fetched") testing.stored(record.batch);
   else if (record.kind === "applied") testing.decided(record.slot.decisions);
 }
+
+const checkpointOptions = (
+  index: string,
+  testing: AcceptanceTesting,
+  log: ServerProcess["log"],
+): CheckpointOptions => ({
+  owner: `${CHECKPOINT_OWNER} ${index}`,
+  fewestRecords: CHECKPOINT_RECORDS_MIN,
+  growthShare: CHECKPOINT_GROWTH_SHARE,
+  companion: {
+    recorded: (record) => noteStored(testing, record as StateReplicaDurable),
+    save: () => testing.confidential.save(),
+    restore: (parts) => testing.confidential.restore(parts),
+    started: () => testing.confidential.started(),
+  },
+  onSaved: (saved) => log.info(saved, "checkpoint"),
+  onFailure: (error) => log.warn({ error: error.message }, "a checkpoint could not be written"),
+});
 
 /** Reports the object and field, never the value. */
 const leakReport = (
@@ -162,29 +182,24 @@ export async function runStateReplica(
     (input) => driver.input(input),
     (tested, leak) => server.send(core.regulator, leakReport(tested, leak)),
   );
-  const driver = new Driver<StateReplicaInput, StateReplicaEffect>({
+  const history = new ReplicaHistory({ journal, hasher, log: server.log, input: (input) => driver.input(input) });
+  const driver: Driver<StateReplicaInput, StateReplicaEffect> = new Driver<StateReplicaInput, StateReplicaEffect>({
     core,
     journal,
     codec: recordCodec,
+    base: await history.open(),
     send: (effect) => {
       for (const message of seams.sent(effect)) server.send(effect.to, message);
     },
     onPressure: (isHigh) => server.holdBack(isHigh),
-    perform: (effect) => (effect.kind === "sweep" ? scrubReader.order(effect) : testing.test(effect)),
-    isInward: (effect) => effect.kind === "test",
-    checkpoints: {
-      owner: `${CHECKPOINT_OWNER} ${confidentialDigest(applications)}`,
-      fewestRecords: CHECKPOINT_RECORDS_MIN,
-      growthShare: CHECKPOINT_GROWTH_SHARE,
-      companion: {
-        recorded: (record) => noteStored(testing, record as StateReplicaDurable),
-        save: () => testing.confidential.save(),
-        restore: (parts) => testing.confidential.restore(parts),
-        started: () => testing.confidential.started(),
-      },
-      onSaved: (saved) => server.log.info(saved, "checkpoint"),
-      onFailure: (error) => server.log.warn({ error: error.message }, "a checkpoint could not be written"),
+    perform: (effect) => {
+      if (effect.kind === "test") testing.test(effect);
+      else if (effect.kind === "sweep") scrubReader.order(effect);
+      else if (effect.kind === "snapshotLoaded") testing.confidential.loaded(effect.versions);
+      else history.perform(effect);
     },
+    isInward: (effect) => effect.kind === "test",
+    checkpoints: checkpointOptions(confidentialDigest(applications), testing, server.log),
   });
   const scrubReader = new ScrubReader(journal, (sweep, news) => {
     if (news.kind === "failed") server.log.warn({ reason: news.reason }, "the journal scrub did not finish");
@@ -198,6 +213,7 @@ export async function runStateReplica(
   server.onStop(async () => unwatch());
   server.onStop(() => testing.close());
   server.onStop(() => scrubReader.close());
+  server.onStop(() => history.close());
   server.onStop(async () => driver.stop());
   server.log.info(await driver.start(), "journal replayed");
   await server.open({
@@ -207,7 +223,13 @@ export async function runStateReplica(
     ready: true,
     role: core.transfer.state === "member" ? "member" : "learner",
     applications: testing.versions(),
-    counters: { steps: driver.steps, tests: testing.started(), ...journalCounters(journal), ...scrubCounters(core) },
+    counters: {
+      steps: driver.steps,
+      tests: testing.started(),
+      ...journalCounters(journal),
+      ...scrubCounters(core),
+      ...history.counters(core),
+    },
     processes: [],
   }));
 }

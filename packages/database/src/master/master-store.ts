@@ -12,6 +12,7 @@ import { textArrayLiteral } from "./array-literal.ts";
 import { emptyChainDigest, slotChainDigest } from "./chain-digest.ts";
 import { digestTables } from "./digest.ts";
 import { searchSlots, timedHeads } from "./explorer.ts";
+import { dropSuperseded, rebuildRequestIndex, reclaimSpace, recordHorizon } from "./horizon.ts";
 import { readRetention, reduceOldestBlock, reduceSuperseded } from "./retention.ts";
 import type {
   AppliedBatch,
@@ -177,13 +178,31 @@ export class MasterStore {
   }
 
   /** Reduces the next block of 64 slots; undefined when not all of it was decided before `before`. */
-  async reduceOldest(before: Date, reduce: Reduce): Promise<Reduction | undefined> {
+  async reduceOldest(before: Date | bigint, reduce: Reduce): Promise<Reduction | undefined> {
     return reduceOldestBlock(this.#client, before, reduce);
   }
 
   /** One step of the sweep over old rows that are still unreduced. */
   async reduceSuperseded(reduce: Reduce, after?: SweepPlace): ReturnType<typeof reduceSuperseded> {
     return reduceSuperseded(this.#client, reduce, after);
+  }
+
+  // ---- the retention horizon (ADR 0038) ----
+
+  async recordHorizon(slot: bigint): Promise<void> {
+    return recordHorizon(this.#client, slot);
+  }
+
+  async dropSuperseded(after: bigint): ReturnType<typeof dropSuperseded> {
+    return dropSuperseded(this.#client, after);
+  }
+
+  async reclaimSpace(): Promise<void> {
+    return reclaimSpace(this.#client);
+  }
+
+  async rebuildRequestIndex(): Promise<void> {
+    return rebuildRequestIndex(this.#client);
   }
 }
 
@@ -200,6 +219,8 @@ async function applyBatch(transaction: Transaction, batch: AppliedBatch): Promis
   const isNew = ({ slot }: { readonly slot: bigint }) => slot > applied;
   const slots = batch.slots.filter(isNew);
   const chainDigest = await extendChain(transaction, states[0], batch.base, slots);
+  const dropped = batch.base?.droppedThrough ?? 0n;
+  if (dropped > applied) await recordHorizon(transaction, dropped);
   await insertDecidedSlots(transaction, slots, await previousSlots(transaction, slots));
   await insertServerBlocks(transaction, slots);
   await upsertHeads(transaction, batch.heads.filter(isNew));

@@ -35,25 +35,26 @@ interface Rewritten {
 export async function readRetention(client: PrismaClient): Promise<RetentionRow> {
   const row = await client.retention.findUnique({ where: { id: 1 } });
   if (!row) return { reducedThrough: 0n, reducedAt: new Date(0), chainDigest: emptyChainDigest };
-  const { reducedThrough, reducedAt, chainDigest } = row;
-  return { reducedThrough, reducedAt, chainDigest };
+  const { reducedThrough, reducedAt, chainDigest, droppedThrough } = row;
+  return { reducedThrough, reducedAt, chainDigest, ...(droppedThrough > 0n && { droppedThrough }) };
 }
 
 /**
- * Reduces the next block if all of it was decided before `before`; otherwise returns undefined. The block of the
+ * Reduces the next block if all of it was decided before `before`, a time or a slot; otherwise returns undefined. The block of the
  * applied slot is skipped, so that the newest row is never reduced.
  */
 export async function reduceOldestBlock(
   client: PrismaClient,
-  before: Date,
+  before: Date | bigint,
   reduce: Reduce,
 ): Promise<Reduction | undefined> {
   const state = await readRetention(client);
   const rows = await oldestBlock(client, state.reducedThrough);
   const [first] = rows;
-  if (!first || rows.some(({ at }) => at >= before)) return undefined;
+  if (!first || (before instanceof Date && rows.some(({ at }) => at >= before))) return undefined;
   const block = first.slot >> SERVER_BLOCK_BITS;
   const through = ((block + 1n) << SERVER_BLOCK_BITS) - 1n;
+  if (typeof before === "bigint" && through >= before) return undefined;
   const applied = await client.appliedState.findUnique({ where: { id: 1 } });
   if (!applied || applied.appliedSlot <= through) return undefined;
 

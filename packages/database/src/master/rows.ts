@@ -99,6 +99,8 @@ export interface RetentionRow {
   readonly reducedAt: Date;
   /** The chain after `reducedThrough`, 32 bytes. */
   readonly chainDigest: Uint8Array;
+  /** Slots up to this one may have been deleted, and cannot be served to a follower. Absent if none are. */
+  readonly droppedThrough?: bigint;
 }
 
 /**

@@ -47,11 +47,12 @@ export class EpochTable {
     this.regulator = regulator;
   }
 
-  take({ after, through, slots }: StreamMessage): StreamNews | "gap" {
+  take({ after, through, slots, resume }: StreamMessage): StreamNews | "gap" {
     const decided: Digest[] = [];
     const settled: StreamNews["settled"][number][] = [];
-    if (after > this.through) return "gap";
+    if (after > this.through && !resume) return "gap";
     const isProgress = through > this.through;
+    if (resume?.lease) this.#take({ kind: "primary", component: "traffic-regulator", ...resume.lease });
     for (const { slot, decisions } of slots) {
       if (slot <= this.through) continue;
       for (const decision of decisions) {

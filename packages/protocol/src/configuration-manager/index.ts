@@ -16,4 +16,5 @@ export * from "./incident-groups/index.ts";
 export * from "./move-plan.ts";
 export * from "./placement.ts";
 export * from "./rejuvenation.ts";
+export * from "./retention-plan.ts";
 export * from "./service-health/index.ts";

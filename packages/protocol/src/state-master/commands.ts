@@ -14,6 +14,7 @@ import {
   type RequestId,
   type ServerName,
   type Slot,
+  type SnapshotName,
 } from "@redoubt/shared";
 import type { Hasher } from "../core.ts";
 import { legacyManifest, type LegacyMasterChange } from "../legacy/master-changes.ts";
@@ -94,6 +95,22 @@ export type AdmitCommand = {
   readonly identity: string;
 };
 
+/** Makes the end of its slot a possible horizon, if the newest mark or horizon is still at `after`. */
+export type MarkCommand = {
+  readonly kind: "mark";
+  readonly after: Slot;
+  readonly at: number;
+};
+
+/** Moves the horizon to the mark of a snapshot that t+1 members hold (docs/PROTOCOL.md §11). */
+export type HorizonCommand = {
+  readonly kind: "horizon";
+  readonly snapshot: SnapshotName;
+  /** The idempotency window. */
+  readonly windowMs: number;
+  readonly archives?: true;
+};
+
 export type MasterCommand =
   | OpenEpochCommand
   | SettleCommand
@@ -101,7 +118,9 @@ export type MasterCommand =
   | CloseCommand
   | ClaimPrimaryCommand
   | IdentifyCommand
-  | AdmitCommand;
+  | AdmitCommand
+  | MarkCommand
+  | HorizonCommand;
 
 /** One name for each request of the batch. */
 export const namesOf = ({ digest, manifest }: MasterChange): ChangeName[] =>
@@ -148,6 +167,8 @@ export function commandBytes(command: MasterCommand): number {
     case "claimPrimary":
     case "identify":
     case "admit":
+    case "mark":
+    case "horizon":
       return 256;
   }
 }

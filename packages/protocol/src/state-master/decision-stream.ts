@@ -1,11 +1,13 @@
 /**
  * Serves the decisions in slot order to their followers (ADR 0003). A window of recent slots is in memory, and a
- * lagging follower gets older ones from this master's database. A follower that needs pruned slots receives
- * `prunedThrough` and needs a state transfer.
+ * lagging follower gets older ones from this master's database. A follower that is behind the retention horizon
+ * is told to resume from there.
  */
 import {
   type Component,
   type Decision,
+  type Draft,
+  type Resumption,
   type ServerName,
   type Slot,
   type SlotDecisions,
@@ -203,11 +205,22 @@ export class Followers {
     const follower = this.#followers.get(`${to.component}/${to.server}`);
     if (follower?.position !== after) return;
     follower.lookedUpAt = Number.NEGATIVE_INFINITY;
-    if (!found) return;
-    const { prunedThrough, through, slots } = found;
-    if (after < prunedThrough) {
-      this.#tell(follower, { prunedThrough, ...this.#messageOf(after, { through: after, slots: [] }, primary) });
-    } else if (through > after) this.#tell(follower, this.#messageOf(after, { through, slots }, primary));
+    if (!found || this.#skipToHorizon(follower, primary)) return;
+    // A database that was copied from a peer may be pruned up to a horizon that this master has yet to apply.
+    if (after >= found.prunedThrough && found.through > after)
+      this.#tell(follower, this.#messageOf(after, found, primary));
+  }
+
+  /** Returns false if the follower is not behind the horizon. */
+  #skipToHorizon(follower: Follower, primary: ServerName): boolean {
+    const { retention, clusters, leases } = this.#context.state;
+    const slot = retention?.horizon?.slot ?? 0;
+    if (follower.position >= slot) return false;
+    const replicas = [...new Set(clusters.flatMap(({ opened }) => opened.members))];
+    const lease = leases.get("traffic-regulator");
+    const resume: Resumption = lease && lease.epoch <= slot ? { replicas, lease } : { replicas };
+    this.#tell(follower, { resume, ...this.#messageOf(slot, { through: slot, slots: [] }, primary) });
+    return true;
   }
 
   /** True if some follower has not been sent all decisions. */
@@ -248,6 +261,7 @@ export class Followers {
   }
 
   #send(follower: Follower, primary: ServerName): void {
+    if (this.#skipToHorizon(follower, primary)) return;
     const part = this.#stream.chunk(follower.position);
     if (part) {
       this.#tell(follower, this.#messageOf(follower.position, part, primary));
@@ -261,9 +275,11 @@ export class Followers {
   }
 
   #messageOf(after: Slot, { through, slots }: StreamPart, primary: ServerName): StreamMessage {
-    return this.#isResting()
-      ? { kind: "stream", after, through, slots, primary, isResting: true }
-      : { kind: "stream", after, through, slots, primary };
+    const message: Draft<StreamMessage> = { kind: "stream", after, through, slots, primary };
+    const horizon = this.#context.state.retention?.horizon;
+    if (horizon) message.horizon = horizon;
+    if (this.#isResting()) message.isResting = true;
+    return message;
   }
 
   #tell(follower: Follower, message: StreamMessage): void {

@@ -9,5 +9,6 @@
  * identical at every master.
  */
 export * from "./commands.ts";
-export { createStateMaster, DamagedVotesError } from "./state-master.ts";
+export { DamagedVotesError } from "./damaged-votes.ts";
+export { createStateMaster } from "./state-master.ts";
 export * from "./types.ts";

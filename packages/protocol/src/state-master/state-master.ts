@@ -21,6 +21,7 @@ import { nextBeat } from "../beat.ts";
 import { type Checkpoint, type Instant, send, type Sender } from "../core.ts";
 import { commandBytes, type MasterCommand } from "./commands.ts";
 import { MASTER_TIMES, MasterContext } from "./context.ts";
+import { DamagedVotesError } from "./damaged-votes.ts";
 import { DecisionStream, Followers, PACKED_BYTES_MAX, type PackedStream } from "./decision-stream.ts";
 import { packBlocks, packJson, PART_BYTES_MAX, unpackBlocks, unpackJson } from "./metadata/checkpoint-blocks.ts";
 import { packMetadata, unpackMetadata } from "./metadata/metadata-checkpoint.ts";
@@ -47,15 +48,6 @@ export const createStateMaster = (
   dependencies: StateMasterDependencies,
   configuration: StateMasterConfiguration,
 ): StateMaster => new StateMasterCore(dependencies, configuration);
-
-/** The acceptor's journal has a gap. The driver starts a new journal, which joins as a new member and catches up. */
-export class DamagedVotesError extends Error {
-  override readonly name = "DamagedVotesError";
-
-  constructor(record: number) {
-    super(`record ${record} of a master's journal is damaged: some of its votes may be missing`);
-  }
-}
 
 /** First block of checkpoints and snapshots; the metadata's blocks follow. */
 interface PackedCore {
@@ -172,6 +164,10 @@ class StateMasterCore implements StateMaster {
 
   get decidedThrough(): Slot {
     return this.#context.applied;
+  }
+
+  get horizon() {
+    return this.#context.state.retention?.horizon;
   }
 
   status(): StateMasterStatus {

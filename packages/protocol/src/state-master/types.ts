@@ -5,6 +5,7 @@ import type {
   Decision,
   Digest,
   Epoch,
+  Horizon,
   ParentReference,
   RequestId,
   RequestOutcome,
@@ -182,6 +183,8 @@ export interface StateMaster extends CheckpointedCore<StateMasterInput, StateMas
   /** The primary this master believes in; empty during elections. */
   readonly primary: ServerName;
   readonly decidedThrough: Slot;
+  /** Rows up to its slot may be deleted. */
+  readonly horizon: Horizon | undefined;
   placement(): PlacementEntry[];
   objectHead(object: string): ObjectHead | undefined;
   outcome(requestId: RequestId): RequestOutcome;

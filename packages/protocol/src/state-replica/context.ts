@@ -14,6 +14,8 @@ import type { Reports } from "./answers/reports.ts";
 import type { ShadowTests } from "./answers/shadow.ts";
 import type { WaitingPromise } from "./decisions/promises.ts";
 import type { StreamState } from "./decisions/stream.ts";
+import type { HorizonKeeper } from "./horizon/horizon.ts";
+import type { SnapshotFiles } from "./horizon/snapshot-files.ts";
 import type { AccessLogs } from "./reads/accesses.ts";
 import type { WaitingFetches } from "./reads/fetches.ts";
 import type { Transfer } from "./recovery/state-transfer.ts";
@@ -59,6 +61,8 @@ export interface Replica {
   readonly stream: StreamState;
   readonly transfer: Transfer;
   readonly scrub: Scrub;
+  readonly horizon: HorizonKeeper;
+  readonly files: SnapshotFiles;
   readonly damage: DamageReports;
   /** Promises requested before this member had applied their epoch. */
   readonly promises: WaitingPromise[];

@@ -6,15 +6,18 @@
  *                ▼              └── decisions/ ◀── the masters' decision stream
  *              refusal
  *
- * `reads/` serves fetches and the state explorer, `recovery/` handles restarts and state transfer, and `scrub/` finds
- * and repairs disk corruption.
+ * `reads/` serves fetches and the state explorer, `recovery/` handles restarts and state transfer, `scrub/` finds
+ * and repairs disk corruption, and `horizon/` replaces old history with a snapshot.
  *
  * Input: changes from execution servers, queries from the regulator, the masters' decisions, and fetches. Output:
  * answers with checksums and verdicts, objects with their checksums, and journal records from which all of this is
  * recovered.
  */
+export * from "./horizon/snapshot-builder.ts";
 export { isSameState } from "./recovery/checkpoint.ts";
 export * from "./state-replica.ts";
 export * from "./scrub/sweep-host.ts";
 export * from "./scrub/sweep-reader.ts";
+export type { JournalBase } from "./storage/snapshot.ts";
+export * from "./storage/snapshot-format.ts";
 export * from "./types.ts";

@@ -4,10 +4,10 @@
  * masters' decisions. It trusts the masters, the regulator and the manager. It never trusts an execution server, and
  * trusts another replica only for data that matches a digest. See docs/PROTOCOL.md §3–§5.
  */
-import { assert, type Digest, type Epoch, type ServerName, type Slot, type ToStateReplica } from "@redoubt/shared";
+import type { Digest, Epoch, ServerName, Slot, ToStateReplica } from "@redoubt/shared";
 import type { ApplicationPort } from "../application-port.ts";
 import { Applications } from "../applications.ts";
-import type { CheckpointedCore } from "../core.ts";
+import { type CheckpointedCore, put, type RecordNumber } from "../core.ts";
 import { RecentKeys } from "../recent.ts";
 import { Budgets, isOverBudget } from "./admission/budgets.ts";
 import { Gaps } from "./admission/gaps.ts";
@@ -25,11 +25,13 @@ import { receiveFence } from "./decisions/fences.ts";
 import { sendChanges } from "./decisions/fetched-changes.ts";
 import { receivePromise } from "./decisions/promises.ts";
 import { follow, receiveChanges, receiveStream, retryFetch, StreamState } from "./decisions/stream.ts";
+import { HorizonKeeper } from "./horizon/horizon.ts";
+import { SnapshotFiles } from "./horizon/snapshot-files.ts";
 import { AccessLogs } from "./reads/accesses.ts";
 import { describeObject, sendRecord } from "./reads/describe.ts";
 import { describeChanges } from "./reads/describe-changes.ts";
 import { receiveFetch, retryFetches, WaitingFetches } from "./reads/fetches.ts";
-import { restoreCheckpoint, takeCheckpoint } from "./recovery/checkpoint.ts";
+import { takeCheckpoint } from "./recovery/checkpoint.ts";
 import { Replaying } from "./recovery/replay.ts";
 import { nameJournal, Transfer, type TransferView } from "./recovery/state-transfer.ts";
 import { DamageReports } from "./scrub/damage-reports.ts";
@@ -78,6 +80,8 @@ export interface StateReplica extends CheckpointedCore<StateReplicaInput, StateR
   readonly identity: string;
   readonly transfer: TransferView;
   readonly scrub: ScrubView;
+  /** The newest mark after the snapshot, and the first record after it. */
+  readonly newestMark: { readonly slot: Slot; readonly through: RecordNumber } | undefined;
   /** For tests: versions in the chain in ascending order as far back as they are in memory, then undecided ones. */
   versionsOf(object: string): readonly ObjectVersion[];
   /** For tests: changes that will never be verified, newest first. */
@@ -105,12 +109,7 @@ export function createStateReplica(
         for (const record of input.durable) replaying.take(replica, record);
         replaying.ended(replica, step);
         start(replica, step);
-      } else if (input.kind === "restore") {
-        restoreCheckpoint(replica, input.checkpoint, input.through);
-      } else if (input.kind === "replay") {
-        assert(input.first === replica.journal.next, `replay from ${input.first}, not ${replica.journal.next}`);
-        for (const record of input.records) replaying.take(replica, record);
-      }
+      } else replaying.prepare(replica, step, input);
       replica.store.trim();
       return step.effects;
     },
@@ -138,6 +137,10 @@ export function createStateReplica(
     },
     get scrub() {
       return replica.scrub.view(replica);
+    },
+    get newestMark() {
+      const [slot, mark] = [...replica.horizon.marks].at(-1) ?? [];
+      return slot === undefined || !mark ? undefined : { slot, through: mark.through };
     },
     versionsOf: (object) => versionsInMemory(replica.store, object),
     get endedChanges() {
@@ -182,6 +185,8 @@ function compose(dependencies: StateReplicaDependencies, configuration: StateRep
     journal: { next: 0, identity: "", abandoned: [] },
     transfer: new Transfer(configuration.transferBytesPerSecond),
     scrub: new Scrub(),
+    horizon: new HorizonKeeper(),
+    files: new SnapshotFiles(),
     damage: new DamageReports(),
     held: new HeldChanges(),
     gaps: new Gaps(),
@@ -214,6 +219,8 @@ function start(replica: Replica, step: Step): void {
   replica.stream.restarted = replica.journal.next > 0;
   nameJournal(replica, step);
   replica.scrub.start(replica, step);
+  const base = replica.store.snapshot?.base;
+  if (base) put(step, { kind: "dropHistory", base });
   follow(replica, step);
 }
 
@@ -237,6 +244,12 @@ function takeInput(replica: Replica, step: Step, input: StateReplicaInput): void
       return;
     case "recordRepaired":
       replica.scrub.repaired(replica, step, input.number, input.ok);
+      return;
+    case "snapshotDone":
+      replica.files.done(step, input.token, input.bytes);
+      return;
+    case "snapshotBuilt":
+      replica.horizon.built(replica, step, input.result);
       return;
     case "swept":
       replica.scrub.heard(replica, step, input.sweep, input.news);
@@ -270,6 +283,9 @@ const HANDLERS: { readonly [Kind in ToStateReplica["kind"]]: Handler<Kind> } = {
   damageNoted: (replica, _step, _from, { through }) => replica.damage.noted(through),
   fetchChanges: sendChanges,
   changes: (replica, step, from, message) => receiveChanges(replica, step, from, message.batches),
+  takeSnapshot: (replica, step, from, { slot }) => replica.horizon.take(replica, step, from, slot),
+  fetchSnapshotBytes: (replica, step, from, message) => replica.files.serve(step, from, message),
+  snapshotBytes: (replica, step, from, message) => replica.horizon.received(step, from, message),
   fetchRecord: sendRecord,
   describeObject,
   describeChanges,
@@ -309,15 +325,17 @@ function runTimers(replica: Replica, step: Step): void {
   countUnknownKeys(replica, step, replica.held.expire(step.now));
   replica.gaps.check(replica, step);
   replica.reports.flush(replica, step);
+  replica.horizon.run(replica, step);
   replica.scrub.run(replica, step);
   replica.damage.run(replica, step);
   replica.keys.run(replica, step);
 }
 
-function earliest({ stream, held, gaps, reports, scrub, damage, keys }: Replica): number {
+function earliest({ stream, held, gaps, reports, scrub, horizon, damage, keys }: Replica): number {
   return Math.min(
     stream.wakeAt,
     scrub.wakeAt,
+    horizon.wakeAt,
     damage.wakeAt,
     keys.wakeAt,
     held.wakeAt ?? Number.POSITIVE_INFINITY,

@@ -7,6 +7,7 @@ import type {
   ObjectClusterNumber,
   RequestId,
   ServerName,
+  Slot,
   SlotDecisions,
   ToStateReplica,
 } from "@redoubt/shared";
@@ -26,8 +27,11 @@ import type {
   MastersInput,
   RecordNumber,
 } from "../core.ts";
+import type { BuildPlan, BuildResult } from "./horizon/snapshot-builder.ts";
 import type { AccessLog } from "./reads/accesses.ts";
 import type { SweepNews, SweepOrder } from "./scrub/sweep-reader.ts";
+import type { JournalBase } from "./storage/snapshot.ts";
+import type { ByteRange, SnapshotVersion } from "./storage/snapshot-format.ts";
 
 export interface StateReplicaDependencies {
   readonly hasher: Hasher;
@@ -108,7 +112,37 @@ export type StateReplicaInput =
   | (Instant & ApplicationLoadedInput)
   | (Instant & MastersInput)
   /** A result from a scrub's reader. */
-  | (Instant & { readonly kind: "swept"; readonly sweep: number; readonly news: SweepNews });
+  | (Instant & { readonly kind: "swept"; readonly sweep: number; readonly news: SweepNews })
+  | (Instant & SnapshotInput);
+
+/**
+ * If a base has been committed, `based` is the first input of a start. Only a checkpoint whose `through` exceeds the
+ * base's may follow. Without one, every part follows in order, and the replay begins at the base's `from`.
+ */
+export type SnapshotInput =
+  | { readonly kind: "based"; readonly base: JournalBase; readonly manifest: Uint8Array | undefined }
+  | { readonly kind: "basePart"; readonly index: number; readonly bytes: Uint8Array | undefined }
+  | { readonly kind: "snapshotBuilt"; readonly result: BuildResult }
+  /** Answers an effect with a token: the bytes read, no bytes after a write, or undefined after a failure. */
+  | { readonly kind: "snapshotDone"; readonly token: number; readonly bytes: Uint8Array | undefined };
+
+/** A replica has at most one snapshot file for each slot. */
+export type SnapshotEffect =
+  | { readonly kind: "buildSnapshot"; readonly plan: BuildPlan }
+  | ({ readonly kind: "readSnapshot"; readonly slot: Slot; readonly token: number } & ByteRange)
+  | {
+      readonly kind: "writeSnapshot";
+      readonly slot: Slot;
+      readonly offset: number;
+      readonly bytes: Uint8Array;
+      readonly token: number;
+    }
+  /** Sync the journal and the base's snapshot, and then replace the stored base atomically. */
+  | { readonly kind: "commitSnapshot"; readonly base: JournalBase; readonly token: number }
+  /** Older snapshots, and the records before the base's `from`, are no longer needed. */
+  | { readonly kind: "dropHistory"; readonly base: JournalBase }
+  /** These versions enter the state without a journal record, for indexes that the driver keeps. */
+  | { readonly kind: "snapshotLoaded"; readonly versions: readonly SnapshotVersion[] };
 
 /** A command for a scrub's reader (`sweep-reader.ts`). Commands with the same number belong to one sweep. */
 export interface SweepEffect {
@@ -121,4 +155,5 @@ export type StateReplicaEffect =
   | CommonEffect<StateReplicaDurable>
   | CheckpointedEffect<StateReplicaDurable>
   | AcceptanceTestEffect
-  | SweepEffect;
+  | SweepEffect
+  | SnapshotEffect;

@@ -136,7 +136,7 @@ export const feedEventSchema = z.discriminatedUnion("kind", [
     server: name,
     node: name,
     state: z.enum(["found", "repaired"]),
-    /** Number of the record in the server's journal. */
+    /** Number of the record in the server's journal; -1 if no single record is affected, as in a snapshot. */
     record: z.int(),
     /** One of the objects concerned, where that is known. */
     object: name.nullable(),

@@ -8,6 +8,7 @@ import type { SignatureAnswerMessage, SignatureChangedFact } from "./learning.ts
 import type { ReviewEffects } from "./review.ts";
 import type { InputPage, RuleCounts } from "./rules.ts";
 import type { DamageEvent } from "./state-master.ts";
+import type { RetentionStatusMessage } from "./retention.ts";
 import type { StreamMessage } from "./state-replica.ts";
 
 /** Regulator → manager: numbered events, resent until acknowledged. */
@@ -289,4 +290,5 @@ export type ToConfigurationManager =
       readonly query: string;
       readonly answer: unknown;
     }
+  | RetentionStatusMessage
   | StreamMessage;

@@ -3,6 +3,7 @@ import type { NotPassed } from "../change.ts";
 import type { ChangeName, ClusterRange } from "../decisions.ts";
 import type { Digest, Epoch, ObjectClusterNumber, RequestId, ServerName, Slot } from "../ids.ts";
 import type { PaxosMessage } from "./paxos.ts";
+import type { RetentionMessage, SnapshotTakenMessage } from "./retention.ts";
 
 /** Member or acceptance test server → masters (docs/PROTOCOL.md §3). */
 export type ReportMessage = {
@@ -76,7 +77,7 @@ export type DamageEvent = {
   readonly number: number;
   readonly identity: string;
   readonly state: "found" | "repaired";
-  /** Number of the record in the server's journal. */
+  /** Number of the record in the server's journal; -1 if no single record is affected. */
   readonly record: number;
   /** The first object concerned and its version; empty and 0 when the record holds none. */
   readonly object: string;
@@ -185,6 +186,8 @@ export type RowsMessage = {
     readonly reducedAt: number;
     /** Chain over the rows through that slot, 32 bytes. */
     readonly chainDigest: Uint8Array;
+    /** Rows up to this slot are deleted, except those with an object's newest version. */
+    readonly droppedThrough?: Slot;
   };
 };
 
@@ -197,6 +200,8 @@ export type ToStateMaster =
   | GapMessage
   | ChecksumsMessage
   | DamageMessage
+  | RetentionMessage
+  | SnapshotTakenMessage
   | RequestEpochMessage
   | CloseMessage
   | OutcomeOfMessage

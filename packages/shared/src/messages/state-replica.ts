@@ -2,6 +2,13 @@
 import type { Batch, ChangeRecord, Ticket, VersionReference } from "../change.ts";
 import type { ClusterRange, SlotDecisions } from "../decisions.ts";
 import type { Digest, Epoch, ObjectClusterNumber, RequestId, ServerName, Slot } from "../ids.ts";
+import type {
+  FetchSnapshotBytesMessage,
+  Horizon,
+  Resumption,
+  SnapshotBytesMessage,
+  TakeSnapshotMessage,
+} from "./retention.ts";
 
 /**
  * Execution server → member. `at` requests specific versions (shadow run) instead of the newest. The input must match
@@ -72,8 +79,10 @@ export type StreamMessage = {
   readonly through: Slot;
   readonly slots: readonly SlotDecisions[];
   readonly primary: ServerName;
-  /** Decisions up to this slot have been pruned. A follower that lacks them needs a state transfer. */
-  readonly prunedThrough?: Slot;
+  /** Decisions up to its slot are no longer served. Absent while the cluster keeps everything. */
+  readonly horizon?: Horizon;
+  /** Set for a follower that is behind the horizon. It must continue from there. */
+  readonly resume?: Resumption;
   /** The primary is idle and sends heartbeats less often. */
   readonly isResting?: boolean;
 };
@@ -170,6 +179,9 @@ export type ToStateReplica =
   | DamageNotedMessage
   | FetchChangesMessage
   | ChangesMessage
+  | TakeSnapshotMessage
+  | FetchSnapshotBytesMessage
+  | SnapshotBytesMessage
   | FetchRecordMessage
   | DescribeObjectMessage
   | DescribeChangesMessage;

@@ -27,8 +27,8 @@ export const MAY_SEND: Readonly<Record<string, Readonly<Partial<Record<Component
   "state-replica": {
     "execution-server": ["fetch", "change", "evidence", "shadowResult"],
     "traffic-regulator": ["ticketKey", "answerAgain", "redesignate"],
-    "state-master": ["stream", "promise", "fence", "reported", "checksumsDiffer", "damageNoted"],
-    "state-replica": ["fetchChanges", "changes"],
+    "state-master": ["stream", "promise", "fence", "reported", "checksumsDiffer", "damageNoted", "takeSnapshot"],
+    "state-replica": ["fetchChanges", "changes", "fetchSnapshotBytes", "snapshotBytes"],
     "acceptance-test-server": ["fetchRecord"],
     "configuration-manager": ["describeObject", "describeChanges"],
   },
@@ -54,10 +54,10 @@ export const MAY_SEND: Readonly<Record<string, Readonly<Partial<Record<Component
   },
   "state-master": {
     "state-master": ["paxos", "fetchRows", "rows"],
-    "state-replica": ["report", "promised", "fenced", "follow", "gap", "checksums", "damage"],
+    "state-replica": ["report", "promised", "fenced", "follow", "gap", "checksums", "damage", "snapshotTaken"],
     "acceptance-test-server": ["report", "follow"],
     "traffic-regulator": ["requestEpoch", "close", "outcomeOf", "claimPrimary", "askPrimary", "follow"],
-    "configuration-manager": ["claimPrimary", "follow", "metadataQuery", "changeMasters"],
+    "configuration-manager": ["claimPrimary", "follow", "metadataQuery", "changeMasters", "retention"],
   },
   "configuration-manager": {
     "traffic-regulator": [
@@ -69,6 +69,6 @@ export const MAY_SEND: Readonly<Record<string, Readonly<Partial<Record<Component
       "applicationStatus",
     ],
     "state-replica": ["objectDescription", "changesDescription"],
-    "state-master": ["metadata", "stream", "storageEvents"],
+    "state-master": ["metadata", "stream", "storageEvents", "retentionStatus"],
   },
 };

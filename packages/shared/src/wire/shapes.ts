@@ -129,7 +129,7 @@ const damage = object({
   number: integer,
   identity: name,
   state: oneOf("found", "repaired"),
-  record: integer,
+  record: (value) => value === -1 || integer(value),
   object: objectName,
   version: integer,
   at: finite,
@@ -210,9 +210,11 @@ const SHAPES: Readonly<Record<string, Shape>> = {
     end: optional(object({ objects: integer, appliedThrough: integer })),
   }),
   damage: object({ events: listOf(damage) }),
+  snapshotTaken: object({ identity: name, slot: integer, digest, bytes: integer, manifestBytes: integer }),
   // To state replicas.
   fetchChanges: object({ digests, requestIds: digests }),
-
+  fetchSnapshotBytes: object({ slot: integer, offset: integer, length: integer }),
+  snapshotBytes: object({ slot: integer, offset: integer, bytes: (value) => value instanceof Uint8Array }),
   fetchRecord: object({ digest, versions: optional(references) }),
   // To the configuration manager.
   objectDescription: object({ query: name, object: objectName, versions: listOf(description) }),

@@ -60,6 +60,8 @@ export interface ClusterShape {
   readonly holdMs?: number;
   /** The regulator generalises attacks. Otherwise it keeps only exact signatures. */
   readonly learns?: boolean;
+  /** The age at which history is dropped. If absent, everything is kept. */
+  readonly retentionMs?: number;
 }
 
 /** Infrequent, because scrubbing is expensive. Worlds with disk faults scrub more often. */

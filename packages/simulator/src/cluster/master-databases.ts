@@ -12,6 +12,8 @@ type WithoutClock<Input> = Input extends unknown ? Omit<Input, "now" | "wall"> :
 
 export interface DatabaseSurroundings {
   readonly later: (delayMs: number, run: () => void) => void;
+  /** Rows up to this slot may be deleted. */
+  readonly horizon: (server: ServerName) => Slot;
   /** The master's core no longer emits rows up to this slot. */
   readonly rowsAfter: (server: ServerName) => Slot;
   /** Gives the master's core an input, if it runs. */
@@ -80,7 +82,8 @@ export class MasterDatabases {
   lookUp(server: ServerName, { to, after, limit }: Lookup): void {
     this.#surroundings.later(this.#random.between(0.5, 5), () => {
       const { rows, isUp } = this.#of(server);
-      const found = rows.filter(({ slot }) => slot > after).slice(0, limit);
+      const prunedThrough = this.#surroundings.horizon(server);
+      const found = rows.filter(({ slot }) => slot > Math.max(after, prunedThrough)).slice(0, limit);
       const wholeFrom = (rows.at(-1)?.at ?? 0) - WHOLE_MS;
       const slots = found
         .map(({ slot, at, decisions }) => ({
@@ -93,7 +96,7 @@ export class MasterDatabases {
         kind: "slotsFound",
         to,
         after,
-        found: isUp ? { slots, through: found.at(-1)?.slot ?? after, prunedThrough: 0 } : undefined,
+        found: isUp ? { slots, through: found.at(-1)?.slot ?? after, prunedThrough } : undefined,
       });
     });
   }

@@ -9,6 +9,7 @@ export interface InjectorSurroundings {
   readonly hosts: ReadonlyMap<ServerName, Host>;
   readonly later: (delayMs: number, run: () => void) => void;
   readonly count: (kind: string) => void;
+  /** Called just before the disk is wiped. */
   readonly diskLost: (server: ServerName) => void;
   /** A master's database goes down; `comesBack` specifies the state in which it returns. */
   readonly databaseLost: (server: ServerName, forMs: number, comesBack: Of<"database">["comesBack"]) => void;
@@ -217,8 +218,8 @@ export class FaultInjector {
     if (!host) return;
     this.#world.count(host.component === "state-master" ? "wipedMasters" : "wipes");
     this.#crash(server, lastsMs, "killed");
-    host.disk.wipe();
     this.#world.diskLost(server);
+    host.disk.wipe();
   }
 
   #slowDisk({ server, syncMs, lastsMs }: Of<"slowDisk">): void {

@@ -1,4 +1,4 @@
-/** Counts the verified batches by size, and the settlements with survivors, so that a run can prove that it had them. */
+/** Counts the verified batches by size, the settlements with survivors and the horizons, so that a run can prove that it had them. */
 import { type Decision, readSummary, type Slot } from "@redoubt/shared";
 
 const SIZES = [
@@ -22,6 +22,7 @@ export class BatchWatch {
     this.#through = slot;
     for (const decision of decisions) {
       if (decision.kind === "settled" && decision.survivors.length > 0) this.#count("settlementsWithSurvivors");
+      if (decision.kind === "horizon") this.#count("horizons");
       if (decision.kind !== "verified" || !decision.summary) continue;
       const { length } = readSummary(decision.summary).manifest;
       this.#count(`batches:${SIZES.find(([least]) => length >= least)?.[1] ?? "1"}`);

@@ -2,7 +2,7 @@
  * The externally visible record of a simulated cluster: clients' requests and responses, the masters' decisions, and
  * the bytes on the replicas' disks. Checkers read this and never the memory of a core.
  */
-import type { Hasher, VersionRow } from "@redoubt/protocol";
+import type { Hasher, SnapshotVersion, VersionRow } from "@redoubt/protocol";
 import {
   type ChangeRecord,
   type Digest,
@@ -10,7 +10,9 @@ import {
   type RegulatorFact,
   type RequestId,
   type ServerName,
+  type Slot,
   type SlotDecisions,
+  type SnapshotName,
   verifiedRequests,
 } from "@redoubt/shared";
 import type { BankInput } from "../bank.ts";
@@ -103,6 +105,18 @@ export interface JournalSnapshot {
   readonly texts: readonly string[];
 }
 
+/** The snapshot that a replica's journal continues from at the end. */
+export interface HeldSnapshot {
+  /** 0 if it has none. */
+  readonly slot: Slot;
+  /** Undefined if the file does not match its digest. */
+  readonly versions: readonly SnapshotVersion[] | undefined;
+  /** The world flipped a bit in it, and it has not been repaired. */
+  readonly isDamaged: boolean;
+  /** All snapshots that the replica wrote itself. */
+  readonly built: readonly SnapshotName[];
+}
+
 export interface Observation {
   readonly operations: readonly ClientOperation[];
   /** The decisions that each incarnation of a master ("state-master-1/2") applied, in order. */
@@ -119,6 +133,10 @@ export interface Observation {
   readonly snapshots: readonly JournalSnapshot[];
   /** Per replica, the entries of the batches on its disk, in disk order. */
   readonly stored: ReadonlyMap<ServerName, readonly StoredChange[]>;
+  /** In worlds with retention. */
+  readonly heldSnapshots?: ReadonlyMap<ServerName, HeldSnapshot>;
+  /** The entries on disks that were lost in such a world. They may be the only copies of dropped history. */
+  readonly formerlyStored?: readonly StoredChange[];
   /** Replicas that misbehaved in this run: nothing is expected of them. */
   readonly faultyReplicas: ReadonlySet<ServerName>;
   /** Enough compromised processes lied in shadow runs that innocent clients may have been blocked. */
@@ -146,6 +164,7 @@ export const longestOf = (decisions: Observation["decisions"]): readonly SlotDec
   );
 
 export interface VerifiedChange {
+  readonly slot: Slot;
   /** Of its batch. */
   readonly digest: Digest;
   readonly requestId: RequestId;
@@ -154,18 +173,21 @@ export interface VerifiedChange {
 }
 
 /** Every entry of every verified batch, in order, from the longest decision stream and any disk that has the batch. */
-export function verifiedChanges({ stored, decisions }: Observation): VerifiedChange[] {
+export function verifiedChanges({ stored, formerlyStored = [], decisions }: Observation): VerifiedChange[] {
   const records = new Map<string, ChangeRecord>();
-  for (const changes of stored.values()) {
+  for (const changes of [...stored.values(), formerlyStored]) {
     for (const { digest, record } of changes) {
       const name = digest + record.ticket.body.requestId;
       if (!records.has(name)) records.set(name, record);
     }
   }
   return longestOf(decisions)
-    .flatMap((slot) => slot.decisions)
-    .flatMap((decision) => (decision.kind === "verified" ? verifiedRequests(decision) : []))
-    .map(({ change: { digest, requestId }, replyDigest }) => ({
+    .flatMap(({ slot, decisions }) => decisions.map((decision) => ({ slot, decision })))
+    .flatMap(({ slot, decision }) =>
+      decision.kind === "verified" ? verifiedRequests(decision).map((request) => ({ slot, ...request })) : [],
+    )
+    .map(({ slot, change: { digest, requestId }, replyDigest }) => ({
+      slot,
       digest,
       requestId,
       replyDigest,

@@ -3,9 +3,10 @@
  * survives a power cut. A few checkpoints are stored too, if the core makes any, but only those covered by synced
  * records are kept.
  */
-import type { Checkpoint, RecordNumber } from "@redoubt/protocol";
+import type { Checkpoint, JournalBase, RecordNumber } from "@redoubt/protocol";
 import { canonical } from "../bank.ts";
 import type { SeededRandom } from "../random.ts";
+import { SnapshotShelf } from "./snapshot-shelf.ts";
 
 /** Written records are synced at the latest after this time (docs/PROTOCOL.md §3, `written`). */
 const WRITTEN_FOR_MS = 50;
@@ -13,7 +14,11 @@ const WRITTEN_FOR_MS = 50;
 const CHECKPOINTS_MAX = 3;
 
 export class Disk {
+  /** Includes those that a replica has dropped, which only checkers may look at. */
   readonly records: unknown[] = [];
+  readonly shelf = new SnapshotShelf();
+  /** A replica has dropped the records before this one. */
+  #droppedBefore: RecordNumber = 0;
   /** How many disks there were before this one. */
   generation = 0;
   readonly #damaged = new Set<RecordNumber>();
@@ -54,6 +59,7 @@ export class Disk {
     this.records.length = kept;
     for (const number of this.#damaged) if (number >= kept) this.#damaged.delete(number);
     this.#pending = undefined;
+    this.shelf.tear();
     this.sync();
     return lost;
   }
@@ -74,6 +80,8 @@ export class Disk {
     this.#pending = undefined;
     this.#mayCutBefore = 0;
     this.#firstKept = 0;
+    this.#droppedBefore = 0;
+    this.shelf.wipe();
     this.sync();
   }
 
@@ -90,14 +98,32 @@ export class Disk {
     this.#firstKept = before;
   }
 
+  /** From now on the journal starts from this snapshot. Checkpoints from before its mark are of no use. */
+  commitSnapshot(base: JournalBase): void {
+    this.sync();
+    this.shelf.commit(base);
+    this.#checkpoints = this.#checkpoints.filter(({ through }) => through > base.through);
+    for (const number of this.#damaged) if (!this.#isNeeded(number)) this.#damaged.delete(number);
+  }
+
+  #isNeeded(number: RecordNumber): boolean {
+    const { base } = this.shelf;
+    return !base || number >= base.through || base.pending.includes(number);
+  }
+
+  dropHistory({ from, horizon }: JournalBase): void {
+    this.#droppedBefore = from;
+    this.shelf.dropBefore(horizon.slot);
+  }
+
   /** The journal has been truncated, so it cannot be replayed without a checkpoint. */
   get isCut(): boolean {
     return this.#firstKept > 0;
   }
 
-  /** Undefined: damaged, or beyond the end. */
+  /** Undefined: damaged, dropped, or beyond the end. */
   read(number: RecordNumber): unknown {
-    return this.#damaged.has(number) ? undefined : this.records[number];
+    return this.#damaged.has(number) || number < this.#droppedBefore ? undefined : this.records[number];
   }
 
   isDamaged(number: RecordNumber): boolean {
@@ -116,12 +142,13 @@ export class Disk {
   }
 
   get hasDamage(): boolean {
-    return this.#damaged.size > 0;
+    return this.#damaged.size > 0 || this.shelf.hasDamage;
   }
 
-  /** From now on the record's checksum is wrong. */
+  /** From now on the record's checksum is wrong. If the snapshot has replaced the record, it is hit instead. */
   damage(number: RecordNumber): void {
-    if (number < this.records.length) this.#damaged.add(number);
+    if (!this.#isNeeded(number)) this.shelf.damage(number / (this.shelf.base?.through ?? 1));
+    else if (number < this.records.length) this.#damaged.add(number);
   }
 
   /** Rewrites a record in place; returns false if it differs from the original. */
@@ -139,7 +166,8 @@ export class Disk {
 
   #keepPending(): void {
     if (!this.#pending || this.#pending.through > this.#synced) return;
-    this.#checkpoints = [...this.#checkpoints, this.#pending].slice(-CHECKPOINTS_MAX);
+    if (this.#pending.through > (this.shelf.base?.through ?? -1))
+      this.#checkpoints = [...this.#checkpoints, this.#pending].slice(-CHECKPOINTS_MAX);
     this.#pending = undefined;
     this.#cut();
   }

@@ -12,6 +12,7 @@ import {
   type Core,
   type Hasher,
   type SendEffect,
+  type SnapshotEffect,
   type StateReplicaDurable,
   type SweepEffect,
   SweepHost,
@@ -59,6 +60,15 @@ const WALL_AT_START = 1_700_000_000_000;
 const WALL_ERROR_MS = 40;
 const SYNC_MS = 0.2;
 const READ_MS = 0.3;
+const BUILD_MS = 40;
+const SNAPSHOT_EFFECTS: ReadonlySet<string> = new Set<SnapshotEffect["kind"]>([
+  "buildSnapshot",
+  "readSnapshot",
+  "writeSnapshot",
+  "commitSnapshot",
+  "dropHistory",
+  "snapshotLoaded",
+]);
 /** Steps of the core per checkpoint, on average. */
 const CHECKPOINT_STEPS = 150;
 
@@ -109,8 +119,8 @@ export class Host {
     this.running = true;
     this.core = this.#plan.create(this.life);
     const { hasher } = this.#plan;
-    this.#sweeps =
-      hasher && new SweepHost(hasher, (number) => this.disk.read(number) as StateReplicaDurable | undefined);
+    const read = (number: number) => this.disk.read(number) as StateReplicaDurable | undefined;
+    this.#sweeps = hasher && new SweepHost(hasher, read, (slot, range) => this.disk.shelf.read(slot, range));
     this.#forget();
     this.#wakeAt = Number.POSITIVE_INFINITY;
     this.#clockOffset = this.#random.below(1_000_000);
@@ -122,6 +132,7 @@ export class Host {
     for (const input of first) this.deliver(input);
     const random = this.#checkpointRandom;
     const checkpoint = drawCheckpoint(this.disk, random);
+    for (const input of hasher ? this.disk.shelf.startInputs(hasher, !checkpoint) : []) this.deliver(input);
     for (const input of startInputs(this.disk, checkpoint, random)) this.deliver(input);
     if (checkpoint) compareWithReplay(this.core, this.#plan, this.disk, random, first);
   }
@@ -192,7 +203,7 @@ export class Host {
   }
 
   #takeCheckpoint(after: string): void {
-    if (!this.core.checkpoint || after === "restore" || after === "replay") return;
+    if (!this.core.checkpoint || ["based", "basePart", "restore", "replay"].includes(after)) return;
     if (!this.#checkpointRandom.chance(1 / CHECKPOINT_STEPS)) return;
     const checkpoint = this.core.checkpoint();
     if (checkpoint) this.disk.saveCheckpoint(checkpoint);
@@ -257,6 +268,7 @@ export class Host {
       else if (effect.kind === "readRecord") this.#read(effect as ReadEffect);
       else if (effect.kind === "repairRecord") this.#repair(effect as RepairEffect);
       else if (effect.kind === "sweep") this.#sweep(effect as SweepEffect);
+      else if (SNAPSHOT_EFFECTS.has(effect.kind)) this.#useSnapshot(effect as SnapshotEffect);
       else this.#surroundings.perform(this, effect);
     }
   }
@@ -273,15 +285,33 @@ export class Host {
     });
   }
 
+  #useSnapshot(effect: SnapshotEffect): void {
+    const { disk } = this;
+    const { hasher } = this.#plan;
+    const sweeps = this.#sweeps;
+    if (effect.kind === "dropHistory") disk.dropHistory(effect.base);
+    else if (effect.kind === "buildSnapshot" && hasher && sweeps) {
+      const { plan } = effect;
+      const build = () => disk.shelf.build(hasher, plan, (from) => sweeps.stretch(from, plan.through));
+      this.#answer(() => ({ kind: "snapshotBuilt", result: build() }), BUILD_MS);
+    } else if ("token" in effect) {
+      // A write takes effect before its answer, so that a crash can fall between the two.
+      if (effect.kind === "writeSnapshot") disk.shelf.write(effect.slot, effect.offset, effect.bytes);
+      else if (effect.kind === "commitSnapshot") disk.commitSnapshot(effect.base);
+      const bytes = () => (effect.kind === "readSnapshot" ? disk.shelf.read(effect.slot, effect) : new Uint8Array());
+      this.#answer(() => ({ kind: "snapshotDone", token: effect.token, bytes: bytes() }), 10 * READ_MS);
+    }
+  }
+
   #repair({ number, record }: RepairEffect): void {
     this.#answer(() => ({ kind: "recordRepaired", number, ok: this.disk.repair(number, record) }));
   }
 
   /** The disk's answers come in any order. */
-  #answer(compose: () => { readonly kind: string } | undefined): void {
+  #answer(compose: () => { readonly kind: string } | undefined, meanMs = READ_MS): void {
     const life = this.life;
-    this.#surroundings.later(READ_MS * this.#checkpointRandom.between(0.1, 2), () => {
-      const answer = life === this.life ? compose() : undefined;
+    this.#surroundings.later(meanMs * this.#checkpointRandom.between(0.1, 2), () => {
+      const answer = life === this.life && this.running ? compose() : undefined;
       if (answer) this.deliver(answer);
     });
   }

@@ -1,5 +1,5 @@
 /**
- * Starts a checkpointed core from its disk: from any checkpoint or from none, followed by the later records. The
+ * Starts a checkpointed core from its disk: from its snapshot if it has one, from any checkpoint or from none, followed by the later records. The
  * resulting state must be the same either way, and this is occasionally verified on the spot.
  */
 import { type Checkpoint, DAMAGED } from "@redoubt/protocol";
@@ -30,7 +30,7 @@ export function* startInputs(
     const restore = { kind: "restore", checkpoint: checkpoint.parts, through: checkpoint.through };
     yield restore;
   }
-  for (let first = checkpoint?.through ?? 0; first < disk.records.length; ) {
+  for (let first = checkpoint?.through ?? disk.shelf.base?.from ?? 0; first < disk.records.length; ) {
     const count = Math.min(disk.records.length - first, 1 + random.below(REPLAY_BATCH_MAX));
     const numbers = Array.from({ length: count }, (_, index) => first + index);
     const records = numbers.map((number) => (disk.isDamaged(number) ? DAMAGED : disk.records[number]));
@@ -56,7 +56,7 @@ export function compareWithReplay(
   random: SeededRandom,
   first: readonly { readonly kind: string }[],
 ): void {
-  if (!isSameState || disk.hasDamage || !random.chance(COMPARED_STARTS)) return;
+  if (!isSameState || disk.hasDamage || disk.shelf.base || !random.chance(COMPARED_STARTS)) return;
   const other = create(0);
   for (const input of [...first, ...startInputs(disk, undefined, random)]) other.step({ ...input, now: 0, wall: 0 });
   const [one, two] = [core.checkpoint?.(), other.checkpoint?.()];

@@ -28,6 +28,7 @@ import { refused } from "./refusals.ts";
 import { regroupings } from "./membership/regroupings.ts";
 import { replacements } from "./membership/replacements.ts";
 import { replicaOutages } from "./outages/replica-outages.ts";
+import { corruptSnapshots, crashesDuringDrops, rebuiltFromSnapshots, withRetention } from "./retention/horizons.ts";
 import { returns } from "./membership/returns.ts";
 import { slowHosts } from "./outages/slow-hosts.ts";
 import { staleReaders } from "./attacks/stale-reads.ts";
@@ -69,6 +70,10 @@ export const WORLDS: Readonly<Record<string, Alter>> = {
   regroupings,
   replacements,
   "replica-outages": replicaOutages,
+  retention: withRetention,
+  "retention-corruption": corruptSnapshots,
+  "retention-crashes": crashesDuringDrops,
+  "retention-rebuilds": rebuiltFromSnapshots,
   returns,
   "silent-member": silentMember,
   "slow-hosts": slowHosts,

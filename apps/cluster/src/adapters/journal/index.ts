@@ -6,4 +6,5 @@ export { readJournalDirectory } from "./recovery.ts";
 export { locateRecord, type RecordLocation } from "./segments/locate-record.ts";
 export { JournalDamagedError } from "./segments/segment-load.ts";
 export { type JournalExtent, type JournalStretch, StretchReader } from "./segments/stretch-reader.ts";
+export { DROPPED_SUFFIX, SnapshotFolder } from "./snapshot-files.ts";
 export type { Durability } from "./staging.ts";

@@ -235,10 +235,31 @@ export class Journal {
     return this.#upkeep.repair(number, payload);
   }
 
-  /** Removes the closed segments that hold only records below `number`. Requires the `mayBeCut` option. */
-  async cutBefore(number: number): Promise<void> {
+  /** Resolves once every record appended so far would survive a power cut. */
+  sync(): Promise<void> {
+    return this.#writer.whenSynced(this.#writer.records - 1);
+  }
+
+  /** The uncompressed size of the journal from this record on, estimated within the record's segment. */
+  bytesFrom(number: number): number {
+    const { segmentBytes } = this.#options;
+    const { segmentNumber, segmentOffset } = this.#writer.counters;
+    const entry = this.#catalogue.find(number) ?? this.#catalogue.entries[0];
+    if (entry === undefined) return 0;
+    const { firstRecord, segmentNumber: first } = entry.header;
+    const records = this.#catalogue.closingOf(entry)?.records ?? this.#writer.records - firstRecord;
+    const before =
+      (first < segmentNumber ? segmentBytes : segmentOffset) * (Math.max(0, number - firstRecord) / (records || 1));
+    return Math.max(0, Math.round((segmentNumber - first) * segmentBytes + segmentOffset - before));
+  }
+
+  /**
+   * Removes the closed segments that hold only records below `number`. With `suffix`, their files are renamed instead.
+   * Requires the `mayBeCut` option.
+   */
+  async cutBefore(number: number, suffix?: string): Promise<void> {
     if (this.#options.mayBeCut !== true) throw new Error("this journal keeps every record");
-    await this.#upkeep.cutBefore(Math.min(number, this.#writer.written.records));
+    await this.#upkeep.cutBefore(Math.min(number, this.#writer.written.records), suffix);
   }
 
   /**

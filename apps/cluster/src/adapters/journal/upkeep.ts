@@ -99,8 +99,8 @@ export class Upkeep {
     }
   }
 
-  /** Removes all segments that hold nothing but records below `record`, oldest first. */
-  cutBefore(record: number): Promise<void> {
+  /** Removes all segments that hold nothing but records below `record`, oldest first, or renames them with `suffix`. */
+  cutBefore(record: number, suffix?: string): Promise<void> {
     return this.#inTurn(async () => {
       const { disk, directory, catalogue, reader, openSegment } = this.#parts;
       for (;;) {
@@ -108,9 +108,10 @@ export class Upkeep {
         if (first === undefined || second === undefined || second.header.firstRecord > record) return;
         if (first.header.segmentNumber >= openSegment()) return;
         const { segmentNumber } = first.header;
+        const path = join(directory, fileNameOf({ segmentNumber, kind: first.kind }));
+        await (suffix === undefined ? disk.remove(path) : disk.rename(path, path + suffix));
         catalogue.removeFirst();
         reader.forget(segmentNumber);
-        await disk.remove(join(directory, fileNameOf({ segmentNumber, kind: first.kind })));
         // Deletions must reach the disk in order: a gap in the middle would look like a lost segment.
         await disk.syncDirectory(directory);
       }

@@ -58,7 +58,7 @@ export class StorageEvents {
         title: `${server} found corrupt data on its disk`,
         severity: "warning",
         subject: server,
-        text: `record ${record} of its journal`,
+        text: record < 0 ? "its snapshot or journal does not match its checksums" : `record ${record} of its journal`,
         evidence: { record, object, version },
       });
     } else if (open.size === 0)

@@ -50,6 +50,7 @@ const toRetentionRow = (base: NonNullable<RowsMessage["base"]>): RetentionRow =>
   reducedThrough: BigInt(base.reducedThrough),
   reducedAt: new Date(base.reducedAt),
   chainDigest: base.chainDigest,
+  ...(base.droppedThrough !== undefined && { droppedThrough: BigInt(base.droppedThrough) }),
 });
 
 const pause = (ms: number): Promise<void> => new Promise((resume) => setTimeout(resume, ms).unref());

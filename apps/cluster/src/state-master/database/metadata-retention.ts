@@ -8,6 +8,7 @@
  */
 import type { MasterStore, Reduce, SweepPlace } from "@redoubt/database";
 import type { Logger } from "pino";
+import { HistoryPruner, type PrunedStore } from "./history-pruner.ts";
 import { reducePayload } from "./reduced-slots.ts";
 
 /** The default of metadataRetentionMs: younger rows are not compacted. 0 disables compaction. */
@@ -21,11 +22,15 @@ const GIVE_WAY_MS = 250;
 const PAUSE_MIN_MS = 20;
 /** The pause after a step, as a multiple of the step's duration. */
 const PAUSE_SHARE = 4;
+/** Deletion must keep up with the writes, so it pauses only as long as it worked, up to this. */
+const PRUNE_PAUSE_MS_MAX = 250;
 /** The interval between scans of old rows that were left uncompacted. */
 const WALK_EVERY_MS = 600_000;
 
 export interface MetadataRetentionParts {
-  readonly store: () => Pick<MasterStore, "newestTime" | "reduceOldest" | "reduceSuperseded" | "retention"> | undefined;
+  readonly store: () => (Pick<MasterStore, "newestTime" | "reduceSuperseded" | "retention"> & PrunedStore) | undefined;
+  /** The slot of the retention horizon, up to which rows are deleted. */
+  readonly horizon?: () => number;
   /** 0: everything is kept. */
   readonly windowMs: number;
   readonly isBusy: () => boolean;
@@ -37,12 +42,12 @@ export interface MetadataRetentionParts {
 
 const reduce: Reduce = ({ payload }) => reducePayload(payload);
 
-const sleep = (ms: number): Promise<void> => new Promise((resume) => setTimeout(resume, ms).unref());
-
 export class MetadataRetention {
   readonly #parts: MetadataRetentionParts;
   readonly #now: () => number;
   readonly #pause: (ms: number) => Promise<void>;
+  readonly #pruner = new HistoryPruner();
+  #resume: (() => void) | undefined;
   #closed = false;
   #done = { reduced: 0, removed: 0, workMs: 0 };
   #reducedThrough = 0;
@@ -53,7 +58,22 @@ export class MetadataRetention {
   constructor(parts: MetadataRetentionParts) {
     this.#parts = parts;
     this.#now = parts.now ?? Date.now;
-    this.#pause = parts.pause ?? sleep;
+    this.#pause = parts.pause ?? ((ms) => this.#sleep(ms));
+  }
+
+  #sleep(ms: number): Promise<void> {
+    return new Promise((resume) => {
+      const timer = setTimeout(resume, ms).unref();
+      this.#resume = () => {
+        clearTimeout(timer);
+        resume();
+      };
+    });
+  }
+
+  /** Call when the horizon has moved. */
+  wake(): void {
+    this.#resume?.();
   }
 
   /** For health reports. `reducedAt` is in milliseconds since 1970, 0 while everything is kept. */
@@ -65,6 +85,7 @@ export class MetadataRetention {
       reducedAt: this.#reducedAt,
       reducedRows: reduced,
       removedRows: removed,
+      ...(this.#pruner.prunedThrough > 0 && { prunedThrough: this.#pruner.prunedThrough }),
     };
   }
 
@@ -103,7 +124,12 @@ export class MetadataRetention {
     const { reducedThrough, reducedAt } = await store.retention();
     this.#reducedThrough = Number(reducedThrough);
     this.#reducedAt = reducedAt.getTime();
+    const horizon = this.#parts.horizon ?? (() => 0);
+    if (await this.#pruner.step(store, horizon()))
+      return Math.min(PRUNE_PAUSE_MS_MAX, Math.max(PAUSE_MIN_MS, performance.now() - startedAt));
     const newest = await store.newestTime();
+    // The database has yet to reach the horizon.
+    if (horizon() > this.#pruner.prunedThrough) return WAIT_MS;
     const idleMs = Math.min(IDLE_MS.max, Math.max(IDLE_MS.min, windowMs / IDLE_MS.windowShare));
     if (windowMs === 0) return IDLE_MS.max;
     if (!newest) return idleMs;

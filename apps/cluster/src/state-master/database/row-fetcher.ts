@@ -79,9 +79,9 @@ export async function decisionsAfter(store: MasterStore | undefined, after: numb
         at,
         decisions: unpackSlot(slot, at, payload).decisions,
       })),
-      // Compacted rows keep every decision that a follower needs, so it is never redirected.
       through: found.through,
-      prunedThrough: 0,
+      // Compacted rows keep every decision that a follower needs. Only the horizon removes some.
+      prunedThrough: found.base?.droppedThrough ?? 0,
     }
   );
 }
@@ -101,8 +101,13 @@ async function readRows(store: MasterStore, after: number): Promise<RowsMessage>
   const isAll = count === sizes.length && count < ROWS_MAX;
   const last = rows.at(-1)?.slot ?? after;
   // Read this after the rows: a full row reported as compacted is harmless, but the reverse is not.
-  const { reducedThrough, reducedAt, chainDigest } = await store.retention();
-  const base = { reducedThrough: Number(reducedThrough), reducedAt: reducedAt.getTime(), chainDigest };
+  const { reducedThrough, reducedAt, chainDigest, droppedThrough } = await store.retention();
+  const base = {
+    reducedThrough: Number(reducedThrough),
+    reducedAt: reducedAt.getTime(),
+    chainDigest,
+    ...(droppedThrough !== undefined && { droppedThrough: Number(droppedThrough) }),
+  };
   return {
     kind: "rows",
     after,

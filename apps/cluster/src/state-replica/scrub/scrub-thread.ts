@@ -5,12 +5,12 @@
 import { cpus, setPriority } from "node:os";
 import { setTimeout as rest } from "node:timers/promises";
 import { parentPort } from "node:worker_threads";
-import { type StateReplicaDurable, type Stretch, type SweepNews, type SweepPlan, SweepReader } from "@redoubt/protocol";
-import { type JournalStretch, realDisk, StretchReader } from "../../adapters/journal/index.ts";
+import { type ByteRange, type Stretch, type SweepNews, type SweepPlan, SweepReader } from "@redoubt/protocol";
+import { realDisk, SnapshotFolder, StretchReader } from "../../adapters/journal/index.ts";
 import { createHasher } from "../../runtime/hasher.ts";
-import { recordCodec } from "../../runtime/record-codec.ts";
 import { idleShare, sweepRate } from "./pace.ts";
 import type { ThreadOrder } from "./scrub-reader.ts";
+import { toStretch } from "./stretches.ts";
 
 const LEAST_PRIORITY = 19;
 /** The thread reports to the core at least this often. */
@@ -18,10 +18,15 @@ const REST_MS_MAX = 60_000;
 
 const port = parentPort;
 if (!port) throw new Error("this file must run as a worker thread");
-const tell = (news: SweepNews): void => port.postMessage(news);
+let reportedAt = performance.now();
+function tell(news: SweepNews): void {
+  reportedAt = performance.now();
+  port?.postMessage(news);
+}
 
 let reader: SweepReader | undefined;
 let journal: StretchReader | undefined;
+let snapshots: SnapshotFolder | undefined;
 let plan: SweepPlan;
 let processors = cpus();
 /** The earliest time of the next read. */
@@ -37,31 +42,44 @@ function standBack({ withinMs }: SweepPlan): void {
   }
 }
 
-async function read(from: number, source: StretchReader): Promise<Stretch> {
+/** Waits until the rate allows another read. */
+async function paced<Content>(
+  source: StretchReader,
+  load: () => Promise<{ readonly content: Content; readonly bytes: number }>,
+): Promise<Content> {
   for (let left = readAt - performance.now(); left > 0; left = readAt - performance.now()) {
     await rest(Math.min(left, REST_MS_MAX));
     if (left > REST_MS_MAX) tell({ kind: "resting" });
   }
   const startedAt = performance.now();
-  const stretch = await source.read(from);
+  const { content, bytes } = await load();
   const now = cpus();
-  readAt = startedAt + (stretch.bytes * 1000) / sweepRate(plan, source.bytes, idleShare(processors, now));
+  readAt = startedAt + (bytes * 1000) / sweepRate(plan, source.bytes, idleShare(processors, now));
   processors = now;
-  return toStretch(stretch);
+  return content;
 }
 
-function toStretch({ first, next, bytes, payloads }: JournalStretch): Stretch {
-  const damaged: number[] = [];
-  for (let index = 0; index < payloads.length; index++) if (!payloads[index]) damaged.push(first + index);
-  const recordAt = (number: number): StateReplicaDurable | undefined => {
-    const payload = payloads[number - first];
-    return payload && (recordCodec.decode(payload) as StateReplicaDurable);
-  };
-  return { first, next, bytes, damaged, recordAt };
+function read(from: number, source: StretchReader): Promise<Stretch> {
+  return paced(source, async () => {
+    const content = toStretch(await source.read(from));
+    return { content, bytes: content.bytes };
+  });
+}
+
+async function readBytes({ slot, offset, length }: ByteRange & { readonly slot: number }, source: StretchReader) {
+  return paced(source, async () => {
+    const bytes = await snapshots?.read(slot, offset, length);
+    // The core hears nothing else while a large snapshot is read.
+    if (performance.now() > reportedAt + REST_MS_MAX) tell({ kind: "resting" });
+    return { content: bytes, bytes: length };
+  });
 }
 
 port.on("message", async ({ order, extent }: ThreadOrder) => {
-  if (extent) journal = new StretchReader(realDisk, extent);
+  if (extent) {
+    journal = new StretchReader(realDisk, extent);
+    snapshots = new SnapshotFolder(extent.directory);
+  }
   if (order.kind === "begin") {
     plan = order.plan;
     standBack(plan);
@@ -69,6 +87,10 @@ port.on("message", async ({ order, extent }: ThreadOrder) => {
   }
   if (!reader || !journal) throw new Error(`"${order.kind}" before "begin"`);
   let step = reader.order(order);
-  while (step.kind === "wants") step = reader.take(await read(step.from, journal));
+  while (step.kind !== "told")
+    step =
+      step.kind === "wants"
+        ? reader.take(await read(step.from, journal))
+        : reader.takeBytes(await readBytes(step, journal));
   tell(step.news);
 });

@@ -42,7 +42,7 @@ const sentences: Sentences = {
   "worker.attempt": ({ server, act, target, operation, count, witness }) =>
     `${server}: code of ${operation ?? "the application"} tried ${act.replaceAll("-", " ")} (${target})${count > 1 ? `, ${count} times` : ""}, seen by the ${witness}; blocked`,
   "storage.damage": ({ server, state, record, object, version }) =>
-    `${server}: corruption ${state} on its disk, record ${record}${object === null ? "" : ` (${object}, version ${version})`}`,
+    `${server}: corruption ${state} on its disk${record < 0 ? "" : `, record ${record}`}${object === null ? "" : ` (${object}, version ${version})`}`,
   "degree.changed": ({ component, previous, wanted, decidedBy }) =>
     `Degree of ${component} set from ${previous} to ${wanted} by ${decidedBy}`,
   "degree.progress": ({ component, live, wanted, detail }) => `${component}: ${live} of ${wanted} live. ${detail}`,

@@ -12,6 +12,8 @@ import {
   type Decision,
   type Digest,
   type Epoch,
+  type Horizon,
+  type Mark,
   OBJECT_CLUSTERS,
   type ObjectClusterNumber,
   type ServerName,
@@ -78,6 +80,16 @@ export interface MetadataState {
   readonly standings: Map<ServerName, Standing>;
   /** Nonces granted before, the newest {@link NONCES_MAX}: a claim that arrives late must not take the lease back. */
   readonly nonces: Set<string>;
+  /** Absent until the first mark. */
+  retention?: RetentionState;
+}
+
+export interface RetentionState {
+  /** The number of outcomes recorded since the first mark. */
+  outcomes: number;
+  /** Oldest first, each with the value of `outcomes` at the end of its slot. */
+  marks: (Mark & { readonly outcomes: number })[];
+  horizon?: Horizon;
 }
 
 export const NONCES_MAX = 1024;

@@ -8,11 +8,18 @@ import { type MasterCommand, toMasterChange } from "../commands.ts";
 import type { PlacementEntry } from "../types.ts";
 import { applyAdmit, applyIdentify } from "./membership.ts";
 import { applyOpenEpoch, applySettle } from "./metadata-epochs.ts";
+import { applyHorizon, applyMark, countOutcomes } from "./metadata-horizon.ts";
 import { applyClaimPrimary, applyClose, applyVerify } from "./metadata-outcomes.ts";
 import type { Applied, ClusterRecord, EpochTerms, MetadataState } from "./metadata-state.ts";
 
 /** Applies one command of a slot and adds what it decided to `applied`. */
 export function applyCommand(state: MetadataState, command: MasterCommand, slot: Slot, applied: Applied): void {
+  const { added } = state.outcomes;
+  applyOne(state, command, slot, applied);
+  countOutcomes(state, slot, state.outcomes.added - added);
+}
+
+function applyOne(state: MetadataState, command: MasterCommand, slot: Slot, applied: Applied): void {
   switch (command.kind) {
     case "openEpoch":
       applyOpenEpoch(state, command, slot, applied);
@@ -35,6 +42,12 @@ export function applyCommand(state: MetadataState, command: MasterCommand, slot:
       break;
     case "admit":
       applyAdmit(state, command);
+      break;
+    case "mark":
+      applyMark(state, command, slot, applied);
+      break;
+    case "horizon":
+      applyHorizon(state, command, applied);
       break;
     default:
       unreachable(command);

@@ -129,6 +129,8 @@ export class OutcomeTable {
   readonly #limits: OutcomeLimits;
   readonly #key = new Uint8Array(DIGEST_BYTES);
   #generations: Generation[] = [];
+  /** Calls of {@link set} on this instance. */
+  added = 0;
 
   constructor(limits: OutcomeLimits = OUTCOME_LIMITS) {
     this.#limits = limits;
@@ -138,6 +140,20 @@ export class OutcomeTable {
   forget(admittedBefore: number): void {
     while (this.#generations[0] !== undefined && this.#generations[0].newestAt < admittedBefore)
       this.#generations.shift();
+  }
+
+  /** Drops all but the `count` outcomes that were recorded last. */
+  keepNewest(count: number): void {
+    for (let excess = this.size - count; excess > 0; ) {
+      const oldest = this.#generations.shift() as Generation;
+      if (oldest.count > excess) {
+        const packed = oldest.pack();
+        const rest = new Generation(oldest.startedAt);
+        rest.load({ ...packed, rows: packed.rows.subarray(excess * ROW_BYTES) });
+        this.#generations.unshift(rest);
+      }
+      excess -= oldest.count;
+    }
   }
 
   get size(): number {
@@ -178,6 +194,7 @@ export class OutcomeTable {
     newest.newestAt = Math.max(newest.newestAt, admittedAt);
     putDigest(this.#key, 0, requestId);
     newest.add(this.#key, outcome);
+    this.added++;
   }
 
   *keys(): IterableIterator<RequestId> {

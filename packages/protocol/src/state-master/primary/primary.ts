@@ -21,6 +21,7 @@ import { SettlementDriver } from "../settlement/settlement-driver.ts";
 import type { ChecksumAudit } from "./checksum-audit.ts";
 import { Closings } from "./closings.ts";
 import type { EpochRequests } from "./epoch-requests.ts";
+import { HorizonDriver } from "./horizon-driver.ts";
 import type { MembershipKeeper } from "./membership-keeper.ts";
 import { ReportCollector } from "./report-collector.ts";
 import { VerifyPipeline } from "./verify-pipeline.ts";
@@ -56,6 +57,7 @@ export class Primary {
   readonly #pipeline: VerifyPipeline;
   readonly #settlements: SettlementDriver;
   readonly #closings: Closings;
+  readonly #horizon: HorizonDriver;
   #unconfirmed: UnconfirmedQuestion[] = [];
 
   constructor(context: MasterContext, parts: PrimaryParts) {
@@ -68,6 +70,7 @@ export class Primary {
     this.#settlements = new SettlementDriver(context, (clusters) => this.#pipeline.hasInFlight(clusters));
     this.#pipeline = new VerifyPipeline(context, this.#collector, (cluster) => this.#settlements.isHeldBack(cluster));
     this.#closings = new Closings(context);
+    this.#horizon = new HorizonDriver(context, parts.requests);
   }
 
   /** On becoming the primary, and on ceasing to be it. */
@@ -76,6 +79,7 @@ export class Primary {
     this.#pipeline.clear();
     this.#settlements.clear();
     this.#closings.clear();
+    this.#horizon.clear();
     this.#unconfirmed = [];
     this.#membership.clear();
     this.#audit.clear();
@@ -104,6 +108,7 @@ export class Primary {
   run(): void {
     this.#settlements.run();
     this.#closings.run();
+    this.#horizon.run();
     this.#requests.run();
     this.#membership.run();
     this.#collector.prune();
@@ -111,7 +116,11 @@ export class Primary {
 
   get isWaiting(): boolean {
     return (
-      this.#settlements.isWaiting || this.#closings.isWaiting || this.#requests.isWaiting || this.#membership.isWaiting
+      this.#settlements.isWaiting ||
+      this.#closings.isWaiting ||
+      this.#requests.isWaiting ||
+      this.#membership.isWaiting ||
+      this.#horizon.isWaiting
     );
   }
 
@@ -161,6 +170,12 @@ export class Primary {
       }
       case "damage":
         this.#reportDamage(from, message);
+        break;
+      case "retention":
+        this.#horizon.command(from.server, message);
+        break;
+      case "snapshotTaken":
+        this.#horizon.taken(from.server, message);
         break;
       case "paxos":
       case "follow":

@@ -57,6 +57,22 @@ export class StreamState {
   fetchAt: number | undefined;
   peerTurn = 0;
 
+  /** Drops the slots that are not applied yet, and what was fetched for them. */
+  forgetQueued(): void {
+    while (this.slots.size > 0) this.slots.shift();
+    this.coveredThrough = this.appliedThrough;
+    this.fetchAt = undefined;
+    this.wanted = new Map();
+  }
+
+  /** Continues after this slot, with a state that did not come from the stream. */
+  restartAt(slot: Slot): void {
+    this.appliedThrough = slot;
+    this.journalledThrough = slot;
+    this.fetched.clear();
+    this.forgetQueued();
+  }
+
   /** Due after a silence, and also to remind the masters of a restart even while the stream is active. */
   get followDueAt(): number {
     return Math.min(this.followAt, this.restartedAgainAt ?? Number.POSITIVE_INFINITY);
@@ -83,12 +99,14 @@ export function follow(replica: Replica, step: Step): void {
 export function receiveStream(replica: Replica, step: Step, from: ServerName, message: StreamMessage): void {
   const { stream } = replica;
   stream.primary = message.primary;
-  stream.followAt = step.now + silenceAfter(message);
+  if (message.horizon) replica.horizon.announced(replica, message.horizon, message.resume);
+  // Such a replica must subscribe again, even though the stream is active.
+  if (!replica.horizon.needsResumption(replica)) stream.followAt = step.now + silenceAfter(message);
   if (stream.restarted && from === message.primary) {
     stream.restarted = false;
     stream.restartedAgainAt = step.now + RESTARTED_AGAIN_MS;
   }
-  if (message.through <= stream.coveredThrough) return;
+  if (message.through <= stream.coveredThrough || replica.horizon.isAhead(replica)) return;
   if (message.after > stream.coveredThrough) {
     // There is a gap, so resubscribe without waiting for the timeout.
     const after = stream.coveredThrough;
@@ -125,8 +143,8 @@ export function advance(replica: Replica, step: Step): void {
 }
 
 function takeIn(replica: Replica, step: Step, slot: SlotDecisions): void {
-  // An installed epoch must be durable before any read is confirmed in it (read barrier).
-  const durability = slot.decisions.some((decision) => decision.kind === "settled") ? "synced" : "written";
+  // An installed epoch must be durable before any read is confirmed in it (read barrier), and a mark before its snapshot.
+  const durability = slot.decisions.some(({ kind }) => kind === "settled" || kind === "marked") ? "synced" : "written";
   const dead = findSuperseded(replica, slot);
   const place: PlaceFetched = (fetched) => placeFetched(replica, step, fetched);
   const consequences = applySlot(replica, slot, dead, place);
@@ -135,7 +153,13 @@ function takeIn(replica: Replica, step: Step, slot: SlotDecisions): void {
   for (const requestId of consequences.closed) replica.store.fence(requestId, number);
   replica.stream.appliedThrough = slot.slot;
   replica.stream.journalledThrough = slot.slot;
+  noteMark(replica, slot);
   afterSlot(replica, step, consequences);
+}
+
+function noteMark(replica: Replica, { slot, decisions }: SlotDecisions): void {
+  for (const decision of decisions)
+    if (decision.kind === "marked") replica.horizon.marked(replica, slot, decision.replaces);
 }
 
 /** The slot's survivors that this member skips. Empty unless one of them is no longer available. */
@@ -162,6 +186,7 @@ export function replaySlot(
   stream.appliedThrough = slot.slot;
   stream.journalledThrough = slot.slot;
   stream.coveredThrough = slot.slot;
+  noteMark(replica, slot);
 }
 
 export function retryFetch(replica: Replica, step: Step): void {

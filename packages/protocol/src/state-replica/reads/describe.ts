@@ -17,7 +17,7 @@ import { type Hasher, put, type RecordNumber, send } from "../../core.ts";
 import { computeC1 } from "../../digests.ts";
 import type { Replica, Step } from "../context.ts";
 import type { AbortedChange } from "../storage/aborted-changes.ts";
-import type { ObjectVersion } from "../storage/object-store.ts";
+import { type Needs, type ObjectVersion, storedFrom } from "../storage/object-store.ts";
 import { withRecords } from "../storage/record-reads.ts";
 import { findVersion } from "../storage/versions.ts";
 import type { JournalledBatch } from "../types.ts";
@@ -44,7 +44,7 @@ const describe = (
 
 /**
  * C1 is recomputed from the bytes on disk, to show what is really stored. The chain is read from the newest version
- * backwards, and ends early at a damaged record.
+ * backwards, and ends early at a damaged record or with the version in the snapshot.
  */
 export function describeObject(replica: Replica, step: Step, to: ServerName, message: DescribeObjectMessage): void {
   const { query, object, numbers } = message;
@@ -57,6 +57,7 @@ export function describeObject(replica: Replica, step: Step, to: ServerName, mes
   const undecided = replica.store.objects.undecidedOf(object).filter(({ stored }) => isAsked(stored));
   const ended = replica.store.ended
     .of(object)
+    .filter(({ record }) => !replica.store.isDropped(record))
     .filter(({ writes }) => writes.some((write) => write.object === object && isAsked(write)));
   walkChain(
     replica,
@@ -131,8 +132,12 @@ function walkChain(replica: Replica, step: Step, { object, bytesOf }: Wanted, { 
   /** One of the `candidates` wrote the wanted version. `sought` is its request, if known. */
   const readNext = (now: Step, candidates: readonly RecordNumber[], sought: RequestId | undefined): void => {
     const [number, ...others] = candidates;
-    if (number === undefined || ++read > WALK_MAX) {
+    if (++read > WALK_MAX) {
       ended(now);
+      return;
+    }
+    if (number === undefined || replica.store.isDropped(number)) {
+      visitSnapshot(replica, now, { object, bytesOf }, { visit, ended }, sought);
       return;
     }
     replica.reads.readFresh(now, number, (later, durable) => {
@@ -156,6 +161,29 @@ function walkChain(replica: Replica, step: Step, { object, bytesOf }: Wanted, { 
   };
   const newest = replica.store.objects.verifiedC2(object);
   readNext(step, newest ? [newest.record] : [], undefined);
+}
+
+/** Ends the walk with the snapshot's version, if that is the one sought. */
+function visitSnapshot(
+  replica: Replica,
+  step: Step,
+  { object, bytesOf }: Wanted,
+  { visit, ended }: ChainVisitor,
+  sought: RequestId | undefined,
+): void {
+  const { store, hasher } = replica;
+  const work = (later: Step, needs: Needs): void => {
+    const found = store.inSnapshot(object, needs);
+    if (!found) return;
+    const { version } = found;
+    if (version && version.requestId === (sought ?? store.objects.verifiedC2(object)?.writer)) {
+      const { executionServer } = version;
+      const stored = storedFrom(hasher, version);
+      visit(describe(hasher, { stored, change: ZERO_DIGEST, executionServer, status: "verified" }, bytesOf));
+    }
+    ended(later);
+  };
+  withRecords(replica, step, work, { failed: ended });
 }
 
 interface FoundWrite {

@@ -26,6 +26,8 @@ import { ObjectTable } from "../storage/object-table.ts";
 import { type BatchPlace, storedBatch } from "../storage/stored-batch.ts";
 
 const FORMAT = "redoubt state replica checkpoint 6";
+/** Adds the marks, and is written only while there are any. */
+const FORMAT_WITH_MARKS = "redoubt state replica checkpoint 7";
 /** Earlier formats hold single changes instead of batches. Format 4 also lacks the list of aborted changes. */
 const FORMAT_5 = "redoubt state replica checkpoint 5";
 const FORMAT_4 = "redoubt state replica checkpoint 4";
@@ -33,17 +35,19 @@ const FORMAT_4 = "redoubt state replica checkpoint 4";
 const UNDECIDED_BYTES_MAX = 32 * 1024 * 1024;
 const LIST_MAX = 1_000_000;
 
-/** Undefined while the pending changes are too large. */
+/** Undefined while the pending changes are too large, and while a snapshot is about to replace the state. */
 export function takeCheckpoint(replica: Replica): Checkpoint | undefined {
-  const { store, journal } = replica;
-  if (store.undecidedBytes > UNDECIDED_BYTES_MAX) return undefined;
-  const writer = new ByteWriter(64 * 1024).text(FORMAT).integer(journal.next);
+  const { store, journal, horizon } = replica;
+  if (store.undecidedBytes > UNDECIDED_BYTES_MAX || horizon.isInstalling) return undefined;
+  const hasMarks = horizon.marks.size > 0;
+  const writer = new ByteWriter(64 * 1024).text(hasMarks ? FORMAT_WITH_MARKS : FORMAT).integer(journal.next);
   writeClusters(writer, store.clusters);
   writeChanges(writer, replica);
   writeStream(writer, replica);
   writer.list([...store.verifiedDigests.keys()], (digest) => writer.digest(digest));
   store.ended.save(writer);
   writer.integer(store.objects.table.size);
+  if (hasMarks) writeMarks(writer, replica);
   return { through: journal.next, parts: [writer.finish(), ...store.requests.parts(), ...store.objects.table.parts()] };
 }
 
@@ -52,16 +56,20 @@ export function restoreCheckpoint(replica: Replica, parts: readonly Uint8Array[]
   const { store, journal } = replica;
   const reader = new ByteReader(parts[0] ?? new Uint8Array());
   const format = reader.text();
-  assert([FORMAT, FORMAT_5, FORMAT_4].includes(format), "a checkpoint of this version");
+  assert([FORMAT_WITH_MARKS, FORMAT, FORMAT_5, FORMAT_4].includes(format), "a checkpoint of this version");
   assert(reader.integer() === through, "a checkpoint says itself which records it stands for");
   readClusters(reader, replica);
-  const readBatch = format === FORMAT ? readStoredBatch : (from: ByteReader): Batch => [readLegacyRecord(from)];
+  const readBatch =
+    format === FORMAT || format === FORMAT_WITH_MARKS
+      ? readStoredBatch
+      : (from: ByteReader): Batch => [readLegacyRecord(from)];
   const undecided = reader.list(() => readChange(reader, replica, readBatch), LIST_MAX);
   const fetched = reader.list(() => readChange(reader, replica, readBatch), LIST_MAX);
   readStream(reader, replica);
   for (const digest of reader.list(() => reader.digest() as Digest, LIST_MAX)) store.verifiedDigests.add(digest);
   if (format !== FORMAT_4) store.ended.restore(reader);
   const objects = reader.integer();
+  if (format === FORMAT_WITH_MARKS) readMarks(reader, replica);
   reader.end();
   const tables = 1 + FingerprintTable.partCount;
   store.restoreRequests(new FingerprintTable(parts.slice(1, tables)));
@@ -175,4 +183,18 @@ function readStream(reader: ByteReader, { stream, regulator, journal }: Replica)
   regulator.server = regulator.decided.server;
   regulator.epoch = regulator.decided.epoch;
   for (const peer of reader.list(() => reader.text(), LIST_MAX)) stream.peers.add(peer);
+}
+
+function writeMarks(writer: ByteWriter, { horizon }: Replica): void {
+  writer.list([...horizon.marks], ([slot, { from, through, pending }]) => {
+    writer.integer(slot).integer(from).integer(through);
+    writer.list(pending, (number) => writer.integer(number));
+  });
+}
+
+function readMarks(reader: ByteReader, { horizon }: Replica): void {
+  reader.list(() => {
+    const [slot, from, through] = [reader.integer(), reader.integer(), reader.integer()];
+    horizon.marks.set(slot, { from, through, pending: reader.list(() => reader.integer(), LIST_MAX) });
+  }, LIST_MAX);
 }

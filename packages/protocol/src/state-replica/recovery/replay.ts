@@ -1,11 +1,11 @@
 /**
- * Replays the journal at startup, from its beginning or from a checkpoint.
+ * Replays the journal at startup, from its beginning, from a snapshot or from a checkpoint.
  *
  * A corrupt record could have been an acknowledged change or a promise, so nothing after it can be replayed, and the
  * replica can no longer keep its commitments. It abandons the records from there on ({@link AbandonedRecords}; the
  * bytes stay on disk) and continues from the earlier state under a new journal identity. It is then treated like any
  * replica that lost its journal (`state-transfer.ts`): it is evicted, fetches what it lacks, and is readmitted. It
- * keeps most of its data. Without a new identity it must not start.
+ * keeps most of its data. Without a new identity it must not start. If its snapshot is corrupt, it abandons everything.
  */
 import { assert, unreachable } from "@redoubt/shared";
 import type { DamagedRecord, RecordNumber } from "../../core.ts";
@@ -14,14 +14,41 @@ import { journal, type Replica, type Step } from "../context.ts";
 import { applyPromise } from "../decisions/promises.ts";
 import { replaySlot } from "../decisions/stream.ts";
 import { storedBatch } from "../storage/stored-batch.ts";
-import type { StateReplicaDurable } from "../types.ts";
+import type { StateReplicaDurable, StateReplicaInput } from "../types.ts";
+import { restoreCheckpoint } from "./checkpoint.ts";
+import { SnapshotStart } from "./snapshot-start.ts";
 
 export class Replaying {
   /** The first damaged record. Everything after it is skipped. */
   #damagedAt: RecordNumber | undefined;
+  #start: SnapshotStart | undefined;
+
+  /** Takes an input that precedes `start`. */
+  prepare(replica: Replica, step: Step, input: StateReplicaInput): void {
+    if (input.kind === "based") this.#start = new SnapshotStart(replica, input.base, input.manifest);
+    else if (input.kind === "basePart") this.#start?.part(replica, step, input.index, input.bytes);
+    else if (input.kind === "restore") {
+      if (!this.#start) restoreCheckpoint(replica, input.checkpoint, input.through);
+      else if (!this.#start.restore(replica, input.checkpoint, input.through)) this.#damagedAt = 0;
+      this.#start = undefined;
+    } else if (input.kind === "replay") {
+      assert(input.first === replica.journal.next, `replay from ${input.first}, not ${replica.journal.next}`);
+      for (const record of input.records) this.take(replica, record);
+    }
+  }
+
+  #finishSnapshot(replica: Replica): void {
+    if (this.#start?.finish(replica) === false) this.#damagedAt = 0;
+    this.#start = undefined;
+  }
 
   take(replica: Replica, record: StateReplicaDurable | DamagedRecord): void {
     const number = replica.journal.next++;
+    if (this.#start && number < this.#start.base.through) {
+      this.#start.record(number, record);
+      return;
+    }
+    this.#finishSnapshot(replica);
     if (this.#damagedAt === undefined && record.kind === "damaged") this.#damagedAt = number;
     if (this.#damagedAt === undefined) replay(replica, record, number);
     else if (record.kind === "identity" && record.abandoned?.from === this.#damagedAt) {
@@ -32,6 +59,7 @@ export class Replaying {
 
   /** Later messages wait until the new identity is durable. */
   ended(replica: Replica, step: Step): void {
+    this.#finishSnapshot(replica);
     const from = this.#damagedAt;
     if (from === undefined) return;
     const identity = replica.configuration.journalIdentity;
@@ -49,6 +77,14 @@ export class Replaying {
 function rename({ journal }: Replica, record: Extract<StateReplicaDurable, { readonly kind: "identity" }>): void {
   journal.identity = record.identity;
   if (record.abandoned) journal.abandoned = [...journal.abandoned, record.abandoned];
+}
+
+/** An earlier start found the snapshot corrupt, and the later records continue from an empty state. */
+function forgetEverything({ store, stream, horizon }: Replica): void {
+  store.reset();
+  store.snapshot = undefined;
+  stream.restartAt(0);
+  horizon.marks.clear();
 }
 
 function replay(replica: Replica, durable: StateReplicaDurable | DamagedRecord, number: RecordNumber): void {
@@ -71,6 +107,7 @@ function replay(replica: Replica, durable: StateReplicaDurable | DamagedRecord, 
       return;
     // Abandoned records that are readable after all, or covered by a checkpoint, do no harm.
     case "identity":
+      if (durable.abandoned?.from === 0 && store.snapshot) forgetEverything(replica);
       rename(replica, durable);
       return;
     case "fence":

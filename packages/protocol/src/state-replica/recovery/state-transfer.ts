@@ -1,7 +1,7 @@
 /**
  * State transfer for a new replica or one that lost its disk (docs/PROTOCOL.md §10). The replica follows the decision
- * stream as usual and fetches every change named there from the others, so no separate snapshot is needed and a restart
- * resumes the transfer. This file throttles the transfer, so that the others keep serving clients, and measures it. The
+ * stream as usual and fetches every change named there from the others, after the snapshot if there is a horizon. A
+ * restart resumes the transfer. This file throttles the transfer, so that the others keep serving clients, and measures it. The
  * masters decide when the replica becomes a member.
  */
 

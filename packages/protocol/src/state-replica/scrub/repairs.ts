@@ -94,6 +94,12 @@ export class Repairs {
     for (const number of this.#damaged) if (isIntact(number)) this.#damaged.delete(number);
   }
 
+  /** Reports the corrupt records that a snapshot has replaced as repaired. */
+  replaced(replica: Replica, step: Step, isReplaced: (number: RecordNumber) => boolean): void {
+    for (const number of this.#damaged) if (isReplaced(number)) report(replica, step, "repaired", number);
+    this.read(isReplaced);
+  }
+
   /** Tries once to repair the record from memory. */
   tryKnown(replica: Replica, step: Step, number: RecordNumber): void {
     if (this.#tried.has(number)) return;
@@ -102,7 +108,7 @@ export class Repairs {
     const known = knownChange(replica, number);
     const other = replica.store.known(number);
     if (known) this.#trials = trialsOf(number, known.records, known.place?.parents ?? []);
-    else if (other && "kind" in other) this.#trials = [{ number, record: other }];
+    else if (other && "kind" in other && other.kind !== "snapshotPart") this.#trials = [{ number, record: other }];
     else if (number === 0)
       this.#trials = [{ number, record: { kind: "identity", identity: replica.journal.identity } }];
     this.#tryNext(step);

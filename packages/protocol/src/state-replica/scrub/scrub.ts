@@ -12,8 +12,10 @@ import { put, type RecordNumber, send } from "../../core.ts";
 import { summarize } from "../../digests.ts";
 import { isIntactBatch } from "../../well-formed.ts";
 import type { Replica, Step } from "../context.ts";
+import { skipRanges } from "../storage/snapshot.ts";
 import type { StateReplicaConfiguration } from "../types.ts";
 import { Repairs } from "./repairs.ts";
+import { sourcesOf } from "./sources.ts";
 import type { SweepNews, SweepOrder, SweepPlan } from "./sweep-reader.ts";
 
 /** A sweep ends near the end of the journal, or after following this much growth. */
@@ -71,6 +73,8 @@ export class Scrub {
   #sweeps = 0;
   #dueAt = Number.POSITIVE_INFINITY;
   #isExpedited = false;
+  /** The last pass ended at a corrupt snapshot. */
+  #isInterrupted = false;
   #lastPassMs = 0;
   #lastPassBytes = 0;
   #shares = 1;
@@ -102,6 +106,25 @@ export class Scrub {
     this.#dueAt = Math.min(this.#dueAt, step.now + SUSPECT_PAUSE_MS);
   }
 
+  /** True during a pass that something is waiting for. */
+  get isExpedited(): boolean {
+    return this.#pass?.isExpedited ?? false;
+  }
+
+  /**
+   * The snapshot has been replaced or repaired. A running pass starts over at full speed: the horizon may move several
+   * times within a period, and a background pass would never end.
+   */
+  restart(replica: Replica, step: Step): void {
+    const { abandoned } = sourcesOf(replica);
+    const hadDamage = this.repairs.hasDamage;
+    this.repairs.replaced(replica, step, (number) => skipRanges(abandoned, number) !== number);
+    if (!this.#pass && !hadDamage && !this.#isInterrupted) return;
+    this.#isInterrupted = false;
+    this.#isExpedited = true;
+    this.#end(replica, step);
+  }
+
   view({ damage }: Replica): ScrubView {
     return {
       passes: this.#passes,
@@ -131,7 +154,7 @@ export class Scrub {
 
   #begin(replica: Replica, step: Step): void {
     const isWanted = replica.store.clusters.isWanted();
-    if (replica.stream.slots.size > 0 && isWanted) {
+    if ((replica.stream.slots.size > 0 && isWanted) || replica.horizon.isAhead(replica)) {
       // Still catching up, and missing data cannot be compared.
       this.#dueAt = step.now + CATCH_UP_PAUSE_MS;
       return;
@@ -219,6 +242,11 @@ export class Scrub {
         this.#end(replica, step);
         this.#dueAt = step.now;
         return;
+      case "corruptSnapshot":
+        this.#isInterrupted = true;
+        replica.horizon.suspect(replica, step);
+        this.#end(replica, step, true);
+        return;
       case "resting":
         return;
       case "failed":
@@ -295,14 +323,15 @@ export class Scrub {
   }
 }
 
-function planOf({ journal, store, configuration }: Replica, { share, shares, isExpedited }: Pass): SweepPlan {
+function planOf(replica: Replica, { share, shares, isExpedited }: Pass): SweepPlan {
+  const { journal, store, configuration } = replica;
   const { scrubPeriodMs, scrubBytesPerSecond = SCRUB_BYTES_PER_SECOND } = configuration;
   const keeps = store.clusters.kept();
   return {
     through: journal.next,
     share,
     shares,
-    abandoned: journal.abandoned,
+    ...sourcesOf(replica),
     ...(keeps && { keeps }),
     ...(!isExpedited && scrubPeriodMs !== undefined && { withinMs: scrubPeriodMs / shares }),
     bytesPerSecondMax: store.clusters.isWanted() ? CATCH_UP_BYTES_PER_SECOND : scrubBytesPerSecond,

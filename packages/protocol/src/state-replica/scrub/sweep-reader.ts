@@ -6,16 +6,19 @@
  * Commands and results alternate: after each result the reader waits for the next command. It does no I/O and repairs
  * nothing.
  */
-import type { Batch, ChangeName, Digest, ObjectClusterNumber, RequestId } from "@redoubt/shared";
+import type { Batch, ChangeName, Digest, ObjectClusterNumber, RequestId, Slot } from "@redoubt/shared";
 import type { Hasher, RecordNumber } from "../../core.ts";
-import type { AbandonedRecords, StateReplicaDurable } from "../types.ts";
+import { skipRanges } from "../storage/snapshot.ts";
+import { type ByteRange, readSnapshot } from "../storage/snapshot-format.ts";
+import type { StateReplicaDurable } from "../types.ts";
+import type { HistorySources } from "./sources.ts";
 import { type ObjectChain, Sweep } from "./sweep.ts";
 
 const OBJECTS_PER_SWEEP = 250_000;
 const OBJECTS_PER_REPORT = 256;
 
 /** What a sweep is to read, and how fast. */
-export interface SweepPlan {
+export interface SweepPlan extends HistorySources {
   /** Records below this number. */
   readonly through: RecordNumber;
   /** Objects are partitioned among `shares` sweeps. This one recomputes C2 for partition `share`. */
@@ -23,8 +26,6 @@ export interface SweepPlan {
   readonly shares: number;
   /** Object clusters whose changes have to be there; all where absent. */
   readonly keeps?: readonly ObjectClusterNumber[];
-  /** Skipped, because nothing depends on them. */
-  readonly abandoned: readonly AbandonedRecords[];
   /** Time over which to spread the work, to spare the machine. Absent if something is waiting for the result. */
   readonly withinMs?: number;
   readonly bytesPerSecondMax: number;
@@ -69,6 +70,8 @@ export type SweepNews =
       /** See {@link Sweep.isBroken}. */
       readonly isBroken: boolean;
     }
+  /** The snapshot does not match its digest. */
+  | { readonly kind: "corruptSnapshot" }
   /** There is no memory for so many objects. */
   | { readonly kind: "overfull" }
   /** A heartbeat while the reader is throttled. */
@@ -90,7 +93,9 @@ export interface Stretch {
 export type SweepStep =
   | { readonly kind: "told"; readonly news: SweepNews }
   /** Requests the range that starts at this record and ends below `through`. */
-  | { readonly kind: "wants"; readonly from: RecordNumber; readonly through: RecordNumber };
+  | { readonly kind: "wants"; readonly from: RecordNumber; readonly through: RecordNumber }
+  /** Requests these bytes of a snapshot file. */
+  | ({ readonly kind: "wantsBytes"; readonly slot: Slot } & ByteRange);
 
 const told = (news: SweepNews): SweepStep => ({ kind: "told", news });
 
@@ -102,6 +107,7 @@ export class SweepReader {
   #stretch: Stretch | undefined;
   #objects: Iterator<[string, ObjectChain]> | undefined;
   #supplied: Batch | undefined;
+  readonly #snapshot: ReturnType<typeof readSnapshot> | undefined;
 
   constructor(hasher: Hasher, plan: SweepPlan) {
     const { share, shares, keeps } = plan;
@@ -113,12 +119,14 @@ export class SweepReader {
       isInShare: (object) => shares === 1 || shareOf(object, shares) === share,
       mustHold: (clusters) => kept === undefined || clusters.some((cluster) => kept.has(cluster)),
     });
+    this.#snapshot =
+      plan.snapshot && readSnapshot(hasher, plan.snapshot, (versions, part) => this.#sweep.begin(versions, part));
   }
 
   order(order: Exclude<SweepOrder, { kind: "end" }>): SweepStep {
     switch (order.kind) {
       case "begin":
-        return this.#goOn();
+        return this.takeBytes(undefined);
       case "read":
         this.#through = order.through;
         return this.#goOn();
@@ -133,6 +141,14 @@ export class SweepReader {
       case "report":
         return this.#report();
     }
+  }
+
+  /** Supplies the requested bytes of the snapshot; undefined if they cannot be read. */
+  takeBytes(bytes: Uint8Array | undefined): SweepStep {
+    const next = this.#snapshot?.next(bytes);
+    if (this.#sweep.chains.size > OBJECTS_PER_SWEEP) return told({ kind: "overfull" });
+    if (next && !next.done) return { kind: "wantsBytes", slot: this.#plan.snapshot?.slot ?? 0, ...next.value };
+    return next && !next.value ? told({ kind: "corruptSnapshot" }) : this.#goOn();
   }
 
   /** Supplies the requested range. */
@@ -183,7 +199,7 @@ export class SweepReader {
   }
 
   #pastAbandoned(number: RecordNumber): RecordNumber {
-    return this.#plan.abandoned.find(({ from, through }) => number >= from && number < through)?.through ?? number;
+    return skipRanges(this.#plan.abandoned, number);
   }
 }
 

@@ -2,7 +2,7 @@
  * A compact multimap from hashes to numbers, for tens of millions of entries. It uses open addressing in typed arrays,
  * with 8 bytes per slot and at least two thirds of the slots in use. It stores 24 bits of each hash plus the
  * partition's 8, so a lookup returns candidates that the caller confirms with the full key. A forced collision costs a
- * lookup but never gives a wrong answer. Entries are never removed.
+ * lookup but never gives a wrong answer. Entries are removed only in bulk.
  *
  * The 256 partitions grow independently, so growth never pauses the process for long. They are copied on the first
  * write after {@link FingerprintTable.parts} hands them out, so a checkpoint causes no pause either.
@@ -87,6 +87,19 @@ class Partition {
     this.#lows[slot] = low;
   }
 
+  /** A partition with only the numbers from `first` on, sized to fit them. */
+  from(first: number): Partition {
+    const kept: number[] = [];
+    const numberAt = (slot: number): number =>
+      ((this.#tags[slot] as number) & 0xff) * WORD + (this.#lows[slot] as number);
+    for (let slot = 0; slot < this.#tags.length; slot++)
+      if (this.#tags[slot] !== 0 && numberAt(slot) >= first) kept.push(slot);
+    const capacity = Math.max(CAPACITY_MIN, Math.ceil((kept.length * GROWTH) / LOAD_MAX));
+    const rest = new Partition(new Uint8Array(capacity * BYTES_PER_SLOT));
+    for (const slot of kept) rest.add((this.#tags[slot] as number) >>> 8, numberAt(slot));
+    return rest;
+  }
+
   /** Appends the numbers under this fingerprint, in no particular order. */
   collect(fingerprint: number, into: number[]): void {
     let slot = this.#homeOf(fingerprint);
@@ -137,6 +150,15 @@ export class FingerprintTable {
     const found: number[] = [];
     this.#partitionOf(hash).collect(fingerprintOf(hash), found);
     return found;
+  }
+
+  removeBelow(number: number): void {
+    this.#size = 0;
+    for (const [index, partition] of this.#partitions.entries()) {
+      const rest = partition.from(number);
+      this.#partitions[index] = rest;
+      this.#size += rest.count;
+    }
   }
 
   #partitionOf({ high }: Hash): Partition {

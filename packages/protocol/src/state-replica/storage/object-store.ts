@@ -14,9 +14,10 @@ import {
   ZERO_DIGEST,
 } from "@redoubt/shared";
 import type { Hasher, RecordNumber } from "../../core.ts";
-import { absent, digestText, extendC2 } from "../../digests.ts";
+import { absent, computeC1, digestText, extendC2 } from "../../digests.ts";
 import { ObjectTable, type Row } from "./object-table.ts";
 import { RecentlyUsed } from "./recently-used.ts";
+import type { SnapshotVersion } from "./snapshot-format.ts";
 import { type ChangeEntry, requestIdOf, type StoredBatch, versionAt, versionOf } from "./stored-batch.ts";
 
 export type VersionStatus = "pending" | "verified" | "invalid";
@@ -46,6 +47,20 @@ interface Head {
   readonly c2: Digest;
 }
 
+/** Where the values of verified versions are read from. */
+export interface VersionSource {
+  /** The batch of a record, if it is in memory. */
+  readonly batchAt: (number: RecordNumber) => StoredBatch | undefined;
+  /** True if the versions of this record are to be found in the snapshot. */
+  readonly isDropped: (number: RecordNumber) => boolean;
+  readonly inSnapshot: (object: string, needs: Needs) => { readonly version: SnapshotVersion | undefined } | undefined;
+}
+
+export function storedFrom(hasher: Hasher, version: SnapshotVersion): StoredVersion {
+  const { object, number, epoch, parent, bytes, requestId } = version;
+  return { object, number, epoch, parent, bytes, requestId, c1: computeC1(hasher, version, requestId) };
+}
+
 /** Estimated memory overhead of a version, without its value. */
 const VERSION_BYTES = 1_024;
 
@@ -60,17 +75,16 @@ const weightOf = (stored: StoredVersion): number => VERSION_BYTES + stored.bytes
 
 export class ObjectStore {
   readonly #hasher: Hasher;
-  readonly #known: (number: RecordNumber) => StoredBatch | undefined;
+  readonly #source: VersionSource;
   #table = new ObjectTable();
   /** Newest verified versions of hot objects. */
   readonly #heads: RecentlyUsed<string, Head>;
   /** Versions of undecided changes, oldest first. */
   readonly #pending = new Map<string, PendingVersion[]>();
 
-  /** `known` gives the batch of a record, if it is in memory. */
-  constructor(hasher: Hasher, headBytesMax: number, known: (number: RecordNumber) => StoredBatch | undefined) {
+  constructor(hasher: Hasher, headBytesMax: number, source: VersionSource) {
     this.#hasher = hasher;
-    this.#known = known;
+    this.#source = source;
     this.#heads = new RecentlyUsed(headBytesMax);
   }
 
@@ -78,8 +92,9 @@ export class ObjectStore {
     return this.#table;
   }
 
-  /** At the start only. */
+  /** Only while no version is pending. */
   restore(table: ObjectTable): void {
+    this.#heads.trim(0);
     this.#table = table;
   }
 
@@ -99,18 +114,31 @@ export class ObjectStore {
     const row = this.#table.find(this.idOf(object));
     if (row === undefined) return { version: undefined };
     const record = this.#table.recordOf(row);
-    const batch = this.#known(record);
+    const found = this.#source.isDropped(record) ? this.atHorizon(object, needs) : this.#inJournal(object, row, needs);
+    if (!found) return undefined;
+    const stored = found.version;
+    const isNewest = stored?.number === this.#table.versionOf(row) && stored.c1 === this.#table.c1Of(row);
+    assert(isNewest, `record ${record} is not the newest version of ${object}`);
+    this.#heads.set(object, { stored, row, c2: this.#table.c2Of(row) }, weightOf(stored));
+    return { version: stored };
+  }
+
+  #inJournal(object: string, row: Row, needs: Needs): Newest {
+    const record = this.#table.recordOf(row);
+    const batch = this.#source.batchAt(record);
     if (!batch) {
       needs.add(record);
       return undefined;
     }
     const writer = this.#table.writerOf(row);
     const entry = batch.entries.find((each) => requestIdOf(each) === writer);
-    const stored = entry && versionOf(entry, object);
-    const isNewest = stored?.number === this.#table.versionOf(row) && stored.c1 === this.#table.c1Of(row);
-    assert(isNewest, `record ${record} is not the newest version of ${object}`);
-    this.#heads.set(object, { stored, row, c2: this.#table.c2Of(row) }, weightOf(stored));
-    return { version: stored };
+    return { version: entry && versionOf(entry, object) };
+  }
+
+  /** The version that was the newest at the horizon. */
+  atHorizon(object: string, needs: Needs): Newest {
+    const found = this.#source.inSnapshot(object, needs);
+    return found && { version: found.version && storedFrom(this.#hasher, found.version) };
   }
 
   /** The parent that a change written now must name. Needs no disk read. */
@@ -196,9 +224,16 @@ export class ObjectStore {
   /** Number and C2 of the newest verified version; undefined where there is none. */
   verifiedC2(
     object: string,
-  ): { readonly number: number; readonly c2: Digest; readonly record: RecordNumber } | undefined {
+  ):
+    | { readonly number: number; readonly c2: Digest; readonly record: RecordNumber; readonly writer: RequestId }
+    | undefined {
     const row = this.#table.find(this.idOf(object));
     if (row === undefined) return undefined;
-    return { number: this.#table.versionOf(row), c2: this.#table.c2Of(row), record: this.#table.recordOf(row) };
+    return {
+      number: this.#table.versionOf(row),
+      c2: this.#table.c2Of(row),
+      record: this.#table.recordOf(row),
+      writer: this.#table.writerOf(row),
+    };
   }
 }

@@ -48,8 +48,8 @@ export class RecentlyUsed<Key, Value> {
     this.#link(slot);
   }
 
-  trim(): void {
-    while (this.#oldest && this.#weight > this.#weightMax) {
+  trim(weightMax = this.#weightMax): void {
+    while (this.#oldest && this.#weight > weightMax) {
       const slot = this.#oldest;
       this.#slots.delete(slot.key);
       this.#unlink(slot);

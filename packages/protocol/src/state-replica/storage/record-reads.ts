@@ -9,6 +9,7 @@ import { Queue } from "../../queue.ts";
 import type { Replica, Step } from "../context.ts";
 import type { StateReplicaDurable } from "../types.ts";
 import type { Needs } from "./object-store.ts";
+import { openPart, type SnapshotPart } from "./snapshot-format.ts";
 import type { KnownRecord } from "./store.ts";
 
 /** Maximum tasks whose records are being read at the same time. */
@@ -91,6 +92,7 @@ export class RecordReads {
   }
 
   #ask(replica: Replica, step: Step, work: Work, number: RecordNumber): void {
+    if (replica.store.isDropped(number)) return;
     const known = replica.store.known(number);
     if (known) {
       this.#pin(replica, work, number, known);
@@ -101,8 +103,19 @@ export class RecordReads {
     if (others) others.push(work);
     else {
       this.#byNumber.set(number, [work]);
-      put(step, { kind: "readRecord", number, token: "", fresh: false });
+      const part = replica.store.snapshot?.partAt(number);
+      if (part) this.#readPart(replica, step, number, part);
+      else put(step, { kind: "readRecord", number, token: "", fresh: false });
     }
+  }
+
+  #readPart(replica: Replica, step: Step, number: RecordNumber, part: SnapshotPart): void {
+    const slot = replica.store.snapshot?.base.horizon.slot ?? 0;
+    replica.files.read(step, slot, part, (later, bytes) => {
+      const versions = openPart(replica.hasher, part, bytes);
+      if (!versions && !replica.store.isDropped(number)) replica.horizon.suspect(replica, later);
+      this.#deliver(replica, later, number, versions && { kind: "snapshotPart", versions, bytes: 4 * part.length });
+    });
   }
 
   #pin({ store }: Replica, work: Work, number: RecordNumber, record: KnownRecord): void {
@@ -146,19 +159,24 @@ export class RecordReads {
     { number, token, record }: { number: RecordNumber; token: string; record: StateReplicaDurable | undefined },
   ): void {
     const reading = this.#fresh.get(token);
-    if (!record) replica.scrub.suspect(replica, step, number);
+    const isDropped = replica.store.isDropped(number);
+    if (!record && !isDropped) replica.scrub.suspect(replica, step, number);
     if (reading) {
       this.#fresh.delete(token);
       reading(step, record);
       return;
     }
-    const waiting = this.#byNumber.get(number);
-    if (token !== "" || !waiting) return;
+    if (token !== "" || !this.#byNumber.has(number)) return;
+    this.#deliver(replica, step, number, record && !isDropped ? replica.store.adopt(number, record) : undefined);
+  }
+
+  /** If the horizon has passed the record meanwhile, the work starts over without it. */
+  #deliver(replica: Replica, step: Step, number: RecordNumber, known: KnownRecord | undefined): void {
+    const waiting = this.#byNumber.get(number) ?? [];
     this.#byNumber.delete(number);
-    const known = record && replica.store.adopt(number, record);
     for (const work of waiting) {
-      if (!known) this.#end(replica, step, work, work.failed);
-      else if (!work.isOver) this.#pin(replica, work, number, known);
+      if (known && !work.isOver) this.#pin(replica, work, number, known);
+      else if (!known && !replica.store.isDropped(number)) this.#end(replica, step, work, work.failed);
       work.missing--;
     }
     for (const work of waiting) if (work.missing === 0) this.#end(replica, step, work, work.resume);

@@ -14,6 +14,7 @@ import {
   type Digest,
   type ObjectClusterNumber,
   type RequestId,
+  ZERO_DIGEST,
 } from "@redoubt/shared";
 import type { ApplicationPort } from "../../application-port.ts";
 import type { Hasher, RecordNumber } from "../../core.ts";
@@ -24,7 +25,10 @@ import { AbortedChanges } from "./aborted-changes.ts";
 import { type ClusterTable, tipOf } from "./clusters.ts";
 import { FingerprintTable, hashOfDigest } from "./fingerprint-table.ts";
 import { type Needs, ObjectStore, type PendingVersion } from "./object-store.ts";
+import { ObjectTable } from "./object-table.ts";
 import { RecentlyUsed } from "./recently-used.ts";
+import type { LoadedPart, Snapshot } from "./snapshot.ts";
+import type { SnapshotVersion } from "./snapshot-format.ts";
 import { type ChangeEntry, parentsOf, requestIdOf, type StoredBatch, storedBatch } from "./stored-batch.ts";
 
 /** A settlement's command, which lists the pending changes, must fit in one message between masters. */
@@ -43,8 +47,11 @@ export const DEFAULT_MEMORY: ReplicaMemory = {
 /** What a settlement of the batch takes: its summary in the command, and a name for each request in the decision. */
 const settledBytesOf = ({ summary, entries }: StoredBatch): number => 128 + summary.bytes.length + 192 * entries.length;
 
-/** A journal record in memory: a batch, or one of the others as it was written. */
-export type KnownRecord = StoredBatch | Exclude<StateReplicaDurable, { readonly kind: "accepted" | "fetched" }>;
+/** A journal record in memory: a batch, one of the others as it was written, or a part of the snapshot. */
+export type KnownRecord =
+  | StoredBatch
+  | LoadedPart
+  | Exclude<StateReplicaDurable, { readonly kind: "accepted" | "fetched" }>;
 
 const isStoredBatch = (record: KnownRecord | undefined): record is StoredBatch =>
   record !== undefined && "digest" in record;
@@ -74,6 +81,8 @@ export class ReplicaStore {
 
   readonly #recentFences = new RecentKeys<RequestId>(FENCES_MAX);
   verifiedDigests = new RecentKeys<Digest>(VERIFIED_DIGESTS_MAX);
+  /** Replaces the records before its base. Undefined while the journal holds the whole history. */
+  snapshot: Snapshot | undefined;
   #undecidedSettledBytes = 0;
   #undecidedBytes = 0;
 
@@ -86,9 +95,13 @@ export class ReplicaStore {
     this.#hasher = hasher;
     this.#application = application;
     this.clusters = clusters;
-    this.objects = new ObjectStore(hasher, memory.headBytesMax, (number) => {
-      const record = this.known(number);
-      return isStoredBatch(record) ? record : undefined;
+    this.objects = new ObjectStore(hasher, memory.headBytesMax, {
+      batchAt: (number) => {
+        const record = this.known(number);
+        return isStoredBatch(record) ? record : undefined;
+      },
+      isDropped: (number) => this.isDropped(number),
+      inSnapshot: (object, needs) => this.inSnapshot(object, needs),
     });
     this.#recent = new RecentlyUsed(memory.recordBytesMax, ({ digest }) => this.#recentByDigest.delete(digest));
   }
@@ -100,6 +113,40 @@ export class ReplicaStore {
   /** At the start only. */
   restoreRequests(requests: FingerprintTable): void {
     this.#requests = requests;
+  }
+
+  /** Forgets the request IDs before the snapshot, and reads older values from it. */
+  continueFrom(snapshot: Snapshot): void {
+    this.snapshot = snapshot;
+    this.#requests.removeBelow(snapshot.base.from);
+  }
+
+  /** Replaces everything with these objects and chain heads. */
+  reset(objects = new ObjectTable(), heads: Iterable<readonly [ObjectClusterNumber, Digest]> = []): void {
+    this.drop([...this.#undecided.keys()]);
+    this.#recent.trim(0);
+    this.#requests = new FingerprintTable();
+    this.objects.restore(objects);
+    for (const state of this.clusters.all()) state.verifiedHead = ZERO_DIGEST;
+    for (const [cluster, head] of heads) this.clusters.get(cluster).verifiedHead = head;
+  }
+
+  /** True for a record before the horizon, and for a part of a snapshot that has been replaced. */
+  isDropped(number: RecordNumber): boolean {
+    return number < (this.snapshot?.base.from ?? 0) && !this.snapshot?.partAt(number);
+  }
+
+  /** The object's version at the horizon. Undefined if records must be loaded first. */
+  inSnapshot(object: string, needs: Needs): { readonly version: SnapshotVersion | undefined } | undefined {
+    const unknown: RecordNumber[] = [];
+    for (const number of this.snapshot?.recordsOf(this.objects.idOf(object)) ?? []) {
+      const part = this.pinned.get(number);
+      if (!part) unknown.push(number);
+      const version = part && "versions" in part ? part.versions.find((each) => each.object === object) : undefined;
+      if (version) return { version };
+    }
+    for (const number of unknown) needs.add(number);
+    return unknown.length > 0 ? undefined : { version: undefined };
   }
 
   /** The journal record of this number, if it is in memory. */
@@ -155,10 +202,10 @@ export class ReplicaStore {
     const entry = this.#undecidedByRequest.get(requestId);
     if (entry) return entry;
     const unknown: RecordNumber[] = [];
-    for (const number of this.#requests.candidates(hashOfDigest(requestId))) {
+    for (const number of this.recordsOf(requestId)) {
       const record = this.known(number);
       if (!record) unknown.push(number);
-      else if (isStoredBatch(record)) {
+      else if (isStoredBatch(record) && unknown.length === 0) {
         const found = record.entries.find((each) => requestIdOf(each) === requestId);
         if (found) return found;
       }
@@ -167,9 +214,10 @@ export class ReplicaStore {
     return undefined;
   }
 
-  /** Journal records that may be the request's, to be read and compared. */
+  /** Journal records that may be the request's, newest first: an ID from before the horizon can be used again. */
   recordsOf(requestId: RequestId): readonly RecordNumber[] {
-    return this.#requests.candidates(hashOfDigest(requestId));
+    const numbers = this.#requests.candidates(hashOfDigest(requestId));
+    return numbers.length > 1 ? numbers.toSorted((one, other) => other - one) : numbers;
   }
 
   /** True when the request id is never to be recorded here (docs/PROTOCOL.md §5). */

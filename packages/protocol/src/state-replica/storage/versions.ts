@@ -1,6 +1,6 @@
 /**
  * Finds older versions of an object by walking back from its newest one, following the request IDs in
- * `BatchPlace.parents`.
+ * `BatchPlace.parents`. Where the journal ends, the snapshot has one more.
  */
 import { type StoredVersion, type VersionReference, ZERO_DIGEST } from "@redoubt/shared";
 import type { Needs, Newest, ObjectVersion } from "./object-store.ts";
@@ -31,8 +31,9 @@ export function findVersion(store: ReplicaStore, reference: VersionReference, ne
     if (step === (object.startsWith("$") ? INDEX_WALK_MAX : WALK_MAX)) return { version: undefined };
     const entry = store.byRequest(version.requestId, needs);
     const before: Newest = entry && versionBefore(store, entry, object, needs);
-    if (!before) return needs.size > 0 ? undefined : { version: undefined };
-    version = before.version;
+    const older: Newest = before ?? (needs.size > 0 ? undefined : store.objects.atHorizon(object, needs));
+    if (!older) return undefined;
+    version = older.version && older.version.number < version.number ? older.version : undefined;
   }
   return { version: version && isVersion(version, reference) ? version : undefined };
 }

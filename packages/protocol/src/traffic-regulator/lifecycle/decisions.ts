@@ -4,6 +4,7 @@ import {
   type ClusterRange,
   type Decision,
   type Digest,
+  type Horizon,
   type PrimaryIsMessage,
   type RequestId,
   type StreamMessage,
@@ -23,7 +24,7 @@ import { dispatchWaiting } from "./dispatch.ts";
 import { startGenesis } from "./genesis.ts";
 import { readmit } from "./intake.ts";
 import { askOutcome } from "./master-queries.ts";
-import { closedByMasters, resolveAborted } from "./outcomes.ts";
+import { closedByMasters, expire, resolveAborted } from "./outcomes.ts";
 import { applyVerified } from "./release/answers.ts";
 import { noteSurvivors } from "./release/survivors.ts";
 import type { LifecycleContext } from "./state.ts";
@@ -34,12 +35,35 @@ const SLOTS_PER_CHECKPOINT = 2_000;
 export function onStream(regulator: LifecycleContext, message: StreamMessage): void {
   const { link } = regulator.leases;
   const { now } = regulator.step;
+  let moved = skipToHorizon(regulator, message);
   const { slots, hole } = link.receive(message, now);
   if (hole && link.mayFollowForHole(now)) follow(regulator);
-  let moved = false;
   for (const { decisions } of slots)
     for (const decision of decisions) moved = applyDecision(regulator, decision) || moved;
   if (moved || link.through - regulator.leases.placementSavedThrough >= SLOTS_PER_CHECKPOINT) savePlacement(regulator);
+}
+
+/** The epochs that this regulator missed have all ended, so the rest of the stream corrects its placement. */
+function skipToHorizon(regulator: LifecycleContext, { horizon, resume }: StreamMessage): boolean {
+  const { link } = regulator.leases;
+  if (!horizon || !resume || link.through >= horizon.slot) return false;
+  link.through = horizon.slot;
+  expireBefore(regulator, horizon, () => true);
+  if (resume.lease) onPrimary(regulator, { kind: "primary", component: "traffic-regulator", ...resume.lease });
+  return true;
+}
+
+/** These requests may have had an outcome that nobody remembers any more, so they must not run again. */
+function expireBefore(
+  regulator: LifecycleContext,
+  { at, admittedThrough }: Horizon,
+  isAffected: (request: PendingRequest) => boolean,
+): void {
+  for (const request of [...regulator.logs.allPending()]) {
+    const admittedAt = request.firstAdmittedAt ?? request.record.admittedAt;
+    if (!request.internal && admittedAt <= Math.max(at, admittedThrough) && isAffected(request))
+      expire(regulator, request);
+  }
 }
 
 /** Sent to all masters, because the next primary must know its followers. */
@@ -65,7 +89,7 @@ function savePlacement(regulator: LifecycleContext): void {
   append(regulator, regulator.leases.savedPlacement);
 }
 
-/** True when the placement changed. */
+/** True when the placement and the position in the stream are to be saved. */
 function applyDecision(regulator: LifecycleContext, decision: Decision): boolean {
   switch (decision.kind) {
     case "epochOpened":
@@ -83,6 +107,13 @@ function applyDecision(regulator: LifecycleContext, decision: Decision): boolean
       return false;
     case "primary":
       onPrimary(regulator, decision);
+      return false;
+    // A restart must not fall behind a horizon at this mark.
+    case "marked":
+      return true;
+    // The replicas are about to drop the replies that these requests wait for.
+    case "horizon":
+      expireBefore(regulator, decision.horizon, ({ state }) => state === "fetching");
       return false;
     default:
       return unreachable(decision);

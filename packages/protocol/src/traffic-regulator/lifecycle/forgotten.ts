@@ -1,6 +1,6 @@
 /**
  * Requests whose outcome the masters have forgotten (docs/PROTOCOL.md §7). Such a request is dispatched again, and the members, who
- * keep every request id, refuse its change. The execution server only followed its ticket, so it is not at fault.
+ * keep every request id up to the retention horizon, refuse its change. The execution server only followed its ticket, so it is not at fault.
  */
 import type { RefusalReportMessage, ServerName } from "@redoubt/shared";
 import { weakQuorum } from "../../quorum.ts";

@@ -56,7 +56,7 @@ const isExpired = (
   outcome.admittedAt !== undefined &&
   isPastWindow(regulator, outcome.admittedAt);
 
-function expire(regulator: LifecycleContext, request: PendingRequest): void {
+export function expire(regulator: LifecycleContext, request: PendingRequest): void {
   request.ending = { kind: "expired" };
   advance(regulator, request, "closed");
 }

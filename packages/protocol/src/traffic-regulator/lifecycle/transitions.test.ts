@@ -39,7 +39,7 @@ describe("the state machine of a request", () => {
     for (const state of REQUEST_STATES) {
       const isOver = state === "ended" || state === "fetching";
       expect(nextState(state, "verified")).toBe(isOver ? state : "fetching");
-      expect(nextState(state, "closed")).toBe(state === "fetching" ? state : "ended");
+      expect(nextState(state, "closed")).toBe("ended");
     }
   });
 

@@ -176,7 +176,7 @@ export const TRANSITIONS: Readonly<
     malformed: IGNORED,
     suspended: IGNORED,
     verified: IGNORED,
-    closed: IGNORED,
+    closed: "ended",
     held: IGNORED,
   },
   ended: {

@@ -106,14 +106,17 @@ function checkDead({ decisions }: Observation): Violation[] {
   return violations;
 }
 
-/** After healing: every correct replica has every verified change on its disk (I3, I5). */
+/** After healing: every correct replica has every verified change after its snapshot on its disk (I3, I5). */
 export const checkConvergence: Checker = (observation) => {
   const violations: Violation[] = [];
-  const verified = verifiedChanges(observation).map(({ digest, requestId }) => `${requestId} in ${digest}`);
+  const verified = verifiedChanges(observation);
   for (const [replica, changes] of observation.stored) {
     if (observation.faultyReplicas.has(replica)) continue;
     const held = new Set(changes.map(({ digest, record }) => `${record.ticket.body.requestId} in ${digest}`));
-    const missing = verified.filter((name) => !held.has(name));
+    const horizon = observation.heldSnapshots?.get(replica)?.slot ?? 0;
+    const missing = verified
+      .flatMap(({ slot, digest, requestId }) => (slot > horizon ? [`${requestId} in ${digest}`] : []))
+      .filter((name) => !held.has(name));
     if (missing.length > 0) {
       violations.push({
         invariant: "liveness",

@@ -1,0 +1,87 @@
+/** Decides when the masters set a mark and how far they move the horizon (docs/PROTOCOL.md §11). */
+import type { Mark, RetentionStatus, Slot } from "@redoubt/shared";
+
+/** History is dropped when it exceeds either limit. With neither, retention is off. */
+export interface RetentionLimits {
+  readonly maxAgeMs: number | null;
+  /** Of one replica's history. */
+  readonly maxBytes: number | null;
+}
+
+/** A replica's history, as of the marks that it knows. */
+export interface HistorySize {
+  readonly horizon: Slot;
+  readonly bytes: number;
+  /** The newest mark or the horizon, and the bytes since. */
+  readonly mark: Slot;
+  readonly bytesSinceMark: number;
+}
+
+export interface RetentionFacts {
+  readonly status: RetentionStatus;
+  /** Milliseconds since 1970. */
+  readonly wall: number;
+  readonly windowMs: number;
+  /** History from this time on is evidence. */
+  readonly keepFrom: number | null;
+  readonly sizes: readonly HistorySize[];
+}
+
+export interface RetentionPlan {
+  readonly markAfter?: Slot;
+  readonly horizon?: Slot;
+  /** Why history that exceeds a limit is kept. */
+  readonly heldBy?: "evidence" | "idempotency-window";
+}
+
+/** The horizon moves in steps of this fraction of a limit, so history exceeds the limit by about as much. */
+const STEPS = 8;
+
+export function planRetention(limits: RetentionLimits, facts: RetentionFacts): RetentionPlan {
+  const { horizon, marks } = facts.status;
+  const newest = marks.at(-1) ?? horizon;
+  return {
+    ...(isMarkDue(limits, facts, newest) && { markAfter: newest?.slot ?? 0 }),
+    ...planHorizon(limits, facts),
+  };
+}
+
+/** A majority decides, so that a lying replica can neither hasten nor stop anything. */
+const isMostly = (sizes: readonly HistorySize[], holds: (size: HistorySize) => boolean): boolean =>
+  sizes.filter(holds).length * 2 > sizes.length;
+
+function isMarkDue(
+  { maxAgeMs, maxBytes }: RetentionLimits,
+  { status, wall, windowMs, sizes }: RetentionFacts,
+  newest: Mark | null,
+): boolean {
+  if (maxAgeMs === null && maxBytes === null) return false;
+  if (status.newestAdmission <= (newest?.admittedThrough ?? 0)) return false;
+  if (!newest) return true;
+  if (maxAgeMs !== null && wall - newest.at >= Math.max(maxAgeMs, windowMs) / STEPS) return true;
+  const hasGrown = ({ mark, bytesSinceMark }: HistorySize): boolean =>
+    maxBytes !== null && mark === newest.slot && bytesSinceMark >= maxBytes / STEPS;
+  return isMostly(sizes, hasGrown);
+}
+
+function planHorizon(
+  { maxAgeMs, maxBytes }: RetentionLimits,
+  { status, wall, windowMs, keepFrom, sizes }: RetentionFacts,
+): RetentionPlan {
+  // Two clocks must agree that a mark is old, and the regulator's advances only with verified requests.
+  const ageOf = ({ at, admittedThrough }: Mark): number =>
+    Math.min(wall - at, status.newestAdmission - admittedThrough);
+  const isTooLarge = isMostly(
+    sizes,
+    ({ horizon, bytes }) => maxBytes !== null && horizon === (status.horizon?.slot ?? 0) && bytes > maxBytes,
+  );
+  const isExcess = (mark: Mark, index: number): boolean =>
+    (isTooLarge && index === 0) || (maxAgeMs !== null && ageOf(mark) > maxAgeMs);
+  const excess = status.marks.filter(isExcess);
+  const isEvidence = ({ at, admittedThrough }: Mark): boolean =>
+    keepFrom !== null && Math.max(at, admittedThrough) >= keepFrom;
+  const allowed = excess.findLast((mark) => ageOf(mark) > windowMs && !isEvidence(mark));
+  const [oldest] = excess;
+  if (allowed) return { horizon: allowed.slot };
+  return oldest ? { heldBy: isEvidence(oldest) ? "evidence" : "idempotency-window" } : {};
+}

@@ -1,0 +1,197 @@
+/**
+ * A replica's side of the retention horizon (docs/PROTOCOL.md §11). It notes where each mark lies in the journal, has a
+ * snapshot written when the masters ask for one, and switches to the snapshot that they decide. History is dropped only
+ * after the file has been read back, has matched the decided digest, and is durable.
+ */
+import {
+  assert,
+  type Horizon,
+  type Resumption,
+  type ServerName,
+  type Slot,
+  type SnapshotBytesMessage,
+  type SnapshotName,
+} from "@redoubt/shared";
+import { put, send } from "../../core.ts";
+import type { Replica, Step } from "../context.ts";
+import { sourcesOf } from "../scrub/sources.ts";
+import { ObjectTable } from "../storage/object-table.ts";
+import { type JournalBase, type JournalMark, Snapshot } from "../storage/snapshot.ts";
+import type { SnapshotManifest } from "../storage/snapshot-format.ts";
+import { endEpochsThrough, installSnapshot, loadVersions } from "./install.ts";
+import type { BuildResult } from "./snapshot-builder.ts";
+import { SnapshotCheck } from "./snapshot-check.ts";
+
+/** The pause after a snapshot could not be written. */
+const RETRY_MS = 2_000;
+
+export class HorizonKeeper {
+  /** The marks after the current snapshot, oldest first. */
+  readonly marks = new Map<Slot, JournalMark>();
+  /** True while a snapshot that will replace the whole state is being made durable. */
+  isInstalling = false;
+  #decided: Horizon | undefined;
+  #resume: Resumption | undefined;
+  #built: SnapshotName | undefined;
+  /** Writing a snapshot, or making one the journal's base. Neither can be interrupted. */
+  #isBusy = false;
+  #check: SnapshotCheck | undefined;
+  #isDamaged = false;
+  #retryAt = Number.NEGATIVE_INFINITY;
+  #isPaused = false;
+
+  get wakeAt(): number {
+    return this.#check?.wakeAt ?? (this.#isPaused ? this.#retryAt : Number.POSITIVE_INFINITY);
+  }
+
+  /** Call after the record of a slot with a mark. Also called during replay. */
+  marked({ store, journal }: Replica, slot: Slot, replaces: Slot | undefined): void {
+    if (replaces !== undefined) this.marks.delete(replaces);
+    const pending = [...store.undecided()].flatMap(({ place }) => (place ? [place.number] : []));
+    const from = pending.reduce((oldest, number) => Math.min(oldest, number), journal.next);
+    this.marks.set(slot, { from, through: journal.next, pending });
+  }
+
+  /** True if the decisions that this replica needs next are gone, so that it must continue from the snapshot. */
+  isAhead({ stream }: Replica): boolean {
+    return (this.#decided?.slot ?? 0) > stream.appliedThrough;
+  }
+
+  /** Takes the horizon from a message of the decision stream. */
+  announced(replica: Replica, horizon: Horizon, resume: Resumption | undefined): void {
+    if (!replica.store.clusters.keepsEverything) return;
+    if (horizon.slot > (this.#decided?.slot ?? 0)) {
+      this.#decided = horizon;
+      this.#resume = undefined;
+      this.#check?.cancel();
+      this.#check = undefined;
+      if (this.isAhead(replica)) replica.stream.forgetQueued();
+    }
+    if (!resume || horizon.slot !== this.#decided?.slot) return;
+    this.#resume = resume;
+    for (const peer of resume.replicas) if (peer !== replica.configuration.self) replica.stream.peers.add(peer);
+  }
+
+  /** True while it is behind the horizon and no master has said how to resume. */
+  needsResumption(replica: Replica): boolean {
+    return this.isAhead(replica) && !this.#resume;
+  }
+
+  take(replica: Replica, step: Step, from: ServerName, slot: Slot): void {
+    const { store, journal } = replica;
+    const mark = this.marks.get(slot);
+    if (this.#built?.slot === slot) {
+      put(step, send("state-master", from, { kind: "snapshotTaken", identity: journal.identity, ...this.#built }));
+      return;
+    }
+    const isCurrent = (this.#decided?.slot ?? 0) <= (store.snapshot?.base.horizon.slot ?? 0);
+    if (!mark || !isCurrent || this.#isBusy || this.#check || this.#isPaused) return;
+    this.#isBusy = true;
+    put(step, { kind: "buildSnapshot", plan: { slot, through: mark.through, ...sourcesOf(replica) } });
+  }
+
+  built(replica: Replica, step: Step, result: BuildResult): void {
+    this.#isBusy = false;
+    if (result.kind === "built") {
+      this.#built = result.snapshot;
+      for (const master of replica.masters) this.take(replica, step, master, result.snapshot.slot);
+      return;
+    }
+    this.#pause(step);
+    if (result.kind === "corruptSnapshot") this.suspect(replica, step);
+    else if (result.kind === "corruptRecord") replica.scrub.suspect(replica, step, result.number);
+  }
+
+  /** Part of the current snapshot is unreadable. */
+  suspect(replica: Replica, step: Step): void {
+    if (!this.#isDamaged) reportDamage(replica, step, "found");
+    this.#isDamaged = true;
+  }
+
+  received(step: Step, from: ServerName, message: SnapshotBytesMessage): void {
+    this.#check?.received(step, from, message);
+  }
+
+  run(replica: Replica, step: Step): void {
+    this.#check?.run(step);
+    this.#isPaused &&= step.now < this.#retryAt;
+    if (this.#check || this.#isBusy || this.#isPaused) return;
+    const current = replica.store.snapshot?.base.horizon;
+    const decided = this.#decided;
+    if (!decided || decided.slot <= (current?.slot ?? 0)) {
+      if (current && this.#isDamaged) this.#begin(replica, step, current, undefined);
+    } else if (this.isAhead(replica)) {
+      if (this.#resume) this.#begin(replica, step, decided, new ObjectTable());
+      // A scrub starts over at a new snapshot, so one that something is waiting for may finish first.
+    } else if (!replica.scrub.isExpedited) this.#begin(replica, step, decided, undefined);
+  }
+
+  /** `table` collects the snapshot's objects if they are to replace this replica's state. */
+  #begin(replica: Replica, step: Step, horizon: Horizon, table: ObjectTable | undefined): void {
+    this.#check = new SnapshotCheck(replica, horizon, {
+      part: (later, versions) => table && loadVersions(replica, later, table, versions),
+      ended: (later, manifest) => {
+        this.#check = undefined;
+        if (manifest) this.#commit(replica, later, horizon, manifest, table);
+        else this.#pause(later);
+      },
+    });
+    this.#check.begin(step);
+  }
+
+  #commit(replica: Replica, step: Step, horizon: Horizon, manifest: SnapshotManifest, table?: ObjectTable): void {
+    const base = this.#baseFor(replica, horizon, table !== undefined);
+    this.#isBusy = true;
+    this.isInstalling = table !== undefined;
+    // Records that are journalled from here on are replayed on top of the snapshot, so none may be a batch.
+    if (table) endEpochsThrough(replica, horizon.slot);
+    replica.files.commit(step, base, (later, written) => {
+      this.#isBusy = false;
+      if (!written) {
+        this.#pause(later);
+        return;
+      }
+      this.isInstalling = false;
+      if (table) installSnapshot(replica, base, manifest, table);
+      this.continueFrom(replica, base, manifest);
+      put(later, { kind: "dropHistory", base });
+      replica.scrub.restart(replica, later);
+      if (this.#isDamaged) reportDamage(replica, later, "repaired");
+      this.#isDamaged = false;
+      if (table) replica.stream.followAt = later.now;
+    });
+  }
+
+  #baseFor({ store, journal, regulator, stream }: Replica, horizon: Horizon, isInstalled: boolean): JournalBase {
+    const current = store.snapshot?.base;
+    if (current?.horizon.slot === horizon.slot) return current;
+    const here = { from: journal.next, through: journal.next, pending: [] };
+    const mark = isInstalled ? here : this.marks.get(horizon.slot);
+    assert(mark, `the mark at slot ${horizon.slot} was applied`);
+    const { server, epoch } = (isInstalled && this.#resume?.lease) || regulator.decided;
+    const abandoned = journal.abandoned.filter(({ through }) => through > mark.from);
+    return {
+      ...mark,
+      horizon,
+      identity: journal.identity,
+      abandoned,
+      regulator: { server, epoch },
+      peers: [...stream.peers],
+    };
+  }
+
+  /** Also called at a start. */
+  continueFrom({ store }: Replica, base: JournalBase, manifest: SnapshotManifest): void {
+    store.continueFrom(new Snapshot(base, manifest, store.snapshot));
+    for (const slot of this.marks.keys()) if (slot <= base.horizon.slot) this.marks.delete(slot);
+  }
+
+  #pause({ now }: Step): void {
+    this.#isPaused = true;
+    this.#retryAt = now + RETRY_MS;
+  }
+}
+
+function reportDamage({ damage, journal }: Replica, { now, wall }: Step, state: "found" | "repaired"): void {
+  damage.add({ state, identity: journal.identity, record: -1, object: "", version: 0 }, now, wall);
+}

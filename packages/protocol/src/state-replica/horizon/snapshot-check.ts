@@ -1,0 +1,185 @@
+/**
+ * Makes the local snapshot file match the digest that the masters decided. It reads the manifest and then the parts, and
+ * fetches whatever is missing or corrupt from the other replicas, one at a time. The same procedure checks a snapshot that
+ * this replica wrote, repairs one, and copies one to a replica that has none.
+ */
+import type { Horizon, ServerName, SnapshotBytesMessage } from "@redoubt/shared";
+import { put, send } from "../../core.ts";
+import type { Replica, Step } from "../context.ts";
+import {
+  type ByteRange,
+  manifestRangeOf,
+  openManifest,
+  openPart,
+  type SnapshotManifest,
+  type SnapshotPart,
+  type SnapshotVersion,
+} from "../storage/snapshot-format.ts";
+
+/** Checked in one step, unless a single part is larger. */
+const RUN_BYTES = 512 * 1024;
+/** The timeout doubles after each round in which no peer delivered. */
+const TIMEOUT_MS = { first: 200, max: 8_000 } as const;
+
+export interface CheckListener {
+  /** Called once for each part, in order. */
+  readonly part: (step: Step, versions: readonly SnapshotVersion[]) => void;
+  /** `manifest` is undefined if the disk refused a write. */
+  readonly ended: (step: Step, manifest: SnapshotManifest | undefined) => void;
+}
+
+interface Fetch extends ByteRange {
+  readonly use: (step: Step, bytes: Uint8Array) => void;
+  /** Undefined until the rate limit allows the request. */
+  peer: ServerName | undefined;
+  dueAt: number;
+}
+
+export class SnapshotCheck {
+  readonly horizon: Horizon;
+  readonly #replica: Replica;
+  readonly #listener: CheckListener;
+  #isCancelled = false;
+  #fetch: Fetch | undefined;
+  #peerTurn = 0;
+  #failures = 0;
+
+  constructor(replica: Replica, horizon: Horizon, listener: CheckListener) {
+    this.#replica = replica;
+    this.horizon = horizon;
+    this.#listener = listener;
+  }
+
+  get wakeAt(): number {
+    return this.#fetch?.dueAt ?? Number.POSITIVE_INFINITY;
+  }
+
+  begin(step: Step): void {
+    this.#read(step, manifestRangeOf(this.horizon), (later, bytes) => {
+      const manifest = openManifest(this.#replica.hasher, this.horizon, bytes);
+      if (manifest) this.#checkParts(later, manifest, 0);
+      else this.#fetchManifest(later, new Uint8Array(this.horizon.manifestBytes), 0);
+    });
+  }
+
+  cancel(): void {
+    this.#isCancelled = true;
+  }
+
+  #fetchManifest(step: Step, whole: Uint8Array, filled: number): void {
+    const { offset } = manifestRangeOf(this.horizon);
+    const length = Math.min(RUN_BYTES, whole.length - filled);
+    this.#ask(step, { offset: offset + filled, length }, (later, bytes) => {
+      whole.set(bytes, filled);
+      const isComplete = filled + length === whole.length;
+      const manifest = isComplete ? openManifest(this.#replica.hasher, this.horizon, whole) : undefined;
+      if (isComplete && !manifest) this.#nextPeer();
+      if (manifest) this.#write(later, offset, whole, (next) => this.#checkParts(next, manifest, 0));
+      else this.#fetchManifest(later, whole, isComplete ? 0 : filled + length);
+    });
+  }
+
+  #checkParts(step: Step, manifest: SnapshotManifest, first: number): void {
+    const run = runFrom(manifest.parts, first);
+    if (run.length === 0) {
+      this.#listener.ended(step, manifest);
+      return;
+    }
+    this.#read(step, rangeOf(run), (later, bytes) => {
+      const intact = this.#takeIntact(later, run, bytes);
+      if (intact === run.length) this.#checkParts(later, manifest, first + intact);
+      else this.#fetchParts(later, manifest, first + intact);
+    });
+  }
+
+  #fetchParts(step: Step, manifest: SnapshotManifest, first: number): void {
+    const run = runFrom(manifest.parts, first);
+    this.#ask(step, rangeOf(run), (later, bytes) => {
+      const intact = this.#takeIntact(later, run, bytes);
+      if (intact < run.length) this.#nextPeer();
+      else this.#failures = 0;
+      if (intact === 0) {
+        this.#fetchParts(later, manifest, first);
+        return;
+      }
+      const { offset, length } = rangeOf(run.slice(0, intact));
+      this.#write(later, offset, bytes.subarray(0, length), (next) => this.#checkParts(next, manifest, first + intact));
+    });
+  }
+
+  /** Passes on the parts before the first corrupt one, and returns their number. */
+  #takeIntact(step: Step, run: readonly SnapshotPart[], bytes: Uint8Array | undefined): number {
+    let at = 0;
+    for (const [index, part] of run.entries()) {
+      const versions = openPart(this.#replica.hasher, part, bytes?.subarray(at, at + part.length));
+      if (!versions) return index;
+      this.#listener.part(step, versions);
+      at += part.length;
+    }
+    return run.length;
+  }
+
+  #read(step: Step, range: ByteRange, use: (step: Step, bytes: Uint8Array | undefined) => void): void {
+    this.#replica.files.read(step, this.horizon.slot, range, (later, bytes) => {
+      if (!this.#isCancelled) use(later, bytes);
+    });
+  }
+
+  #write(step: Step, offset: number, bytes: Uint8Array, then: (step: Step) => void): void {
+    this.#replica.files.write(step, this.horizon.slot, offset, bytes, (later, written) => {
+      if (this.#isCancelled) return;
+      if (written) then(later);
+      else this.#listener.ended(later, undefined);
+    });
+  }
+
+  #ask(step: Step, { offset, length }: ByteRange, use: Fetch["use"]): void {
+    this.#fetch = { offset, length, use, peer: undefined, dueAt: Math.max(step.now, this.#replica.transfer.mayAskAt) };
+    this.run(step);
+  }
+
+  #nextPeer(): void {
+    this.#peerTurn++;
+    this.#failures++;
+  }
+
+  run(step: Step): void {
+    const fetch = this.#fetch;
+    if (!fetch || step.now < fetch.dueAt) return;
+    if (fetch.peer !== undefined) this.#nextPeer();
+    const peers = [...this.#replica.stream.peers];
+    const count = Math.max(1, peers.length);
+    fetch.peer = peers[this.#peerTurn % count];
+    fetch.dueAt = step.now + Math.min(TIMEOUT_MS.max, TIMEOUT_MS.first * 2 ** Math.floor(this.#failures / count));
+    const { offset, length, peer } = fetch;
+    const message = { kind: "fetchSnapshotBytes", slot: this.horizon.slot, offset, length } as const;
+    if (peer !== undefined) put(step, send("state-replica", peer, message));
+  }
+
+  received(step: Step, from: ServerName, { slot, offset, bytes }: SnapshotBytesMessage): void {
+    const fetch = this.#fetch;
+    if (fetch?.peer !== from || slot !== this.horizon.slot) return;
+    if (offset !== fetch.offset || bytes.length !== fetch.length) return;
+    this.#fetch = undefined;
+    this.#replica.transfer.received(bytes.length, 0, step.now);
+    // The message's bytes may be a view of the link's buffer.
+    fetch.use(step, new Uint8Array(bytes));
+  }
+}
+
+/** The parts from `first` on that are read together. */
+function runFrom(parts: readonly SnapshotPart[], first: number): SnapshotPart[] {
+  const run: SnapshotPart[] = [];
+  let bytes = 0;
+  for (let part = parts[first]; part; part = parts[first + run.length]) {
+    bytes += part.length;
+    if (run.length > 0 && bytes > RUN_BYTES) break;
+    run.push(part);
+  }
+  return run;
+}
+
+const rangeOf = (run: readonly SnapshotPart[]): ByteRange => ({
+  offset: run[0]?.offset ?? 0,
+  length: run.reduce((sum, { length }) => sum + length, 0),
+});

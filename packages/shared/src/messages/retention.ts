@@ -1,0 +1,78 @@
+/** The messages that move the retention horizon (docs/PROTOCOL.md §11). */
+import type { Digest, ServerName, Slot } from "../ids.ts";
+
+/** A slot as of which the replicas can write a snapshot. */
+export interface Mark {
+  readonly slot: Slot;
+  /** Milliseconds since 1970, by the proposing master's clock. */
+  readonly at: number;
+  /** The newest admission time among the requests verified up to the slot. */
+  readonly admittedThrough: number;
+}
+
+/** Identifies a snapshot file: its parts, followed by a manifest with the digest of each part. */
+export interface SnapshotName {
+  readonly slot: Slot;
+  /** Of the manifest. */
+  readonly digest: Digest;
+  readonly bytes: number;
+  readonly manifestBytes: number;
+}
+
+/** History up to and including this slot is replaced by the snapshot. */
+export interface Horizon extends Mark, SnapshotName {
+  /** Replicas set their old segments aside for archiving instead of deleting them. */
+  readonly archives?: true;
+}
+
+/** Manager → masters. Without `markAfter` and `horizon` it only asks for the status. */
+export type RetentionMessage = {
+  readonly kind: "retention";
+  /** Set a mark, if the newest mark or the horizon is still at this slot (0: there is none). */
+  readonly markAfter?: Slot;
+  /** Move the horizon to the mark at this slot. The command lapses unless it is repeated. */
+  readonly horizon?: Slot;
+  /** The idempotency window. The masters refuse a horizon inside it. */
+  readonly windowMs: number;
+  readonly archives?: true;
+};
+
+export interface RetentionStatus {
+  readonly horizon: Horizon | null;
+  /** After the horizon, oldest first. */
+  readonly marks: readonly Mark[];
+  /** The newest admission time among all verified requests. */
+  readonly newestAdmission: number;
+}
+
+/** Primary master → manager. */
+export type RetentionStatusMessage = { readonly kind: "retentionStatus" } & RetentionStatus;
+
+/** Primary master → member: write the snapshot as of this mark, and report it. */
+export type TakeSnapshotMessage = { readonly kind: "takeSnapshot"; readonly slot: Slot };
+
+/** Member → masters: this snapshot is durable in the journal with this identity. */
+export type SnapshotTakenMessage = { readonly kind: "snapshotTaken"; readonly identity: string } & SnapshotName;
+
+/** Replica → replica: asks for a range of a snapshot file. */
+export type FetchSnapshotBytesMessage = {
+  readonly kind: "fetchSnapshotBytes";
+  readonly slot: Slot;
+  readonly offset: number;
+  readonly length: number;
+};
+
+export type SnapshotBytesMessage = {
+  readonly kind: "snapshotBytes";
+  readonly slot: Slot;
+  readonly offset: number;
+  readonly bytes: Uint8Array;
+};
+
+/** What a follower of the decision stream needs to continue from the horizon. */
+export interface Resumption {
+  /** The current members, which have the snapshot. */
+  readonly replicas: readonly ServerName[];
+  /** The current regulator lease, if it was granted before the horizon. */
+  readonly lease?: { readonly server: ServerName; readonly epoch: Slot; readonly nonce: string };
+}

@@ -1,0 +1,108 @@
+/**
+ * The snapshot files on a replica's disk, and the driver's work on them. Bytes that were written but not committed are
+ * lost in a power cut.
+ */
+import {
+  buildSnapshot,
+  type BuildPlan,
+  type BuildResult,
+  type ByteRange,
+  type Hasher,
+  type JournalBase,
+  manifestRangeOf,
+  openManifest,
+  type Stretch,
+} from "@redoubt/protocol";
+import type { Slot, SnapshotName } from "@redoubt/shared";
+
+export class SnapshotShelf {
+  base: JournalBase | undefined;
+  /** Everything that was built here, on any of the host's disks. */
+  readonly built: SnapshotName[] = [];
+  #files = new Map<Slot, Uint8Array>();
+  #durable = new Map<Slot, Uint8Array>();
+  /** The slot of a snapshot with flipped bits. */
+  #damaged: Slot | undefined;
+  repairs = 0;
+
+  get hasDamage(): boolean {
+    return this.#damaged !== undefined;
+  }
+
+  read(slot: Slot, { offset, length }: ByteRange): Uint8Array | undefined {
+    const file = this.#files.get(slot);
+    return file && offset + length <= file.length ? file.slice(offset, offset + length) : undefined;
+  }
+
+  write(slot: Slot, offset: number, bytes: Uint8Array): void {
+    const before = this.#files.get(slot) ?? new Uint8Array();
+    const file = new Uint8Array(Math.max(before.length, offset + bytes.length));
+    file.set(before);
+    file.set(bytes, offset);
+    this.#files.set(slot, file);
+  }
+
+  build(hasher: Hasher, plan: BuildPlan, stretchFrom: (from: number) => Stretch): BuildResult {
+    const building = buildSnapshot(hasher, plan);
+    let next = building.next(undefined);
+    while (!next.done) {
+      const step = next.value;
+      if (step.kind === "write") this.write(plan.slot, step.offset, step.bytes);
+      const bytes = step.kind === "read" ? this.read(plan.snapshot?.slot ?? 0, step) : undefined;
+      next = building.next(step.kind === "records" ? stretchFrom(step.from) : bytes);
+    }
+    if (next.value.kind !== "built") return next.value;
+    this.#sync(plan.slot);
+    this.built.push(next.value.snapshot);
+    return next.value;
+  }
+
+  #sync(slot: Slot): void {
+    this.#durable.set(slot, this.#files.get(slot) ?? new Uint8Array());
+  }
+
+  commit(base: JournalBase): void {
+    this.#sync(base.horizon.slot);
+    if (this.#damaged === base.horizon.slot) this.repairs += 1;
+    this.#damaged = undefined;
+    this.base = base;
+  }
+
+  dropBefore(slot: Slot): void {
+    for (const files of [this.#files, this.#durable]) for (const old of files.keys()) if (old < slot) files.delete(old);
+  }
+
+  /** Flips a bit of the current snapshot, at this fraction of its length. */
+  damage(place: number): void {
+    if (!this.base) return;
+    const { slot, bytes } = this.base.horizon;
+    const offset = Math.floor(place * bytes);
+    const [byte = 0] = this.read(slot, { offset, length: 1 }) ?? [];
+    this.write(slot, offset, Uint8Array.of(byte ^ 1));
+    this.#sync(slot);
+    this.#damaged = slot;
+  }
+
+  tear(): void {
+    this.#files = new Map(this.#durable);
+  }
+
+  wipe(): void {
+    this.base = undefined;
+    this.#damaged = undefined;
+    this.#files.clear();
+    this.#durable.clear();
+  }
+
+  /** The inputs that precede a replay. The parts are needed only without a checkpoint. */
+  *startInputs(hasher: Hasher, withParts: boolean): Generator<{ readonly kind: string } & Record<string, unknown>> {
+    const { base } = this;
+    if (!base) return;
+    const { horizon } = base;
+    const manifest = this.read(horizon.slot, manifestRangeOf(horizon));
+    yield { kind: "based", base, manifest };
+    const parts = withParts ? (openManifest(hasher, horizon, manifest)?.parts ?? []) : [];
+    for (const [index, part] of parts.entries())
+      yield { kind: "basePart", index, bytes: this.read(horizon.slot, part) };
+  }
+}
