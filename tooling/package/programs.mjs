@@ -14,9 +14,16 @@ const programs = [
   "apps/cluster/dist/bundle-command.js",
   "apps/cluster/dist/console-host.js",
   "apps/cluster/dist/console-proxy.js",
-  ...["run", "aimed", "compromised", "compromised-replica", "compromised-tester", "faulty", "frail-shell"].map(
-    (name) => `apps/cluster/dist/drills/${name}.js`,
-  ),
+  ...[
+    "run",
+    "aimed",
+    "compromised",
+    "compromised-replica",
+    "compromised-tester",
+    "faulty",
+    "frail-shell",
+    "host-helper",
+  ].map((name) => `apps/cluster/dist/drills/${name}.js`),
 ];
 
 /** Files that are bundled again with each application, so they must contain only what a worker needs. */

@@ -20,6 +20,7 @@ import { LimitIncidents } from "./alerts/limit-incidents.ts";
 import type { ConsoleAddress } from "./alerts/senders/console-address.ts";
 import { alertsOf } from "./alerts-wiring.ts";
 import { ApplicationVersions } from "./applications/application-versions.ts";
+import { bundleSourcesOf, fetchMissingBundles } from "./applications/missing-bundles.ts";
 import { StoredData } from "./backups/stored-data.ts";
 import { type Convictions, convictionsOf } from "./convictions/index.ts";
 import { AgentRenewal } from "./degrees/agent-renewal.ts";
@@ -27,7 +28,7 @@ import { DegreeAdvice } from "./degrees/degree-advice.ts";
 import { Degrees } from "./degrees/degrees.ts";
 import { Seating } from "./degrees/member-admission.ts";
 import { REJUVENATION_PERIOD_MS, Rejuvenation } from "./degrees/rejuvenation.ts";
-import { restartContextOf, restartProblem } from "./degrees/restart-check.ts";
+import { restartProblemOf } from "./degrees/restart-check.ts";
 import type { DrillRuns } from "./drill-control/drill-runs.ts";
 import { drillRunsOf } from "./drill-control/drill-tools.ts";
 import { type Effects, effectsOf } from "./effects/effects.ts";
@@ -52,6 +53,7 @@ import { silentMachineOf } from "./placement/layout.ts";
 import { takeAgentMessage } from "./nodes/agent-messages.ts";
 import { Agents } from "./nodes/agents.ts";
 import { NodeRecords } from "./nodes/node-records.ts";
+import { ArchiveIndex } from "./quarantine/archive-index.ts";
 import { Blocks } from "./quarantine/blocks.ts";
 import { Detectors } from "./quarantine/detectors.ts";
 import { factIntakeOf, twoPersonReasons } from "./quarantine/fact-intake-wiring.ts";
@@ -183,8 +185,7 @@ export class Manager {
       seating,
       agents,
       periodMs,
-      restartProblem: (target) =>
-        restartProblem(target, restartContextOf(this, memory.value.applications?.known ?? [])),
+      restartProblem: (target) => restartProblemOf(this, target, memory.value.applications?.known),
     });
     this.applications = new ApplicationVersions({ ...common, folder: layout.applications, regulator });
     this.blocks = new Blocks({ database, regulator, exemptAddresses: neverBlocked(cluster) });
@@ -195,13 +196,13 @@ export class Manager {
     this.alerts = alertsOf(this);
     incidents.observe(this.alerts.direct);
     this.detectors = new Detectors({ ...common, send: (node, message) => server.send(node, message) });
-    this.drills = drillRunsOf(this);
+    this.drills = drillRunsOf(this, memory);
     this.effects = effectsOf(this);
     this.monitoring = new Monitoring(this, memory);
     this.storedData = new StoredData(this, memory);
     this.isolation = new Isolation({
       ...common,
-      folder: layout.isolated,
+      archives: new ArchiveIndex({ folder: layout.isolated, nodes: this.nodes, registry, agents: this.agents }),
       degrees,
       discard: (...order) => this.control.discard(...order),
     });
@@ -245,6 +246,7 @@ export class Manager {
     const opening = await this.database.opening;
     this.#twoPersons = twoPersonReasons(opening.settings);
     await this.degrees.open(opening);
+    await fetchMissingBundles(bundleSourcesOf(this), this.#memory.value.applications);
     this.applications.open(opening);
     this.effects.open();
     this.blocks.open(opening);

@@ -33,6 +33,7 @@ export async function until<Value>(
 const statusSchema = z.object({
   nodes: z.array(
     z.object({
+      address: z.string(),
       servers: z.array(
         z.object({
           name: z.string(),
@@ -72,7 +73,7 @@ interface Waiting {
 export class ManagerChannel {
   readonly #waiting = new Map<number, Waiting>();
   readonly #events: FeedEvent[] = [];
-  readonly #assignment: DrillAssignment;
+  readonly assignment: DrillAssignment;
   #orders = 0;
   #nextStatus: Promise<DrillStatus> | undefined;
   #statusAt = 0;
@@ -80,7 +81,7 @@ export class ManagerChannel {
 
   /** The process exits when the manager disconnects, unless the drill itself killed the manager. */
   constructor(assignment: DrillAssignment) {
-    this.#assignment = assignment;
+    this.assignment = assignment;
     process.on("message", (message: ToDrill) => this.#take(message));
     process.once("disconnect", () => {
       if (!this.#goesOnAlone) process.exit(1);
@@ -122,7 +123,7 @@ export class ManagerChannel {
 
   /** Resolves when the message is sent, or saved for the next manager. */
   tell(word: Exclude<FromDrill, { kind: "order" }>): Promise<void> {
-    const { data, drillId } = this.#assignment;
+    const { data, drillId } = this.assignment;
     writeWord(data, drillId, word);
     if (!this.hasManager) return Promise.resolve();
     return new Promise((said) => {

@@ -2,8 +2,6 @@
  * Replaces an execution server with a compromised process, and drains the others briefly so that it acquires the leases. The process
  * stays honest until it is signalled.
  */
-import { readProcessRecord, signalProcess } from "../adapters/supervisor/index.ts";
-import { dataLayout } from "../runtime/data-layout.ts";
 import type { DrillServer } from "./channel.ts";
 import { serversOf, until } from "./channel.ts";
 import { findServer, LEASE_HOLDER, type Stage } from "./stage.ts";
@@ -21,13 +19,14 @@ export interface Compromised {
 export class EndedTooEarly extends Error {}
 
 /** Resolves when the process runs and is ready for work. */
-export async function compromise({ channel }: Stage, target: DrillServer, entry: string): Promise<Compromised> {
+export async function compromise({ channel, hosts }: Stage, target: DrillServer, entry: string): Promise<Compromised> {
   await channel.order({ kind: "replaceServer", server: target.name, entry });
   const pid = await until(STARTED_LIMIT_MS, async () => {
     const now = findServer(await channel.status(), target.name);
     return now?.state === "up" && now.pid !== null && now.pid !== target.pid ? now.pid : undefined;
   });
   if (pid === undefined) throw new Error(`${target.name} did not start with ${entry}`);
+  await hosts.prepare(target.name);
   return { server: target.name, pid };
 }
 
@@ -75,14 +74,8 @@ export async function loseLeases({ channel }: Stage, server: string): Promise<vo
 const opened = (events: Stage["channel"]["events"], isRight: (holder: string) => boolean): true | undefined =>
   events.some((event) => event.kind === "epoch.opened" && isRight(event.holder)) || undefined;
 
-/** Signals the compromised process, never its replacement. False if it is gone. */
-export function signal({ data }: Stage, { server, pid }: Compromised): boolean {
-  const record = readProcessRecord(dataLayout(data).run, server);
-  return record?.pid === pid && signalProcess(record, "SIGUSR2");
-}
-
-/** Tells the compromised process to begin. Throws {@link EndedTooEarly} when it is gone. */
-export function begin(stage: Stage, compromised: Compromised): void {
-  if (!signal(stage, compromised))
-    throw new EndedTooEarly(`${compromised.server}: the compromised process was killed before it began to misbehave`);
+/** Tells the compromised process, never its replacement, to begin. Throws {@link EndedTooEarly} when it is gone. */
+export async function begin({ hosts }: Stage, { server, pid }: Compromised): Promise<void> {
+  if (!(await hosts.on(server, "signal", { name: server, pid }, null)))
+    throw new EndedTooEarly(`${server}: the compromised process was killed before it began to misbehave`);
 }

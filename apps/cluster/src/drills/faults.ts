@@ -1,11 +1,4 @@
-/** How each fault of drills F6–F14 starts and stops. Only processes recorded in the data folder are touched. */
-import { execFile } from "node:child_process";
-import { existsSync, readFileSync } from "node:fs";
-import { rm } from "node:fs/promises";
-import { join } from "node:path";
-import { promisify } from "node:util";
-import { freeze, isAlive, kill, type ProcessRecord, readProcessRecord, thaw } from "../adapters/supervisor/index.ts";
-import { dataLayout } from "../runtime/data-layout.ts";
+/** How each fault of drills F6–F14 starts and stops. */
 import { customersOf } from "./catalogue.ts";
 import { serversOf, until } from "./channel.ts";
 import {
@@ -20,13 +13,11 @@ import {
   STARTED_LIMIT_MS,
   TESTER,
 } from "./choices.ts";
-import { endProcesses } from "./end-processes.ts";
+import type { NamedProcess } from "./hosts/actions.ts";
 import type { OrderedFault } from "./ordered-fault.ts";
 import type { Stage } from "./stage.ts";
 import { surround } from "./surroundings.ts";
 import { upheaval } from "./upheaval.ts";
-
-const run = promisify(execFile);
 
 /** A fault that has begun. */
 export interface Fault {
@@ -62,12 +53,6 @@ const ON_REQUESTS_PATH = [
 const FAULTY_MS = 5_000;
 const PAUSED_MS = 30_000;
 
-function recordOf(stage: Stage, name: string): ProcessRecord {
-  const record = readProcessRecord(dataLayout(stage.data).run, name);
-  if (!record || !isAlive(record)) throw new Error(`${name} is not recorded as running`);
-  return record;
-}
-
 const surrounded = (choice: Choice, fault: OrderedFault): FaultScene => ({
   name: `${choice.component}${choice.role ? ` (${choice.role})` : ""}: ${fault}`,
   lastsMs: FAULTY_MS,
@@ -91,11 +76,9 @@ const paused = (choice: Choice): FaultScene => ({
   name: `${choice.component} (${choice.role}) paused`,
   lastsMs: PAUSED_MS,
   async begin(stage) {
-    const { name } = await choose(stage, choice);
-    const record = recordOf(stage, name);
-    freeze(record);
-    // The process may have been killed and replaced meanwhile, leaving nothing to resume.
-    return { at: Date.now(), servers: [name], end: async () => void thaw(record) };
+    const { name, pid } = await choose(stage, choice);
+    await stage.hosts.on(name, "freeze", { name, pid });
+    return { at: Date.now(), servers: [name], end: () => stage.hosts.on(name, "thaw", name) };
   },
 });
 
@@ -104,57 +87,58 @@ const killed = (choice: Choice): FaultScene => ({
   lastsMs: 0,
   async begin(stage) {
     const server = await choose(stage, choice);
-    const at = endProcesses(stage.data, [server]);
+    const at = await stage.hosts.kill([server]);
     return { at, servers: [server.name], end: () => awaitOther(stage, server) };
   },
 });
 
-/** The Postgres of a master that is not the primary, as its keeper recorded it. */
-async function chooseDatabase(stage: Stage): Promise<{ readonly master: string; readonly database: string }> {
+type Database = NamedProcess & { readonly beside: string };
+
+/** The bundled Postgres of a master, as its keeper recorded it. Undefined while it is down, or if it is external. */
+async function databaseOf({ hosts }: Stage, master: string): Promise<Database | undefined> {
+  const name = `postgres-master-${master.replace(/^.*-/, "")}`;
+  const pid = await hosts.on(master, "pidOf", name);
+  return pid === null ? undefined : { name, pid, beside: master };
+}
+
+async function runningDatabaseOf(stage: Stage, master: string): Promise<Database> {
+  const database = await databaseOf(stage, master);
+  if (!database) throw new Error(`the database of ${master} is not recorded as running`);
+  return database;
+}
+
+async function chooseBackupMaster(stage: Stage): Promise<NamedProcess> {
   const masters = serversOf(await stage.channel.status(), "state-master").filter(isRunning);
   const backup = masters.find(({ role }) => role !== PRIMARY.role);
   if (!backup) throw new Error("there is no master besides the primary");
-  return { master: backup.name, database: `master-${backup.name.replace(/^.*-/, "")}` };
+  return backup;
 }
 
-async function awaitDatabase(stage: Stage, database: string, before: ProcessRecord): Promise<void> {
-  const other = await until(STARTED_LIMIT_MS, () => {
-    const record = readProcessRecord(dataLayout(stage.data).run, `postgres-${database}`);
-    return record && record.pid !== before.pid && isAlive(record) ? true : undefined;
+async function awaitDatabase(stage: Stage, { name, pid, beside }: Database): Promise<void> {
+  const other = await until(STARTED_LIMIT_MS, async () => {
+    const now = await databaseOf(stage, beside);
+    return now && now.pid !== pid ? true : undefined;
   });
-  if (!other) throw new Error(`the database ${database} was not started again`);
+  if (!other) throw new Error(`the database ${name} was not started again`);
 }
 
 const databaseKilled: FaultScene = {
   name: "a master's database killed",
   lastsMs: 0,
   async begin(stage) {
-    const { master, database } = await chooseDatabase(stage);
-    const record = recordOf(stage, `postgres-${database}`);
-    kill(record);
-    return { at: Date.now(), servers: [master], end: () => awaitDatabase(stage, database, record) };
+    const master = await chooseBackupMaster(stage);
+    const database = await runningDatabaseOf(stage, master.name);
+    const at = await stage.hosts.kill([database]);
+    return { at, servers: [master.name], end: () => awaitDatabase(stage, database) };
   },
 };
 
-/** Where an instance keeps its files (adapters/postgres/data-folder.ts). */
-function databaseFolder(stage: Stage, database: string): string {
-  const wanted = dataLayout(stage.data).postgres(database);
-  const pointer = join(wanted, "location");
-  return join(existsSync(pointer) ? readFileSync(pointer, "utf8").trim() : wanted, "cluster");
-}
-
-/** A database is not restarted while its master is frozen, so its files can be changed. */
-async function withoutDatabase(stage: Stage, master: string, database: string, work: () => Promise<unknown>) {
-  const [keeper, before] = [recordOf(stage, master), recordOf(stage, `postgres-${database}`)];
-  freeze(keeper);
-  try {
-    kill(before);
-    await until(STARTED_LIMIT_MS, () => (isAlive(before) ? undefined : true));
-    await work();
-  } finally {
-    thaw(keeper);
-  }
-  await awaitDatabase(stage, database, before);
+async function changeDatabase(stage: Stage, master: string, step: "copy" | "restore"): Promise<void> {
+  const database = await runningDatabaseOf(stage, master);
+  const pid = await stage.hosts.on(master, "pidOf", master);
+  if (pid === null) throw new Error(`${master} is not recorded as running`);
+  await stage.hosts.on(master, "changeDatabase", { name: master, pid }, database, step);
+  await awaitDatabase(stage, database);
 }
 
 /** Copies the database, lets more decisions happen, then replaces the files with the stale copy. */
@@ -162,22 +146,10 @@ const databaseFromOldCopy: FaultScene = {
   name: "a master's database restored from an old copy",
   lastsMs: FAULTY_MS,
   async begin(stage) {
-    const { master, database } = await chooseDatabase(stage);
-    const folder = databaseFolder(stage, database);
-    const copy = `${folder}.drill-copy`;
+    const { name } = await chooseBackupMaster(stage);
     const at = Date.now();
-    await rm(copy, { recursive: true, force: true });
-    await withoutDatabase(stage, master, database, () => run("cp", ["-a", folder, copy]));
-    return {
-      at,
-      servers: [master],
-      async end() {
-        await withoutDatabase(stage, master, database, async () => {
-          await rm(folder, { recursive: true });
-          await run("mv", [copy, folder]);
-        });
-      },
-    };
+    await changeDatabase(stage, name, "copy");
+    return { at, servers: [name], end: () => changeDatabase(stage, name, "restore") };
   },
 };
 
@@ -189,14 +161,9 @@ const everything: FaultScene = {
   async begin(stage) {
     const status = await stage.channel.status();
     const servers = ON_REQUESTS_PATH.flatMap((component) => serversOf(status, component)).filter(isRunning);
-    const databases = servers
-      .filter(({ component }) => component === "state-master")
-      .flatMap(
-        ({ name }) =>
-          readProcessRecord(dataLayout(stage.data).run, `postgres-master-${name.replace(/^.*-/, "")}`) ?? [],
-      );
-    for (const record of databases) kill(record);
-    const at = endProcesses(stage.data, servers);
+    const masters = servers.filter(({ component }) => component === "state-master");
+    const databases = await Promise.all(masters.map(({ name }) => databaseOf(stage, name)));
+    const at = await stage.hosts.kill([...databases.flatMap((database) => database ?? []), ...servers]);
     const end = async (): Promise<void> => void (await Promise.all(servers.map((server) => awaitOther(stage, server))));
     return { at, servers: servers.map(({ name }) => name), end };
   },

@@ -3,6 +3,7 @@ import type { DrillResult } from "../configuration-manager/administration/index.
 import type { DrillAssignment } from "../configuration-manager/drill-control/drill-orders.ts";
 import { DRILLS, type Drill } from "./catalogue.ts";
 import { ManagerChannel } from "./channel.ts";
+import { ClientRelay } from "./hosts/client-relay.ts";
 import { runDrills } from "./runs/run-drills.ts";
 import { runServiceDrills, SERVICE_DRILLS, servesConduit } from "./runs/run-service-drills.ts";
 import { holdScene, SCENES } from "./scenes.ts";
@@ -11,6 +12,7 @@ const REASON_MAX = 1_000;
 
 const assignment = JSON.parse(process.argv[2] ?? "{}") as DrillAssignment;
 const channel = new ManagerChannel(assignment);
+const relay = assignment.hasSeveralHosts ? new ClientRelay(channel) : undefined;
 
 /** The requested drills, out of those that suit the application. */
 function chosen<Known extends Drill>(suitable: readonly Known[], application: string): readonly Known[] {
@@ -28,12 +30,14 @@ try {
   const scene = SCENES.find(({ name }) => name === assignment.drill);
   if (scene) await holdScene(channel, scene);
   const report = (result: DrillResult): void => void channel.tell({ kind: "result", result });
-  if (await servesConduit(assignment.clientUrl))
-    await runServiceDrills(channel, assignment, chosen(SERVICE_DRILLS, "examples/conduit"), report);
-  else await runDrills(channel, assignment, chosen(DRILLS, "examples/bank"), report);
+  const relayed = relay ? { ...assignment, clientUrl: await relay.open() } : assignment;
+  if (await servesConduit(relayed.clientUrl))
+    await runServiceDrills(channel, relayed, chosen(SERVICE_DRILLS, "examples/conduit"), report);
+  else await runDrills(channel, relayed, chosen(DRILLS, "examples/bank"), report);
   await channel.tell({ kind: "done" });
 } catch (error) {
   const reason = error instanceof Error ? error.message : String(error);
   await channel.tell({ kind: "failed", error: reason.slice(0, REASON_MAX) });
 }
+await relay?.close();
 process.exit(0);

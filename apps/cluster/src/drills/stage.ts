@@ -1,6 +1,7 @@
 /** State shared by all drills of a run: the channel to the manager, the bystanders, and the locks that keep drills from interfering. */
 import type { DrillServer, DrillStatus, ManagerChannel } from "./channel.ts";
 import { serversOf, until } from "./channel.ts";
+import { Hosts } from "./hosts/hosts.ts";
 import type { DrillTraffic } from "./load/traffic.ts";
 import { Turns } from "./load/turns.ts";
 import type { SeenRequest } from "./results/report.ts";
@@ -22,6 +23,7 @@ export const hasEscaped = (
 
 export class Stage {
   readonly channel: ManagerChannel;
+  readonly hosts: Hosts;
   readonly data: string;
   readonly clientUrl: string;
   readonly bystanders: DrillTraffic;
@@ -37,6 +39,7 @@ export class Stage {
 
   constructor(parts: Pick<Stage, "channel" | "data" | "clientUrl" | "bystanders">) {
     this.channel = parts.channel;
+    this.hosts = new Hosts(parts.channel);
     this.data = parts.data;
     this.clientUrl = parts.clientUrl;
     this.bystanders = parts.bystanders;

@@ -3,34 +3,32 @@
  * installed first, and stay for later faults.
  */
 import type { DrillResult } from "../configuration-manager/administration/index.ts";
-import { readActs } from "./acts.ts";
 import { serversOf } from "./channel.ts";
 import { awaitOther, type Choice, choose, HOLDER, isRunning, type RunningServer } from "./choices.ts";
-import { becomeHolder, compromise, signal } from "./compromise.ts";
+import { becomeHolder, compromise } from "./compromise.ts";
 import type { Fault } from "./faults.ts";
-import { type OrderedFault, writeOrderedFault } from "./ordered-fault.ts";
+import type { OrderedFault } from "./ordered-fault.ts";
 import { failedFor } from "./results/report.ts";
 import { LEASE_HOLDER, type Stage } from "./stage.ts";
 
 export async function surround(stage: Stage, choice: Choice, fault: OrderedFault): Promise<Fault> {
   const server = await prepare(stage, choice);
-  const before = readActs(stage.data, server.name).length;
-  if (!order(stage, server, fault)) throw new Error(`${server.name} exited before "${fault}" began`);
+  const before = (await stage.hosts.acts(server.name)).length;
+  if (!(await order(stage, server, fault))) throw new Error(`${server.name} exited before "${fault}" began`);
   return {
     at: Date.now(),
     servers: [server.name],
     async end() {
-      order(stage, server, "none");
-      if (readActs(stage.data, server.name).length === before)
+      await order(stage, server, "none");
+      if ((await stage.hosts.acts(server.name)).length === before)
         throw new Error(`"${fault}" never took effect on ${server.name}`);
     },
   };
 }
 
 /** False when that process is gone. */
-function order(stage: Stage, { name, pid }: RunningServer, fault: OrderedFault): boolean {
-  writeOrderedFault(stage.data, name, fault);
-  return signal(stage, { server: name, pid });
+function order(stage: Stage, { name, pid }: RunningServer, fault: OrderedFault): Promise<boolean> {
+  return stage.hosts.on(name, "signal", { name, pid }, fault);
 }
 
 /** Leases are handed to a prepared spare. Primaries are replaced until the role falls to a prepared process. */

@@ -1,6 +1,7 @@
 /** Everything that the manager can ask of a node agent. */
 import type { Calls } from "../runtime/calls/calls.ts";
 import type { ServerProcess } from "../runtime/server-process.ts";
+import { answerRemoteRequests } from "./requests/answer.ts";
 import { serveFiles } from "./served-files.ts";
 import type { ServerRunner } from "./server-runner.ts";
 
@@ -12,4 +13,5 @@ export interface AgentParts {
 
 export function answerOperations(calls: Calls, agent: AgentParts): void {
   serveFiles(calls, agent.server.environment.data);
+  answerRemoteRequests(calls, agent.server);
 }

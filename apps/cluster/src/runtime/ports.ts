@@ -30,6 +30,8 @@ export const portsOf = (base: number) => ({
   /** Where backup managers on other hosts reach the administration API of the active one. */
   managerRelay: base + 84,
   managerPostgres: (number: number): number => base + 85 + number,
+  /** Open on a regulator's host during a drill, in a cluster of several hosts; see drills/hosts/tunnel.ts. */
+  drillTunnel: base + 94,
   authPostgres: base + 95,
   /** The managers' leader lock; see configuration-manager/storage/leader-lock.ts. */
   managerSeat: base + 96,

@@ -7,7 +7,7 @@ import { pipeline } from "node:stream/promises";
 import { type Command, Option } from "commander";
 import { type Access, type Administration, administer } from "../../administration.ts";
 import { CommandFailure } from "../../failure.ts";
-import { print, printJson, printTable } from "../../output.ts";
+import { note, print, printJson, printTable } from "../../output.ts";
 import { type CommonOptions, withCommonOptions } from "../shared-options.ts";
 
 const BACK_LIMIT_MS = 120_000;
@@ -81,6 +81,7 @@ async function awaitArchive(administration: Administration, server: string, arch
 
 async function list({ data, json }: CommonOptions): Promise<void> {
   const shown = await administer(data, (administration) => administration.isolation.show.query());
+  if (shown.unreachable?.length > 0) note(`archives may be missing: no answer from ${shown.unreachable.join(", ")}`);
   if (json) return printJson(shown);
   printTable(
     ["archive", "server", "since", "why", "by", "size"],

@@ -5,7 +5,7 @@ import { AdministrationError, type LogLevel, type LogTail, type ServerAge } from
 import type { Rejuvenation } from "../degrees/rejuvenation.ts";
 import type { ServerView } from "../health/registry.ts";
 import type { PlacedServer } from "../membership/orders.ts";
-import { tailLog } from "./log-tail.ts";
+import { readThrough, tailLog } from "./log-tail.ts";
 import type { PortParts } from "./parts.ts";
 
 const startOf = ({ report }: ServerView): number | undefined =>
@@ -75,10 +75,15 @@ export class Servers {
 
   /** Of a server or a node's agent. Only a known name becomes part of a path. */
   async log({ name, limit, level }: { name: string; limit: number; level: LogLevel }): Promise<LogTail> {
-    const { registry, server } = this.#parts;
-    if (registry.server(name) === undefined && registry.node(name) === undefined)
+    const { registry, server, nodes, agents } = this.#parts;
+    const node = registry.server(name)?.node ?? registry.node(name)?.name;
+    if (node === undefined)
       throw new AdministrationError("not-found", `There is no server or node named ${name}.`, "name");
-    const lines = await tailLog(join(server.layout.logs, `${name}.log`), limit, level);
+    if (!nodes.isHere(node) && registry.node(node)?.state === "down")
+      throw new AdministrationError("unavailable", `The log is on ${node}, which is down.`);
+    const lines = nodes.isHere(node)
+      ? await tailLog(join(server.layout.logs, `${name}.log`), limit, level)
+      : await tailLog(`logs/${name}.log`, limit, level, readThrough(agents, node));
     return { asOf: new Date().toISOString(), lines };
   }
 

@@ -6,9 +6,8 @@
  * Everything is in the manager's memory file before it takes effect, so the next manager continues from there.
  */
 import { existsSync } from "node:fs";
-import { listArchives } from "../../isolation/archives.ts";
 import { inStep } from "../../runtime/in-step.ts";
-import { restartContextOf, restartProblem } from "../degrees/restart-check.ts";
+import { restartProblemOf } from "../degrees/restart-check.ts";
 import { RestartGuard } from "../degrees/restart-guard.ts";
 import type { Manager } from "../manager.ts";
 import type { MemoryFile } from "../storage/memory.ts";
@@ -22,9 +21,7 @@ const STEP_MS = 500;
 export function convictionsOf(manager: Manager, memory: MemoryFile): Convictions {
   const { server, cluster, database, feed, incidents, registry, membership, regulator, degrees } = manager;
   const { layout, log } = server;
-  const guard = new RestartGuard((target) =>
-    restartProblem(target, restartContextOf(manager, memory.value.applications?.known ?? [])),
-  );
+  const guard = new RestartGuard((target) => restartProblemOf(manager, target, memory.value.applications?.known));
   const convictions = new Convictions({
     memory,
     database,
@@ -37,8 +34,7 @@ export function convictionsOf(manager: Manager, memory: MemoryFile): Convictions
     state: manager.state,
     acceptanceFaultsTolerated: Number(cluster.settings.acceptanceFaultsTolerated ?? 0),
     now: Date.now,
-    hasArchive: (id) =>
-      listArchives(layout.isolated).some(({ archiveId, failure }) => archiveId === id && failure === null),
+    hasArchive: (id) => manager.isolation.hasArchive(id),
     otherWork() {
       if (degrees.isChanging) return "the number of servers is being changed";
       if (manager.rejuvenation.isReplacing) return "a server is being rejuvenated";

@@ -33,7 +33,8 @@ it("replaces agents one at a time, each after the previous one is back", () => {
   (nodes[0] as NodeView).pid = 200;
   expect(agents.step()).toBe(true);
   expect(ended).toEqual(["node-1: node-1 shutDown", "node-3: node-3 shutDown"]);
-  (nodes[2] as NodeView).pid = 201;
+  // The same PID, as in a container.
+  (nodes[2] as NodeView).startedAt = Date.now() + 1;
   expect(agents.step()).toBe(false);
 });
 

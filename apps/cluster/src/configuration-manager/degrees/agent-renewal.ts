@@ -15,10 +15,13 @@ export interface AgentRenewalParts {
   readonly periodMs: number;
 }
 
+/** In a container, a new agent often has the PID of the previous one. */
+const processOf = ({ pid, startedAt }: NodeView): string => `${pid} ${startedAt}`;
+
 export class AgentRenewal {
   readonly #parts: AgentRenewalParts;
   readonly #asked = new Set<string>();
-  #renewal: { readonly node: string; readonly pid: number | null; readonly since: number } | undefined;
+  #renewal: { readonly node: string; readonly process: string; readonly since: number } | undefined;
 
   constructor(parts: AgentRenewalParts) {
     this.#parts = parts;
@@ -48,9 +51,9 @@ export class AgentRenewal {
   step(mayRestart: (node: string) => boolean = () => true): boolean {
     const { registry, send } = this.#parts;
     if (this.#renewal) {
-      const { node, pid, since } = this.#renewal;
+      const { node, process, since } = this.#renewal;
       const now = registry.node(node);
-      const isBack = now?.state === "up" && now.pid !== pid;
+      const isBack = now?.state === "up" && processOf(now) !== process;
       if (!isBack && performance.now() - since < BACK_LIMIT_MS) return true;
       this.#renewal = undefined;
     }
@@ -60,9 +63,9 @@ export class AgentRenewal {
       ? nodes.find((node) => this.#isDue(node) && mayRestart(node.name))
       : undefined;
     if (!next) return false;
-    const { name, pid } = next;
+    const { name } = next;
     this.#asked.delete(name);
-    this.#renewal = { node: name, pid, since: performance.now() };
+    this.#renewal = { node: name, process: processOf(next), since: performance.now() };
     send(name, { kind: "processOrder", server: name, incarnation: "", action: "shutDown" });
     return true;
   }

@@ -5,12 +5,12 @@ import { type Component, SERVER_COMPONENTS } from "@redoubt/shared";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { generateEvidenceKeyPair } from "../../adapters/certificates/index.ts";
 import { BUNDLE_FILES, bundleHash, sha256 } from "../../applications/load-application.ts";
+import { restartProblem } from "../../node-agent/requests/restart-problem.ts";
 import { dataLayout } from "../../runtime/data-layout.ts";
 import { processIncarnation } from "../../runtime/incarnation.ts";
 import { signMembership, writeMembership } from "../../runtime/membership-file.ts";
 import { writeCertificate } from "../../traffic-regulator/http/certificate.test-support.ts";
 import { Rejuvenation, type RejuvenationParts } from "./rejuvenation.ts";
-import { restartProblem } from "./restart-check.ts";
 
 /** A data folder with everything that is read at a start. */
 async function prepare() {

@@ -1,117 +1,35 @@
-/** Checks what a new process reads and writes when it starts, before the working one is stopped. */
-import { createPrivateKey, X509Certificate } from "node:crypto";
-import { accessSync, constants, readFileSync } from "node:fs";
-import { createServer } from "node:net";
-import { join } from "node:path";
-import type { Component } from "@redoubt/shared";
-import { readCertificate } from "../../adapters/certificates/certificate-files.ts";
-import { readFileSystems } from "../../adapters/disk/file-systems.ts";
-import { loadApplication } from "../../applications/load-application.ts";
-import { type ClusterFile, readClusterFile } from "../../runtime/configuration/cluster-file.ts";
-import { dataLayout, TLS_FILES } from "../../runtime/data-layout.ts";
-import { externalDatabases } from "../../runtime/databases.ts";
-import { readMembership } from "../../runtime/membership-file.ts";
-import { readUserKeys } from "../../traffic-regulator/end-users/user-keys.ts";
+/** Checks on a server's own host whether a new process could start there, before the working one is stopped. */
+import {
+  checkRestart,
+  contextHere,
+  type RestartTarget,
+  restartProblem,
+} from "../../node-agent/requests/restart-problem.ts";
 import type { Manager } from "../manager.ts";
 
-export interface RestartTarget {
-  readonly name: string;
-  readonly component: Component;
-  readonly node: string;
-}
+export type { RestartTarget };
 
-export interface RestartContext {
-  readonly data: string;
-  readonly cluster: Pick<ClusterFile, "application" | "door" | "nodes">;
-  /** Node.js and the servers' entry file. */
-  readonly programs: readonly string[];
-  /** Versions of the application that servers must load besides the first. */
-  readonly applications: readonly string[];
-  /** Why the manager's database is unavailable, if it is. */
-  readonly databaseProblem: string | undefined;
-}
+const ANSWER_MS = 5_000;
 
-export const restartContextOf = (manager: Manager, applications: readonly string[]): RestartContext => ({
-  data: manager.server.environment.data,
-  cluster: manager.cluster,
-  programs: [process.execPath, process.argv[1] ?? process.execPath],
-  applications,
-  databaseProblem: manager.monitoring.health.databases.find(({ name }) => name === "manager")?.problem ?? undefined,
-});
-
-/** Why a new process might not start; undefined if no reason was found. */
-export async function restartProblem(target: RestartTarget, context: RestartContext): Promise<string | undefined> {
-  const { name, component, node } = target;
-  const { data, cluster } = context;
-  const layout = dataLayout(data);
-  try {
-    const folders = [
-      layout.run,
-      layout.logs,
-      layout.nodeFolder(node),
-      layout.tls(node, name),
-      layout.journal(node, name),
-    ];
-    const broken = (await readFileSystems(folders)).find(({ fault }) => fault !== null);
-    if (broken !== undefined) return `the disk at ${broken.path} ${broken.fault}`;
-    checkFiles(target, context);
-    const addresses = cluster.nodes.filter((each) => each.name === node).map(({ address }) => address);
-    if (component === "traffic-regulator" && cluster.door) addresses.push(cluster.door.address);
-    for (const address of addresses) await checkAddress(address);
-    if (component === "configuration-manager" && context.databaseProblem !== undefined)
-      return `the manager's database is unavailable: ${context.databaseProblem}`;
-    return undefined;
-  } catch (error) {
-    return (error instanceof Error ? error.message : String(error)).slice(0, 500);
+/**
+ * Why a new process might not start; undefined if no reason was found.
+ * @param applications the versions that servers must load besides the first
+ */
+export async function restartProblemOf(
+  { server, cluster, nodes, registry, agents, monitoring }: Manager,
+  target: RestartTarget,
+  applications: readonly string[] = [],
+): Promise<string | undefined> {
+  const versions = { application: cluster.application, applications: [...applications] };
+  if (nodes.isHere(target.node)) {
+    const context = contextHere(server.environment, nodes.isLocal(target.node) ? cluster : undefined, versions);
+    const databaseProblem = monitoring.health.databases.find(({ name }) => name === "manager")?.problem ?? undefined;
+    return restartProblem(target, { ...context, databaseProblem });
   }
+  // Nothing is restarted on a node that is down, and that has its own alert.
+  if (registry.node(target.node)?.state === "down") return undefined;
+  return agents.ask(target.node, checkRestart, { target, ...versions }, { timeoutMs: ANSWER_MS }).then(
+    (problem) => problem ?? undefined,
+    ({ message }: Error) => `its host could not be checked: ${message}`,
+  );
 }
-
-function checkFiles({ name, component, node }: RestartTarget, context: RestartContext): void {
-  const { data, cluster, programs, applications } = context;
-  const layout = dataLayout(data);
-  for (const program of programs) accessSync(program, constants.R_OK);
-  const membershipKey = parsed(join(layout.tls(node, node), "membership-key.pem"), String);
-  parsed(layout.membership(node), () => readMembership(layout.membership(node), membershipKey));
-  if (component === "node-agent") {
-    readClusterFile(data);
-    parsed(join(layout.tls(node, name), TLS_FILES.authority), (text) => new X509Certificate(text));
-    return;
-  }
-  for (const hash of new Set([cluster.application, ...applications])) loadApplication(join(layout.applications, hash));
-  if (component === "traffic-regulator") {
-    if (cluster.door?.tls) readCertificate(cluster.door.tls);
-    readUserKeys(layout.userKey);
-  }
-  if (component !== "state-master" && component !== "configuration-manager") return;
-  named(layout.databases, () => externalDatabases(data));
-  if (component === "state-master") return;
-  parsed(layout.clusterFile, () => readClusterFile(data));
-  for (const file of ["key.pem", "membership-key.pem"]) parsed(join(layout.authority, file), createPrivateKey);
-  parsed(join(layout.authority, "certificate.pem"), (text) => new X509Certificate(text));
-  for (const file of [layout.adminToken, join(layout.secrets, "webhook-key")]) parsed(file, String);
-}
-
-function parsed<Value>(file: string, parse: (text: string) => Value): Value {
-  const text = readFileSync(file, "utf8");
-  if (text.trim() === "") throw new Error(`${file} is empty`);
-  return named(file, () => parse(text));
-}
-
-/** The parser's own message could quote a secret. */
-function named<Value>(file: string, read: () => Value): Value {
-  try {
-    return read();
-  } catch {
-    throw new Error(`${file} is damaged`);
-  }
-}
-
-/** The process holds its ports until it exits, but the address may have been removed from the machine meanwhile. */
-const checkAddress = (address: string): Promise<void> =>
-  new Promise((resolve, reject) => {
-    const probe = createServer();
-    probe.once("error", ({ code }: NodeJS.ErrnoException) =>
-      reject(new Error(`cannot listen on ${address} (${code})`)),
-    );
-    probe.listen({ host: address, port: 0, exclusive: true }, () => probe.close(() => resolve()));
-  });

@@ -17,7 +17,9 @@ export interface DrillAssignment {
   readonly drill: string;
   readonly data: string;
   readonly clientUrl: string;
-  readonly administrationUrl: string;
+  readonly portBase: number;
+  /** Servers are then reached through their agents, and `clientUrl` may lead nowhere. */
+  readonly hasSeveralHosts: boolean;
 }
 
 const server = z.string().min(1).max(64);
@@ -58,6 +60,8 @@ const orderSchema = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("convictions") }),
   /** Dismisses a conviction that the drill caused. */
   z.object({ kind: z.literal("dismiss"), server }),
+  /** Runs one of the drill's own actions on the server's host, through its agent. Input and result are JSON. */
+  z.object({ kind: z.literal("onHost"), server, action: z.string().max(64), input: z.string() }),
   /** The cluster's status, as administrators see it. */
   z.object({ kind: z.literal("status") }),
 ]);

@@ -3,12 +3,14 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { pino } from "pino";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { type DrillLeft, readLeft, writeLeft, writeWord } from "./drill-ledger.ts";
+import type { DrillLeft } from "../storage/drill-record.ts";
+import { readWords, writeWord } from "./drill-ledger.ts";
 import { DrillRuns, type DrillRunsParts, type DrillTools } from "./drill-runs.ts";
 
 const LEFT: DrillLeft = {
   drillId: "7d3f",
   drill: "F5",
+  node: "node-1",
   startedAt: "2026-11-02T10:00:00.000Z",
   touched: ["execution-server-2"],
   drained: ["execution-server-1"],
@@ -33,6 +35,7 @@ const RESULT = {
 
 let data: string;
 let done: string[];
+const memory: DrillRunsParts["memory"] = { value: {}, write: () => undefined };
 beforeEach(() => {
   data = mkdtempSync(join(tmpdir(), "redoubt-drill-runs-"));
   mkdirSync(join(data, "drills"));
@@ -52,16 +55,17 @@ function nextManager(): DrillRuns {
   };
   const parts: Partial<DrillRunsParts> = {
     allowed: true,
-    assignment: { data, clientUrl: "", administrationUrl: "" },
+    assignment: { data, clientUrl: "", portBase: 0, hasSeveralHosts: false },
     log: pino({ level: "silent" }),
-    isRecordedAlive: () => false,
+    memory,
+    follow: async ({ drillId }) => ({ isAlive: false, words: readWords(data, drillId) }),
     tools: tools as DrillTools,
   };
   return new DrillRuns(parts as DrillRunsParts);
 }
 
 test("the next manager reads the results of a drill that killed its predecessor, and cleans up", async () => {
-  writeLeft(data, LEFT);
+  memory.value.drill = LEFT;
   writeWord(data, LEFT.drillId, { kind: "result", result: RESULT });
   writeWord(data, LEFT.drillId, { kind: "done" });
   const runs = nextManager();
@@ -75,11 +79,11 @@ test("the next manager reads the results of a drill that killed its predecessor,
     "the version before is back",
     "1 of traffic-regulator",
   ]);
-  expect(readLeft(data)).toBeUndefined();
+  expect(memory.value.drill).toBeUndefined();
 });
 
 test("a run whose process died with the manager fails, and is still cleaned up", async () => {
-  writeLeft(data, { ...LEFT, isDeployed: false, degrees: {} });
+  memory.value.drill = { ...LEFT, isDeployed: false, degrees: {} };
   const runs = nextManager();
   await runs.resume();
   expect(runs.result(LEFT.drillId)).toMatchObject({ state: "failed", error: expect.stringContaining("replaced") });

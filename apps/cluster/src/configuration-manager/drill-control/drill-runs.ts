@@ -12,8 +12,10 @@ import { type ServerName, trimOldest } from "@redoubt/shared";
 import type { Logger } from "pino";
 import { inheritedEnvironment } from "../../env.ts";
 import { type Actor, AdministrationError, type DrillResult, type DrillRun } from "../administration/index.ts";
+import type { DrillLeft } from "../storage/drill-record.ts";
 import type { ManagerFeed } from "../storage/feed.ts";
-import { type DrillLeft, forgetLeft, readLeft, readWords, writeLeft } from "./drill-ledger.ts";
+import type { MemoryFile } from "../storage/memory.ts";
+import { removeWords } from "./drill-ledger.ts";
 import {
   type DrillAssignment,
   type DrillOrder,
@@ -48,6 +50,7 @@ export interface DrillTools {
   readonly deploy: (hash: string) => Promise<void>;
   readonly rollBack: () => Promise<void>;
   readonly status: () => Promise<unknown>;
+  readonly onHost: (server: ServerName, action: string, input: string) => Promise<string>;
   readonly convictions: () => unknown;
   readonly dismiss: (server: ServerName) => Promise<void>;
 }
@@ -57,9 +60,12 @@ export interface DrillRunsParts {
   readonly assignment: Omit<DrillAssignment, "drillId" | "drill">;
   readonly feed: ManagerFeed;
   readonly log: Logger;
-  readonly recordProcess: (name: string, pid: number) => void;
-  /** Whether the last recorded process with this name is alive. */
-  readonly isRecordedAlive: (name: string) => boolean;
+  /** Where this manager runs. */
+  readonly node: string;
+  readonly memory: { readonly value: Pick<MemoryFile["value"], "drill">; write(): void };
+  readonly recordProcess: (pid: number) => void;
+  /** The progress of a run that another manager started. Never rejects. */
+  readonly follow: (left: DrillLeft) => Promise<{ readonly isAlive: boolean; readonly words: readonly FromDrill[] }>;
   readonly tools: DrillTools;
 }
 
@@ -71,8 +77,6 @@ interface Running {
   readonly left: DrillLeft;
 }
 
-const PROCESS = "drill";
-
 export class DrillRuns {
   readonly #parts: DrillRunsParts;
   readonly #runs = new Map<string, DrillRun>();
@@ -80,7 +84,7 @@ export class DrillRuns {
 
   constructor(parts: DrillRunsParts) {
     this.#parts = parts;
-    const left = readLeft(parts.assignment.data);
+    const left = parts.memory.value.drill;
     if (!left) return;
     const { drillId, drill, startedAt } = left;
     this.#remember({ drillId, drill, state: "running", startedAt, results: [], error: null });
@@ -100,13 +104,13 @@ export class DrillRuns {
     const running = this.#running;
     if (!running) return;
     const { drillId } = running.left;
-    const { assignment, isRecordedAlive } = this.#parts;
     for (let isAlive = true; isAlive; ) {
-      isAlive = isRecordedAlive(PROCESS);
+      const progress = await this.#parts.follow(running.left);
+      isAlive = progress.isAlive;
       const run = this.#runs.get(drillId);
       // The messages are reread from the beginning.
       if (run?.state === "running") this.#runs.set(drillId, { ...run, results: [] });
-      for (const word of readWords(assignment.data, drillId)) this.#hear(drillId, word);
+      for (const word of progress.words) this.#hear(drillId, word);
       if (isAlive) await new Promise((next) => setTimeout(next, FOLLOW_MS));
     }
     this.#finish(drillId, { state: "failed", error: "the configuration manager was replaced while it ran" });
@@ -150,21 +154,21 @@ export class DrillRuns {
   }
 
   #launch(entry: string, { drillId, drill, startedAt }: DrillRun): void {
-    const { assignment, feed, recordProcess } = this.#parts;
+    const { assignment, node, feed, recordProcess } = this.#parts;
     const child = fork(entry, [JSON.stringify({ ...assignment, drillId, drill } satisfies DrillAssignment)], {
       env: inheritedEnvironment(),
       stdio: ["ignore", "inherit", "inherit", "ipc"],
       // In its own process group, so that it survives this manager.
       detached: true,
     });
-    if (child.pid !== undefined) recordProcess(PROCESS, child.pid);
+    if (child.pid !== undefined) recordProcess(child.pid);
     const running: Running = {
       end: () => void child.kill("SIGKILL"),
       isScene: isScene(drill),
-      left: { drillId, drill, startedAt, touched: [], drained: [], clients: [], degrees: {}, isDeployed: false },
+      left: { drillId, drill, node, startedAt, touched: [], drained: [], clients: [], degrees: {}, isDeployed: false },
     };
     this.#running = running;
-    writeLeft(assignment.data, running.left);
+    this.#write(running.left);
     const tell = (message: ToDrill): void => {
       if (child.connected) child.send(message);
     };
@@ -241,6 +245,8 @@ export class DrillRuns {
         return tools.readObject(order.object).then(() => null);
       case "status":
         return tools.status();
+      case "onHost":
+        return tools.onHost(order.server, order.action, order.input);
       case "convictions":
         return tools.convictions();
       case "dismiss":
@@ -285,7 +291,9 @@ export class DrillRuns {
   }
 
   #write(left: DrillLeft): void {
-    if (this.#running?.left === left) writeLeft(this.#parts.assignment.data, left);
+    if (this.#running?.left !== left) return;
+    this.#parts.memory.value.drill = left;
+    this.#parts.memory.write();
   }
 
   /** Ends a scene without restoring its servers, which the next run replaces. */
@@ -297,7 +305,7 @@ export class DrillRuns {
 
   /** Undoes the drill: restores honest servers, revokes its clients, and restores the degrees and the version. */
   async #cleanUp(running: Running): Promise<void> {
-    const { tools, assignment } = this.#parts;
+    const { tools, assignment, memory } = this.#parts;
     const { left } = running;
     tools.endDrain(left.drained);
     for (const server of left.touched) tools.replaceServer(server, undefined);
@@ -307,7 +315,9 @@ export class DrillRuns {
       if (tools.wantedOf(component) !== count) await tools.wantServers(component, count).catch(() => undefined);
     if (this.#running !== running) return;
     this.#running = undefined;
-    forgetLeft(assignment.data, left);
+    memory.value.drill = undefined;
+    memory.write();
+    removeWords(assignment.data, left.drillId);
   }
 
   #note(drillId: string, result: DrillResult): void {

@@ -5,6 +5,7 @@ import { type TemporaryDirectory, temporaryDirectory } from "../../adapters/test
 import { keepAbout } from "../../isolation/archives.ts";
 import type { Actor, IsolationPolicy } from "../administration/index.ts";
 import type { ServerView } from "../health/registry.ts";
+import { ArchiveIndex, type ArchiveIndexParts } from "./archive-index.ts";
 import { Isolation } from "./isolation.ts";
 
 const ada: Actor = { name: "ada@example.org", role: "admin", via: "console" };
@@ -28,7 +29,7 @@ beforeEach(async () => {
   [tolerated, discarded, incidents] = [1, [], []];
   const store = { settings: { set: async () => undefined } } as unknown as ManagerStore;
   isolation = new Isolation({
-    folder: folder.path,
+    archives: new ArchiveIndex({ folder: folder.path, nodes: { all: [] } } as unknown as ArchiveIndexParts),
     database: { answering: (work) => work(store) },
     registry: {
       server: (name) => servers.find(({ server }) => server === name),

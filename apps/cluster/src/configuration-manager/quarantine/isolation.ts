@@ -3,17 +3,15 @@
  * servers if the cluster's policy requires it, and to any server that an administrator names. The node agent does the
  * work (isolation/capture.ts).
  */
-import { createReadStream, existsSync, type ReadStream } from "node:fs";
 import type { ManagerOpening } from "@redoubt/database";
 import { nameText, type ServerComponent } from "@redoubt/protocol";
 import type { ProcessOrderMessage, ServerName } from "@redoubt/shared";
 import { z } from "zod";
-import { ARCHIVES_BYTES_MAX, ARCHIVES_MAX, archiveFile, listArchives } from "../../isolation/archives.ts";
+import { ARCHIVES_BYTES_MAX, ARCHIVES_MAX } from "../../isolation/archives.ts";
 import { CAPTURE_LIMIT_MS } from "../../isolation/capture.ts";
 import {
   type Actor,
   AdministrationError,
-  type IsolationArchive,
   type IsolationPolicy,
   isolationPolicies,
   type Isolation as Shown,
@@ -22,6 +20,7 @@ import type { Incidents } from "../alerts/incidents.ts";
 import type { Degrees } from "../degrees/degrees.ts";
 import type { Registry } from "../health/registry.ts";
 import type { ManagerDatabase } from "../storage/database.ts";
+import type { ArchiveIndex } from "./archive-index.ts";
 
 const SETTING = "isolation.policy";
 const BY_POLICY = "policy";
@@ -37,8 +36,7 @@ export const newArchiveId = (server: ServerName): string =>
   `${server}-${new Date().toISOString().replace(/\D/g, "").slice(0, 14)}`;
 
 export interface IsolationParts {
-  /** Where archives are kept. */
-  readonly folder: string;
+  readonly archives: ArchiveIndex;
   readonly database: Pick<ManagerDatabase, "answering">;
   readonly registry: Pick<Registry, "server" | "of">;
   readonly degrees: Pick<Degrees, "statusOf">;
@@ -64,12 +62,16 @@ export class Isolation {
 
   open({ settings }: Pick<ManagerOpening, "settings">): void {
     this.#policy = z.enum(isolationPolicies).safeParse(settings.get(SETTING)).data ?? "shut-down";
+    void this.#parts.archives.refresh();
   }
 
   async show(): Promise<Shown> {
+    const { archives } = this.#parts;
+    await archives.refresh();
     return {
       policy: this.#policy,
-      archives: listArchives(this.#parts.folder),
+      archives: archives.known,
+      unreachable: archives.unreachable,
       underWay: [...this.#underWay.keys()].filter((server) => this.#isUnderWay(server)),
       limits: { archives: ARCHIVES_MAX, bytes: ARCHIVES_BYTES_MAX },
     };
@@ -114,9 +116,13 @@ export class Isolation {
   async ended(server: ServerName, incarnation: string): Promise<void> {
     const known = this.#underWay.get(server);
     if (known?.incarnation !== incarnation) return;
-    this.#underWay.delete(server);
-    const kept = listArchives(this.#parts.folder).find(({ archiveId }) => archiveId === known.archiveId);
-    const missing = kept ? [kept.failure ?? [], kept.leftOut].flat() : ["its node agent exited during the capture"];
+    const { archives, registry } = this.#parts;
+    await archives.refresh(registry.server(server)?.node);
+    if (this.#underWay.get(server)?.incarnation === incarnation) this.#underWay.delete(server);
+    const kept = archives.known.find(({ archiveId }) => archiveId === known.archiveId);
+    const missing = kept
+      ? [kept.failure ?? [], kept.leftOut].flat()
+      : ["its node agent exited during the capture, or does not answer"];
     if (missing.length === 0) return this.#parts.incidents.close(INCIDENT, "a later archive is complete");
     await this.#parts.incidents.report({
       key: INCIDENT,
@@ -130,13 +136,12 @@ export class Isolation {
   }
 
   /** @throws if there is no such archive */
-  async archive(archiveId: string): Promise<IsolationArchive & { readonly read: () => ReadStream }> {
-    const { folder } = this.#parts;
-    const archive = listArchives(folder).find((each) => each.archiveId === archiveId);
-    const file = archiveFile(folder, archiveId);
-    if (!archive || !existsSync(file))
-      throw new AdministrationError("not-found", "There is no such archive; the oldest are removed.", "archiveId");
-    return { ...archive, read: () => createReadStream(file) };
+  archive(archiveId: string): ReturnType<ArchiveIndex["open"]> {
+    return this.#parts.archives.open(archiveId);
+  }
+
+  hasArchive(id: string): boolean {
+    return this.#parts.archives.known.some(({ archiveId, failure }) => archiveId === id && failure === null);
   }
 
   #isUnderWay(server: ServerName): boolean {
@@ -146,11 +151,11 @@ export class Isolation {
 
   /** Only one server is isolated at a time, and only while others can do its work. */
   #mayIsolate(server: ServerName): boolean {
-    const { registry, folder } = this.#parts;
+    const { registry, archives } = this.#parts;
     if (this.#policy !== "isolate" || [...this.#underWay.keys()].some((each) => this.#isUnderWay(each))) return false;
     const component = registry.server(server)?.component;
     const others = component ? registry.of(component).filter((other) => other.server !== server) : [];
-    const last = listArchives(folder).find(({ by }) => by === BY_POLICY);
+    const last = archives.known.find(({ by }) => by === BY_POLICY);
     const isRecent = last !== undefined && Date.now() - Date.parse(last.isolatedAt) < POLICY_PAUSE_MS;
     return !isRecent && others.some(({ state }) => state === "up");
   }

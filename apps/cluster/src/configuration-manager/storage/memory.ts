@@ -13,6 +13,7 @@ import { z } from "zod";
 import { tryWrite } from "../../adapters/disk/file-systems.ts";
 import { convictionBookSchema } from "./conviction-records.ts";
 import { storedNodesShape } from "./stored-nodes.ts";
+import { drillLeftSchema } from "./drill-record.ts";
 
 const component = z.enum(SERVER_COMPONENTS);
 
@@ -100,6 +101,8 @@ const memorySchema = z.object({
   ...storedNodesShape,
   journals: journalReportsSchema.optional(),
   convictions: convictionBookSchema.optional(),
+  /** Present from the start of a drill until it has been cleaned up. */
+  drill: drillLeftSchema.optional(),
   nodes: z.record(z.string(), z.object({ state: nodeStateSchema, since: z.number() })),
   servers: z.record(
     z.string(),

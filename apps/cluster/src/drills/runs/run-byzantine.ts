@@ -1,6 +1,5 @@
 /** One drill of a compromised execution server: compromise, hand over the leases, let it begin, watch, clean up. */
 import type { DrillResult } from "../../configuration-manager/administration/index.ts";
-import { readActs } from "../acts.ts";
 import { type ByzantineDrill, customersOf } from "../catalogue.ts";
 import { until } from "../channel.ts";
 import {
@@ -71,9 +70,10 @@ async function runPrelude(stage: Stage, behaviour: string, traffic: DrillTraffic
     const compromised = await compromise(stage, target, `drills/compromised.js ${behaviour}`);
     await stage.perform(traffic, async () => {
       await stage.quietly(() => becomeHolder(stage, target.name));
-      begin(stage, compromised);
+      await begin(stage, compromised);
       await traffic.answered(REQUESTS_AFTERWARDS, ANSWERS_LIMIT_MS);
     });
+    await stage.hosts.collectTickets(target.name);
     await stage.channel.order({ kind: "restoreServer", server: target.name });
   } finally {
     stage.giveBack(target.name);
@@ -121,22 +121,24 @@ async function act(
   compromised: Compromised,
   traffic: DrillTraffic,
 ): Promise<Round> {
-  const { channel, data } = stage;
+  const { channel, hosts } = stage;
   const { server } = compromised;
   await stage.quietly(() => becomeHolder(stage, server));
   if (!(await traffic.answered(WARM_UP_REQUESTS, ANSWERS_LIMIT_MS)))
     throw new Error(`${server} is not responding, although it is still honest`);
   const beganAt = Date.now();
-  begin(stage, compromised);
+  await begin(stage, compromised);
   const limitMs = drill.mayEscape ? ESCAPE_LIMIT_MS : drill.rounds ? RARE_DETECTION_LIMIT_MS : DETECTION_LIMIT_MS;
   if (drill.losesLeases) {
     // The misbehaviour must start before the server loses its leases.
-    await until(FIRST_ACT_LIMIT_MS, () => (readActs(data, server).some(({ at }) => at >= beganAt) ? true : undefined));
+    await until(FIRST_ACT_LIMIT_MS, async () =>
+      (await hosts.acts(server)).some(({ at }) => at >= beganAt) ? true : undefined,
+    );
     await loseLeases(stage, server);
   }
   const found = await until(limitMs, () => findEvidence(channel.events, server, beganAt, drill.expects));
   await Promise.all([traffic.answered(REQUESTS_AFTERWARDS, ANSWERS_LIMIT_MS), traffic.servedFromNow(ANSWERS_LIMIT_MS)]);
-  const acts = readActs(data, server).filter(({ at }) => at >= beganAt);
+  const acts = (await hosts.acts(server)).filter(({ at }) => at >= beganAt);
   const actedAt = acts[0]?.at ?? beganAt;
   return { variant, beganAt, endedAt: Date.now(), actedAt, acts: acts.length, found };
 }

@@ -2,7 +2,6 @@
 import type { DrillResult } from "../../configuration-manager/administration/index.ts";
 import { type CrashDrill, customersOf } from "../catalogue.ts";
 import { type DrillServer, type DrillStatus, isWhole, type ManagerChannel, serversOf, until } from "../channel.ts";
-import { endProcesses } from "../end-processes.ts";
 import { type DrillTraffic, withClients, withTraffic } from "../load/traffic.ts";
 import { reportCrash } from "../results/report.ts";
 import type { Stage } from "../stage.ts";
@@ -39,7 +38,7 @@ async function endAndWatch(
   if (!(await traffic.answered(WARM_UP_REQUESTS, ANSWERS_LIMIT_MS))) throw new Error("the cluster is not responding");
   const from = channel.events.length;
   const ended = chooseServers(drill, await channel.status());
-  const at = endProcesses(stage.data, ended);
+  const at = await stage.hosts.kill(ended);
   const liveAgainAt = await until(REPLACED_LIMIT_MS, async () =>
     isReplaced(drill, ended, await channel.status()) ? Date.now() : undefined,
   );

@@ -5,7 +5,6 @@
 import { IMPLANT_TRIGGER } from "@redoubt/adversary";
 import type { Client } from "@redoubt/client";
 import type { DrillResult } from "../../configuration-manager/administration/index.ts";
-import { readActs } from "../acts.ts";
 import { customersOf, type ImplantDrill } from "../catalogue.ts";
 import { until } from "../channel.ts";
 import { becomeHolder, begin, type Compromised, compromise } from "../compromise.ts";
@@ -53,9 +52,9 @@ async function plant({ stage, drill, traffic }: Scene, server: string): Promise<
   if (!target) throw new Error(`there is no ${server}`);
   const compromised = await compromise(stage, target, `drills/compromised.js ${drill.name}`);
   await stage.quietly(() => becomeHolder(stage, server));
-  begin(stage, compromised);
+  await begin(stage, compromised);
   await serve(traffic, "while the implant was dormant");
-  if (readActs(stage.data, server).length > 0) throw new Error("the implant acted before its trigger");
+  if ((await stage.hosts.acts(server)).length > 0) throw new Error("the implant acted before its trigger");
   return compromised;
 }
 
@@ -68,7 +67,7 @@ async function pullTrigger({ client }: Scene): Promise<void> {
 /** Rejects if any part of the implant survives rejuvenation. */
 async function wakeAfterRenewal(scene: Scene): Promise<void> {
   const { stage, traffic } = scene;
-  const { channel, data } = stage;
+  const { channel, hosts } = stage;
   const { name } = await stage.take();
   try {
     const { pid } = await plant(scene, name);
@@ -81,7 +80,7 @@ async function wakeAfterRenewal(scene: Scene): Promise<void> {
     await stage.quietly(() => becomeHolder(stage, name));
     await pullTrigger(scene);
     await serve(traffic, "after the rejuvenation");
-    if (readActs(data, name).length > 0) throw new Error("the implant outlived its process");
+    if ((await hosts.acts(name)).length > 0) throw new Error("the implant outlived its process");
   } finally {
     stage.giveBack(name);
   }
@@ -89,7 +88,7 @@ async function wakeAfterRenewal(scene: Scene): Promise<void> {
 
 async function wakeAtOnce(scene: Scene) {
   const { stage, drill, traffic } = scene;
-  const { channel, data } = stage;
+  const { channel, hosts } = stage;
   const { name } = await stage.take();
   try {
     await plant(scene, name);
@@ -97,7 +96,7 @@ async function wakeAtOnce(scene: Scene) {
     await pullTrigger(scene);
     const found = await until(DETECTION_LIMIT_MS, () => findEvidence(channel.events, name, triggeredAt, drill.expects));
     await serve(traffic, "after the implant was triggered");
-    const [first] = readActs(data, name);
+    const [first] = await hosts.acts(name);
     if (!first) throw new Error("the trigger activated no implant, so the rejuvenation proves nothing");
     // A detected process was killed and replaced by an honest one.
     if (!found) await channel.order({ kind: "restoreServer", server: name });

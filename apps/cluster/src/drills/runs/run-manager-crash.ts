@@ -7,7 +7,6 @@ import { RunningCluster } from "../../launch/running-cluster.ts";
 import { readClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { customersOf, type ManagerCrashDrill } from "../catalogue.ts";
 import { type DrillServer, serversOf, until } from "../channel.ts";
-import { endProcesses } from "../end-processes.ts";
 import { withClients, withTraffic } from "../load/traffic.ts";
 import { reportFaults } from "../results/report.ts";
 import type { Stage } from "../stage.ts";
@@ -40,7 +39,8 @@ export async function runManagerCrash(stage: Stage, drill: ManagerCrashDrill, la
       const primary = serversOf(await channel.status(), "configuration-manager").find(isPrimary);
       if (!primary) throw new Error("no configuration manager is the primary");
       channel.goOnAlone();
-      const at = endProcesses(data, [primary]);
+      const at = Date.now();
+      stage.hosts.here.kill(primary);
       await serve("while there was no manager");
       const endedAt = await until(BACK_LIMIT_MS, () =>
         administration.ages().then(

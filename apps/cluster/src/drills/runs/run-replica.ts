@@ -4,7 +4,6 @@
  */
 import type { DrillResult } from "../../configuration-manager/administration/index.ts";
 import { readClusterFile } from "../../runtime/configuration/cluster-file.ts";
-import { readActs } from "../acts.ts";
 import { customersOf, LANES_MAX, type ReplicaDrill } from "../catalogue.ts";
 import { isWhole, serversOf, until } from "../channel.ts";
 import { becomeHolder, begin, compromise, restore } from "../compromise.ts";
@@ -74,11 +73,11 @@ async function runOne(
   await awaitWhole(stage);
   if (!(await traffic.answered(WARM_UP_REQUESTS, ANSWERS_LIMIT_MS))) throw new Error("the cluster is not responding");
   const beganAt = Date.now();
-  begin(stage, compromised);
+  await begin(stage, compromised);
   const convicted = () => convictionOf(channel, server, beganAt);
   if (drill.accomplice) await withAccomplice(stage, drill.accomplice, traffic, convicted);
   else await until(drill.limitMs ?? CONVICTION_LIMIT_MS, convicted);
-  const acts = readActs(data, server).filter(({ at }) => at >= beganAt);
+  const acts = (await stage.hosts.acts(server)).filter(({ at }) => at >= beganAt);
   const from = acts[0]?.at ?? beganAt;
   const expected = { component, isProvable: drill.isProvable === true, from: beganAt };
   const replacement = await awaitReplacement(channel, compromised, expected);
@@ -105,7 +104,7 @@ async function withAccomplice(
       const accomplice = await compromise(stage, target, `drills/compromised.js ${behaviour}`);
       await stage.quietly(() => becomeHolder(stage, target.name));
       const from = channel.events.length;
-      begin(stage, accomplice);
+      await begin(stage, accomplice);
       const isDiscarded = () =>
         channel.events.slice(from).some((event) => event.kind === "server.discarded" && event.server === target.name);
       await until(ROUND_LIMIT_MS, () => isDiscarded() || undefined);

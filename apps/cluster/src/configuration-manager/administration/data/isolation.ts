@@ -11,7 +11,10 @@ export interface Isolation {
   policy: IsolationPolicy;
   /** Newest first. */
   archives: IsolationArchive[];
+  /** Nodes that did not answer, so that their archives may be missing. */
+  unreachable: string[];
   /** Servers that are frozen now. */
   underWay: string[];
+  /** For each host. */
   limits: { archives: number; bytes: number };
 }
