@@ -9,6 +9,8 @@ const endpointsSchema = z.object({
   administration: z.array(z.object({ server: z.string(), url: z.string(), primary: z.boolean() })).min(1),
 });
 
+const nodeSchema = z.object({ name: z.string(), isRemoved: z.boolean().optional() });
+
 interface LocalCluster {
   readonly data: string;
   /** Of the manager's primary. */
@@ -28,10 +30,22 @@ export function findCluster(folder: string, apiToken?: string): LocalCluster {
   return { data, url: manager.url, token };
 }
 
+/** Undefined unless the folder is that of a joined host. */
+export function joinedNode(folder: string): { name: string; isRemoved?: boolean | undefined } | undefined {
+  const text = readOwn(resolve(folder), "node.json");
+  return text === undefined ? undefined : nodeSchema.parse(JSON.parse(text));
+}
+
+/** A joined host with a manager serves the administration API like the first host. */
+export const isPlainJoinedHost = (folder: string): boolean =>
+  joinedNode(folder) !== undefined && readOwn(resolve(folder), "run/endpoints.json") === undefined;
+
 /** Distinguishes a stopped cluster from a missing one. */
 function absence(data: string, folder: string): string {
   if (statSync(data, { throwIfNoEntry: false })?.isDirectory() === false)
     return `${data} is a file; --data must be a cluster's data folder`;
+  if (joinedNode(data) !== undefined)
+    return `${data} is a joined host without a running manager; run this command on a manager's host, or with --url`;
   return readOwn(data, "cluster.json") === undefined
     ? `no cluster found in ${data}; start one with: redoubt up --data ${shellWord(folder)}, or pass another folder with --data`
     : `the cluster in ${data} is not running; start it with: redoubt up --data ${shellWord(folder)}`;
@@ -62,11 +76,11 @@ function ownerOf(path: string): string {
   }
 }
 
-/** True while a node agent is alive; agents restart everything else. */
+/** True while a node agent or its keeper is alive; they restart everything else. */
 export function isRunning(data: string): boolean {
   const run = join(data, "run");
   if (!existsSync(run) || existsSync(join(run, "ending"))) return false;
-  return readdirSync(run).some((name) => /^node-\d+\.json$/.test(name) && isAlive(join(run, name)));
+  return readdirSync(run).some((name) => /^node-(\d+|keeper)\.json$/.test(name) && isAlive(join(run, name)));
 }
 
 /** A zombie is dead, and so is a recorded process whose pid has been reused. */

@@ -50,9 +50,14 @@ export function isOutputJournal(): boolean {
 
 export const isAdminPasswordGiven = (): boolean => process.env.REDOUBT_ADMIN_PASSWORD !== undefined;
 
-/** For the launcher: URLs hold passwords, and the arguments of a process can be read by every user. */
-export const environmentWith = (databases: Readonly<Record<string, string>>, postgres?: string): NodeJS.ProcessEnv => ({
+/** For the launcher: URLs and tokens are secret, and the arguments of a process can be read by every user. */
+export const environmentWith = (
+  databases: Readonly<Record<string, string>>,
+  postgres?: string,
+  joinToken?: string,
+): NodeJS.ProcessEnv => ({
   ...process.env,
+  ...(joinToken === undefined ? {} : { REDOUBT_JOIN_TOKEN: joinToken }),
   ...(postgres === undefined ? {} : { REDOUBT_POSTGRES: postgres }),
   ...Object.fromEntries(
     Object.entries(databases).map(([name, url]) => [

@@ -16,9 +16,11 @@ import { registerEffects } from "./commands/application/effects.ts";
 import { registerHeartbeat } from "./commands/cluster/heartbeat.ts";
 import { registerHosts } from "./commands/security/hosts.ts";
 import { registerIsolate } from "./commands/security/isolate.ts";
+import { registerJoin } from "./commands/cluster/join.ts";
 import { registerMaintenance } from "./commands/cluster/maintenance.ts";
 import { registerMasters } from "./commands/cluster/masters.ts";
 import { registerNew } from "./commands/application/new.ts";
+import { registerNode } from "./commands/cluster/node.ts";
 import { registerPeople } from "./commands/access/people.ts";
 import { registerQuarantine } from "./commands/security/quarantine.ts";
 import { registerRecords } from "./commands/records/records.ts";
@@ -46,6 +48,8 @@ export function buildProgram(): Command {
     registerNew,
     registerDev,
     registerUp,
+    registerJoin,
+    registerNode,
     registerBackup,
     registerStatus,
     registerAttempts,

@@ -16,7 +16,7 @@ const serverSchema = z.object({
   REDOUBT_SERVER: z.string().min(1).max(64),
   REDOUBT_CLUSTER: z.string().min(1).max(64),
   REDOUBT_NODE: z.string().min(1).max(64),
-  /** Address and port it listens on for links of other servers. */
+  /** Address and port it listens on for links of other servers. The directory says where they reach it. */
   REDOUBT_ADDRESS: z.string().min(1),
   REDOUBT_PORT: port,
   /** The cluster's data folder. */
@@ -89,6 +89,12 @@ export const readAdministratorEnvironment = (): { email?: string | undefined; pa
   email: process.env.REDOUBT_ADMIN_EMAIL,
   password: process.env.REDOUBT_ADMIN_PASSWORD,
 });
+
+/** The token of `redoubt join`, which is not passed as an argument either. */
+export const readJoinToken = (): string | undefined => process.env.REDOUBT_JOIN_TOKEN;
+
+/** For a process that passes its environment on unchanged. */
+export const wholeEnvironment = (): Record<string, string> => ({ ...process.env }) as Record<string, string>;
 
 const DATABASE_URL = "REDOUBT_DATABASE_URL_";
 

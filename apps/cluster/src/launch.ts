@@ -1,5 +1,5 @@
 /**
- * The launcher behind `redoubt up`, `down`, `backup` and `restore`: one JSON argument in, progress on stderr, one line
+ * The launcher behind `redoubt up`, `join`, `down`, `backup` and `restore`: one JSON argument in, progress on stderr, one line
  * of JSON on stdout. Exit codes: 0 done, 1 refused or failed, 2 usage.
  *
  * A start is atomic: if it is interrupted before the cluster is ready (by a signal, the calling command's exit or a
@@ -23,6 +23,10 @@ import { DATA_FORMAT, migrationsOf } from "./launch/data-format.ts";
 import { exampleRequest } from "./launch/example-request.ts";
 import { settleDatabases } from "./launch/external-databases.ts";
 import { lockFolder } from "./launch/folder-lock.ts";
+import { type HostCommand, join as joinHost, upJoined } from "./launch/join/commands.ts";
+import { awaitFirstHost } from "./launch/join/first-host.ts";
+import { firstHostFlags } from "./launch/join/host-options.ts";
+import { joinedStatus } from "./launch/join/node-status.ts";
 import { checkOptions } from "./launch/options.ts";
 import { settlePostgres, warnAboutNpmBuild } from "./launch/postgres-build.ts";
 import { firstAdministrator, prepareCluster } from "./launch/prepare.ts";
@@ -35,23 +39,42 @@ import { telling } from "./launch/timeouts.ts";
 import { RefusedError, UsageError } from "./runtime/command-errors.ts";
 import { type ClusterFile, readClusterFile } from "./runtime/configuration/cluster-file.ts";
 import { publicUrl } from "./runtime/configuration/listener-settings.ts";
+import { readNodeFile } from "./runtime/configuration/node-file.ts";
 import { remoteUrl } from "./runtime/configuration/remote-file.ts";
 import { dataLayout } from "./runtime/data-layout.ts";
 import { portsOf } from "./runtime/ports.ts";
 
 interface Request extends BackupRequest {
-  readonly command: "up" | "down" | "backup" | "verify" | "restore";
+  readonly command: "up" | "join" | "status" | "down" | "backup" | "verify" | "restore";
   readonly options?: object;
   readonly debug?: boolean;
+  /** For `join`: HOST:PORT. */
+  readonly manager?: string;
   /** Standard input is a pipe that closes when the calling command exits. */
   readonly isAttached?: boolean;
 }
 
 const say = (line: string): void => void process.stderr.write(`${line}\n`);
 
+const hostCommand = ({ data, debug }: Request, interrupted: AbortSignal): HostCommand => ({
+  data: resolve(data),
+  logLevel: debug ? "debug" : "info",
+  say,
+  interrupted,
+});
+
+/** Of a joined host. */
+async function status({ data }: Request): Promise<unknown> {
+  const node = readNodeFile(data);
+  if (!node) throw new RefusedError(`${resolve(data)} has not joined a cluster`);
+  return joinedStatus(resolve(data), node);
+}
+
 async function up(request: Request, interrupted: AbortSignal): Promise<unknown> {
   const data = resolve(request.data);
   const options = checkOptions({ ...request.options, data });
+  if (readNodeFile(data))
+    return upJoined(hostCommand(request, interrupted), options.host, firstHostFlags({ ...options }));
   const databases = readDatabaseEnvironment();
   dropPostgresEnvironment();
   // Fails before anything is written if the value is invalid.
@@ -75,6 +98,9 @@ async function up(request: Request, interrupted: AbortSignal): Promise<unknown> 
       prepareCluster(options, async (planned, isNew) => {
         interrupted.throwIfAborted();
         checkRoom(data, isNew);
+        const running = agent && readClusterFile(data)?.host;
+        if (agent && (running?.address !== planned.host?.address || running?.bind !== planned.host?.bind))
+          throw new RefusedError("--address: the address of a running cluster cannot change; run redoubt down first");
         if (!agent) await checkPorts(planned, isNew);
         await settleDatabases(data, planned, isNew, databases, say);
         await settlePostgres(data, planned, say, interrupted);
@@ -84,7 +110,7 @@ async function up(request: Request, interrupted: AbortSignal): Promise<unknown> 
     const administrator = firstAdministrator(data, readAdministratorEnvironment());
     const logLevel = request.debug ? "debug" : "info";
     if (agent) await replaceRunning({ data, cluster, logLevel, say, interrupted });
-    else await startStopped(data, cluster, logLevel, interrupted);
+    const waiting = agent ? undefined : await startStopped(data, cluster, logLevel, interrupted);
     warnAboutNpmBuild(data, cluster, say);
     await warnAboutSeparation(data, cluster, say);
     const ports = portsOf(cluster.portBase);
@@ -92,6 +118,8 @@ async function up(request: Request, interrupted: AbortSignal): Promise<unknown> 
       data,
       wasRunning: agent !== undefined,
       profile: cluster.profile,
+      address: cluster.host?.address,
+      waiting,
       clientUrl: `http://127.0.0.1:${ports.clientApi}`,
       publicUrl: publicUrl(cluster.door, ports.clientApi) ?? null,
       consoleUrl: `http://127.0.0.1:${ports.console}`,
@@ -107,17 +135,20 @@ async function up(request: Request, interrupted: AbortSignal): Promise<unknown> 
   }
 }
 
+/** Resolves with the reason if the cluster needs other hosts before it can serve. */
 async function startStopped(
   data: string,
   cluster: ClusterFile,
   logLevel: "info" | "debug",
   interrupted: AbortSignal,
-): Promise<void> {
+): Promise<string | undefined> {
   const startedAt = Date.now();
   try {
-    say(`starting ${cluster.nodes.length} nodes`);
+    say(`starting ${cluster.nodes.length} ${cluster.nodes.length === 1 ? "node" : "nodes"}`);
     await startAgents(data, cluster, logLevel, interrupted);
+    if (cluster.host) return await awaitFirstHost(cluster, data, say, interrupted);
     await awaitReady(cluster, data, say, interrupted);
+    return undefined;
   } catch (error) {
     const cause = interrupted.aborted ? undefined : startFailureCause(data, startedAt);
     say("stopping what was started");
@@ -146,6 +177,9 @@ const backupCommand = (name: "backup" | "verify" | "restore") => async (request:
 
 const COMMANDS = {
   up,
+  join: (request: Request, interrupted: AbortSignal) =>
+    joinHost(hostCommand(request, interrupted), request.manager ?? "", request.options),
+  status,
   down,
   backup: backupCommand("backup"),
   verify: backupCommand("verify"),

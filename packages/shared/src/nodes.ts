@@ -1,4 +1,4 @@
-/** The nodes of a cluster, as the configuration manager records them. */
+/** The nodes of a cluster, as the configuration manager records them (docs/HOSTS.md). */
 import { componentOf, type ServerComponent } from "./components.ts";
 
 export interface NodeRecord {

@@ -120,6 +120,7 @@ export const INTERNAL_VARIABLES = {
   REDOUBT_INCARNATION: "Identifies this start of the server.",
   REDOUBT_ADDRESS: "Address on which the server listens for other servers.",
   REDOUBT_PORT: "Port on which the server listens for other servers.",
+  REDOUBT_JOIN_TOKEN: "The token that `redoubt join` has read from its file.",
   REDOUBT_SETTINGS: "The component's settings as a JSON object.",
   REDOUBT_LOG_LEVEL: "`info`, or `debug` with `redoubt up --debug`.",
   REDOUBT_ENDPOINTS: "Path of the file from which the console learns the manager's address.",

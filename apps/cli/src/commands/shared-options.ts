@@ -30,21 +30,24 @@ const databaseAt = (text: string, previous: Record<string, string>): Record<stri
 };
 
 export const withDatabases = (command: Command): Command =>
-  command
-    .option(
+  withPostgres(
+    command.option(
       "--database <name=url>",
       "external PostgreSQL for master-1 …, manager or auth (repeatable; environment: REDOUBT_DATABASE_URL_MASTER_1 …)",
       databaseAt,
       {},
-    )
-    .option(
-      "--postgres <build>",
-      "PostgreSQL for the bundled databases: auto, conda-forge, npm or a folder of programs (environment: REDOUBT_POSTGRES)",
-      (build: string) => {
-        if (build.trim() === "") throw new InvalidArgumentError("expected auto, conda-forge, npm or a folder");
-        return build;
-      },
-    );
+    ),
+  );
+
+export const withPostgres = (command: Command): Command =>
+  command.option(
+    "--postgres <build>",
+    "PostgreSQL for the bundled databases: auto, conda-forge, npm or a folder of programs (environment: REDOUBT_POSTGRES)",
+    (build: string) => {
+      if (build.trim() === "") throw new InvalidArgumentError("expected auto, conda-forge, npm or a folder");
+      return build;
+    },
+  );
 
 /** Reads an option's value; commander names the option in front of the error. */
 export const wholeNumber =

@@ -52,8 +52,10 @@ import { Monitoring } from "./monitoring/monitoring.ts";
 import { silentMachineOf } from "./placement/layout.ts";
 import { takeAgentMessage } from "./nodes/agent-messages.ts";
 import { Agents } from "./nodes/agents.ts";
+import { Joining } from "./nodes/joining.ts";
 import { NodeRecords } from "./nodes/node-records.ts";
 import { ArchiveIndex } from "./quarantine/archive-index.ts";
+import { supplyAgents } from "./nodes/supplies.ts";
 import { Blocks } from "./quarantine/blocks.ts";
 import { Detectors } from "./quarantine/detectors.ts";
 import { factIntakeOf, twoPersonReasons } from "./quarantine/fact-intake-wiring.ts";
@@ -85,6 +87,7 @@ export class Manager {
   readonly #endedCertificates: EndedCertificates;
   readonly nodes: NodeRecords;
   readonly agents: Agents;
+  readonly joining: Joining;
   readonly membership: Membership;
   readonly registry: Registry;
   readonly regulator: RegulatorLink;
@@ -159,6 +162,7 @@ export class Manager {
     });
     const { membership, registry, feed, incidents } = this;
     const common = { cluster, database, memory, membership, registry, feed, incidents, log };
+    this.joining = new Joining(this, memory);
     this.history = new HealthHistory({ self: environment.server, database, registry, log });
     this.regulator = new RegulatorLink({ cluster, server, memory, membership, registry });
     const { regulator, certificates } = this;
@@ -222,9 +226,11 @@ export class Manager {
       this.registry.expectNodes(this.nodes.all);
       this.membership.resume();
     });
+    supplyAgents(this, this.#memory);
     await openLinks();
     if (this.#memory.existed) this.membership.resume();
     else if (isFirst) this.degrees.placeFromFile();
+    await this.joining.open();
     this.#beat(0);
     this.monitoring.start();
     const endBeat = inStep((lateMs) => this.#beat(lateMs), OWN_BEAT_MS);
@@ -247,6 +253,7 @@ export class Manager {
     this.#twoPersons = twoPersonReasons(opening.settings);
     await this.degrees.open(opening);
     await fetchMissingBundles(bundleSourcesOf(this), this.#memory.value.applications);
+    this.nodes.onChange(() => void this.degrees.place());
     this.applications.open(opening);
     this.effects.open();
     this.blocks.open(opening);

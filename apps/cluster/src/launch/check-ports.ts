@@ -3,6 +3,7 @@ import { existsSync, readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { createServer } from "node:net";
 import { RefusedError } from "../runtime/command-errors.ts";
 import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";
+import type { NodeFile } from "../runtime/configuration/node-file.ts";
 import { doorAddresses } from "../runtime/configuration/listener-settings.ts";
 import { PORT_BLOCK, portsOf } from "../runtime/ports.ts";
 
@@ -12,10 +13,31 @@ const POSTGRES_FROM = 70;
 /** Matches a listening socket in /proc/net/tcp: local address, remote address, state. */
 const LISTENING = /^\s*\d+: [0-9A-F]+:[0-9A-F]{4} [0-9A-F]+:0000 0A /;
 
+interface Wanted {
+  readonly port: number;
+  readonly address: string;
+  readonly what: string;
+}
+
+const serverPorts = (portBase: number, address: string): Wanted[] =>
+  Array.from({ length: POSTGRES_FROM - SERVERS_FROM }, (_, index) => ({
+    port: portBase + SERVERS_FROM + index,
+    address,
+    what: "servers",
+  }));
+
+export const checkOwnAddress = (address: string): Promise<void> =>
+  checkFree([{ port: 0, address, what: "--address or --bind" }], false);
+
+export const checkJoinedPorts = ({ portBase, bind }: NodeFile): Promise<void> =>
+  checkFree([{ port: portsOf(portBase).agent, address: bind, what: "agent" }, ...serverPorts(portBase, bind)], false);
+
 /** Throws an error that names the port and its owner; never falls back to another port. */
 export async function checkPorts(cluster: ClusterFile, isNew: boolean): Promise<void> {
   const ports = portsOf(cluster.portBase);
-  const wanted: { port: number; address: string; what: string }[] = [
+  const bind = cluster.host?.bind;
+  if (bind !== undefined) await checkOwnAddress(bind);
+  const wanted: Wanted[] = [
     ...doorAddresses(cluster.door?.address ?? "127.0.0.1").map((address) => ({
       port: ports.clientApi,
       address,
@@ -27,14 +49,20 @@ export async function checkPorts(cluster: ClusterFile, isNew: boolean): Promise<
     ...(cluster.remote
       ? [{ port: ports.remoteAdministration, address: cluster.remote.address, what: "--admin-address" }]
       : []),
-    ...cluster.nodes.map((node) => ({ port: node.port, address: node.address, what: `agent of ${node.name}` })),
+    ...cluster.nodes.map((node) => ({ port: node.port, address: bind ?? node.address, what: `agent of ${node.name}` })),
   ];
   // A process that listens on the wildcard address also holds these ports.
   const [{ address = "127.0.0.1" } = {}] = cluster.nodes;
-  for (let offset = SERVERS_FROM; offset < POSTGRES_FROM; offset++)
-    wanted.push({ port: cluster.portBase + offset, address, what: "servers" });
-  for (let offset = POSTGRES_FROM; offset < PORT_BLOCK; offset++)
+  wanted.push(...serverPorts(cluster.portBase, bind ?? address));
+  wanted.push({ port: ports.join, address: bind ?? address, what: "join port" });
+  // A master's database may be running in a joined folder on this machine.
+  const from = bind === undefined || isNew ? POSTGRES_FROM : ports.managerPostgres(1) - cluster.portBase;
+  for (let offset = from; offset < PORT_BLOCK; offset++)
     wanted.push({ port: cluster.portBase + offset, address: "127.0.0.1", what: "Postgres" });
+  await checkFree(wanted, isNew);
+}
+
+async function checkFree(wanted: readonly Wanted[], isNew: boolean): Promise<void> {
   for (const { port, address, what } of wanted) {
     const code = await listenError(port, address);
     if (code === undefined) continue;

@@ -9,6 +9,7 @@ import { UsageError } from "../runtime/command-errors.ts";
 import { doorOptionsSchema } from "../runtime/configuration/listener-file.ts";
 import { remoteOptionsSchema } from "../runtime/configuration/remote-file.ts";
 import { serversMax } from "../runtime/ports.ts";
+import { hostOptionsSchema } from "./join/host-options.ts";
 
 /** The settings accepted at startup, for state replicas, acceptance test servers (basic profile) and masters. */
 const SETTINGS = [
@@ -58,6 +59,7 @@ const optionsSchema = z.object({
   settings: z.record(z.string(), z.string().regex(/^\d{1,12}$/, "--setting: a whole number expected")).default({}),
   degrees: z.record(z.string(), z.number().int("--degree: a whole number expected")).default({}),
   door: doorOptionsSchema.default({ trustProxy: [] }),
+  host: hostOptionsSchema.default({}),
   remote: remoteOptionsSchema.optional(),
 });
 
@@ -140,7 +142,7 @@ export function firstStart(given: LaunchOptions): FirstStart {
     drills: given.drills ?? true,
     development: isBeingWritten(given) && !given.production && !given.strictPaper,
     portBase: given.portBase ?? PORT_BASE,
-    nodes: given.nodes ?? NODES,
+    nodes: given.nodes ?? (given.host.address === undefined ? NODES : 1),
     settings: given.settings,
     degrees,
   };

@@ -18,7 +18,7 @@ import {
 } from "node:fs";
 import { createServer } from "node:net";
 import { dirname, join } from "node:path";
-import type { DirectoryMessage } from "@redoubt/shared";
+import { DEFAULT_NODE_SLOTS, type DirectoryMessage } from "@redoubt/shared";
 import {
   type CertificateAuthority,
   certificateAuthorityExists,
@@ -35,6 +35,7 @@ import { certifyHere } from "../runtime/identity-files.ts";
 import { signMembership, writeMembership } from "../runtime/membership-file.ts";
 import { portsOf } from "../runtime/ports.ts";
 import { DATA_FORMAT } from "./data-format.ts";
+import { withHost } from "./join/host-options.ts";
 import { doorOf } from "./listener-options.ts";
 import { firstStart, type LaunchOptions } from "./options.ts";
 import { startAgain } from "./recorded.ts";
@@ -59,7 +60,7 @@ export async function prepareCluster(
     remote: _remote,
     ...rest
   } = previous ? await startAgain(previous, given) : await newCluster(given);
-  const cluster: ClusterFile = { ...rest, ...(door && { door }), ...(remote && { remote }) };
+  const cluster = withHost({ ...rest, ...(door && { door }), ...(remote && { remote }) }, given.host);
   await check(cluster, previous === undefined);
   for (const folder of [layout.run, layout.logs]) mkdirSync(folder, { recursive: true });
   for (const folder of [layout.secrets, layout.authority]) mkdirSync(folder, { recursive: true, mode: 0o700 });
@@ -119,7 +120,7 @@ async function newCluster(given: LaunchOptions): Promise<ClusterFile> {
     development: options.development,
     portBase: options.portBase,
     nodes: await nodesHere(options.nodes, options.portBase),
-    slotsPerNode: 8,
+    slotsPerNode: given.host.address === undefined ? 8 : DEFAULT_NODE_SLOTS,
     degrees: options.degrees,
     settings: options.settings,
     application,
@@ -145,13 +146,14 @@ export async function nodesHere(count: number, portBase: number): Promise<Cluste
  * Writes a single-use marker for each master. Without it, an empty journal counts as lost, and the master rejoins as a
  * new member.
  */
-function allowFirstStart(data: string, { degrees, createdAt }: ClusterFile): void {
-  rmSync(dirname(dataLayout(data).firstStart("state-master-1")), { recursive: true, force: true });
-  for (let number = 1; number <= degrees["state-master"]; number++) {
-    const file = dataLayout(data).firstStart(`state-master-${number}`);
-    mkdirSync(dirname(file), { recursive: true });
-    writeFileSync(file, `${createdAt}\n`, { flush: true });
-  }
+function allowFirstStart(data: string, { degrees, createdAt, host }: ClusterFile): void {
+  const { firstStart: marker, ungrantedFirstStarts } = dataLayout(data);
+  const masters = Array.from({ length: degrees["state-master"] }, (_, index) => `state-master-${index + 1}`);
+  rmSync(dirname(ungrantedFirstStarts), { recursive: true, force: true });
+  mkdirSync(dirname(ungrantedFirstStarts), { recursive: true });
+  // A marker here would outlast a master's first start on another host.
+  if (host) writeFileSync(ungrantedFirstStarts, JSON.stringify(masters), { flush: true });
+  else for (const master of masters) writeFileSync(marker(master), `${createdAt}\n`, { flush: true });
 }
 
 /** Where the system has only 127.0.0.1, ports alone tell nodes apart. */
@@ -207,6 +209,8 @@ async function enrolAgents(data: string, cluster: ClusterFile, authority: Certif
     const folder = layout.tls(node.name, node.name);
     await certifyHere(authority, { component: "node-agent", server: node.name }, folder);
     writeSecret(join(folder, "membership-key.pem"), membershipKey);
+    const nodeKey = layout.localNodeKey(node.name);
+    if (!existsSync(nodeKey)) writeSecret(nodeKey, (await generateEvidenceKeyPair()).privateKeyPem);
   }
 }
 

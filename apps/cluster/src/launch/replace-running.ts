@@ -5,7 +5,7 @@
  */
 import { rmSync } from "node:fs";
 import type { ServerComponent } from "@redoubt/protocol";
-import { isOnRequestPath } from "@redoubt/shared";
+import { isOnRequestPath, NODE_KEEPER } from "@redoubt/shared";
 import {
   isAlive,
   kill,
@@ -21,7 +21,7 @@ import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 import { recordBuild, speaksThisProtocol } from "./build.ts";
 import { RunningCluster } from "./running-cluster.ts";
-import { sayEnding } from "./start.ts";
+import { agentStarts, sayEnding } from "./start.ts";
 import { patienceUsed, processorPressure, stillAt, TELL_PERIOD_MS } from "./timeouts.ts";
 
 const LOOK_MS = 250;
@@ -78,12 +78,18 @@ async function replaceAgents({ data, cluster, logLevel }: Replacement): Promise<
   });
   // Agents restart each other; this keeps them from doing so with the old build.
   sayEnding(data);
+  const keeper = agentStarts(data, cluster, logLevel).find(({ name }) => name === NODE_KEEPER);
   try {
+    const oldKeeper = readProcessRecord(layout.run, NODE_KEEPER);
+    if (oldKeeper) await stop(oldKeeper, { graceMs: GRACE_MS });
     for (const node of cluster.nodes) {
       const record = readProcessRecord(layout.run, node.name);
       if (record) await stop(record, { graceMs: GRACE_MS });
       await supervisor.start(agentStart(data, cluster, node, logLevel));
     }
+    rmSync(layout.ending, { force: true });
+    // It adopts the agent.
+    if (keeper) await supervisor.start(keeper);
   } finally {
     rmSync(layout.ending, { force: true });
     supervisor.close();
@@ -111,10 +117,19 @@ async function replaceAdministration(replacement: Replacement, running: RunningC
 const olderThan = (ages: readonly ServerAge[], since: number): string[] =>
   ages.filter(({ startedAt }) => startedAt !== null && Date.parse(startedAt) < since).map(({ name }) => name);
 
+/** Other hosts are upgraded one at a time, with their own installations. */
+async function serversHere({ cluster }: Replacement, running: RunningCluster): Promise<(age: ServerAge) => boolean> {
+  if (!cluster.host) return () => true;
+  const nodes = (await running.status()).nodes.filter((node) => cluster.nodes.some(({ name }) => name === node.name));
+  const names = nodes.flatMap(({ servers }) => servers.map(({ name }) => name));
+  return ({ name }) => names.includes(name);
+}
+
 async function replaceServers(replacement: Replacement, running: RunningCluster, since: number): Promise<void> {
   const { say } = replacement;
+  const isHere = await serversHere(replacement, running);
   for (const component of ORDER) {
-    const ofComponent = async () => (await running.ages()).filter((age) => age.component === component);
+    const ofComponent = async () => (await running.ages()).filter((age) => age.component === component && isHere(age));
     let left = olderThan(await ofComponent(), since);
     if (left.length === 0) continue;
     await running.renew(left, "another version of Redoubt");
@@ -138,7 +153,8 @@ async function replaceServers(replacement: Replacement, running: RunningCluster,
  */
 async function restartTogether(replacement: Replacement, running: RunningCluster, since: number): Promise<void> {
   const { run } = dataLayout(replacement.data);
-  const servers = (await running.ages()).filter(({ component }) => isOnRequestPath(component));
+  const isHere = await serversHere(replacement, running);
+  const servers = (await running.ages()).filter((age) => isOnRequestPath(age.component) && isHere(age));
   const old = servers
     .filter(({ startedAt }) => startedAt === null || Date.parse(startedAt) < since)
     .map(({ name }) => name);

@@ -4,28 +4,40 @@
  */
 
 import { existsSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { NODE_KEEPER } from "@redoubt/shared";
 import { tryWrite } from "../adapters/disk/file-systems.ts";
 import {
   endLeftovers,
   isAlive,
   listProcessRecords,
   type ProcessRecord,
+  type ProcessStart,
   ProcessSupervisor,
   stop,
 } from "../adapters/supervisor/index.ts";
-import { agentStart } from "../node-agent/agent-start.ts";
+import { agentStart, keeperStart } from "../node-agent/agent-start.ts";
 import { RefusedError } from "../runtime/command-errors.ts";
 import type { ClusterFile } from "../runtime/configuration/cluster-file.ts";
+import { readNodeFile } from "../runtime/configuration/node-file.ts";
 import { dataLayout } from "../runtime/data-layout.ts";
 import { portsOf } from "../runtime/ports.ts";
 import { buildFile, recordBuild } from "./build.ts";
 import { patienceUsed, processorPressure, stillAt, TELL_PERIOD_MS } from "./timeouts.ts";
 
-const isAgent = (record: ProcessRecord): boolean => /^node-\d+$/.test(record.name);
+/** The recorded agents of a data folder, and their keeper. */
+function agentRecords(data: string): ProcessRecord[] {
+  const records = listProcessRecords(dataLayout(data).run);
+  let joined: string | undefined;
+  try {
+    joined = readNodeFile(data)?.name;
+  } catch {
+    // A damaged node.json must not prevent a stop, which then finds the agent among the leftovers.
+  }
+  return records.filter(({ name }) => /^node-\d+$/.test(name) || name === NODE_KEEPER || name === joined);
+}
 
 /** The live agents of a data folder; the cluster is running if there is at least one. */
-export const runningAgents = (data: string): ProcessRecord[] =>
-  listProcessRecords(dataLayout(data).run).filter((record) => isAgent(record) && isAlive(record));
+export const runningAgents = (data: string): ProcessRecord[] => agentRecords(data).filter(isAlive);
 
 /** Marks the cluster as shutting down, so that no manager restarts an agent. */
 export function sayEnding(data: string): void {
@@ -44,11 +56,23 @@ export async function endDeadCluster(data: string, say: (line: string) => void):
   }
 }
 
+/** The agents of one folder restart each other. The only agent of a host needs a keeper instead. */
+export function agentStarts(data: string, cluster: ClusterFile, logLevel: "info" | "debug"): ProcessStart[] {
+  const starts = cluster.nodes.map((node) => agentStart(data, cluster, node, logLevel));
+  return cluster.host && starts.length === 1 ? starts.map(keeperStart) : starts;
+}
+
 /** Starts the node agents detached; they start everything else. */
-export async function startAgents(
+export const startAgents = (
   data: string,
   cluster: ClusterFile,
   logLevel: "info" | "debug",
+  interrupted: AbortSignal,
+): Promise<void> => startDetached(data, agentStarts(data, cluster, logLevel), interrupted);
+
+export async function startDetached(
+  data: string,
+  starts: readonly ProcessStart[],
   interrupted: AbortSignal,
 ): Promise<void> {
   const layout = dataLayout(data);
@@ -60,9 +84,9 @@ export async function startAgents(
   // From here on, a manager may restart processes that exit.
   rmSync(layout.ending, { force: true });
   try {
-    for (const node of cluster.nodes) {
+    for (const start of starts) {
       interrupted.throwIfAborted();
-      await supervisor.start(agentStart(data, cluster, node, logLevel));
+      await supervisor.start(start);
     }
     recordBuild(data);
   } finally {
@@ -86,6 +110,7 @@ export async function awaitReady(
   data: string,
   say: (line: string) => void,
   interrupted: AbortSignal,
+  only?: readonly string[],
 ): Promise<void> {
   const ports = portsOf(cluster.portBase);
   const waiting: Readiness[] = [
@@ -94,7 +119,7 @@ export async function awaitReady(
     { what: "console", url: `http://127.0.0.1:${ports.console}/login` },
   ];
   let used = 0;
-  for (const { what, url } of waiting) {
+  for (const { what, url } of waiting.filter((each) => only?.includes(each.what) ?? true)) {
     // A monotonic clock, because the wall clock may be changed during the wait.
     const startedAt = performance.now();
     let lookedAt = startedAt;
@@ -134,7 +159,7 @@ export async function stopCluster(data: string): Promise<number> {
   // Without a free inode, a file that only a running cluster needs becomes the marker.
   if (!tryWrite(() => sayEnding(data)) && existsSync(buildFile(data)))
     tryWrite(() => renameSync(buildFile(data), layout.ending));
-  const agents = listProcessRecords(layout.run).filter(isAgent);
+  const agents = agentRecords(data);
   await Promise.all(agents.map((record) => stop(record, { graceMs: 3_000 })));
   let count = agents.length;
   // A process that was starting while the others were stopped is caught in the next round.

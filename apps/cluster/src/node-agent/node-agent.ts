@@ -1,17 +1,12 @@
 /** The node agent starts the servers in its signed membership, restarts those that exit, and reports on them to the manager. */
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { freemem, loadavg, totalmem } from "node:os";
-import { join } from "node:path";
 import type {
   AskProcessorMessage,
-  CertificateMessage,
-  CertifyMessage,
   ControlMessage,
   MembershipMessage,
   ServerOrder,
   ServerReport,
 } from "@redoubt/shared";
-import { generateLinkKeyPair } from "../adapters/certificates/index.ts";
 import { DetectorFeeds } from "../adapters/detectors/index.ts";
 import { tryWrite } from "../adapters/disk/file-systems.ts";
 import {
@@ -24,13 +19,14 @@ import {
 import type { ServerEnvironment } from "../env.ts";
 import { Calls } from "../runtime/calls/calls.ts";
 import { readClusterFile } from "../runtime/configuration/cluster-file.ts";
-import { TLS_FILES } from "../runtime/data-layout.ts";
-import { certifyHere, layDownKeys } from "../runtime/identity-files.ts";
-import { IDENTITY_LOOK_MS, identityAge } from "../runtime/identity-renewal.ts";
+import { readNodeFile, writeNodeFile } from "../runtime/configuration/node-file.ts";
+import { IDENTITY_LOOK_MS } from "../runtime/identity-renewal.ts";
 import { companionOrder, isSignedMembership, readMembership, writeMembership } from "../runtime/membership-file.ts";
 import { reportPeriod } from "../runtime/report-period.ts";
 import { handleSignals, ServerProcess } from "../runtime/server-process.ts";
-import { agentStart } from "./agent-start.ts";
+import { type AgentHost, onJoinedHost, readAgentHost } from "./agent-host.ts";
+import { AgentIdentity, type IdentityListener } from "./agent-identity.ts";
+import { agentStart, REMOVED_EXIT_CODE } from "./agent-start.ts";
 import { AgentsKeeper } from "./agents-keeper.ts";
 import { emptyJournal } from "./empty-journal.ts";
 import { FiguresReader } from "./figures.ts";
@@ -38,10 +34,12 @@ import { endServer } from "./isolate-server.ts";
 import { offerLifeLine } from "./life-line.ts";
 import { answerOperations } from "./operations.ts";
 import { stopDatabaseOf } from "./removed-database.ts";
+import { SavedReports } from "./saved-reports.ts";
 import { ServerRunner } from "./server-runner.ts";
 import { ServerStarts } from "./server-starts.ts";
+import { Supplies } from "./supplies.ts";
 
-const CERTIFY_RETRY_MS = 250;
+const SUPPLIES_REFRESH_MS = 15_000;
 const LOGS_LOOK_MS = 30_000;
 const CONSOLE_PROCESSES: readonly string[] = ["console", "console-web", "postgres-auth"];
 
@@ -55,14 +53,16 @@ class NodeAgent {
   readonly #server: ServerProcess;
   readonly #supervisor: ProcessSupervisor;
   readonly #runners = new Map<string, ServerRunner>();
-  readonly #certificates = new Map<string, (message: CertificateMessage) => void>();
-  readonly #membershipKey: string;
-  readonly #authorityPem: string;
+  readonly #host: AgentHost;
+  readonly #identity: AgentIdentity;
+  readonly #supplies: Supplies;
+  readonly #saved: SavedReports;
   #membership: MembershipMessage | undefined;
   #reportSoon: NodeJS.Immediate | undefined;
-  #isRenewing = false;
+  /** The version of the last membership whose bundles have been fetched. */
+  #appliedVersion = 0;
+  #isRemoved = false;
   readonly #processors = new ProcessorReader();
-  readonly #identityFolder: string;
   readonly #startedAt = Date.now();
   readonly #detectors: DetectorFeeds;
   readonly #figures: FiguresReader;
@@ -71,11 +71,12 @@ class NodeAgent {
 
   constructor(server: ServerProcess) {
     this.#server = server;
-    const { node, server: name } = server.environment;
-    const tls = server.layout.tls(node, name);
-    this.#identityFolder = tls;
-    this.#authorityPem = readFileSync(join(tls, TLS_FILES.authority), "utf8");
-    this.#membershipKey = readFileSync(join(tls, "membership-key.pem"), "utf8");
+    const { node } = server.environment;
+    this.#host = readAgentHost(server.environment);
+    this.#identity = new AgentIdentity(server, this.#host);
+    this.#saved = new SavedReports(server.layout.nodeFolder(node));
+    const onBundle = (): void => this.#starts.bundlesChanged();
+    this.#supplies = new Supplies({ server, host: this.#host, calls: this.#calls, onBundle });
     this.#detectors = new DetectorFeeds(server.layout.nodeFolder(node), () => this.#reportAtOnce());
     this.#figures = new FiguresReader(server.environment.data, this.#processors);
     this.#starts = new ServerStarts(server.environment, server.log);
@@ -91,7 +92,8 @@ class NodeAgent {
 
   async run(): Promise<void> {
     const { node } = this.#server.environment;
-    if (identityAge(this.#identityFolder) === "ended") await this.#enrolAgain();
+    // One attempt only: the manager may be a server that this agent has yet to start.
+    if (this.#identity.isExpired) await this.#identity.checkIn();
     answerOperations(this.#calls, { server: this.#server, runners: this.#runners });
     await this.#server.open({
       onMessage: () => undefined,
@@ -103,8 +105,8 @@ class NodeAgent {
     });
     // If two agents were started for this node, this is the one that got the port.
     recordOwnProcess(this.#server.layout.run, this.#server.environment.server);
-    const membership = readMembership(this.#server.layout.membership(node), this.#membershipKey);
-    if (membership) this.#take(membership, this.#previousReports());
+    const membership = readMembership(this.#server.layout.membership(node), this.#identity.membershipKey);
+    if (membership) this.#take(membership, this.#saved.read());
     // Report immediately: the node counts as down until the manager hears from this agent.
     this.#report();
     this.#server.regularly((lateMs) => {
@@ -113,6 +115,7 @@ class NodeAgent {
     }, reportPeriod());
     this.#server.regularly(() => this.#renewIdentities(), IDENTITY_LOOK_MS);
     this.#server.regularly(() => this.#limitLogs(), LOGS_LOOK_MS);
+    if (this.#host.hasOthers) this.#server.regularly(() => void this.#supplies.refresh(), SUPPLIES_REFRESH_MS);
     const keeper = this.#keepAgents();
     this.#server.onStop(async () => {
       keeper?.close();
@@ -124,7 +127,7 @@ class NodeAgent {
   /** Restarts the other agents of this machine; undefined without the cluster file that lists them. */
   #keepAgents(): AgentsKeeper | undefined {
     const { layout, environment, log } = this.#server;
-    const cluster = readClusterFile(environment.data);
+    const cluster = this.#host.isJoined ? undefined : readClusterFile(environment.data);
     if (!cluster) return undefined;
     const nodes = new Map(cluster.nodes.map((node) => [node.name, node]));
     const lifeLine = offerLifeLine(layout.lifeLine(environment.node));
@@ -153,16 +156,17 @@ class NodeAgent {
   }
 
   #receive(message: ControlMessage): void {
-    if (message.kind === "certificate") this.#certificates.get(processName(message))?.(message);
+    if (message.kind === "certificate") this.#identity.take(message);
     else if (message.kind === "findingsTaken") this.#detectors.taken(message.feedId, message.number);
     else if (message.kind === "processOrder") {
       const runner = this.#runners.get(message.server);
       if (message.server === this.#server.environment.server) void this.#endForNext();
       else if (runner) void endServer(this.#server, runner, message);
     } else if (message.kind === "membership") {
+      if (this.#isRemoved) return;
       if (message.node !== this.#server.environment.node || message.version <= (this.#membership?.version ?? -1))
         return;
-      if (!isSignedMembership(message, this.#membershipKey)) {
+      if (!isSignedMembership(message, this.#identity.membershipKey)) {
         this.#server.log.error("rejected a membership list without the manager's signature");
         return;
       }
@@ -184,16 +188,23 @@ class NodeAgent {
     this.#membership = membership;
     this.#server.takeDirectory(membership.directory);
     this.#detectors.follow(membership.detectors ?? []);
-    const orders = [...membership.servers, ...membership.companions.map(companionOrder)];
+    const { environment } = this.#server;
+    const servers = membership.servers.map((order) => (this.#host.isJoined ? onJoinedHost(order, environment) : order));
+    const orders = [...servers, ...membership.companions.map(companionOrder)];
+    void this.#supplies.follow(membership.directory, orders).then(() => {
+      this.#appliedVersion = Math.max(this.#appliedVersion, membership.version);
+    });
+    if (!this.#host.hasOthers) this.#appliedVersion = membership.version;
     this.#starts.follow(membership.directory, orders);
     for (const order of orders) {
       let runner = this.#runners.get(order.server);
       if (!runner) {
         runner = new ServerRunner(order, {
           supervisor: this.#supervisor,
-          authorityPem: this.#authorityPem,
+          authorityPem: this.#identity.authorityPem,
           tlsFolder: (name) => this.#server.layout.tls(this.#server.environment.node, name),
           certify: (...request) => this.#certifyServer(...request),
+          prepare: (of) => this.#supplies.prepare(of, () => this.#isWanted(of)),
           emptyJournal: (rebuild) => emptyJournal(this.#server, order.server, rebuild),
           environment: (of, incarnation) => this.#starts.environment(of, incarnation),
           command: (of) => this.#starts.command(of),
@@ -223,43 +234,32 @@ class NodeAgent {
     if (!this.#runners.has(runner.order.server)) await stopDatabaseOf(runner.order, this.#server.layout.run);
   }
 
-  /** Retries the request to the manager until it is answered or no longer wanted. */
-  #certify(
-    question: Omit<CertifyMessage, "kind">,
-    isWanted: () => boolean,
-  ): Promise<{ certificatePem: string; serial: string }> {
-    const asked = processName(question);
-    return new Promise((resolve, reject) => {
-      const end = (): void => {
-        clearInterval(timer);
-        this.#certificates.delete(asked);
-      };
-      const ask = (): void => {
-        if (!isWanted()) {
-          end();
-          reject(new Error(`${question.server} is no longer configured to run as requested`));
-          return;
-        }
-        for (const peer of this.#server.peers)
-          if (peer.component === "configuration-manager")
-            this.#server.send(peer.server, { kind: "certify", ...question });
-      };
-      const timer: NodeJS.Timeout = setInterval(ask, CERTIFY_RETRY_MS);
-      this.#certificates.set(asked, (message) => {
-        end();
-        resolve(message);
-      });
-      ask();
-    });
+  /** Stops the servers of a node that the manager has removed. A joined host's agent then exits for good. */
+  async #leave(): Promise<void> {
+    if (this.#isRemoved) return;
+    this.#isRemoved = true;
+    const { log, environment } = this.#server;
+    log.error("this node was removed from the cluster; stopping its servers");
+    const runners = [...this.#runners.values()];
+    this.#runners.clear();
+    await Promise.allSettled(runners.map((runner) => this.#remove(runner)));
+    const node = readNodeFile(environment.data);
+    if (!node) return;
+    this.#saved.save([]);
+    tryWrite(() => writeNodeFile(environment.data, { ...node, isRemoved: true }));
+    await this.#server.stop();
+    process.exit(REMOVED_EXIT_CODE);
+  }
+
+  #isWanted(order: ServerOrder): boolean {
+    const wanted = this.#runners.get(order.server)?.order;
+    return wanted?.desired === "running" && wanted.incarnation === order.incarnation;
   }
 
   /** Gives up if the order is superseded. The next start requests a certificate for the new order. */
   #certifyServer(order: ServerOrder, incarnation: string, publicKeyPem: string) {
     const { server, component } = order;
-    return this.#certify({ server, component, incarnation, publicKeyPem }, () => {
-      const wanted = this.#runners.get(server)?.order;
-      return wanted?.desired === "running" && wanted.incarnation === order.incarnation;
-    });
+    return this.#identity.certify({ server, component, incarnation, publicKeyPem }, () => this.#isWanted(order));
   }
 
   /** Renews the agent's and its servers' certificates independently, each a third of the way through its lifetime. */
@@ -269,48 +269,21 @@ class NodeAgent {
         { error: error instanceof Error ? error.message : error },
         "a certificate could not be renewed",
       );
-    void this.#renewOwn().catch(onFailure);
+    const listener: IdentityListener = {
+      onMembership: (membership) => this.#receive(membership),
+      onRemoved: () => void this.#leave(),
+    };
+    if (!this.#isRemoved) void this.#identity.keep(listener).catch(onFailure);
     for (const runner of this.#runners.values()) void runner.renewIdentity().catch(onFailure);
   }
 
-  async #renewOwn(): Promise<void> {
-    const age = identityAge(this.#identityFolder);
-    if (age === "ended") await this.#enrolAgain();
-    if (age === "old") await this.#certifyOwn(() => identityAge(this.#identityFolder) === "old");
-  }
-
-  /** Exits at the manager's request, after writing fresh keys. Another agent starts the next process. */
+  /** Exits at the manager's request, after writing fresh keys. Its parent or another agent starts the next process. */
   async #endForNext(): Promise<void> {
     try {
-      await this.#certifyOwn(() => true);
+      await this.#identity.renew(() => true);
     } finally {
       process.kill(process.pid, "SIGTERM");
     }
-  }
-
-  async #certifyOwn(isWanted: () => boolean): Promise<void> {
-    if (this.#isRenewing) return;
-    this.#isRenewing = true;
-    try {
-      const { server, incarnation } = this.#server.environment;
-      const keys = await generateLinkKeyPair();
-      const question = { server, component: "node-agent", incarnation, publicKeyPem: keys.publicKeyPem } as const;
-      const { certificatePem } = await this.#certify(question, isWanted);
-      layDownKeys(this.#identityFolder, keys.privateKeyPem, certificatePem);
-      this.#server.identityChanged();
-    } finally {
-      this.#isRenewing = false;
-    }
-  }
-
-  /** The manager is unreachable without a valid certificate, so this machine's CA signs one, as at startup. */
-  async #enrolAgain(): Promise<void> {
-    const { layout, environment, log } = this.#server;
-    const { openCertificateAuthority } = await import("../adapters/certificates/certificate-authority.ts");
-    const authority = await openCertificateAuthority(layout.authority);
-    await certifyHere(authority, environment, this.#identityFolder);
-    this.#server.identityChanged();
-    log.warn("the certificate expired after a clock change or a suspend, and was replaced");
   }
 
   #reportAtOnce(): void {
@@ -321,9 +294,10 @@ class NodeAgent {
   }
 
   #report(): void {
+    if (this.#isRemoved) return;
     const { node } = this.#server.environment;
     const servers = [...this.#runners.values()].map((runner) => runner.report);
-    this.#keepReports(servers);
+    this.#saved.save(servers);
     const processes = [...this.#companionProcesses(), ...this.#starts.tend([...this.#runners.values()])];
     const figures = this.#figures.readIfDue(performance.now(), servers);
     for (const peer of this.#server.peers) {
@@ -334,7 +308,7 @@ class NodeAgent {
         pid: process.pid,
         startedAt: this.#startedAt,
         at: Date.now(),
-        membershipVersion: this.#membership?.version ?? 0,
+        membershipVersion: this.#appliedVersion,
         servers: servers.filter((report) => report.server !== "console"),
         processes,
         host: { load: loadavg()[0] ?? 0, memoryFreeBytes: freemem(), memoryTotalBytes: totalmem() },
@@ -351,30 +325,4 @@ class NodeAgent {
       .filter(isAlive)
       .map(({ name, pid }) => ({ name, pid }));
   }
-
-  /** Saved so that the next agent knows the incarnation and certificate of the processes it adopts. */
-  #keepReports(reports: readonly ServerReport[]): void {
-    const text = JSON.stringify(reports);
-    if (text === this.#kept) return;
-    const folder = this.#server.layout.nodeFolder(this.#server.environment.node);
-    const file = join(folder, "servers.json");
-    tryWrite(() => {
-      mkdirSync(folder, { recursive: true });
-      writeFileSync(`${file}.tmp`, text, { mode: 0o600 });
-      renameSync(`${file}.tmp`, file);
-      this.#kept = text;
-    });
-  }
-  #kept = "";
-
-  #previousReports(): Map<string, ServerReport> {
-    const file = join(this.#server.layout.nodeFolder(this.#server.environment.node), "servers.json");
-    if (!existsSync(file)) return new Map();
-    const reports = JSON.parse(readFileSync(file, "utf8")) as ServerReport[];
-    return new Map(reports.map((report) => [report.server, report]));
-  }
 }
-
-/** Two servers of a node may start in the same millisecond, so an incarnation alone does not identify a process. */
-const processName = ({ server, incarnation }: { server: string; incarnation: string }): string =>
-  `${server} ${incarnation}`;

@@ -43,6 +43,8 @@ export interface RunnerSurroundings {
   ) => Promise<{ certificatePem: string; serial: string }>;
   readonly environment: (order: ServerOrder, incarnation: string) => Record<string, string>;
   readonly command: (order: ServerOrder) => readonly string[];
+  /** Fetches what the server needs from the manager. Rejects if the server should no longer run. */
+  readonly prepare?: (order: ServerOrder) => Promise<void>;
   /** False if the journal could not be emptied. */
   readonly emptyJournal?: (rebuild: string) => Promise<boolean>;
   /** Prepares the files and the enclosure of the next process, if its component is separated. */
@@ -130,6 +132,7 @@ export class ServerRunner {
     this.#startedAt = performance.now();
     try {
       this.#update({ incarnation, state: "starting", pid: null });
+      await this.#surroundings.prepare?.(order);
       const separated = await this.#surroundings.separate(order);
       const certified = this.#layDownIdentity(order, incarnation);
       // A failure is handled below, after the process has started.

@@ -52,6 +52,10 @@ export class ServerStarts {
     for (const order of orders) if (isSeparated(order) && order.desired === "running") this.#writeDirectory(order);
   }
 
+  bundlesChanged(): void {
+    this.#separator.bundlesChanged();
+  }
+
   /** Undefined for a component that runs with the agent's rights. */
   async separate(order: ServerOrder): Promise<Separated | undefined> {
     if (!isSeparated(order)) return undefined;

@@ -5,6 +5,16 @@ export const dataLayout = (data: string) => ({
   clusterFile: join(data, "cluster.json"),
   /** Takes the place of cluster.json on a joined host. */
   nodeFile: join(data, "node.json"),
+  /** The private key by which the manager recognises a joined host, or a node of the first host. */
+  nodeKey: join(data, "node-key.pem"),
+  localNodeKey: (node: string) => join(data, "nodes", node, node, "tls", "node-key.pem"),
+  /** The list of the files that a joined host has from the manager. */
+  fetchedFiles: join(data, "fetched.json"),
+  /** A joined host's copy of the client API's certificate. */
+  clientTls: {
+    certificate: join(data, "secrets", "client-certificate.pem"),
+    key: join(data, "secrets", "client-key.pem"),
+  },
   authority: join(data, "ca"),
   secrets: join(data, "secrets"),
   adminToken: join(data, "secrets", "admin-token"),
@@ -48,6 +58,8 @@ export const dataLayout = (data: string) => ({
   serverFolder: (node: string, server: string) => join(data, "nodes", node, server),
   /** A single-use marker that lets an initial master start with an empty journal (docs/PROTOCOL.md §8). */
   firstStart: (server: string) => join(data, "first-start", server),
+  /** On several hosts, the initial masters get their markers from the manager, which takes over this list. */
+  ungrantedFirstStarts: join(data, "first-start", "ungranted.json"),
   /** Names the last rebuild that emptied the server's journal. It is outside the folder that the server writes to. */
   rebuildMarker: (node: string, server: string) => join(data, "nodes", node, `${server}.rebuilt`),
   journal: (node: string, server: string) => join(data, "nodes", node, server, "journal"),

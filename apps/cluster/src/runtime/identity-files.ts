@@ -24,8 +24,8 @@ export function layDownKeys(folder: string, privateKeyPem: string, certificatePe
 }
 
 /**
- * Issues an identity directly from the certificate authority, without using a link. The manager and the agents on its
- * machine use this at startup and when all certificates have expired.
+ * Issues an identity directly from the certificate authority, without using a link. The manager does this for itself,
+ * and `redoubt up` for the agents of the first host.
  */
 export async function certifyHere(
   authority: CertificateAuthority,

@@ -4,8 +4,7 @@
  * old certificate expires.
  *
  * A clock change or a day's suspend invalidates all certificates at once, and no link is left to request new ones over.
- * The processes with access to the certificate authority (the manager and each agent on its machine) then reissue them
- * unasked.
+ * The manager then issues its own, and agents get theirs at its join port with their node keys.
  */
 import { X509Certificate } from "node:crypto";
 import { readFileSync, statSync } from "node:fs";

@@ -31,7 +31,7 @@ export const portsOf = (base: number) => ({
   managerRelay: base + 84,
   managerPostgres: (number: number): number => base + 85 + number,
   /** Open on a regulator's host during a drill, in a cluster of several hosts; see drills/hosts/tunnel.ts. */
-  drillTunnel: base + 94,
+  drillTunnel: base + 98,
   authPostgres: base + 95,
   /** The managers' leader lock; see configuration-manager/storage/leader-lock.ts. */
   managerSeat: base + 96,

@@ -30,6 +30,7 @@ import { dataLayout, TLS_FILES } from "./data-layout.ts";
 import { IDENTITY_LOOK_MS, identityLaidDown, identityTime } from "./identity-renewal.ts";
 import { inStep } from "./in-step.ts";
 import { ManagerFence } from "./manager-fence.ts";
+import { isWildcard } from "./joining/addresses.ts";
 import { reportPeriod } from "./report-period.ts";
 import { decodeMessage, encodeMessage, type WireMessage } from "./wire.ts";
 
@@ -120,7 +121,7 @@ export class ServerProcess {
     this.#links = new PeerLinks({
       clusterName: cluster,
       identity,
-      localAddress: address,
+      ...(!isWildcard(address) && { localAddress: address }),
       needsProtocol,
       revocations: this.#revocations,
       onViolation: (peer, reason) => this.#violation(peer?.server ?? "unknown", reason),

@@ -15,6 +15,7 @@ import {
   isOfItsShape,
   MAY_SEND,
   MAY_SEND_CONTROL,
+  type ProcessorMessage,
   type ServerName,
 } from "@redoubt/shared";
 import { packTagged, unpackGeneral } from "./record-codec.ts";
@@ -38,6 +39,7 @@ export function decodeMessage(frame: Uint8Array, sender: Component, receiver: Co
       }
       message = unpackGeneral(frame.subarray(1)) as WireMessage;
       if (typeof message?.kind !== "string") return { ok: false, reason: "a frame without a kind" };
+      if (message.kind === "processor" && !isReading(message)) return { ok: false, reason: "an invalid CPU reading" };
       if (MAY_LIE.has(sender) && !isControlKind(message.kind)) {
         if (hasLayout(message.kind)) return { ok: false, reason: "a frame without a layout" };
         if (!maySend(message.kind, sender, receiver)) return notAllowed(message.kind, sender, receiver);
@@ -55,6 +57,12 @@ export function decodeMessage(frame: Uint8Array, sender: Component, receiver: Co
  * a schema.
  */
 const MAY_LIE: ReadonlySet<Component> = new Set(["state-replica", "acceptance-test-server"]);
+
+/** The only message from an agent to the request path. Whoever is root on a host controls its agent. */
+const isReading = ({ server, incarnation, reading }: ProcessorMessage): boolean =>
+  typeof server === "string" &&
+  typeof incarnation === "string" &&
+  [reading.atMs, reading.usedMs, reading.waitedMs, reading.pulse, reading.crowdedMs].every(Number.isFinite);
 
 const notAllowed = (kind: string, sender: Component, receiver: Component): Decoded => ({
   ok: false,

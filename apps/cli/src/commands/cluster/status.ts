@@ -2,13 +2,17 @@
 import { describeSeparation, NOT_SEPARATED, type Separation, separationWarning } from "@redoubt/shared";
 import type { Command } from "commander";
 import { administer } from "../../administration.ts";
+import { isPlainJoinedHost } from "../../data-folder.ts";
 import { CommandFailure } from "../../failure.ts";
 import { print, printJson, printTable, state } from "../../output.ts";
+import { currentConnection } from "../../remote/options.ts";
 import { describePause } from "../security/signatures.ts";
 import { describeBackups } from "./backup.ts";
 import { type CommonOptions, withCommonOptions } from "../shared-options.ts";
+import { type JoinedStatus, printJoinedStatus } from "./joined-status.ts";
 import { printDomains } from "./status-domains.ts";
 import { printHealth } from "./status-health.ts";
+import { launch } from "./up.ts";
 
 interface Confined {
   readonly name: string;
@@ -60,6 +64,14 @@ async function check({ data, json }: CommonOptions): Promise<void> {
   if (result.state !== "ok") throw new CommandFailure("the health check failed");
 }
 
+/** Fails unless the node takes part in its cluster. */
+async function joinedHostStatus({ data, json }: CommonOptions): Promise<void> {
+  const status = (await launch({ command: "status", data })) as JoinedStatus;
+  if (json) printJson(status);
+  else printJoinedStatus(status);
+  if (status.problem !== null) throw new CommandFailure(status.problem);
+}
+
 export function registerStatus(program: Command): void {
   withCommonOptions(
     program
@@ -71,6 +83,7 @@ export function registerStatus(program: Command): void {
         false,
       ),
   ).action(async (options: CommonOptions & { readonly check: boolean }) => {
+    if (currentConnection().url === undefined && isPlainJoinedHost(options.data)) return joinedHostStatus(options);
     if (options.check) return check(options);
     const { asOf: _asOf, ...status } = await administer(options.data, (administration) =>
       administration.cluster.status.query(),

@@ -10,6 +10,10 @@ export interface Launched {
   readonly data: string;
   /** An earlier version was running and has been upgraded in place. */
   readonly wasRunning: boolean;
+  /** With `--address`. */
+  readonly address?: string;
+  /** Why the cluster does not serve yet, if it needs other hosts. */
+  readonly waiting?: string;
   readonly clientUrl: string;
   /** Null without `--public-url` or a certificate. */
   readonly publicUrl: string | null;
@@ -38,6 +42,7 @@ export async function presentStart(launched: Launched, { data, json }: { data: s
       client: { url: clientUrl, key: showsSecrets ? key : null, ...(publicUrl && { publicUrl }) },
       console: { url: consoleUrl, email, password: showsSecrets ? password : null },
       ...(remote && { remote }),
+      ...(launched.waiting && { waiting: launched.waiting }),
       data: launched.data,
     });
   } else {
@@ -52,12 +57,20 @@ export async function presentStart(launched: Launched, { data, json }: { data: s
             ${publicUrl ? `${publicUrl} from other machines\n            ` : ""}key ${showsSecrets ? key : `in ${keyFile}`}
 ${remoteLines(remote)}  Data      ${launched.data}
 
-  Try:  ${exampleCommand(launched, authorization)}
+${nextSteps(launched, authorization)}
   Stop: redoubt down --data ${shellWord(launched.data)}
 `);
   }
   writeFileSync(emailFile, `${email}\n`, { mode: 0o600 });
   rmSync(secretFile(data, "console-first-admin.json"), { force: true });
+}
+
+function nextSteps(launched: Launched, authorization: string): string {
+  const { waiting, address, data } = launched;
+  const first = waiting
+    ? `  The cluster does not serve yet: ${waiting}.`
+    : `  Try:  ${exampleCommand(launched, authorization)}`;
+  return address === undefined ? first : `${first}\n  Add a host: redoubt node invite NAME --data ${shellWord(data)}`;
 }
 
 function remoteLines(remote: Launched["remote"]): string {

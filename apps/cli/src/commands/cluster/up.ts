@@ -3,17 +3,21 @@ import { spawn } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { type Command, InvalidArgumentError, Option } from "commander";
+import { joinedNode } from "../../data-folder.ts";
 import { environmentWith } from "../../env.ts";
 import { CommandFailure } from "../../failure.ts";
 import { watchCluster } from "../../foreground.ts";
 import { INSTALLATION_ROOT } from "../../installation-root.ts";
 import { note, print, printJson, stayWithoutReader } from "../../output.ts";
 import { type CommonOptions, wholeNumber, withCommonOptions, withDatabases } from "../shared-options.ts";
+import { type AddressOptions, type RoleOptions, withAddressOptions, withRoleOptions } from "./host-options.ts";
+import { type JoinedStatus, presentJoined } from "./joined-status.ts";
 import { type AdminPortOptions, adminPortOf, fileOrNone, withAdminPort } from "./up-remote.ts";
 import { type Launched, presentStart } from "./up-summary.ts";
 
 /** An omitted option takes the value saved in the data folder, or the default on the first start. */
-interface UpOptions extends CommonOptions, AdminPortOptions {
+interface UpOptions extends CommonOptions, AdminPortOptions, AddressOptions, RoleOptions {
+  readonly expectNodes?: number;
   readonly app?: string;
   readonly profile?: string;
   readonly strictPaper?: boolean;
@@ -66,7 +70,7 @@ export function registerUp(program: Command): void {
         "blame and block a request after its first failed test, without a shadow run, as in the paper",
       )
       .option("--port-base <n>", "first port of a block of 100 (default: 7400)", wholeNumber(0))
-      .option("--nodes <n>", "number of nodes, each with its own loopback address (default: 5)", wholeNumber(1))
+      .option("--nodes <n>", "number of nodes on this machine (default: 5, or 1 with --address)", wholeNumber(1))
       .option("--degree <component=n>", "initial number of servers of a component (repeatable)", degree, {})
       .option("--setting <name=n>", "a setting from docs/CONFIGURATION.md (repeatable)", setting, {})
       .option(
@@ -100,23 +104,38 @@ export function registerUp(program: Command): void {
         "\nThe configuration is set at the first start and saved in the data folder. Later starts need only --data.",
       ),
   );
+  withRoleOptions(withAddressOptions(command), "all").option(
+    "--expect-nodes <n>",
+    "with --address: start the servers of a new cluster only when it has this many nodes",
+    wholeNumber(1, 200),
+  );
   withAdminPort(command).action((options: UpOptions) => up(options));
   withCommonOptions(program.command("down").description("stop a cluster and keep its data")).action(
     async (options: CommonOptions) => {
       const { ended } = (await launch({ command: "down", data: options.data })) as { ended: number };
       if (options.json) printJson({ ended });
-      else print(ended === 0 ? nothingToStop(options.data) : "the cluster is stopped");
+      else print(ended === 0 ? nothingToStop(options.data) : `${whatRuns(options.data)} is stopped`);
     },
   );
 }
 
+const whatRuns = (data: string): string => joinedNode(data)?.name ?? "the cluster";
+
 /** A user who mistyped the folder must not believe that their cluster has stopped. */
 const nothingToStop = (data: string): string =>
-  existsSync(join(resolve(data), "cluster.json"))
+  ["cluster.json", "node.json"].some((file) => existsSync(join(resolve(data), file)))
     ? "nothing was running"
     : `nothing was running: no cluster has run on ${resolve(data)}`;
 
 const defaultApplication = (): string => join(INSTALLATION_ROOT, "examples", "bank");
+
+const hostOf = ({ address, bind, roles, domain, expectNodes }: UpOptions) => ({
+  address,
+  bind,
+  roles,
+  domain,
+  expectedNodes: expectNodes,
+});
 
 const UNSAID = {
   degree: {},
@@ -165,18 +184,20 @@ export async function up(
           publicUrl: options.publicUrl,
         },
         remote: adminPortOf(options),
+        host: hostOf(options),
       },
     },
     interrupted,
     options.database,
     options.postgres,
-  )) as Launched;
+  )) as Launched | { readonly joined: JoinedStatus };
   try {
     interrupted.throwIfAborted();
-    await presentStart(launched, options);
+    if ("joined" in launched) presentJoined(launched.joined, options.json);
+    else await presentStart(launched, options);
     interrupted.throwIfAborted();
   } catch (error) {
-    if (launched.wasRunning) throw error;
+    if ("wasRunning" in launched && launched.wasRunning) throw error;
     // The user has not seen the summary, and so does not know that the cluster is running.
     note("stopping what was started");
     await launch({ command: "down", data: options.data });
@@ -203,13 +224,14 @@ export function launch(
   interrupted?: AbortSignal,
   databases: Readonly<Record<string, string>> = {},
   postgres?: string,
+  joinToken?: string,
 ): Promise<unknown> {
   const entry = join(INSTALLATION_ROOT, "apps", "cluster", "dist", "launch.js");
   return new Promise((done, failed) => {
     const isAttached = interrupted !== undefined;
     const child = spawn(process.execPath, [entry, JSON.stringify({ ...request, isAttached })], {
       stdio: [isAttached ? "pipe" : "ignore", "pipe", "inherit"],
-      env: environmentWith(databases, postgres),
+      env: environmentWith(databases, postgres, joinToken),
     });
     const interrupt = (): void => void child.kill("SIGTERM");
     interrupted?.addEventListener("abort", interrupt);
@@ -227,15 +249,16 @@ export function launch(
 }
 
 /** Exits without stopping anything if another command stopped the cluster, so that it never stops a later one. */
-async function untilInterrupted({ data }: UpOptions, interrupted: AbortSignal): Promise<void> {
-  note("running; Ctrl-C stops the cluster");
+export async function untilInterrupted({ data }: CommonOptions, interrupted: AbortSignal): Promise<void> {
+  note(`running; Ctrl-C stops ${whatRuns(data)}`);
   const ending = await watchCluster(data, interrupted);
   if (ending === "stopped") {
-    note("the cluster was stopped by another command");
+    note(`${whatRuns(data)} was stopped by another command`);
     return;
   }
   note(ending === "died" ? "all node agents have exited; stopping the remaining processes" : "stopping");
   await launch({ command: "down", data });
+  if (joinedNode(data)?.isRemoved) throw new CommandFailure(`${whatRuns(data)} was removed from the cluster`);
   if (ending === "died")
-    throw new CommandFailure(`the cluster has died; see the logs in ${join(resolve(data), "logs")}`);
+    throw new CommandFailure(`${whatRuns(data)} has died; see the logs in ${join(resolve(data), "logs")}`);
 }

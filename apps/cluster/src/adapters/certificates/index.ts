@@ -12,3 +12,4 @@ export {
   openEvidenceVerifier,
 } from "./keys.ts";
 export { type ParsedIdentity, type PeerIdentity, parsePeerIdentity } from "./names.ts";
+export { authorityPin } from "./pin.ts";

@@ -102,7 +102,7 @@ function nodeStatus(parts: PortParts, node: NodeView): NodeStatus {
     pid: node.state === "down" ? null : node.pid,
     state: node.state,
     ...causeOf(node),
-    slots: parts.cluster.slotsPerNode,
+    slots: parts.nodes.get(node.name)?.slots ?? 0,
     servers,
   };
 }
@@ -158,18 +158,18 @@ function roleOf(parts: PortParts, { server, component, state, report, health }: 
   return health !== undefined && health.incarnation === report?.incarnation ? health.role : "unknown";
 }
 
-/** Every cluster process reported by a trusted source, deduplicated and sorted by name. */
-function processesOf({ registry, database, server }: PortParts): { name: string; pid: number }[] {
+/** Every cluster process of this machine that a trusted source reports, deduplicated and sorted by name. */
+function processesOf({ nodes, registry, database, server }: PortParts): { name: string; pid: number }[] {
   const processes = new Map<string, number>();
   const add = (name: string, pid: number | null): void => {
     if (pid !== null) processes.set(name, pid);
   };
-  for (const node of registry.nodes) {
+  for (const node of registry.nodes.filter(({ name }) => nodes.isHere(name))) {
     if (node.state !== "down") add(node.name, node.pid);
     for (const { name, pid } of node.processes) add(name, pid);
   }
-  for (const { server: name, report, health } of registry.servers) {
-    if (name === server.environment.server) continue;
+  for (const { server: name, node, report, health } of registry.servers) {
+    if (name === server.environment.server || !nodes.isHere(node)) continue;
     add(name, report?.pid ?? null);
     if (health?.incarnation !== report?.incarnation || !report?.pid) continue;
     const hasOwnPids = report.separation?.mechanism === "bubblewrap";

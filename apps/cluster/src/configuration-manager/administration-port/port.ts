@@ -49,6 +49,7 @@ export function openAdministrationPort(manager: Manager, people: People) {
   return {
     audit: new AuditLog(manager, auditHead),
     cluster: new ClusterView(manager),
+    joining: manager.joining,
     traffic,
     servers: new Servers(manager),
     rejuvenation,

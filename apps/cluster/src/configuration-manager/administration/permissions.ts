@@ -53,6 +53,8 @@ export const permissions = {
   "token.manage": admin,
   /** Log files of servers and node agents. */
   "log.read": ["operator", "admin"],
+  /** Invite, move and remove nodes. */
+  "node.manage": admin,
   "drill.start": admin,
   "server.end": admin,
   "server.renew": ["operator", "admin"],

@@ -14,6 +14,7 @@ import { effectProcedures } from "./procedures/effects.ts";
 import { healthProcedures } from "./procedures/health.ts";
 import { isolationProcedures } from "./procedures/isolation.ts";
 import { monitoringProcedures } from "./procedures/monitoring.ts";
+import { nodeProcedures } from "./procedures/nodes.ts";
 import { peopleProcedures } from "./procedures/people.ts";
 import { quarantineProcedures } from "./procedures/quarantine.ts";
 import { requestProcedures } from "./procedures/records.ts";
@@ -27,6 +28,7 @@ import { router } from "./trpc.ts";
 
 export const administrationRouter = router({
   cluster: clusterProcedures,
+  nodes: nodeProcedures,
   servers: serverProcedures,
   health: healthProcedures,
   isolation: isolationProcedures,

@@ -124,7 +124,13 @@ export class Degrees {
       SERVER_COMPONENTS.every((name) => (membership.wanted[name] ?? 0) === (wanted[name] ?? 0))
     )
       return;
-    const placed = membership.want(wanted);
+    // A first host may start before the hosts for its servers have joined. Until then, only its manager runs.
+    const { host } = this.#parts.cluster;
+    const isBeginning = host !== undefined && membership.of("state-master").length === 0;
+    const isWaiting = isBeginning && membership.nodes.length < (host.expectedNodes ?? 0);
+    const placed = isWaiting ? undefined : membership.want(wanted);
+    if (isBeginning && !placed?.ok && !membership.isPlaced) membership.want({ "configuration-manager": 1 });
+    if (placed === undefined) return;
     tellMissingSlots(incidents, "nodes-needed", placed.ok ? undefined : placed.error);
   }
 

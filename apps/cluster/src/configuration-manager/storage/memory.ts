@@ -183,8 +183,8 @@ export class MemoryFile {
     this.#timer ??= setTimeout(() => this.write(), WRITE_DELAY_MS);
   }
 
-  /** Writes at once. On a full disk it retries until there is space: a manager that exited then could not start again. */
-  write(): void {
+  /** Writes at once. On a full disk it returns false, and retries until there is space: a manager that exited could not start again. */
+  write(): boolean {
     clearTimeout(this.#timer);
     this.#timer = undefined;
     this.#shared?.writer.save(JSON.stringify(this.value));
@@ -195,6 +195,7 @@ export class MemoryFile {
       renameSync(`${this.#file}.tmp`, this.#file);
     });
     if (!isWritten) this.#timer = setTimeout(() => this.write(), WRITE_RETRY_MS).unref();
+    return isWritten;
   }
 }
 

@@ -40,6 +40,8 @@ const PHRASES: Readonly<Record<string, string>> = {
   "login.setPassword": "Set a password, from %",
   "maintenance.add": "Schedule maintenance of %",
   "maintenance.end": "End maintenance %",
+  "nodes.invite": "Invite node %",
+  "nodes.revoke": "Revoke node %",
   "people.disable": "Disable user %",
   "people.enable": "Enable user %",
   "people.endSessions": "Revoke the sessions of %",

@@ -1,0 +1,42 @@
+/** Nodes and their invitations. A token is returned once, by `invite`. */
+import { FAILURE_DOMAIN, FAILURE_DOMAIN_EXPECTED, nodeNameProblem, SERVER_COMPONENTS } from "@redoubt/shared";
+import { z } from "zod";
+import { INVITATION_LIFETIME_MS } from "../../nodes/invitations.ts";
+import { AdministrationError } from "../data/actor.ts";
+import { change, read, router } from "../trpc.ts";
+
+const name = z.string().superRefine((text, context) => {
+  const problem = nodeNameProblem(text);
+  if (problem !== undefined) context.addIssue(problem);
+});
+
+const inviteInput = z.object({
+  name,
+  roles: z
+    .array(z.enum(SERVER_COMPONENTS))
+    .min(1, "expected at least one role")
+    .max(SERVER_COMPONENTS.length)
+    .optional(),
+  domain: z.string().regex(FAILURE_DOMAIN, FAILURE_DOMAIN_EXPECTED).optional(),
+  slots: z.int().min(1, "expected 1 to 64").max(64, "expected 1 to 64").optional(),
+  lifetimeMs: z.int().min(1_000).max(INVITATION_LIFETIME_MS, "expected at most 15 minutes").optional(),
+});
+
+const revokeInput = z.object({ name, force: z.boolean().default(false) });
+
+export const nodeProcedures = router({
+  list: read("metadata.read").query(({ ctx }) => ctx.port.joining.list()),
+  invite: change("node.manage", inviteInput, (input) => ({ subject: input.name })).mutation(({ ctx, input }) =>
+    ctx.port.joining.invite(input, ctx.actor),
+  ),
+  revoke: change("node.manage", revokeInput, (input) => ({ subject: input.name })).mutation(async ({ ctx, input }) => {
+    const { joining } = ctx.port;
+    const servers = joining.list().nodes.find((node) => node.name === input.name)?.servers ?? [];
+    if (servers.length > 0 && !input.force)
+      throw new AdministrationError(
+        "refused",
+        `${input.name} runs ${servers.join(", ")}. redoubt node remove moves them first; --force cuts them off at once.`,
+      );
+    return { name: input.name, revoked: await joining.revoke(input.name), servers };
+  }),
+});

@@ -1,0 +1,52 @@
+/** The secrets that a server needs from the manager when it runs on a joined host. A host gets only those of its servers. */
+import { readFileSync } from "node:fs";
+import type { ServerComponent } from "@redoubt/shared";
+import { readCertificate } from "../../adapters/certificates/certificate-files.ts";
+import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
+import { dataLayout } from "../../runtime/data-layout.ts";
+import { externalDatabases } from "../../runtime/databases.ts";
+
+/** By path in the data folder. Null: it cannot be read now, so the host keeps its copy. */
+type HostFiles = Record<string, string | null>;
+
+export interface HostFileSource {
+  readonly data: string;
+  readonly cluster: ClusterFile;
+  /** This manager is on a joined host itself, where the files named in cluster.json do not exist. */
+  readonly isJoined: boolean;
+}
+
+const relative = dataLayout("");
+
+function regulatorFiles({ data, cluster, isJoined }: HostFileSource): HostFiles {
+  const layout = dataLayout(data);
+  const files: HostFiles = { [relative.userKey]: readFileSync(layout.userKey, "utf8") };
+  if (!cluster.door?.tls) return files;
+  try {
+    const { cert, key } = readCertificate(isJoined ? layout.clientTls : cluster.door.tls);
+    return { ...files, [relative.clientTls.certificate]: cert, [relative.clientTls.key]: key };
+  } catch {
+    // The monitor reports an unusable certificate.
+    return { ...files, [relative.clientTls.certificate]: null, [relative.clientTls.key]: null };
+  }
+}
+
+function masterFiles({ data }: HostFileSource, masters: readonly string[]): HostFiles {
+  const urls = Object.entries(externalDatabases(data)).filter(([name]) => masters.includes(`state-${name}`));
+  return urls.length === 0 ? {} : { [relative.databases]: JSON.stringify(Object.fromEntries(urls)) };
+}
+
+/** @param servers those that are placed on the host, and that its roles allow */
+export function filesFor(
+  source: HostFileSource,
+  servers: readonly { readonly server: string; readonly component: ServerComponent }[],
+): HostFiles {
+  const of = (component: ServerComponent): string[] =>
+    servers.filter((placed) => placed.component === component).map(({ server }) => server);
+  const hasManager = of("configuration-manager").length > 0;
+  return {
+    // A manager passes them on to regulators.
+    ...((hasManager || of("traffic-regulator").length > 0) && regulatorFiles(source)),
+    ...masterFiles(source, of("state-master")),
+  };
+}

@@ -1,0 +1,264 @@
+/** How nodes enter and leave the cluster: invitations, the join port, and revocation (docs/HOSTS.md). */
+import { createPublicKey } from "node:crypto";
+import { existsSync, readFileSync } from "node:fs";
+import { DEFAULT_NODE_ROLES, DEFAULT_NODE_SLOTS, type NodeRecord, type NodeState } from "@redoubt/shared";
+import { authorityPin } from "../../adapters/certificates/index.ts";
+import { parseLinkPublicKey } from "../../adapters/certificates/keys.ts";
+import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
+import { endpointText } from "../../runtime/joining/addresses.ts";
+import { publicNodeKey } from "../../runtime/joining/client.ts";
+import { JoinRefusal, type JoinRequest, joinToken, type Welcome } from "../../runtime/joining/protocol.ts";
+import { portsOf } from "../../runtime/ports.ts";
+import { readLinkIdentity, type ServerProcess } from "../../runtime/server-process.ts";
+import { type Actor, AdministrationError } from "../administration/data/actor.ts";
+import type { Incidents } from "../alerts/incidents.ts";
+import type { Registry } from "../health/registry.ts";
+import { type CertificateDesk, readMembershipKey } from "../membership/certificates.ts";
+import type { Membership } from "../membership/membership.ts";
+import type { MemoryFile } from "../storage/memory.ts";
+import { Admissions, type Admitter, type JoinAudit } from "./admissions.ts";
+import { INVITATION_LIFETIME_MS, Invitations } from "./invitations.ts";
+import { JoinListener } from "./join-listener.ts";
+import type { NodeRecords } from "./node-records.ts";
+
+const LISTEN_RETRY_MS = 2_000;
+
+export interface JoiningParts {
+  readonly server: Pick<ServerProcess, "environment" | "layout" | "log" | "isConnected" | "onStop">;
+  readonly cluster: ClusterFile;
+  readonly nodes: NodeRecords;
+  readonly membership: Membership;
+  readonly registry: Registry;
+  readonly certificates: CertificateDesk;
+  readonly incidents: Pick<Incidents, "close">;
+}
+
+export interface InviteRequest {
+  readonly name: string;
+  readonly roles?: NodeRecord["roles"] | undefined;
+  readonly domain?: string | undefined;
+  readonly slots?: number | undefined;
+  readonly lifetimeMs?: number | undefined;
+}
+
+type Placeable = Pick<NodeRecord, "name" | "roles" | "domain" | "slots">;
+
+export interface Invited extends Placeable {
+  /** Shown only here. */
+  readonly token: string;
+  readonly joinAddress: string;
+  readonly expiresAt: string;
+  /** What to run on the new host, with placeholders in capitals. */
+  readonly command: string;
+}
+
+export interface NodeList {
+  /** Null if no host can join. */
+  readonly joinAddress: string | null;
+  readonly nodes: (Placeable & {
+    readonly address: string;
+    readonly state: NodeRecord["state"];
+    readonly status: NodeState;
+    /** Null for the nodes of the first host. */
+    readonly joinedAt: string | null;
+    readonly servers: string[];
+  })[];
+  readonly invitations: (Placeable & { readonly invitedBy: string; readonly expiresAt: string })[];
+}
+
+export class Joining {
+  readonly #parts: JoiningParts;
+  readonly #memory: MemoryFile;
+  readonly #invitations: Invitations;
+  readonly #admissions: Admissions;
+  #audit: JoinAudit | undefined;
+
+  constructor(parts: JoiningParts, memory: MemoryFile) {
+    this.#parts = parts;
+    this.#memory = memory;
+    this.#invitations = new Invitations(memory);
+    this.#admissions = new Admissions({
+      nodes: parts.nodes,
+      invitations: this.#invitations,
+      agentPort: portsOf(parts.cluster.portBase).agent,
+      audit: () => this.#audit,
+      revokeCertificates: (node) => this.#revokeCertificates(node),
+    });
+  }
+
+  /** Opens the join port. A single machine has it too, for agents whose certificates have expired. */
+  async open(): Promise<void> {
+    const { server, cluster, nodes } = this.#parts;
+    this.#noteLocalKeys();
+    const listener = new JoinListener({
+      identity: () => this.#identity,
+      isNodeAddress: (address) => nodes.all.some((node) => node.address === address),
+      answer: (request, from) => this.#answer(request, from),
+      onError: (error) => server.log.warn({ error: String(error) }, "a request on the join port failed"),
+    });
+    let retry: NodeJS.Timeout | undefined;
+    const listen = (): Promise<unknown> =>
+      listener.listen(server.environment.address, portsOf(cluster.portBase).join).catch((error: unknown) => {
+        server.log.error({ error: String(error) }, "the join port cannot be opened; trying again");
+        retry = setTimeout(listen, LISTEN_RETRY_MS);
+      });
+    await listen();
+    server.onStop(() => {
+      clearTimeout(retry);
+      return listener.close();
+    });
+  }
+
+  /** New nodes are admitted only from now on. */
+  start(audit: JoinAudit): void {
+    this.#audit = audit;
+  }
+
+  /** Accepts another kind of credential besides invitations. */
+  admitBy(method: string, admitter: Admitter): void {
+    this.#admissions.admitBy(method, admitter);
+  }
+
+  get #identity() {
+    const { layout, environment } = this.#parts.server;
+    return readLinkIdentity(layout.tls(environment.node, environment.server));
+  }
+
+  get #joinAddress(): string | null {
+    const { cluster, nodes, server } = this.#parts;
+    const address = nodes.get(server.environment.node)?.address;
+    return cluster.host && address ? endpointText({ address, port: portsOf(cluster.portBase).join }) : null;
+  }
+
+  list(): NodeList {
+    const { nodes, registry, membership } = this.#parts;
+    const placeable = ({ name, roles, domain, slots }: Placeable): Placeable => ({ name, roles, domain, slots });
+    return {
+      joinAddress: this.#joinAddress,
+      nodes: nodes.all.map((node) => ({
+        ...placeable(node),
+        address: node.address,
+        state: node.state,
+        status: registry.node(node.name)?.state ?? "unknown",
+        joinedAt: node.joinedAt === null ? null : new Date(node.joinedAt).toISOString(),
+        servers: membership.placement.filter((placed) => placed.node === node.name).map(({ server }) => server),
+      })),
+      invitations: this.#invitations.open.map((invitation) => ({
+        ...placeable(invitation),
+        invitedBy: invitation.invitedBy,
+        expiresAt: new Date(invitation.expiresAt).toISOString(),
+      })),
+    };
+  }
+
+  invite(request: InviteRequest, actor: Actor): Invited {
+    const { name, roles = DEFAULT_NODE_ROLES, domain = name, slots = DEFAULT_NODE_SLOTS } = request;
+    const joinAddress = this.#joinAddress;
+    if (joinAddress === null)
+      throw new AdministrationError(
+        "refused",
+        "Other hosts cannot reach this cluster. Stop it with redoubt down, and start it with: redoubt up --address IP",
+      );
+    if (this.#parts.nodes.get(name) || this.#parts.nodes.isLocal(name))
+      throw new AdministrationError("conflict", `The name ${name} is taken by a node of this cluster.`, "name");
+    if (actor.via === "token" && roles.includes("configuration-manager"))
+      throw new AdministrationError(
+        "refused",
+        "An API token cannot invite a manager, whose host gets the certificate authority. Use the console, or the command line on the manager's host.",
+        "roles",
+      );
+    const expiresAt = Date.now() + (request.lifetimeMs ?? INVITATION_LIFETIME_MS);
+    const secret = this.#invitations.add({ name, roles, domain, slots, invitedBy: actor.name, expiresAt });
+    return {
+      name,
+      roles,
+      domain,
+      slots,
+      token: joinToken(authorityPin(this.#identity.authorityPem), secret),
+      joinAddress,
+      expiresAt: new Date(expiresAt).toISOString(),
+      command: `redoubt join ${joinAddress} --token-file TOKEN_FILE --address HOST_ADDRESS --detach`,
+    };
+  }
+
+  /**
+   * Cuts off a node and its servers for good, or withdraws its invitation. The placement is not changed: servers that are
+   * still placed there stay down until they are moved.
+   */
+  async revoke(name: string): Promise<"node" | "invitation"> {
+    const { nodes, server, incidents } = this.#parts;
+    if (this.#invitations.close(name, "withdrawn")) {
+      this.#memory.write();
+      return "invitation";
+    }
+    if (!nodes.get(name))
+      throw new AdministrationError("not-found", `There is no node or open invitation named ${name}.`, "name");
+    if (name === server.environment.node)
+      throw new AdministrationError("refused", `${name} runs the active configuration manager.`, "name");
+    this.#revokeCertificates(name);
+    nodes.update(name, { state: "removed" });
+    await incidents.close(`node-down:${name}`, `${name} was removed`);
+    return "node";
+  }
+
+  /** The change of the node's record that follows publishes the revocations. */
+  #revokeCertificates(node: string): void {
+    const { certificates, registry } = this.#parts;
+    certificates.revokeNode(node);
+    for (const { server, report } of registry.servers.filter((view) => view.node === node))
+      if (report) certificates.revokeProcess(server, report.incarnation, report.serial);
+  }
+
+  async #answer(request: JoinRequest, from: string): Promise<Welcome> {
+    const { server, cluster, membership, registry } = this.#parts;
+    try {
+      parseLinkPublicKey(request.linkKey);
+    } catch {
+      throw new JoinRefusal("linkKey: expected a P-256 public key");
+    }
+    const { name, address, roles, domain } = await this.#admissions.identify(request, from);
+    const certificatePem = await this.#certify(name, request);
+    await this.#memory.saved();
+    const membershipKey = createPublicKey(readMembershipKey(server.layout.authority));
+    return {
+      ok: true,
+      cluster: cluster.name,
+      portBase: cluster.portBase,
+      node: { name, address, roles: [...roles], domain },
+      manager: server.environment.server,
+      authorityPem: this.#identity.authorityPem,
+      membershipKey: membershipKey.export({ type: "spki", format: "pem" }).toString(),
+      certificatePem,
+      membership: membership.isPlaced ? membership.membershipOf(name) : null,
+      isLinked: registry.node(name)?.state === "up" && server.isConnected(name),
+    };
+  }
+
+  async #certify(node: string, { serial, linkKey, nodeKey }: JoinRequest): Promise<string | null> {
+    const { certificates, nodes, membership } = this.#parts;
+    if (serial !== null && !certificates.revokedSerials.includes(serial)) return null;
+    const request = { server: node, component: "node-agent", incarnation: "", publicKeyPem: linkKey } as const;
+    const issued = await certificates.issue({ kind: "certify", ...request });
+    if (nodes.get(node)?.key !== nodeKey) throw new JoinRefusal(`${node} was changed meanwhile`, "retry");
+    if (certificates.giveTo(node, node, issued.serial)) membership.publishDirectory();
+    return issued.certificatePem;
+  }
+
+  /** `redoubt up` creates the keys of the first host's nodes. */
+  #noteLocalKeys(): void {
+    const { nodes, server } = this.#parts;
+    const { value } = this.#memory;
+    for (const { name, key, joinedAt } of nodes.all) {
+      const file = server.layout.localNodeKey(name);
+      if (joinedAt !== null || !nodes.isHere(name) || !existsSync(file)) continue;
+      try {
+        const found = publicNodeKey(readFileSync(file, "utf8"));
+        if (found === key) continue;
+        value.localNodes = { ...value.localNodes, [name]: { ...value.localNodes?.[name], key: found } };
+        this.#memory.changed();
+      } catch {
+        server.log.error({ file }, "a node key is damaged; remove the file and restart the cluster");
+      }
+    }
+  }
+}

@@ -1,0 +1,129 @@
+/** `redoubt join`, and `redoubt up` in a joined folder. A start that fails stops what it has started. */
+import { setTimeout } from "node:timers/promises";
+import { shellWord } from "@redoubt/shared";
+import { describeBuild, settleBuild } from "../../adapters/postgres/index.ts";
+import { readJoinToken, readPostgresEnvironment, readSeparationSetting } from "../../env.ts";
+import { joinedAgentStart, keeperStart } from "../../node-agent/agent-start.ts";
+import { RefusedError, UsageError } from "../../runtime/command-errors.ts";
+import { type NodeFile, readNodeFile, writeNodeFile } from "../../runtime/configuration/node-file.ts";
+import { dataLayout } from "../../runtime/data-layout.ts";
+import { INVITATION, parseJoinToken } from "../../runtime/joining/protocol.ts";
+import { checkJoinedPorts, checkOwnAddress } from "../check-ports.ts";
+import { DATA_FORMAT, migrationsOf } from "../data-format.ts";
+import { lockFolder } from "../folder-lock.ts";
+import { endDeadCluster, runningAgents, startDetached, stopCluster } from "../start.ts";
+import { checkRoom, startFailureCause } from "../start-failure.ts";
+import { patienceUsed, processorPressure } from "../timeouts.ts";
+import { addressesOf, type HostOptions, hostOptionsSchema } from "./host-options.ts";
+import { joinCluster, retried } from "./join-cluster.ts";
+import { askManager, type JoinedStatus, joinedStatus } from "./node-status.ts";
+
+const POLL_MS = 500;
+const LINK_LIMIT_MS = 20_000;
+/** After a power cut the hosts start in any order, so a restart waits only briefly for a manager. */
+const MANAGER_LIMIT_MS = 3_000;
+
+export interface HostCommand {
+  readonly data: string;
+  readonly logLevel: "info" | "debug";
+  readonly say: (line: string) => void;
+  readonly interrupted: AbortSignal;
+}
+
+export async function join(command: HostCommand, manager: string, given: unknown): Promise<{ joined: JoinedStatus }> {
+  const { data, say, interrupted } = command;
+  const parsed = hostOptionsSchema.safeParse(given);
+  if (!parsed.success) throw new UsageError(parsed.error.issues.map(({ message }) => message).join("; "));
+  const before = readNodeFile(data);
+  const addresses = addressesOf(before, parsed.data);
+  if (!addresses) throw new UsageError("--address: expected the address at which other hosts reach this one");
+  const text = readJoinToken();
+  const token = text === undefined ? undefined : parseJoinToken(text);
+  const pin = token?.pin ?? (text === undefined ? before?.pin : undefined);
+  if (pin === undefined) throw new UsageError("--token-file: expected a file with a token from redoubt node invite");
+  return whileStopped(command, async () => {
+    await checkOwnAddress(addresses.bind);
+    const credential = token && { method: INVITATION, secret: token.secret };
+    const node = await joinCluster({ data, manager, pin, credential, ...addresses, signal: interrupted });
+    say(`the manager has admitted this host as ${node.name}`);
+    return start(command, node, true);
+  });
+}
+
+/** @param flags those given to `redoubt up` that apply only to a first host */
+export function upJoined(command: HostCommand, given: HostOptions, flags: readonly string[]) {
+  const { data, interrupted } = command;
+  if (flags.length > 0)
+    throw new UsageError(
+      `${data} is a joined host, which gets its configuration from the manager: omit ${flags.join(", ")}`,
+    );
+  return whileStopped(command, async () => {
+    const before = readNodeFile(data) as NodeFile;
+    if (before.isRemoved)
+      throw new RefusedError(
+        `${before.name} was removed from the cluster; to add this host again, join with a new token and an empty data folder`,
+      );
+    const node = { ...before, ...addressesOf(before, given), dataFormat: DATA_FORMAT };
+    await checkOwnAddress(node.bind);
+    if (node.address !== before.address)
+      await retried(() => askManager(data, node, node.address), MANAGER_LIMIT_MS, interrupted);
+    writeNodeFile(data, node);
+    return start(command, node, false);
+  });
+}
+
+async function whileStopped<Result>({ data, say }: HostCommand, work: () => Promise<Result>): Promise<Result> {
+  readSeparationSetting();
+  const unlock = await lockFolder(data, "up", say);
+  try {
+    const [agent] = runningAgents(data);
+    if (agent)
+      throw new RefusedError(
+        `${data} is running already (${agent.name}, pid ${agent.pid}); stop it with: redoubt down --data ${shellWord(data)}`,
+      );
+    for (const migration of migrationsOf(readNodeFile(data)?.dataFormat ?? DATA_FORMAT)) say(migration);
+    checkRoom(data, false);
+    await endDeadCluster(data, say);
+    return await work();
+  } finally {
+    unlock();
+  }
+}
+
+async function start(command: HostCommand, node: NodeFile, needsManager: boolean): Promise<{ joined: JoinedStatus }> {
+  const { data, logLevel, say, interrupted } = command;
+  await checkJoinedPorts(node);
+  if (node.roles.includes("state-master")) {
+    const { choice } = readPostgresEnvironment();
+    const build = await settleBuild(dataLayout(data).postgresInstances, choice, { onLog: say, signal: interrupted });
+    say(`using ${describeBuild(build)}`);
+  }
+  const startedAt = Date.now();
+  try {
+    say(`starting the agent of ${node.name}`);
+    await startDetached(data, [keeperStart(joinedAgentStart(data, node, logLevel))], interrupted);
+    const joined = await awaitLinks(command, node, needsManager);
+    if (joined.problem !== null) say(`warning: ${joined.problem}; the agent keeps trying`);
+    return { joined };
+  } catch (error) {
+    const cause = interrupted.aborted ? undefined : startFailureCause(data, startedAt);
+    say("stopping what was started");
+    await stopCluster(data);
+    throw cause === undefined ? error : new RefusedError(`${(error as Error).message}: ${cause}`);
+  }
+}
+
+async function awaitLinks({ data, interrupted }: HostCommand, node: NodeFile, needsManager: boolean) {
+  for (let usedMs = 0, lookedAtMs = performance.now(); ; await setTimeout(POLL_MS)) {
+    interrupted.throwIfAborted();
+    const status = await joinedStatus(data, node);
+    if (status.problem === null) return status;
+    usedMs += patienceUsed(performance.now() - lookedAtMs, processorPressure());
+    lookedAtMs = performance.now();
+    const isRunning = !needsManager && status.agentPid !== null && !status.isRemoved;
+    if (isRunning && usedMs > (status.manager === null ? MANAGER_LIMIT_MS : LINK_LIMIT_MS)) return status;
+    if (status.isRemoved) throw new RefusedError(status.problem);
+    if (usedMs > LINK_LIMIT_MS)
+      throw new RefusedError(`${status.problem}. The node stays admitted: run redoubt join again, without a token`);
+  }
+}
