@@ -1,10 +1,11 @@
 /** The secrets that a server needs from the manager when it runs on a joined host. A host gets only those of its servers. */
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
 import type { ServerComponent } from "@redoubt/shared";
 import { readCertificate } from "../../adapters/certificates/certificate-files.ts";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
 import { dataLayout } from "../../runtime/data-layout.ts";
-import { externalDatabases } from "../../runtime/databases.ts";
+import { externalDatabases, secondManagerHostProblem } from "../../runtime/databases.ts";
 
 /** By path in the data folder. Null: it cannot be read now, so the host keeps its copy. */
 type HostFiles = Record<string, string | null>;
@@ -36,6 +37,16 @@ function masterFiles({ data }: HostFileSource, masters: readonly string[]): Host
   return urls.length === 0 ? {} : { [relative.databases]: JSON.stringify(Object.fromEntries(urls)) };
 }
 
+/** The authority and the secrets that never change. Managers pass the others on through their database. */
+function managerFiles({ data }: HostFileSource): HostFiles {
+  const authority = readdirSync(dataLayout(data).authority).filter((name) => !name.endsWith(".tmp"));
+  const paths = [
+    ...authority.map((name) => join(relative.authority, name)),
+    ...[relative.adminToken, join(relative.secrets, "auth-secret"), relative.databases, relative.clusterFile],
+  ];
+  return Object.fromEntries(paths.map((path) => [path, readFileSync(join(data, path), "utf8")]));
+}
+
 /** @param servers those that are placed on the host, and that its roles allow */
 export function filesFor(
   source: HostFileSource,
@@ -48,5 +59,6 @@ export function filesFor(
     // A manager passes them on to regulators.
     ...((hasManager || of("traffic-regulator").length > 0) && regulatorFiles(source)),
     ...masterFiles(source, of("state-master")),
+    ...(hasManager && secondManagerHostProblem(source.data) === undefined && managerFiles(source)),
   };
 }

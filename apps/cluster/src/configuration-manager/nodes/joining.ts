@@ -5,6 +5,7 @@ import { DEFAULT_NODE_ROLES, DEFAULT_NODE_SLOTS, type NodeRecord, type NodeState
 import { authorityPin } from "../../adapters/certificates/index.ts";
 import { parseLinkPublicKey } from "../../adapters/certificates/keys.ts";
 import type { ClusterFile } from "../../runtime/configuration/cluster-file.ts";
+import { secondManagerHostProblem } from "../../runtime/databases.ts";
 import { endpointText } from "../../runtime/joining/addresses.ts";
 import { publicNodeKey } from "../../runtime/joining/client.ts";
 import { JoinRefusal, type JoinRequest, joinToken, type Welcome } from "../../runtime/joining/protocol.ts";
@@ -167,6 +168,9 @@ export class Joining {
         "An API token cannot invite a manager, whose host gets the certificate authority. Use the console, or the command line on the manager's host.",
         "roles",
       );
+    const problem =
+      roles.includes("configuration-manager") && secondManagerHostProblem(this.#parts.server.environment.data);
+    if (problem) throw new AdministrationError("refused", problem, "roles");
     const expiresAt = Date.now() + (request.lifetimeMs ?? INVITATION_LIFETIME_MS);
     const secret = this.#invitations.add({ name, roles, domain, slots, invitedBy: actor.name, expiresAt });
     return {
