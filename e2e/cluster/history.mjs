@@ -8,7 +8,7 @@ import { after, check, step } from "./harness.mjs";
 /** @typedef {{ first: number, last: number, callers: number, ratePerSecond: number }} LoadOptions */
 
 /**
- * @param {import("./harness.mjs").Cluster} cluster
+ * @param {Pick<import("./harness.mjs").Cluster, "place" | "caller">} cluster
  * @param {LoadOptions} options no other check may write to the customers from `first` to `last`
  */
 export function recordedLoad({ place, caller }, options) {

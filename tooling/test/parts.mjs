@@ -2,7 +2,7 @@
  * The parts of the test suite, in order. Each has its own timeout and returns a count. A part whose program is missing
  * fails, because a suite that silently skips something proves nothing.
  */
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { runSteps } from "../check/check.mjs";
@@ -11,7 +11,7 @@ import { requireBrowser } from "../setup/browser.mjs";
 import { prepare } from "../setup/prepare.mjs";
 import { closeScratch, openScratch, redoubtProgram, scratchEnvironment, scratchFlags } from "../setup/scratch.mjs";
 import { projectRoot } from "../setup/workspaces.mjs";
-import { countFromLastLine } from "./count.mjs";
+import { countFromLastLine, sum } from "./count.mjs";
 import { ATTACK_TESTS, SLOW_UNIT_TESTS } from "./long-tests.mjs";
 import { countPlaywright } from "./playwright.mjs";
 import { runGroup } from "./process-group.mjs";
@@ -80,6 +80,16 @@ function clusterTests(path, name, options = {}) {
       return runVitest({ args: ["--config", "e2e/vitest.config.ts", path], limitMs, environment, reporter: "verbose" });
     });
   };
+}
+
+/** Every file of e2e/hosts, each in a scratch folder of its own. @param {number} limitMs @returns {Promise<Count>} */
+async function runHostTests(limitMs) {
+  const endsAtMs = performance.now() + limitMs;
+  const counts = [];
+  for (const file of readdirSync(join(projectRoot, "e2e/hosts")).filter((name) => name.endsWith(".e2e.ts")))
+    counts.push(await clusterTests(`e2e/hosts/${file}`, "hosts")(Math.max(1, endsAtMs - performance.now())));
+  const reason = counts.find((count) => count.reason !== undefined)?.reason;
+  return { ...sum(counts), ...(reason && { reason }) };
 }
 
 /**
@@ -192,6 +202,7 @@ export const furtherParts = [
     run: clusterTests("e2e/cluster/suites/separation.e2e.ts", "separation"),
   },
   { name: "test-hosts", limitMs: 3 * minuteMs, run: clusterTests("e2e/hosts/network.e2e.ts", "test-hosts") },
+  { name: "hosts", limitMs: 60 * minuteMs, run: runHostTests },
   { name: "package", limitMs: 5 * minuteMs, run: packageOnce() },
   {
     name: "external-databases",

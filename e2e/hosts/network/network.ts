@@ -22,7 +22,7 @@ export interface NetworkOptions {
 }
 
 export class Network {
-  /** A block of 100 ports that is also free on the test's loopback. Commands on the hosts use it by default. */
+  /** A block of 100 ports that is also free on the test's loopback. */
   readonly portBase: number;
   readonly outside: Outside;
   readonly #switch: Switch;
@@ -30,7 +30,7 @@ export class Network {
   readonly #newHost: (number: number, name: string) => Host;
 
   private constructor(portBase: number, own: Switch, layoutOf: (name: string) => Layout, postgres: string) {
-    const environment = { REDOUBT_PORT_BASE: String(portBase), REDOUBT_POSTGRES: postgres };
+    const environment = { REDOUBT_POSTGRES: postgres };
     this.portBase = portBase;
     this.#switch = own;
     this.#newHost = (number, name) => new Host(number, layoutOf(name), own, environment);

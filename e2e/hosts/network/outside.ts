@@ -60,7 +60,7 @@ export class Outside {
   }
 
   /** Starts HAProxy for plain HTTP on `port`, in front of the same port of these hosts. */
-  balance(port: number, hosts: readonly Host[], healthPath = "/readyz"): Promise<Balancer> {
+  balance(port: number, hosts: readonly Pick<Host, "name" | "address">[], healthPath = "/readyz"): Promise<Balancer> {
     const lines = [
       "global\n  maxconn 1000\n  nbthread 1",
       "defaults\n  mode http\n  timeout connect 1s\n  timeout client 60s\n  timeout server 60s\n  retries 2",
