@@ -21,6 +21,7 @@ export * from "./digests.ts";
 export * from "./execution-server/index.ts";
 export * from "./health-monitor/index.ts";
 export * from "./latency-histogram.ts";
+export * from "./parsed-input.ts";
 export * from "./quorum.ts";
 export * from "./ranges.ts";
 export * from "./state-master/index.ts";

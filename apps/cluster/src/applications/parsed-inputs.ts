@@ -2,8 +2,9 @@
  * Parses a request's input once per process. The core asks for its access list at several steps, and the worker and the acceptance
  * test need the value too. Callers share the value and must not change it.
  */
+import { parsedInput } from "@redoubt/protocol";
 
-/** Below this length, parsing again is cheaper than keeping the value. */
+/** Below this length, only the latest value is kept. */
 export const LARGE_INPUT_LENGTH = 4_096;
 const KEPT_MAX = 2;
 
@@ -21,7 +22,7 @@ export function parseInput(text: string): unknown {
 
 function parse(text: string): unknown {
   try {
-    return JSON.parse(text);
+    return parsedInput(text);
   } catch {
     return undefined;
   }

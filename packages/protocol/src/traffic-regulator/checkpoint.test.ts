@@ -1,4 +1,4 @@
-import { type Digest, LIMITS, type RequestId } from "@redoubt/shared";
+import { type Digest, type LearnedSignature, LIMITS, type RequestId } from "@redoubt/shared";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import { type Checkpoint, DAMAGED } from "../core.ts";
@@ -50,6 +50,20 @@ function quarantined(number: number): Extract<RegulatorRecord, { kind: "quaranti
   };
 }
 
+const learned = (number: number): LearnedSignature => ({
+  id: `learned-${number % 2}`,
+  pattern: { operation: "put", anyOf: [[{ kind: "equals", path: ["object"], value: number }]] },
+  mode: "enforce",
+  reason: "",
+  isConfirmed: true,
+  isBroad: false,
+  requestId: idOf(number),
+  check: "crash",
+  applicationVersion: "application",
+  learnedAt: WALL,
+  expiresAt: WALL + 600_000,
+});
+
 /** One record of each kind about the request or thing of that number; a new kind of record does not compile without one. */
 const EXAMPLES: {
   readonly [Kind in RegulatorRecord["kind"]]: (number: number) => Extract<RegulatorRecord, { kind: Kind }>;
@@ -58,7 +72,11 @@ const EXAMPLES: {
   attempt: (number) => ({ kind: "attempt", requestId: idOf(number), attempt: 2 + (number % 3) }),
   verified: (number) => ({ kind: "verified", requestId: idOf(number), status: 200, bodyText: `"${number}"`, at: WALL }),
   quarantined,
-  learning: (number) => ({ kind: "learning", change: { kind: "remove", id: `learned-${number}` } }),
+  learning: (number) => ({
+    kind: "learning",
+    change:
+      number % 3 === 0 ? { kind: "remove", id: `learned-${number % 2}` } : { kind: "put", signature: learned(number) },
+  }),
   holdEnding: (number) => ({ kind: "holdEnding", requestId: idOf(number) }),
   holdEnded: (number) => ({ kind: "holdEnded", requestId: idOf(number) }),
   withdrawn: (number) => ({ kind: "withdrawn", requestId: idOf(number) }),

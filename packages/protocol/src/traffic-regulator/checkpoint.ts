@@ -12,6 +12,7 @@
 import { assert, ByteReader, ByteWriter, type LoggedInput } from "@redoubt/shared";
 import type { Checkpoint, RecordNumber } from "../core.ts";
 import { restoreConfiguration } from "./commands.ts";
+import { jsonWith } from "./json-with.ts";
 import {
   restoreLearning,
   type SavedLessons,
@@ -70,21 +71,20 @@ export function takeCheckpoint(regulator: RegulatorState): Checkpoint {
   const { quarantine } = regulator.attribution;
   const { facts } = regulator.logs;
   const { genesis, quota } = regulator.lifecycle;
-  const small: SmallState = {
+  const small: Omit<SmallState, "quarantine" | "learning"> = {
     configuration: regulator.wanted ?? null,
     placement: regulator.leases.savedPlacement ?? null,
     genesisVersions: [...genesis.versions],
     inGoodStanding: [...regulator.attribution.inGoodStanding],
-    quarantine: quarantine.export(),
     facts: facts.export(),
     unqualified: logs.exportInvalid(),
     held: logs.held.all(),
-    learning: saveLessons(regulator.learning),
   };
-  const writer = new ByteWriter(64 * 1024 + Math.ceil(logs.verifiedBytes * 1.125))
+  const smallText = jsonWith(small, { quarantine: quarantine.json(), learning: saveLessons(regulator.learning) });
+  const writer = new ByteWriter(64 * 1024 + smallText.length + Math.ceil(logs.verifiedBytes * 1.125))
     .text(FORMAT)
     .integer(regulator.records)
-    .text(JSON.stringify(small));
+    .text(smallText);
   // The first attempt has no journal record, so assume that it was dispatched.
   const pending = [...logs.allPending()].map(({ record, attempt }) => ({ record, attempt: Math.max(1, attempt) }));
   writeEntries<Pending>(writer, pending);

@@ -1,5 +1,6 @@
 /** The port through which the regulator compiles and evaluates the expressions of screening rules (ADR 0032). */
 import type { Result } from "@redoubt/shared";
+import { parsedInput } from "../parsed-input.ts";
 
 /** What a rule can see of a request. */
 export interface RuleRequest {
@@ -32,7 +33,7 @@ export class RuleScope {
   }
 
   get input(): unknown {
-    this.#input ??= JSON.parse(this.request.inputText);
+    this.#input ??= parsedInput(this.request.inputText);
     return this.#input;
   }
 }
@@ -53,7 +54,25 @@ export interface ExpressionError {
 export const expressionErrorText = ({ line, column, cause }: ExpressionError): string =>
   `line ${line}, column ${column}: ${cause}`;
 
+/** Values of a request that several rules test, such as the text of every line. */
+export interface Operand {
+  /** Operands with the same key have the same values. */
+  readonly key: string;
+  /** Undefined if reading them fails. */
+  read(scope: RuleScope): readonly unknown[] | undefined;
+}
+
+/** A cheap test of an operand's values. A value of the wrong type passes, because the rule has to report it. */
+export type Guard = { readonly operand: Operand } & (
+  | { readonly kind: "equals"; readonly value: unknown }
+  | { readonly kind: "range"; readonly min: number; readonly max: number }
+  /** In any case. */
+  | { readonly kind: "contains"; readonly text: string }
+);
+
 export interface CompiledExpression {
+  /** If no value passes any of them, the expression is false and has no error. Undefined: it must be evaluated. */
+  readonly guards?: readonly Guard[] | undefined;
   /** The only operations for which it can be true; undefined: any. */
   readonly operations: readonly string[] | undefined;
   /** Only for a request to one of those operations. Never throws. */

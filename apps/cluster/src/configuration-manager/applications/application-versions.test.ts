@@ -13,7 +13,7 @@ let first: LoadedApplication;
 let second: LoadedApplication;
 let versions: ApplicationVersions;
 const told: FeedFact[] = [];
-const memory = { value: {} as ManagerMemory, write: () => undefined };
+const memory = { value: {} as ManagerMemory, write: () => true };
 
 beforeAll(async () => {
   first = await bundles.probe({});

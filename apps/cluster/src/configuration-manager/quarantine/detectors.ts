@@ -37,7 +37,7 @@ const timelineSchema = z.array(z.object({ at: z.string(), text: z.string() }));
 export interface DetectorParts {
   readonly database: Pick<ManagerDatabase, "answering">;
   readonly incidents: Pick<Incidents, "report" | "closeAbout">;
-  readonly membership: Pick<Membership, "nodes" | "watch">;
+  readonly membership: Pick<Membership, "watch"> & { readonly nodes: readonly { readonly name: string }[] };
   readonly send: (node: string, message: FindingsTakenMessage) => void;
 }
 

@@ -9,5 +9,6 @@
 export { admit } from "./admission.ts";
 export { lookUp } from "./request-status.ts";
 export { readInputs } from "./rules/input-pages.ts";
+export { RuleIndex } from "./rules/rule-index.ts";
 export { RuleMatcher } from "./rules/rule-matcher.ts";
 export { type AdmissionState, createAdmissionState } from "./state.ts";

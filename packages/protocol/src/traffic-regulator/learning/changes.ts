@@ -9,6 +9,7 @@ import {
 import { GENESIS_OPERATION } from "../../application-port.ts";
 import { type BucketRules, TokenBucket } from "../../token-bucket.ts";
 import { append, type BaseContext } from "../context.ts";
+import { jsonWith } from "../json-with.ts";
 import { reportEvent } from "../logs/index.ts";
 import type { AdmittedRecord, LearningChange } from "../types.ts";
 import type { Standings, VerifiedSample } from "./callers.ts";
@@ -103,10 +104,9 @@ export interface SavedObservations {
   readonly sample: ReturnType<VerifiedSample["export"]>;
 }
 
-export const saveLessons = ({ signatures, reports }: LearningState): SavedLessons => ({
-  signatures: signatures.all(),
-  reports: [...reports.values()],
-});
+/** {@link SavedLessons} as JSON. */
+export const saveLessons = ({ signatures, reports }: LearningState): string =>
+  jsonWith({ reports: [...reports.values()] }, { signatures: signatures.json() });
 
 export const saveObservations = ({ signatures, standings, sample }: LearningState): SavedObservations => ({
   hits: signatures.exportHits(),

@@ -22,7 +22,14 @@ export {
 } from "./changes.ts";
 export { laneOfFailure, noteAttack, routeOf } from "./lane.ts";
 export { considerLearning } from "./lessons.ts";
-export { describePattern, matchesPattern, quotesValue, SignatureIndex } from "./patterns/index.ts";
+export {
+  describePattern,
+  Intervals,
+  matchesPattern,
+  quotesValue,
+  SignatureIndex,
+  Substrings,
+} from "./patterns/index.ts";
 export { onSignatureQuestion } from "./questions.ts";
 export { type LearnedMatch, screenLearned } from "./screening.ts";
 export { createLearningState, type LearningState } from "./state.ts";

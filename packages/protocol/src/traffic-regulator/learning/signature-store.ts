@@ -14,6 +14,7 @@ export class SignatureStore {
   readonly #hits = new Map<string, SignatureHits>();
   /** Signatures whose hits have not been journalled yet. */
   readonly #unsaved = new Set<string>();
+  #json: string | undefined;
 
   get size(): number {
     return this.#all.size;
@@ -28,11 +29,18 @@ export class SignatureStore {
     return [...this.#all.values()];
   }
 
+  /** {@link all} as JSON. It is kept, because every checkpoint needs these megabytes. */
+  json(): string {
+    this.#json ??= JSON.stringify(this.all());
+    return this.#json;
+  }
+
   learnedFrom(requestId: RequestId): LearnedSignature[] {
     return this.all().filter((signature) => signature.requestId === requestId);
   }
 
   put(signature: LearnedSignature): void {
+    this.#json = undefined;
     this.#all.set(signature.id, signature);
     this.index.add(signature);
   }
@@ -40,6 +48,7 @@ export class SignatureStore {
   remove(id: string): void {
     const signature = this.#all.get(id);
     if (signature) this.index.remove(signature);
+    this.#json = undefined;
     for (const table of [this.#all, this.#hits, this.#unsaved]) table.delete(id);
   }
 

@@ -1,6 +1,6 @@
 /** Decides whether one rule matches a request. The regulator enforces with it, and the manager backtests with it. */
 import { isSystemPrincipal, type RuleRate } from "@redoubt/shared";
-import type { CompiledExpression, ExpressionError, RuleRequest, RuleScope } from "../../rule-language.ts";
+import type { CompiledExpression, ExpressionError, Guard, RuleRequest, RuleScope } from "../../rule-language.ts";
 import { RateLimiter } from "./rate-limiter.ts";
 
 export interface RuleMatch {
@@ -18,12 +18,14 @@ export const isScreened = ({ operation, clientId }: Pick<RuleRequest, "operation
 
 export class RuleMatcher {
   readonly operations: readonly string[] | undefined;
+  readonly guards: readonly Guard[] | undefined;
   readonly #expression: CompiledExpression;
   readonly #per: RuleRate["per"] | undefined;
   readonly #limiter: RateLimiter | undefined;
 
   constructor(expression: CompiledExpression, rate: RuleRate | undefined) {
     this.operations = expression.operations;
+    this.guards = expression.guards;
     this.#expression = expression;
     this.#per = rate?.per;
     this.#limiter = rate && new RateLimiter(rate);

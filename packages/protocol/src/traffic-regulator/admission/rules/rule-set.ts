@@ -1,4 +1,4 @@
-/** The regulator's screening rules: compiled once, indexed by operation, and with their hit counts. */
+/** The regulator's screening rules: compiled once, indexed by operation and value, and with their hit counts. */
 import { type ActiveRule, type RequestId, type RuleCounts, type RuleHit, ruleActions } from "@redoubt/shared";
 import {
   type CompileExpression,
@@ -8,6 +8,7 @@ import {
   type RuleRequest,
   RuleScope,
 } from "../../rule-language.ts";
+import { RuleIndex } from "./rule-index.ts";
 import { RuleMatcher } from "./rule-matcher.ts";
 
 /** Recent hits that are shown per rule. @limit Screening rules */
@@ -48,12 +49,15 @@ export interface Ruling {
 const predicateOf = ({ expression, rate }: ActiveRule): string =>
   JSON.stringify([expression, rate?.limit, rate?.seconds, rate?.per]);
 
+const indexOf = (rules: readonly Applied[]): RuleIndex<Applied> =>
+  new RuleIndex(rules, ({ matcher }) => matcher.guards);
+
 export class RuleSet {
   readonly #compile: CompileExpression | undefined;
   #entries = new Map<string, Entry>();
   /** Strongest action first. An operation's list includes the rules for all operations. */
-  #byOperation = new Map<string, readonly Applied[]>();
-  #general: readonly Applied[] = [];
+  #byOperation = new Map<string, RuleIndex<Applied>>();
+  #general = indexOf([]);
 
   constructor(compile: CompileExpression | undefined) {
     this.#compile = compile;
@@ -69,10 +73,13 @@ export class RuleSet {
         return [{ rule, matcher, counts, until, isCounting: rule.action === "count" }];
       })
       .sort((one, other) => strengthOf(one) - strengthOf(other));
-    this.#general = applied.filter(({ matcher }) => matcher.operations === undefined);
+    this.#general = indexOf(applied.filter(({ matcher }) => matcher.operations === undefined));
     const operations = new Set(applied.flatMap(({ matcher }) => matcher.operations ?? []));
     this.#byOperation = new Map(
-      [...operations].map((operation) => [operation, applied.filter(({ matcher }) => matcher.appliesTo(operation))]),
+      [...operations].map((operation) => [
+        operation,
+        indexOf(applied.filter(({ matcher }) => matcher.appliesTo(operation))),
+      ]),
     );
   }
 
@@ -86,19 +93,19 @@ export class RuleSet {
     return { rule, matcher: compiled ? expressionErrorText(compiled.error) : "rules are not supported", counts };
   }
 
-  /** Evaluates every rule for the request's operation and counts the hits. */
+  /** Evaluates every rule that may match the request, and counts the hits. */
   screen(
     request: RuleRequest & { readonly requestId: RequestId },
     roles: readonly string[],
     { now, wall }: { readonly now: number; readonly wall: number },
   ): Ruling | undefined {
-    const applied = this.#byOperation.get(request.operation) ?? this.#general;
-    if (applied.length === 0) return undefined;
+    const index = this.#byOperation.get(request.operation) ?? this.#general;
+    if (index.rules.length === 0) return undefined;
     const scope = new RuleScope(request, roles);
     let ruling: Ruling | undefined;
     let hit: RuleHit | undefined;
     let isRefilled = false;
-    for (const { rule, matcher, counts, until, isCounting } of applied) {
+    for (const { rule, matcher, counts, until, isCounting } of index.candidates(scope)) {
       if (until <= wall) continue;
       if (isCounting && !isRefilled) {
         scope.steps = RULE_STEPS_MAX;

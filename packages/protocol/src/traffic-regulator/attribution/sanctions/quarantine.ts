@@ -5,6 +5,7 @@
  */
 import { type Digest, type RequestId, unreachable } from "@redoubt/shared";
 import { covers, networkOf, prefixLengthOf } from "../../addresses.ts";
+import { jsonWith } from "../../json-with.ts";
 
 export interface MalformedSignature {
   readonly kind: "exact-digest";
@@ -60,6 +61,8 @@ export class Quarantine {
   readonly #signatures = new Map<string, MalformedSignature>();
   /** Exact signatures, keyed by what they match so that screening costs one lookup. */
   readonly #exact = new Map<string, MalformedSignature>();
+  /** Kept, because every checkpoint needs these megabytes. */
+  #signaturesJson: string | undefined;
 
   /** Sets the allow list, which overrides every block and nothing else. */
   allow(allowed: { readonly principals: readonly string[]; readonly addresses: readonly string[] }): void {
@@ -143,6 +146,7 @@ export class Quarantine {
       const [oldest] = this.#signatures.keys();
       if (oldest !== undefined) this.revoke(oldest);
     }
+    this.#signaturesJson = undefined;
     this.#signatures.set(signature.signature, signature);
     switch (signature.kind) {
       case "exact-digest":
@@ -156,6 +160,7 @@ export class Quarantine {
   revoke(name: string): void {
     const signature = this.#signatures.get(name);
     if (!signature) return;
+    this.#signaturesJson = undefined;
     this.#signatures.delete(name);
     this.#exact.delete(`${signature.operation} ${signature.inputDigest}`);
   }
@@ -173,6 +178,13 @@ export class Quarantine {
     const principals = this.#principals.all().map(([principal, cause]) => ({ ...cause, principal }));
     const addresses = this.#addresses.all().map(([address, cause]) => ({ ...cause, address }));
     return { principals, addresses, signatures: [...this.#signatures.values()] };
+  }
+
+  /** {@link export} as JSON. */
+  json(): string {
+    const { signatures, ...blocks } = this.export();
+    this.#signaturesJson ??= JSON.stringify(signatures);
+    return jsonWith(blocks, { signatures: this.#signaturesJson });
   }
 
   restore({ principals, addresses, signatures }: ReturnType<Quarantine["export"]>): void {

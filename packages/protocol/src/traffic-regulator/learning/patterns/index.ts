@@ -13,5 +13,6 @@ export {
   valuesAt,
 } from "./conditions.ts";
 export { describeCondition, describePattern, quotesValue } from "./describe.ts";
+export { Intervals, Substrings } from "./lookup-tables.ts";
 export { SignatureIndex } from "./signature-index.ts";
 export { decode } from "./text.ts";

@@ -10,6 +10,7 @@ import {
   type SignaturePattern,
   type TextDecoding,
 } from "@redoubt/shared";
+import { parsedInput } from "../../../parsed-input.ts";
 import { isObject, lengthOf, matchesClause } from "./conditions.ts";
 import { Intervals, Substrings } from "./lookup-tables.ts";
 import { decode } from "./text.ts";
@@ -158,7 +159,7 @@ export class SignatureIndex<Signature extends IndexedSignature = IndexedSignatur
       entry.table = new OperationTable();
       for (const signature of entry.all.values()) file(entry.table, signature);
     }
-    const input: unknown = JSON.parse(request.inputText);
+    const input = parsedInput(request.inputText);
     const candidates = new Set<Clause<Signature>>();
     entry.table.find(input, undefined, candidates);
     return candidates.size === 0 ? NONE : evaluate(candidates, request.principal, input);

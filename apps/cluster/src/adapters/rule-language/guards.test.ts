@@ -1,0 +1,85 @@
+import { RuleIndex, RuleScope } from "@redoubt/protocol";
+import fc from "fast-check";
+import { expect, test } from "vitest";
+import { compileExpression } from "./index.ts";
+
+function compile(expression: string) {
+  const compiled = compileExpression(expression);
+  if (!compiled.ok) throw new Error(`${expression}: ${compiled.error.cause}`);
+  return { expression, ...compiled.value };
+}
+
+const scopeOf = (input: unknown, address = "192.0.2.77") =>
+  new RuleScope({ operation: "order", clientId: "shop", address, inputText: JSON.stringify(input) }, ["teller"]);
+
+const GUARDED = [
+  "input.a == 1",
+  "input.a == input.b",
+  "input.a > 1",
+  "input.a <= -1.0",
+  'input.a in [1, "select"]',
+  '"b" in input.a',
+  '"b" in keys(input)',
+  '"trial" in roles',
+  'client == "other" || user == "7"',
+  "size(input.a) > 6",
+  "depth(input) > 4",
+  "has(input.c) && input.c == 2",
+  "has(input.a.b) && input.a.b > 1",
+  'input.b.contains("el")',
+  'input.b.startsWith("éa")',
+  'input.b.matches("(?i)select|kk")',
+  'input.b.matches("<s.*t")',
+  'strings(input).exists(s, s.matches("(?i)^sel+"))',
+  "input.list.exists(x, x.a == 2)",
+  'input.list.exists(x, has(x.b) && "a" in x.b)',
+  "input.list.exists(input, input.a < 0)",
+  "input.list.exists(x, has(x.b) && x.b.exists(x, x.b == 1))",
+  'address.inNetwork("198.18.3.0/23")',
+  'address.inNetwork("2001:db8:1::/48")',
+];
+const UNGUARDED = [
+  "input.a != 1",
+  "input.list.all(x, x.a == 0)",
+  "input.list.exists(x, input.a == 1)",
+  "input.c in []",
+];
+
+const { value } = fc.letrec<{ value: unknown }>((tie) => ({
+  value: fc.oneof(
+    { maxDepth: 2 },
+    fc.constantFrom(-1, 0, 1, 2, null, true, "b", "select", "SELECT", "\u017felect", "\u212ak", "<sit", "éa", "x"),
+    fc.array(tie("value"), { maxLength: 2 }),
+    fc.dictionary(fc.constantFrom("a", "b"), tie("value")),
+  ),
+}));
+const list = fc.oneof(value, fc.array(fc.dictionary(fc.constantFrom("a", "b"), value), { maxLength: 3 }));
+const inputs = fc.record({ a: value, b: value, c: value, list }, { requiredKeys: [] });
+const addresses = fc.constantFrom("192.0.2.77", "198.18.2.1", "198.18.4.0", "2001:db8:1:2::/64", "2001:db9::/64", "");
+
+test("a rule that the index leaves out is false and has no error", () => {
+  const simple = [...GUARDED, ...UNGUARDED];
+  const pairs = simple.flatMap((one, index) =>
+    [1, 7].flatMap((step) => ["&&", "||"].map((op) => `(${one}) ${op} (${simple[(index + step) % simple.length]})`)),
+  );
+  const rules = [...simple, ...pairs].map(compile);
+  // An index of one rule cannot be helped by another rule's guards.
+  const indexes = [rules, ...rules.map((rule) => [rule])].map((some) => new RuleIndex(some, ({ guards }) => guards));
+  fc.assert(
+    fc.property(inputs, addresses, (input, address) => {
+      const missed = indexes.flatMap((index) => {
+        const candidates = new Set(index.candidates(scopeOf(input, address)));
+        return index.rules.filter((rule) => !candidates.has(rule) && rule.evaluate(scopeOf(input, address)) !== false);
+      });
+      expect(missed.map(({ expression }) => expression)).toEqual([]);
+    }),
+    { numRuns: 300, seed: 1 },
+  );
+});
+
+test.each(GUARDED)("%s is not evaluated for an ordinary request", (expression) => {
+  const isNumeric = /input\.a ?[<>]/.test(expression) && !expression.includes("exists");
+  const input = { a: isNumeric ? 0 : {}, ...(expression.includes("keys") ? {} : { b: "plain" }), list: [{ a: 0.5 }] };
+  const index = new RuleIndex([compile(expression)], ({ guards }) => guards);
+  expect(index.candidates(scopeOf(input))).toEqual([]);
+});

@@ -1,0 +1,160 @@
+/** Derives from an expression the cheap tests under which the regulator indexes its rule. */
+import type { ASTNode } from "@marcbachmann/cel-js";
+import type { Guard, Operand } from "@redoubt/protocol";
+import { Compiler, constantOf, constantsOf } from "./compiler.ts";
+import { leadingBitsOf, leadingBitsRange } from "./networks.ts";
+import { requiredLiterals } from "./pattern-literals.ts";
+import { pathOf } from "./sharing.ts";
+import { isFault, isMap, spend } from "./values.ts";
+
+type Guards = Guard[] | undefined;
+
+interface Context {
+  /** Inside `exists`. Only its variable is an operand there, so that reading one also checks the collection. */
+  readonly loop?: { readonly name: string; readonly items: Operand };
+  /** Paths without which an enclosing `&&` is false, because it tests them with `has`. */
+  readonly present: readonly string[];
+}
+
+const STEPS_PER_VALUE = 3;
+const CHEAP_FUNCTIONS = new Set(["size", "depth", "keys", "strings"]);
+const TEXT_FUNCTIONS = new Set(["contains", "startsWith", "endsWith"]);
+const SELECTIVE_FIRST: readonly Guard["kind"][] = ["equals", "contains", "range"];
+
+const ADDRESS: Operand = {
+  key: "leading bits of address",
+  read: ({ request }) => [leadingBitsOf(request.address)],
+};
+
+/** The expression must have compiled. */
+export function guardsOf(node: ASTNode, context: Context = { present: [] }): Guards {
+  switch (node.op) {
+    case "&&":
+      return ofConjunction(node, context);
+    case "||": {
+      const [left, right] = node.args.map((side) => guardsOf(side, context));
+      return left && right && [...left, ...right];
+    }
+    case "==":
+    case "in":
+      return ofEquality(node, node.args[0], node.args[1], context);
+    case "<":
+    case "<=":
+    case ">":
+    case ">=": {
+      const [operand, bound] = [operandOf(node.args[0], context), constantOf(node.args[1])];
+      if (!operand || typeof bound !== "number") return undefined;
+      const [min, max] = node.op.startsWith("<") ? [-Infinity, bound] : [bound, Infinity];
+      return [{ operand, kind: "range", min, max }];
+    }
+    case "rcall":
+      return ofMethod(node.args[0], node.args[1], node.args[2], context);
+    default:
+      return undefined;
+  }
+}
+
+const conjunctsOf = (node: ASTNode): ASTNode[] => (node.op === "&&" ? node.args.flatMap(conjunctsOf) : [node]);
+
+/** One false operand makes `&&` false, whatever errors the others have. */
+function ofConjunction(node: ASTNode, context: Context): Guards {
+  const conjuncts = conjunctsOf(node);
+  const tested = conjuncts.flatMap((each) => (each.op === "call" && each.args[0] === "has" ? each.args[1] : []));
+  const inner = { ...context, present: [...context.present, ...tested.flatMap((each) => pathOf(each) ?? [])] };
+  const rankOf = (guards: Guard[]): number => Math.max(...guards.map(({ kind }) => SELECTIVE_FIRST.indexOf(kind)));
+  return conjuncts
+    .map((each) => guardsOf(each, inner))
+    .filter((guards) => guards !== undefined)
+    .sort((one, other) => rankOf(one) - rankOf(other))[0];
+}
+
+function ofEquality(node: ASTNode, left: ASTNode, right: ASTNode, context: Context): Guards {
+  const equals = (operand: Operand | undefined, values: readonly unknown[]): Guards =>
+    operand && values.map((value) => ({ operand, kind: "equals", value }));
+  if (node.op === "in") {
+    const [members, sought] = [constantsOf(right), constantOf(left)];
+    if (sought !== undefined) return equals(itemsOf(operandOf(right, context)), [sought]);
+    return members?.length ? equals(operandOf(left, context), members) : undefined;
+  }
+  const constant = constantOf(right);
+  if (constant !== undefined) return equals(operandOf(left, context), [constant]);
+  const paths = [left, right].map(pathOf);
+  return context.loop || paths.includes(undefined) ? undefined : equals(evaluated(paths.join(" == "), node), [true]);
+}
+
+function ofMethod(name: string, target: ASTNode, [first, body]: readonly ASTNode[], context: Context): Guards {
+  const operand = operandOf(target, context);
+  if (!operand || !first) return undefined;
+  if (name === "exists" && first.op === "id" && body) {
+    const items = itemsOf(operand) as Operand;
+    return guardsOf(body, { loop: { name: first.args, items }, present: [] });
+  }
+  const text = constantOf(first);
+  if (typeof text !== "string" || text === "") return undefined;
+  if (name === "inNetwork" && operand.key === "address")
+    return [{ operand: ADDRESS, kind: "range", ...leadingBitsRange(text) }];
+  const literals = name === "matches" ? requiredLiterals(text) : TEXT_FUNCTIONS.has(name) ? [text] : undefined;
+  return literals?.map((literal) => ({ operand, kind: "contains", text: literal }));
+}
+
+function operandOf(node: ASTNode, context: Context): Operand | undefined {
+  if (node.op === ".") {
+    const parent = operandOf(node.args[0], context);
+    return parent && fieldOf(parent, node.args[1], context.present.includes(pathOf(node) ?? ""));
+  }
+  if (context.loop) return node.op === "id" && node.args === context.loop.name ? context.loop.items : undefined;
+  // Rules are indexed by operation already.
+  if (node.op === "id") return node.args === "operation" ? undefined : evaluated(node.args, node);
+  if (node.op !== "call" || !CHEAP_FUNCTIONS.has(node.args[0])) return undefined;
+  const path = node.args[1][0] && pathOf(node.args[1][0]);
+  return path === undefined ? undefined : evaluated(`${node.args[0]}(${path})`, node);
+}
+
+function evaluated(key: string, node: ASTNode): Operand {
+  const evaluate = new Compiler().compile(node);
+  return {
+    key,
+    read(scope) {
+      const value = evaluate(scope);
+      return isFault(value) ? undefined : [value];
+    },
+  };
+}
+
+function fieldOf(parent: Operand, name: string, isOptional: boolean): Operand {
+  return {
+    key: `${parent.key}.${isOptional ? "?" : ""}${name}`,
+    read(scope) {
+      const maps = parent.read(scope);
+      if (!maps || !spend(scope, STEPS_PER_VALUE * maps.length)) return undefined;
+      const values: unknown[] = [];
+      for (const map of maps) {
+        if (!isMap(map)) return undefined;
+        if (Object.hasOwn(map, name)) values.push(map[name]);
+        else if (!isOptional) return undefined;
+      }
+      return values;
+    },
+  };
+}
+
+/** The items of lists and the keys of maps. */
+function itemsOf(parent: Operand | undefined): Operand | undefined {
+  return (
+    parent && {
+      key: `${parent.key}[]`,
+      read(scope) {
+        const collections = parent.read(scope);
+        if (!collections) return undefined;
+        const values: unknown[] = [];
+        for (const collection of collections) {
+          const items = Array.isArray(collection) ? collection : isMap(collection) && Object.keys(collection);
+          if (!items || !spend(scope, STEPS_PER_VALUE * items.length)) return undefined;
+          if (collections.length === 1) return items;
+          for (const item of items) values.push(item);
+        }
+        return values;
+      },
+    }
+  );
+}
