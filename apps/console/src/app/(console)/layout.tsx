@@ -1,6 +1,7 @@
 import { dehydrate, HydrationBoundary } from "@tanstack/react-query";
 import type { ReactNode } from "react";
 import { ConnectionBanner } from "@/features/shell/connection-banner";
+import { navigation } from "@/features/shell/navigation";
 import { openIncidentsInput, undecidedInput } from "@/features/shell/open-counts";
 import { Sidebar } from "@/features/shell/sidebar";
 import { TopBar } from "@/features/shell/top-bar";
@@ -35,7 +36,7 @@ export default async function ConsoleLayout({ children }: { children: ReactNode 
           Skip to content
         </a>
         <div className="lg:grid lg:grid-cols-[auto_minmax(0,1fr)]">
-          <Sidebar />
+          <Sidebar navigation={navigation} />
           <div className="min-w-0">
             <TopBar person={person} />
             <ConnectionBanner />

@@ -7,10 +7,16 @@ import { useTRPC } from "@/live/trpc";
 import { formatCount } from "@/text/format";
 import { classes } from "@/ui/classes";
 import { Mark } from "@/ui/mark";
-import { isCurrent, navigation } from "./navigation";
+import type { Navigation } from "./navigation";
 import { useOpenItems } from "./use-open-counts";
 
-export function Sidebar() {
+/** "/" only by itself; every other page also for what is below it. Servers are below Nodes. */
+function isCurrent(href: string, pathname: string): boolean {
+  if (href === "/nodes" && pathname.startsWith("/servers/")) return true;
+  return href === "/" ? pathname === "/" : pathname === href || pathname.startsWith(`${href}/`);
+}
+
+export function Sidebar({ navigation }: { navigation: Navigation }) {
   const pathname = usePathname();
   const trpc = useTRPC();
   const { data: status } = useQuery(trpc.cluster.status.queryOptions());
@@ -38,7 +44,7 @@ export function Sidebar() {
           {navigation.map((group) => (
             <div key={group.title} className="flex gap-1 lg:block">
               <p className="mb-1 hidden px-2 text-ink-faint text-xs lg:block">{group.title}</p>
-              {group.pages.map(({ href, title, Icon }) => (
+              {group.pages.map(({ href, title, icon }) => (
                 <Link
                   key={href}
                   href={href}
@@ -50,7 +56,7 @@ export function Sidebar() {
                       : "text-ink-soft hover:bg-hover hover:text-ink",
                   )}
                 >
-                  <Icon aria-hidden className="size-4" strokeWidth={1.9} />
+                  {icon}
                   {title}
                   <Count count={counts[href]} />
                 </Link>

@@ -17,14 +17,14 @@ import {
   LayoutDashboard,
   ListFilter,
   Package,
-  Send,
   Plug,
+  Send,
   ShieldAlert,
   Siren,
   Users,
 } from "lucide-react";
 
-export const navigation = [
+const groups = [
   {
     title: "Cluster",
     pages: [
@@ -66,8 +66,13 @@ export const navigation = [
   },
 ] as const;
 
-/** "/" only by itself; every other page also for what is below it. Servers are below Nodes. */
-export function isCurrent(href: string, pathname: string): boolean {
-  if (href === "/nodes" && pathname.startsWith("/servers/")) return true;
-  return href === "/" ? pathname === "/" : pathname === href || pathname.startsWith(`${href}/`);
-}
+/** Rendered on the server, which keeps the icons out of the first page's script. */
+export const navigation = groups.map(({ title, pages }) => ({
+  title,
+  pages: pages.map(({ Icon, ...page }) => ({
+    ...page,
+    icon: <Icon aria-hidden className="size-4" strokeWidth={1.9} />,
+  })),
+}));
+
+export type Navigation = typeof navigation;
